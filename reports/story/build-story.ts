@@ -3,7 +3,6 @@
  * the run are added while there is room.
  */
 import type { Finding } from '../../checkers/contract.ts'
-import { CHECKERS } from '../../checkers/index.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -29,19 +28,21 @@ export interface StoryInput {
   readonly timeline: Timeline
   readonly trace: ColumnarTrace
   readonly history: readonly Operation[]
+  /** The workload belongs to this package, and has no check of a user. */
+  readonly isShipped?: boolean
 }
 
 const MOST_STEPS = 7
 /** What happened this long before the first step may have led to it. */
 const BEFORE_US = 1_500_000
 
-export function buildStory({ plan, finding, timeline, trace, history }: StoryInput): StoryStep[] {
+export function buildStory({ plan, finding, timeline, trace, history, isShipped = false }: StoryInput): StoryStep[] {
   if (finding === undefined) return []
   const nameOf = namesOf(plan)
   const all = withoutLateCauses(checkerSteps(finding, { timeline, trace, history }))
   // A user's own check has the name of its workload. The steps of its findings only list what happened to the clients
   // (`client-events.ts`): `userSteps` adds what became of the record that the finding is about.
-  const isOfUser = finding.checker === plan.workload && !CHECKERS.some(({ name }) => name === finding.checker)
+  const isOfUser = finding.checker === plan.workload && !isShipped
   const told = isOfUser
     ? userSteps({ finding, timeline, trace, nameOf })
     : { steps: [], partition: finding.key ?? null, hosts: new Set<string>(), since: 0 }

@@ -115,7 +115,14 @@ export function describeRun(
   const { home = homeOf(workload, undefined), file } = request
   const expect = pinned(finding, plan, home)
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
-  const story = buildStory({ plan, finding: subject, timeline, trace, history: result.history })
+  const story = buildStory({
+    plan,
+    finding: subject,
+    timeline,
+    trace,
+    history: result.history,
+    isShipped: isShipped(workload),
+  })
   const model = buildReport({
     plan,
     finding: subject,

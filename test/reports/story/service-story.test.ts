@@ -19,10 +19,10 @@ function told(run: ServiceTrace, title: string): string[] {
     .map(({ text, source }) => (source === null ? text : `${text} ${source}`))
 }
 
-function runOf({ trace }: ServiceTrace, title: string) {
+function runOf({ trace }: ServiceTrace, title: string, workload = SMALL.workload) {
   const finding: Finding = {
     anomaly: 'never-handled',
-    checker: SMALL.workload,
+    checker: workload,
     status: 'bad',
     title,
     guarantee: null,
@@ -31,7 +31,7 @@ function runOf({ trace }: ServiceTrace, title: string) {
     contradiction: '',
   }
   const operations = HOSTS.map((client, id) => ({ id, at: 0, client, f: 'run', script: 'billing' }) as const)
-  const plan: Plan = { ...SMALL, operations }
+  const plan: Plan = { ...SMALL, workload, operations }
   const timeline = buildTimeline(trace, { servers: [], faults: [] })
   return { finding, timeline, trace, history: [], story: buildStory({ plan, finding, timeline, trace, history: [] }) }
 }
@@ -49,6 +49,12 @@ describe('the story of a service', () => {
       'client-3 (billing) is killed before it has written anything for record 1000017.',
       'billing never writes anything for record 1000017.',
     ])
+  })
+
+  it('is told although the service has the name of a checker that ships', () => {
+    const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
+    const { story } = runOf(run, 'Record 1000017 of topic orders was never handled.', 'exactly-once')
+    expect(story.map(({ text }) => text)).toContain('billing never writes anything for record 1000017.')
   })
 
   it('takes the commit and the end of the process for what broke', () => {
