@@ -23,7 +23,7 @@ export interface Scene {
 export interface Cause {
   /** The node that reported the event. */
   readonly node: string
-  /** The receiver of a request, or the broker that was registered. */
+  /** The receiver of a request, the broker that was registered, or the client of a database that commits. */
   readonly other: string | undefined
 }
 
@@ -41,6 +41,11 @@ interface RoleDefinition {
   readonly find: (search: Search) => string | undefined
 }
 
+const OTHER_ENDS: Partial<Record<TriggerEvent['kind'], string>> = {
+  'broker-registered': 'that broker',
+  'database-commit': 'the client of that commit',
+}
+
 const ROLES = {
   /** The node that reported the event that set the fault off; the leader, if no event did. */
   subject: {
@@ -48,7 +53,7 @@ const ROLES = {
     find: ({ cause, leader }) => cause?.node || leader,
   },
   'other-end': {
-    describe: (_, event) => (event === 'broker-registered' ? 'that broker' : 'the receiver of that request'),
+    describe: (_, event) => OTHER_ENDS[event ?? 'request-sent'] ?? 'the receiver of that request',
     find: ({ cause }) => cause?.other,
   },
   leader: { describe: where => `the leader${where}`, find: ({ leader }) => leader },

@@ -31,6 +31,8 @@ export interface Surroundings {
   readonly families: readonly FaultFamily[]
   /** Length of the phase with faults. */
   readonly chaosUs: Micros
+  /** The user has asked for this length. */
+  readonly isChaosFixed: boolean
   /** The measure for durations of faults: twice the session time-out (draw-schedule.ts). */
   readonly maxOutageUs: Micros
   /** True: a crash may take down the whole machine, which then loses unsynced writes. */

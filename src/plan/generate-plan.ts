@@ -9,7 +9,7 @@ import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../base/time.ts'
 import { BUGGIFY_SITES, type BuggifySite } from '../config/buggify.ts'
 import type { ServerConfig } from '../config/cluster.ts'
-import { drawAdditions } from './draw/draw-additions.ts'
+import { drawAdditions, type DrawnAdditions } from './draw/draw-additions.ts'
 import { compression } from './draw/draw-compression.ts'
 import { drawSchedule } from './draw/draw-schedule.ts'
 import type { GenerateOptions } from './generate-options.ts'
@@ -53,7 +53,7 @@ export function generatePlan(seed: string, options: GenerateOptions, workload: W
     operations: additions.operations,
     faults: additions.faults,
     ...simulationOf(basis, network),
-    timing: timingOf(basis, additions.settleMs),
+    timing: timingOf(basis, additions),
     defects: options.defects,
     mends: options.mends,
     buggify,
@@ -102,13 +102,13 @@ function simulationOf(
   }
 }
 
-function timingOf({ cluster, shape, draft }: PlanBasis, additionalMs: number): PlanTiming {
+function timingOf({ cluster, shape, draft }: PlanBasis, additions: DrawnAdditions): PlanTiming {
   const { deliveryTimeoutMs, requestTimeoutMs } = shape.clientTimeouts
   const settleMs = settleBoundMs(cluster.server, deliveryTimeoutMs, requestTimeoutMs)
   return {
     startUs: 0,
-    chaosUs: shape.chaosUs,
-    settleUs: (settleMs + (draft.settleMs ?? 0) + additionalMs) * US_PER_MS,
+    chaosUs: shape.chaosUs + additions.longerUs,
+    settleUs: (settleMs + (draft.settleMs ?? 0) + additions.settleMs) * US_PER_MS,
   }
 }
 

@@ -2,7 +2,7 @@
  * Draws all additions to a plan (`additions.ts`), in the order in which their faults are numbered. The faults of
  * `addUnlimited` do not count against the plan's limit of faults.
  */
-import { US_PER_MS } from '../../base/time.ts'
+import { type Micros, US_PER_MS } from '../../base/time.ts'
 import type { ClientSpec, PlanOperation } from '../../config/workload.ts'
 import { type Addition, Additions, type Surroundings } from '../additions.ts'
 import type { Fault } from '../../nemesis/fault.ts'
@@ -28,7 +28,7 @@ import { drawServices } from './draw-services.ts'
 import { drawTakeover } from './draw-takeover.ts'
 import { drawTransactions } from './draw-transactions.ts'
 
-interface DrawnAdditions extends Required<Omit<Addition, 'wordsOfFaults'>> {
+export interface DrawnAdditions extends Required<Omit<Addition, 'wordsOfFaults'>> {
   /** All faults of the plan, also those of its schedule. */
   readonly faults: readonly Fault[]
   /** The clients and operations of the workload, changed by the additions. */
@@ -36,6 +36,8 @@ interface DrawnAdditions extends Required<Omit<Addition, 'wordsOfFaults'>> {
   readonly operations: readonly PlanOperation[]
   /** Additional time that the cluster needs to settle. */
   readonly settleMs: number
+  /** Additional length of the phase with faults. */
+  readonly longerUs: Micros
 }
 
 export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: boolean): DrawnAdditions {
@@ -59,9 +61,9 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
   added.addUnlimited('takeover', drawTakeover)
   const { clients } = added.add('hasty', drawHasty)
   const { operations } = added.add('failing-work', drawFailingWork)
-  const { others, faults: aimed = [] } = added.addUnlimited('services', drawServices)
+  const { others, faults: aimed = [], longerUs = 0 } = added.addUnlimited('services', drawServices)
   const faults = [...others, ...aimed]
-  return { faults, words: added.describe(faults), server: added.server, clients, operations, settleMs }
+  return { faults, words: added.describe(faults), server: added.server, clients, operations, settleMs, longerUs }
 }
 
 function surroundingsOf(basis: PlanBasis, clocksFail: boolean): Surroundings {
@@ -69,6 +71,7 @@ function surroundingsOf(basis: PlanBasis, clocksFail: boolean): Surroundings {
   return {
     families: pinned.families ?? options.families,
     chaosUs: shape.chaosUs,
+    isChaosFixed: options.chaosMs > 0,
     maxOutageUs: maxOutageUs(basis.cluster.server),
     machineCrashes: features.machineCrashes,
     clocksFail,

@@ -7,13 +7,16 @@
  * previous fault: mostly the first steps of a process that has just restarted. A database crashes between a COMMIT and
  * its answer.
  *
+ * Services keep the time-outs of their clients, which are far longer than the usual phase with faults. Some plans
+ * therefore get a longer phase, in which a service stands still in the middle of its work until its session has expired.
+ *
  * A service needs seconds to join its group again, so a busy schedule of faults would keep it from working at all. Most
  * plans therefore keep only a few of the other faults.
  *
  * These draws have their own random stream, so that plans without services do not depend on them (`additions.ts`).
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
-import type { Micros } from '../../base/time.ts'
+import { type Micros, msToUs } from '../../base/time.ts'
 import { micros } from '../../nemesis/draw-action.ts'
 import { type Fault, type FaultAction, type FaultFamily, FAULT_FAMILIES } from '../../nemesis/fault.ts'
 import { eventDelay } from '../../nemesis/moments.ts'
@@ -26,6 +29,8 @@ import { drawOne } from '../seed-random.ts'
 export interface ServiceBounds extends Place {
   readonly families: readonly FaultFamily[]
   readonly chaosUs: Micros
+  /** The user has asked for this length of the phase with faults. */
+  readonly isChaosFixed: boolean
   /** Hosts that run users' services; empty: this plan has none. */
   readonly services: readonly string[]
   /** Host of their database; undefined: they have none. */
@@ -39,15 +44,20 @@ type Step = Omit<Fault, 'id'>
 type Chain = readonly Step[]
 
 const SENDER: Target = { role: 'subject', pick: 0 }
+/** Of a request its receiver; of a commit in the database the service that has asked for it. */
 const RECEIVER: Target = { role: 'other-end', pick: 0 }
 const LONGEST_CHAIN = 3
 /** Percentage of the plans that keep only a few of the other faults, and the largest number of these. */
 const FOCUSED = 75
 const MOST_OTHERS = 3
+/** Percentage of the plans in which a service stands still for longer than its session lasts. */
+const OUTLASTING = 12
 
 export interface ServiceFaults extends Addition {
   /** The faults drawn before that stay in the plan. */
   readonly others: readonly Fault[]
+  /** By how much the phase with faults must be longer. */
+  readonly longerUs?: Micros
 }
 
 export function drawServices(bounds: ServiceBounds, random: Random): ServiceFaults {
@@ -73,7 +83,9 @@ export function drawServices(bounds: ServiceBounds, random: Random): ServiceFaul
     random,
   )
   const isAllowed = ({ action }: Step): boolean => families.some(family => FAULT_FAMILIES[family].includes(action.kind))
-  const faults = chains
+  const outlasting = drawOne(pauseBeyondSession(bounds), random).filter(step => isAllowed(step) && !bounds.isChaosFixed)
+  // Another fault might end the process that stands still.
+  const faults = (outlasting.length > 0 ? [outlasting] : chains)
     .filter(chain => chain.every(isAllowed))
     .reduce<Fault[]>((all, chain) => {
       const first = firstId + all.length
@@ -87,6 +99,7 @@ export function drawServices(bounds: ServiceBounds, random: Random): ServiceFaul
     faults,
     others: isFocused ? others.slice(from, from + count) : others,
     wordsOfFaults: ['faults between steps of a service'],
+    longerUs: outlasting.reduce((sum, { action }) => sum + (action.kind === 'pause' ? action.durationUs : 0), 0),
   }
 }
 
@@ -181,8 +194,41 @@ function lengthOf({ chaosUs }: ServiceBounds): Arbitrary<Micros> {
   return fc.oneof(micros(5, 500), fc.integer({ min: 500_000, max: chaosUs }))
 }
 
+/** A service has written something: a record, or to its database. `writer` is the service at that moment. */
+function wrote({ services, database }: ServiceBounds): Arbitrary<{ on: TriggerEvent; writer: Target }> {
+  const records = fc.constantFrom(...services).map(host => ({
+    on: { kind: 'request-sent', apiKey: Produce, host } as const,
+    writer: SENDER,
+  }))
+  if (database === undefined) return records
+  const rows = fc.constant({ on: { kind: 'database-commit', phase: 'durable' } as const, writer: RECEIVER })
+  return fc.oneof({ weight: 3, arbitrary: rows }, { weight: 1, arbitrary: records })
+}
+
+/**
+ * After a write a service stands still until the group has given its partitions to another one. Then it goes on with
+ * the records that it has fetched. Most chains are empty.
+ */
+function pauseBeyondSession(bounds: ServiceBounds): Arbitrary<Chain> {
+  const pause = fc
+    .record({
+      write: wrote(bounds),
+      nth: fc.integer({ min: 1, max: 8 }),
+      // By default a session lasts 30 s in kafkajs and 60 s in @platformatic/kafka.
+      sessionMs: fc.constantFrom(30_000, 30_000, 60_000),
+      beyondUs: micros(1_000, 8_000),
+    })
+    .map(({ write: { on, writer }, nth, sessionMs, beyondUs }): Chain => [
+      {
+        when: { on, nth, after: 0 },
+        action: { kind: 'pause', target: writer, durationUs: msToUs(sessionMs) + beyondUs },
+      },
+    ])
+  return fc.oneof({ weight: 100 - OUTLASTING, arbitrary: fc.constant([]) }, { weight: OUTLASTING, arbitrary: pause })
+}
+
 /** While a service waits for the answer to a write, another instance restarts, so that the group is rebalanced. */
-function rebalanceInHandler({ services, chaosUs }: ServiceBounds): Arbitrary<Chain> {
+function rebalanceInHandler({ services, chaosUs, database }: ServiceBounds): Arbitrary<Chain> {
   return fc
     .record({
       slow: fc.nat(services.length - 1),
@@ -190,15 +236,23 @@ function rebalanceInHandler({ services, chaosUs }: ServiceBounds): Arbitrary<Cha
       heldUs: fc.integer({ min: 500_000, max: chaosUs }),
       after: micros(0, 300),
       downUs: micros(1, 500),
+      isOfDatabase: fc.constantFrom(true, true, true, false),
     })
-    .map(({ slow, nth, heldUs, after, downUs }) => {
+    .map(({ slow, nth, heldUs, after, downUs, isOfDatabase }) => {
       const host = services[slow]!
       const other = services[(slow + 1) % services.length]!
+      const held: Step =
+        database !== undefined && isOfDatabase
+          ? {
+              when: { on: { kind: 'database-commit', phase: 'durable' }, nth, after: 0 },
+              action: clog({ host: database }, { host }, heldUs),
+            }
+          : {
+              when: { on: { kind: 'request-sent', apiKey: Produce, host }, nth, after: 0 },
+              action: clog(RECEIVER, SENDER, heldUs),
+            }
       return [
-        {
-          when: { on: { kind: 'request-sent', apiKey: ApiKey.Produce, host }, nth, after: 0 },
-          action: clog(RECEIVER, SENDER, heldUs),
-        },
+        held,
         { when: { on: { kind: 'fault' }, nth: 1, after, since: 0 }, action: crash({ host: other }, downUs) },
       ]
     })
@@ -210,7 +264,6 @@ function rebalanceInHandler({ services, chaosUs }: ServiceBounds): Arbitrary<Cha
  */
 function atCommits(bounds: ServiceBounds, database: string): Arbitrary<Chain> {
   const target = { host: database }
-  const clients = bounds.services.map((host): Target => ({ host }))
   const step = fc.record({
     // `begun`: the commit is not durable yet.
     phase: fc.constantFrom('begun', 'durable', 'durable'),
@@ -219,10 +272,7 @@ function atCommits(bounds: ServiceBounds, database: string): Arbitrary<Chain> {
       { weight: 4, arbitrary: micros(1, 500).map(durationUs => crash(target, durationUs)) },
       { weight: 2, arbitrary: fc.constant({ kind: 'break', target } as const) },
       { weight: 1, arbitrary: lengthOf(bounds).map(durationUs => ({ kind: 'pause', target, durationUs }) as const) },
-      {
-        weight: 3,
-        arbitrary: fc.tuple(fc.constantFrom(...clients), micros(1, 500)).map(([client, us]) => crash(client, us)),
-      },
+      { weight: 3, arbitrary: micros(1, 500).map(durationUs => crash(RECEIVER, durationUs)) },
     ),
   })
   return fc.array(step, { minLength: 1, maxLength: LONGEST_CHAIN, size: 'max' }).map(steps =>

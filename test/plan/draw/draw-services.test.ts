@@ -76,6 +76,24 @@ describe('faults aimed at services', () => {
     expect(new Set(phases)).toEqual(new Set(['begun', 'durable']))
   })
 
+  it('let some stand still beyond their session, within a longer phase with faults', () => {
+    const longPauses = (plans: readonly Plan[]) =>
+      plans.flatMap(({ faults, timing }) =>
+        faults.flatMap(({ when, action }) =>
+          action.kind === 'pause' && action.durationUs > 30_000_000 && 'on' in when
+            ? [{ on: when.on.kind, target: action.target, leftUs: timing.chaosUs - action.durationUs }]
+            : [],
+        ),
+      )
+    const pauses = longPauses(plansWith(SERVICES, 150, { database: 'postgres' }))
+    expect(pauses.length).toBeGreaterThan(8)
+    for (const { leftUs } of pauses) expect(leftUs).toBeGreaterThanOrEqual(2_500_000)
+    expect(pauses.find(({ on }) => on === 'database-commit')?.target).toMatchObject({ role: 'other-end' })
+    const fixed = plansWith(SERVICES, 60, { chaosMs: 5_000 })
+    expect(longPauses(fixed)).toEqual([])
+    for (const { timing } of fixed) expect(timing.chaosUs).toBe(5_000_000)
+  })
+
   it('leave no words about faults that had to make room for them', () => {
     const kinds: Readonly<Record<string, FaultKind>> = {
       'rolling change': 'rolling-restart',
