@@ -11,6 +11,7 @@ import type {
   OffsetCommitRequest,
   OffsetCommitResponse,
   ProduceRequest,
+  ProduceResponse,
 } from '../../src/protocol/generated/types.ts'
 import { producerIdOf } from '../../src/protocol/records/record-batch.ts'
 import { ZERO_UUID } from '../../src/protocol/uuid.ts'
@@ -34,7 +35,7 @@ export class BrokerConnection implements ConnectionTap {
   /** Requests without a response, by correlation id. */
   private readonly fetching = new Map<number, FetchOffsets>()
   private readonly committing = new Map<number, OffsetCommitRequest>()
-  private readonly producing = new Set<number>()
+  private readonly producing = new Map<number, readonly string[]>()
   /** Since when a response to a write is missing. */
   waitsSince: Micros | undefined = undefined
 
@@ -61,7 +62,7 @@ export class BrokerConnection implements ConnectionTap {
     if (apiKey === ApiKey.Fetch) this.fetched(correlationId, body as FetchResponse)
     else if (COMMITS.has(apiKey)) this.committed(correlationId, body as OffsetCommitResponse)
     else if (apiKey === ApiKey.Produce) {
-      this.producing.delete(correlationId)
+      this.produced(correlationId, body as ProduceResponse)
       this.waitsSince = this.producing.size === 0 ? undefined : this.traffic.now()
     } else if (REBALANCES.has(apiKey)) {
       this.rebalances--
@@ -75,8 +76,9 @@ export class BrokerConnection implements ConnectionTap {
 
   private produces(correlationId: number, { acks, topicData }: ProduceRequest): void {
     this.traffic.works()
+    const keyless: string[] = []
     if (acks !== 0) {
-      this.producing.add(correlationId)
+      this.producing.set(correlationId, keyless)
       this.waitsSince ??= this.traffic.now()
     }
     for (const { name, topicId, partitionData } of topicData) {
@@ -84,8 +86,15 @@ export class BrokerConnection implements ConnectionTap {
         if (records === null || records.length === 0) continue
         this.traffic.producerIds.add(producerIdOf(records, 0))
         this.traffic.writes(this.traffic.names.partition({ name, topicId: topicId ?? ZERO_UUID }, index))
+        keyless.push(...this.traffic.retries.sent(this.program, name, index, records))
       }
     }
+  }
+
+  private produced(correlationId: number, { responses }: ProduceResponse): void {
+    const isStored = responses.every(topic => topic.partitionResponses.every(({ errorCode }) => errorCode === 0))
+    if (isStored) this.traffic.retries.stored(this.producing.get(correlationId) ?? [])
+    this.producing.delete(correlationId)
   }
 
   private fetched(correlationId: number, { errorCode, sessionId, responses }: FetchResponse): void {

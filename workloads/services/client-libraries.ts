@@ -9,7 +9,7 @@ import type { CheckResult, Finding } from '../../checkers/contract.ts'
 import type { CompressionType } from '../../src/base/compression-type.ts'
 
 /** What was seen of a client. */
-export type Sight = 'silent connection' | 'two aborted transactions' | 'abort marker'
+export type Sight = 'silent connection' | 'two aborted transactions' | 'abort marker' | 'retry to another partition'
 
 interface KnownFault {
   readonly sight: Sight
@@ -17,12 +17,14 @@ interface KnownFault {
   readonly text: string
   readonly link: string
   /** The anomaly of the default check that nothing else explains once the fault was seen. */
-  readonly explains: string
+  readonly explains?: string
+  /** Anomalies that the fault can cause, but that the service can prevent: they stay failures. */
+  readonly mayCause?: readonly string[]
 }
 
 interface Library {
-  /** Each codec with the packages that must be installed for it. */
-  readonly codecs: readonly (readonly [CompressionType, ...string[]])[]
+  /** The codecs that the client reads in the project with this entry. */
+  readonly codecs: (entry: string) => readonly CompressionType[]
   readonly faults: readonly KnownFault[]
 }
 
@@ -31,7 +33,10 @@ const OF_DEFAULT_CHECK = ['handled-twice', 'handled-uncommitted', 'never-handled
 
 const LIBRARIES: Readonly<Record<string, Library>> = {
   kafkajs: {
-    codecs: [['none'], ['gzip'], ['snappy', 'kafkajs-snappy', 'snappyjs']],
+    codecs: entry =>
+      ['kafkajs-snappy', 'snappyjs'].every(name => versionOf(name, entry) !== undefined)
+        ? ['none', 'gzip', 'snappy']
+        : ['none', 'gzip'],
     faults: [
       {
         sight: 'silent connection',
@@ -39,10 +44,18 @@ const LIBRARIES: Readonly<Record<string, Library>> = {
         link: 'https://github.com/tulios/kafkajs/pull/1783',
         explains: 'no-progress',
       },
+      {
+        sight: 'retry to another partition',
+        text:
+          'chooses a partition anew when it repeats a send, so a record without a key can be stored twice, and the ' +
+          'next one taken for its repetition; a key or a partition prevents that',
+        link: 'https://github.com/tulios/kafkajs/blob/v2.2.4/src/producer/sendMessages.js',
+        mayCause: ['handled-twice', 'never-handled'],
+      },
     ],
   },
   '@platformatic/kafka': {
-    codecs: [['none'], ['gzip'], ['snappy', '@platformatic/wasm-utils'], ['lz4', '@platformatic/wasm-utils']],
+    codecs: codecsOfPlatformatic,
     faults: [
       {
         sight: 'silent connection',
@@ -84,22 +97,29 @@ function installedFor(entry: string): readonly Installed[] {
 }
 
 function versionOf(name: string, entry: string): string | undefined {
+  const text = readInstalled(join(name, 'package.json'), entry)
+  return text === undefined ? undefined : ((JSON.parse(text) as { readonly version?: string }).version ?? '')
+}
+
+/** @param path below `node_modules` */
+function readInstalled(path: string, entry: string): string | undefined {
   for (let folder = dirname(entry); ; folder = dirname(folder)) {
-    const file = join(folder, 'node_modules', name, 'package.json')
-    if (existsSync(file)) return (JSON.parse(readFileSync(file, 'utf8')) as { readonly version?: string }).version ?? ''
+    const file = join(folder, 'node_modules', path)
+    if (existsSync(file)) return readFileSync(file, 'utf8')
     if (folder === dirname(folder)) return undefined
   }
 }
 
+/** Java's producers and brokers write snappy in the frames of xerial, on which older versions fail (their issue 282). */
+function codecsOfPlatformatic(entry: string): readonly CompressionType[] {
+  if (versionOf('@platformatic/wasm-utils', entry) === undefined) return ['none', 'gzip']
+  const source = readInstalled('@platformatic/kafka/dist/protocol/compression.js', entry) ?? ''
+  return /xerial/i.test(source) ? ['none', 'gzip', 'snappy', 'lz4'] : ['none', 'gzip', 'lz4']
+}
+
 /** Codecs that all clients of these programs can read. */
 export function readableCodecs(entries: readonly string[]): readonly CompressionType[] {
-  const readable = entries.flatMap(entry =>
-    installedFor(entry).map(({ name }) =>
-      LIBRARIES[name]!.codecs.flatMap(([codec, ...needed]) =>
-        needed.every(one => versionOf(one, entry) !== undefined) ? [codec] : [],
-      ),
-    ),
-  )
+  const readable = entries.flatMap(entry => installedFor(entry).map(({ name }) => LIBRARIES[name]!.codecs(entry)))
   const [first, ...others] = readable
   return first === undefined ? ['none', 'gzip'] : first.filter(codec => others.every(one => one.includes(codec)))
 }
@@ -118,7 +138,9 @@ export function excuseClients(result: CheckResult, seen: ReadonlyMap<string, Rea
     faults.find(({ explains }) => explains === anomaly)
   const findings = result.findings.map((finding): Finding => {
     const cause = causeOf(finding.anomaly)
-    const named = cause ?? (OF_DEFAULT_CHECK.includes(finding.anomaly) ? undefined : faults[0])
+    const isOfDefaultCheck = OF_DEFAULT_CHECK.includes(finding.anomaly)
+    const named =
+      cause ?? faults.find(({ mayCause }) => !isOfDefaultCheck || mayCause?.includes(finding.anomaly) === true)
     if (named === undefined || finding.status !== 'bad') return finding
     const { client, text, link } = named
     const contradiction = `${finding.contradiction} A known fault of ${client} struck in this trial: it ${text} (${link}).`

@@ -14,6 +14,7 @@ import type { ConnectionTap } from '../../src/wire/tap/tap.ts'
 import type { LogEnd } from '../contract.ts'
 import { BrokerConnection } from './broker-connection.ts'
 import type { Sight } from './client-libraries.ts'
+import { KeylessRetries } from './keyless-retries.ts'
 
 /** Longer than clients wait between two attempts. */
 const QUIET_US = msToUs(8_000)
@@ -41,6 +42,7 @@ export class ServiceTraffic {
   readonly now: () => Micros
   /** What points to known faults of the clients, by program. */
   readonly sights = new Map<string, Set<Sight>>()
+  readonly retries = new KeylessRetries(program => this.saw(program, 'retry to another partition'))
   private readonly connections = new Set<BrokerConnection>()
   /** By program and log, the largest offset from which it has fetched. */
   private readonly reached = new Map<string, Map<string, number>>()

@@ -26,9 +26,17 @@ describe('codecs of a plan', () => {
   it('are those that all clients of the project read', () => {
     expect(readableCodecs([withKafkajs])).toEqual(['none', 'gzip'])
     expect(readableCodecs([withSnappy])).toEqual(['none', 'gzip', 'snappy'])
-    expect(readableCodecs([withPlatformatic])).toEqual(['none', 'gzip', 'snappy', 'lz4'])
-    expect(readableCodecs([withPlatformatic, withSnappy])).toEqual(['none', 'gzip', 'snappy'])
+    expect(readableCodecs([withPlatformatic])).toEqual(['none', 'gzip', 'lz4'])
+    expect(readableCodecs([withPlatformatic, withSnappy])).toEqual(['none', 'gzip'])
     expect(readableCodecs([join(folder, 'd', 'main.js')])).toEqual(['none', 'gzip'])
+  })
+
+  it('include snappy for @platformatic/kafka only if it knows the frames that Java writes', () => {
+    const entry = project('e', { '@platformatic/kafka': '2.15.0', '@platformatic/wasm-utils': '0.3.0' })
+    const protocol = join(folder, 'e/node_modules/@platformatic/kafka/dist/protocol')
+    mkdirSync(protocol, { recursive: true })
+    writeFileSync(join(protocol, 'compression.js'), 'const xerialSnappyHeader = []')
+    expect(readableCodecs([entry])).toEqual(['none', 'gzip', 'snappy', 'lz4'])
   })
 })
 
@@ -57,6 +65,15 @@ describe('a finding that a fault of a client explains', () => {
       known: { mend: 'kafkajs 2.2.4', link: 'https://github.com/tulios/kafkajs/pull/1783' },
     })
     expect(findings[0]!.contradiction).toContain('A known fault of kafkajs 2.2.4 struck in this trial')
+  })
+
+  it('stays a failure, and names the fault, when the service can prevent it', () => {
+    const { verdict, findings } = judged('handled-twice', withKafkajs, 'retry to another partition')
+    expect(verdict).toBe('invalid')
+    expect(findings[0]!.contradiction).toContain('a key or a partition prevents that')
+    expect(judged('no-progress', withKafkajs, 'retry to another partition').findings[0]!.contradiction).toBe(
+      'It is wrong.',
+    )
   })
 
   it('stays a failure when that client has no such fault, or when it cannot have caused the anomaly', () => {
