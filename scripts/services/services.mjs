@@ -7,9 +7,38 @@
 const order = (id, key) => JSON.stringify({ orderId: id, customer: key ?? 'nobody', cents: id % 10_000 })
 
 /**
- * `folder`: below the root of this repository. `definition`: what a user would write for `defineService`. `twin`: the
- * file with the fault, what the fault replaces there, and the anomaly that it causes. `floors`: further counts that 100
- * trials must reach.
+ * The example that loses orders, with one of the clients. Its twin is the program as it stands, and one moved line
+ * mends it. `own`: folders here whose files replace those of the example. `commit`: the line that commits the offset.
+ */
+function billing({ name, own = [], commit, leastNode }) {
+  const write = `${/^ */.exec(commit)[0]}await writeBill(order)\n`
+  const [faulty, mended] = [commit + write, write + commit]
+  return {
+    name,
+    folder: 'examples/billing',
+    overlays: own.map(folder => `scripts/services/${folder}`),
+    leastNode,
+    mend: { file: 'src/main.ts', from: faulty, to: mended },
+    definition: {
+      entry: 'src/main.ts',
+      feeds: [{ name: 'orders', partitions: 2, value: order }],
+      postgres: { migrations: 'migrations' },
+    },
+    twin: {
+      fault: 'commits the offset before the write',
+      file: 'src/main.ts',
+      from: mended,
+      to: faulty,
+      anomaly: 'never-handled',
+    },
+  }
+}
+
+/**
+ * `folder`: below the root of this repository; the files of `overlays` are copied over it. `mend`: a change that the
+ * program needs to be right; a person's first steps are tried on such programs. `definition`: what a user would write
+ * for `defineService`. `twin`: the file with the fault, what the fault replaces there, and the anomaly that it causes.
+ * `floors`: other counts than the usual ones that 100 trials must reach. `leastNode`: the version that the program needs.
  */
 export const SERVICES = [
   {
@@ -45,11 +74,11 @@ export const SERVICES = [
     twin: {
       fault: 'commits the offset after the transaction',
       file: 'invoices.js',
-      from: `    await transaction.sendOffsets({ consumerGroupId: GROUP, topics: offsets })
-    await transaction.commit()
+      from: `  await transaction.sendOffsets({ consumerGroupId: GROUP, topics: offsets })
+  await transaction.commit()
 `,
-      to: `    await transaction.commit()
-    await consumer.commitOffsets([{ topic, ...offsets[0].partitions[0] }])
+      to: `  await transaction.commit()
+  await consumer.commitOffsets([{ topic, ...offsets[0].partitions[0] }])
 `,
       anomaly: 'handled-twice',
     },
@@ -117,36 +146,19 @@ export const SERVICES = [
       anomaly: 'never-handled',
     },
   },
-  {
-    name: 'billing',
-    folder: 'examples/billing',
-    /** The example has a fault on purpose. */
-    mend: {
-      file: 'src/main.ts',
-      from: `    await consumer.commitOffsets([{ topic, partition, offset: next }])
-    await writeBill(order)
-`,
-      to: `    await writeBill(order)
-    await consumer.commitOffsets([{ topic, partition, offset: next }])
-`,
-    },
-    definition: {
-      entry: 'src/main.ts',
-      feeds: [{ name: 'orders', partitions: 2, value: order }],
-      postgres: { migrations: 'migrations' },
-    },
-    twin: {
-      fault: 'commits the offset before the write',
-      file: 'src/main.ts',
-      from: `    await writeBill(order)
-    await consumer.commitOffsets([{ topic, partition, offset: next }])
-`,
-      to: `    await consumer.commitOffsets([{ topic, partition, offset: next }])
-    await writeBill(order)
-`,
-      anomaly: 'never-handled',
-    },
-  },
+  billing({ name: 'billing', commit: '    await consumer.commitOffsets([{ topic, partition, offset: next }])\n' }),
+  billing({ name: 'billing-platformatic', own: ['billing-platformatic'], commit: '  await message.commit()\n' }),
+  billing({
+    name: 'billing-platformatic-2',
+    own: ['billing-platformatic', 'billing-platformatic-2'],
+    commit: '  await message.commit()\n',
+    leastNode: 22,
+  }),
+  billing({
+    name: 'billing-nest',
+    own: ['billing-nest'],
+    commit: '    await context.getConsumer().commitOffsets([{ topic, partition, offset: next }])\n',
+  }),
   {
     name: 'work-queue',
     folder: 'examples/work-queue',

@@ -17,49 +17,54 @@ const consumer = kafka.consumer({
   rebalanceTimeout: 4000,
   maxWaitTimeInMs: 300,
 })
-/** One producer for each partition: its transactional id fences the instance that had the partition before. */
-const producers = new Map()
+const admin = kafka.admin()
+/** One writer for each partition: its transactional id fences the instance that had the partition before. */
+const writers = new Map()
 
-function producerOf(topic, partition) {
+/**
+ * The consumer has asked for its offset before the former instance was fenced, and kafkajs does not wait for offsets in
+ * open transactions. Only the offset that is committed after the fencing tells which orders are done.
+ */
+async function createWriter(topic, partition) {
   const transactionalId = `${GROUP}-${topic}-${partition}`
-  if (!producers.has(transactionalId)) {
-    const producer = kafka.producer({ transactionalId, idempotent: true, maxInFlightRequests: 1 })
-    producers.set(
-      transactionalId,
-      producer.connect().then(() => producer),
-    )
-  }
-  return producers.get(transactionalId)
+  const producer = kafka.producer({ transactionalId, idempotent: true, maxInFlightRequests: 1 })
+  await producer.connect()
+  // The first transaction of a producer gets its epoch, which ends what the former one had begun.
+  await (await producer.transaction()).abort()
+  const [{ partitions }] = await admin.fetchOffsets({ groupId: GROUP, topics: [topic] })
+  return { producer, firstUndone: BigInt(partitions.find(one => one.partition === partition).offset) }
 }
 
-async function invoice({ topic, partition, message: { key, value, offset } }) {
-  const producer = await producerOf(topic, partition)
+async function writeInvoice({ topic, partition, message: { key, value, offset } }) {
+  if (!writers.has(partition)) writers.set(partition, await createWriter(topic, partition))
+  const writer = writers.get(partition)
+  if (BigInt(offset) < writer.firstUndone) return
   const offsets = [{ topic, partitions: [{ partition, offset: String(BigInt(offset) + 1n) }] }]
-  const transaction = await producer.transaction()
-  try {
-    await transaction.send({ topic: 'invoices', messages: [{ key, value }] })
-    await transaction.sendOffsets({ consumerGroupId: GROUP, topics: offsets })
-    await transaction.commit()
-  } catch (error) {
-    console.error(error)
-    // The next process begins after the last commit, with producers that end this transaction.
-    process.exit(1)
-  }
+  const transaction = await writer.producer.transaction()
+  // Without a key, kafkajs would choose another partition when it repeats the send.
+  await transaction.send({ topic: 'invoices', messages: [{ key: key ?? offset, value }] })
+  await transaction.sendOffsets({ consumerGroupId: GROUP, topics: offsets })
+  await transaction.commit()
+  writer.firstUndone = BigInt(offset) + 1n
+}
+
+/** The next process begins after the last commit, with producers that end an open transaction. */
+function fail(error) {
+  console.error(error)
+  process.exit(1)
 }
 
 async function main() {
+  await admin.connect()
   await consumer.connect()
   await consumer.subscribe({ topic: 'orders', fromBeginning: true })
-  await consumer.run({ autoCommit: false, eachMessage: invoice })
+  await consumer.run({ autoCommit: false, eachMessage: order => writeInvoice(order).catch(fail) })
 }
 
 process.on('SIGTERM', async () => {
   await consumer.disconnect()
-  for (const producer of producers.values()) await (await producer).disconnect()
+  for (const { producer } of writers.values()) await producer.disconnect()
   process.exit(0)
 })
 
-main().catch(error => {
-  console.error(error)
-  process.exit(1)
-})
+main().catch(fail)
