@@ -38,6 +38,8 @@ export interface LoaderOptions {
   readonly builtin: (name: string) => unknown
   /** Files of modules that replace others, by the names of these. */
   readonly standIns: ReadonlyMap<string, string>
+  /** Exports of packages that the simulation replaces itself, by their names. */
+  readonly replaced?: ReadonlyMap<string, () => unknown>
 }
 
 export class ModuleLoader {
@@ -83,6 +85,8 @@ export class ModuleLoader {
     const standIn = standIns.get(id) ?? standIns.get(id.replace(/^node:/, ''))
     // A stand-in may load the module that it replaces.
     if (standIn !== undefined && standIn !== from) return this.at(standIn, parent)
+    const exports = this.options.replaced?.get(id)
+    if (exports !== undefined) return { exports }
     if (isBuiltin(id)) {
       const name = id.replace(/^node:/, '')
       return { exports: () => builtin(name) }
@@ -222,7 +226,7 @@ function withStack(error: NodeJS.ErrnoException & { readonly requireStack?: stri
 const searched = new Map<string, readonly string[]>()
 
 /** `module.paths` */
-function modulePaths(folder: string): string[] {
+export function modulePaths(folder: string): string[] {
   let paths = searched.get(folder)
   if (paths === undefined) {
     const parent = dirname(folder)

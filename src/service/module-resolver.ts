@@ -4,7 +4,7 @@
  */
 import { realpathSync, statSync } from 'node:fs'
 import { builtinModules, createRequire } from 'node:module'
-import { dirname, extname, isAbsolute, join, relative, resolve } from 'node:path'
+import { dirname, extname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { codedError, exportedFile, importedName, type Kind, type Package, Packages } from './module-packages.ts'
 import { settingsOf } from './module-settings.ts'
@@ -107,7 +107,8 @@ export class ModuleResolver {
         const one = this.packages.at(place)
         if (one?.exports !== undefined && one.exports !== null) return this.exported(one, rest, kind, from)
         const found = this.fileAt(join(place, rest), kind === 'require' || rest === '' || TYPED.test(from), false)
-        if (found !== undefined) return found
+        const source = found ?? this.unbuilt(place, rest === '' ? (one?.main ?? 'dist/index.js') : rest)
+        if (source !== undefined) return source
         if (kind === 'import') throw this.notFound(join(place, rest), id, from)
       }
       if (folder === dirname(folder)) break
@@ -118,7 +119,18 @@ export class ModuleResolver {
   }
 
   private exported(one: Package, rest: string, kind: Kind, from: string): string | undefined {
-    return this.fileAt(exportedFile(one, rest === '' ? '.' : `./${rest}`, kind, from), false, true)
+    const file = exportedFile(one, rest === '' ? '.' : `./${rest}`, kind, from)
+    return this.fileAt(file, false, true) ?? this.unbuilt(one.folder, relative(one.folder, file))
+  }
+
+  /** A package of a workspace that is not built yet: the source of one of its files, `src/a.ts` for `dist/a.js`. */
+  private unbuilt(link: string, built: string): string | undefined {
+    const folder = realpathSync(link)
+    if (folder.split(sep).includes('node_modules')) return undefined
+    const { outDir = 'dist', rootDir = 'src' } = settingsOf(folder)
+    const path = relative(join(folder, outDir), join(folder, built))
+    if (path.startsWith('..')) return undefined
+    return this.fileAt(join(folder, rootDir, path), true, true) ?? this.fileAt(join(folder, path), true, true)
   }
 
   /** @param isLoose extensions may be missing, and a folder stands for its main file */

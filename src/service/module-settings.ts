@@ -8,6 +8,8 @@ interface CompilerOptions {
   readonly baseUrl?: string
   readonly paths?: Readonly<Record<string, readonly string[]>>
   readonly target?: string
+  readonly outDir?: string
+  readonly rootDir?: string
   readonly useDefineForClassFields?: boolean
 }
 
@@ -17,6 +19,9 @@ export interface Settings {
   /** Names, with at most one `*`, and the paths that they stand for. */
   readonly paths: readonly (readonly [string, readonly string[]])[]
   readonly definesFields: boolean
+  /** Folders of the built files and of their sources, relative to a package. */
+  readonly outDir?: string | undefined
+  readonly rootDir?: string | undefined
 }
 
 const WITHOUT_FILE: Settings = { baseUrl: undefined, paths: [], definesFields: true }
@@ -36,8 +41,11 @@ export function settingsOf(folder: string): Settings {
   return found
 }
 
-function settingsFrom({ baseUrl, paths = {}, target = 'es5', useDefineForClassFields }: CompilerOptions): Settings {
+function settingsFrom(options: CompilerOptions): Settings {
+  const { baseUrl, paths = {}, target = 'es5', useDefineForClassFields, outDir, rootDir } = options
   return {
+    outDir,
+    rootDir,
     baseUrl,
     paths: Object.entries(paths),
     definesFields: useDefineForClassFields ?? /^es(?:next|20(?:2[2-9]|[3-9]\d))$/i.test(target),

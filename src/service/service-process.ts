@@ -4,7 +4,8 @@
  */
 import { builtinsOf } from './node/builtins.ts'
 import { globalsOf } from './node/globals.ts'
-import { partsOf } from './node/parts.ts'
+import { threadStreamOf } from './node/log-thread.ts'
+import { lazy, partsOf } from './node/parts.ts'
 import type { ProcessOptions } from './node/process.ts'
 import { scopeOf } from './node/scope.ts'
 import { Life, type Surroundings } from './life.ts'
@@ -40,6 +41,7 @@ export function startService(surroundings: Surroundings, options: ServiceOptions
     globals: names.map(name => scope[name]),
     builtin,
     standIns: options.standIns ?? new Map(),
+    replaced: new Map([['thread-stream', lazy(() => threadStreamOf(parts.output))]]),
   })
   // In an event of its own: promise jobs of services that start together would all run as those of the last one.
   life.later(() => {

@@ -1,7 +1,7 @@
 /** What a service writes to its standard output and error: whole lines become log lines of the trial. */
 import * as realConsole from 'node:console'
 import { Readable, Writable } from 'node:stream'
-import { format, inspect } from 'node:util'
+import { format, inspect, stripVTControlCharacters } from 'node:util'
 import type { Life } from '../life.ts'
 import type { clocksOf } from './clock.ts'
 
@@ -42,7 +42,8 @@ export class OutputStream extends Writable {
     if (life.isOver) return
     const lines = (this.rest + text).split('\n')
     this.rest = lines.pop()!
-    for (const line of lines) life.surroundings.wrote(line)
+    // NestJS and others colour their lines also where there is no terminal.
+    for (const line of lines) life.surroundings.wrote(line.includes('\u001B') ? stripVTControlCharacters(line) : line)
   }
 }
 

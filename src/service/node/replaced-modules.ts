@@ -7,7 +7,7 @@ import * as realUtil from 'node:util'
 import * as realWorkers from 'node:worker_threads'
 import { sep } from 'node:path'
 import type { Life } from '../life.ts'
-import type { ModuleLoader } from '../module-loader.ts'
+import { type ModuleLoader, modulePaths } from '../module-loader.ts'
 import { monitorEventLoopDelay, SilentObserver } from './clock.ts'
 import { cryptoOf } from './crypto.ts'
 import { dnsOf } from './net/dns.ts'
@@ -122,6 +122,7 @@ function moduleOf(loader: ModuleLoader): object {
     _cache: loader.cache,
     _extensions: loader.extensions,
     _load: (id: string, parent?: object) => near(parent)(id),
+    _nodeModulePaths: (folder: string) => modulePaths(folder),
     _resolveFilename: (id: string, parent?: object) => near(parent).resolve(id),
     enableCompileCache: () => ({ status: 3 }),
     findSourceMap: () => undefined,

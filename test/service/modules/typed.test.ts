@@ -1,4 +1,5 @@
 /** TypeScript runs without being compiled, as runners of TypeScript do it. */
+import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { Host, project } from './project.ts'
@@ -126,3 +127,17 @@ it('a stand-in replaces a module, and may load it', async () => {
   expect(await host.run(join(folder, 'main.mjs'), standIns)).toEqual(['not real 1 none'])
   expect(await host.run(join(folder, 'main.mjs'), standIns)).toEqual(['not real 1 none'])
 })
+
+it.each([{ main: 'lib/index.js' }, { exports: './lib/index.js' }])(
+  'runs the sources of a package of the workspace that is not built, with %j',
+  async manifest => {
+    const folder = project({
+      'main.ts': `import { topic } from 'events-of-shop'; print(topic)`,
+      'events/package.json': JSON.stringify(manifest),
+      'events/tsconfig.json': JSON.stringify({ compilerOptions: { outDir: './lib' } }),
+      'events/src/index.ts': `export const topic: string = 'orders'`,
+    })
+    symlinkSync(join(folder, 'events'), join(folder, 'node_modules', 'events-of-shop'))
+    expect(await new Host().run(join(folder, 'main.ts'))).toEqual(['orders'])
+  },
+)

@@ -247,3 +247,11 @@ new Promise(done => socket.once('data', done)).then(async answer => {
   await run()
   expect([lines['client'], end('client')]).toEqual([['answer'], 'exit code 0'])
 })
+
+it('finds a package from another folder, as resolve-from does for the command of knex', async () => {
+  const lines = await output(`
+    const Module = require('module')
+    const paths = Module._nodeModulePaths(__dirname)
+    print(paths[0] === __dirname + '/node_modules', Module._resolveFilename('pg', { filename: __filename, paths }) === require.resolve('pg'))`)
+  expect(lines).toEqual(['true true'])
+})
