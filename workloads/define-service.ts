@@ -36,7 +36,8 @@ export function defineService(definition: ServiceDefinition): Workload {
   checkServiceDefinition(definition, folder)
   const { name, feeds } = definition
   const programs = programsOf(definition, FEEDERS)
-  const postgres = definition.postgres === undefined ? undefined : new PostgresHost(definition.postgres, folder)
+  const postgres =
+    definition.postgres === undefined ? undefined : new PostgresHost(definition.postgres, definition, folder)
   const entries = new Map(programs.map(program => [program.name, resolve(folder, program.definition.entry)]))
   const codecs = readableCodecs([...entries.values()])
   const payload: PayloadOf = (id, key, size) => {
@@ -105,6 +106,7 @@ function runProgram(
   return runService(context, {
     name: program.name,
     ...startOptions(program.definition, folder, brokers, definition.postgres !== undefined),
+    root: folder,
     hosts: new HostNames(programs),
     feeders: feederHosts(FEEDERS),
     standIns: new Map(Object.entries(definition.standIns ?? {}).map(([id, path]) => [id, resolve(folder, path)])),
@@ -146,6 +148,7 @@ function draw(
     server: OUTSIDE_CLIENT_SETTINGS,
     services: starts.map(({ client }) => client),
     ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
-    settleMs: 120_000,
+    // A rebalance may wait for one dead member to join, and then for another to assign the partitions.
+    settleMs: 200_000,
   }))
 }

@@ -1,7 +1,8 @@
 /** A PostgreSQL with the tables of one workload. Each trial begins with the same content. */
+import { EXTENSIONS } from './extensions.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import type { Outside, PostgresProcess } from './process.ts'
-import { Processes, type ProcessesState } from './processes.ts'
+import { Processes, type ProcessesState, standingStill } from './processes.ts'
 import { queryMessage } from './protocol.ts'
 import { type PostgresRow, type PostgresValue, rowsOf, statementMessages } from './rows.ts'
 import { Statements } from './statements.ts'
@@ -10,12 +11,22 @@ import { CREATED_MS } from './data-directory.ts'
 /** How many transactions can be open at once. */
 export const MOST_TRANSACTIONS = 6
 
-let started: Promise<{ readonly processes: Processes; readonly empty: ProcessesState }> | undefined
+type Started = Promise<{ readonly processes: Processes; readonly empty: ProcessesState }>
 
-/** Starts PostgreSQL when the first workload needs it. All workloads of this process use the same one, in turn. */
-async function startOnce(pglite: PglitePackage): NonNullable<typeof started> {
-  const processes = await Processes.start(pglite, MOST_TRANSACTIONS + 1)
-  return { processes, empty: processes.take() }
+/** By the names of the extensions. */
+const started = new Map<string, Started>()
+
+/** Starts PostgreSQL when the first workload needs it. Workloads with the same extensions use the same one, in turn. */
+function startOnce(pglite: PglitePackage, wanted: readonly string[]): Started {
+  const extensions = EXTENSIONS.filter(name => wanted.includes(name))
+  const known =
+    started.get(extensions.join()) ??
+    Processes.start(pglite, MOST_TRANSACTIONS + 1, extensions).then(processes => ({
+      processes,
+      empty: processes.take(),
+    }))
+  started.set(extensions.join(), known)
+  return known
 }
 
 /** After all times for which PostgreSQL can have asked, also in a simulation. */
@@ -27,10 +38,10 @@ function run(
   processes: Processes,
   messages: Uint8Array,
   process = processes.all.at(-1)!,
-  nowMs = CREATED_MS,
+  outside = betweenTrials,
 ): Uint8Array {
   processes.use(process)
-  process.outside = { ...betweenTrials, clock: () => nowMs }
+  process.outside = outside
   return process.handleAtOnce(messages)
 }
 
@@ -58,6 +69,8 @@ export class PostgresDatabase {
   /** Wall clock of the server when it ran the latest statement, for queries of the harness. */
   nowMs = CREATED_MS
   private migrated: ProcessesState
+  /** Rows that migrations insert may have random keys, which must differ. */
+  private readonly whileMigrating = standingStill()
 
   private constructor(processes: Processes, empty: ProcessesState) {
     this.processes = processes
@@ -74,8 +87,9 @@ export class PostgresDatabase {
   static async create(
     pglite: PglitePackage,
     migrate: (database: PostgresDatabase) => Promise<void>,
+    extensions: readonly string[] = [],
   ): Promise<PostgresDatabase> {
-    const { processes, empty } = await (started ??= startOnce(pglite))
+    const { processes, empty } = await startOnce(pglite, extensions)
     const database = new PostgresDatabase(processes, empty)
     database.reset()
     await migrate(database)
@@ -85,7 +99,7 @@ export class PostgresDatabase {
 
   /** Runs SQL with any number of statements. @throws PostgresError */
   execute(sql: string): void {
-    rowsOf(run(this.processes, queryMessage(sql)))
+    rowsOf(run(this.processes, queryMessage(sql), undefined, this.whileMigrating))
   }
 
   /** Lets every trial begin with the present content. */
@@ -111,7 +125,7 @@ export class PostgresDatabase {
   /** Queries the present content, outside of virtual time. @throws PostgresError */
   query(sql: string, values: readonly PostgresValue[] = []): readonly PostgresRow[] {
     const { processes, nowMs } = this
-    return rowsOf(run(processes, statementMessages(sql, values), processes.all.at(-1)!, nowMs))
+    return rowsOf(run(processes, statementMessages(sql, values), undefined, { ...betweenTrials, clock: () => nowMs }))
   }
 
   /** All tables that are not PostgreSQL's own. */

@@ -17,6 +17,8 @@ const TRIED = '0.6.3'
 /** The options of `PGlite.create` that are used here. */
 export interface PgliteOptions {
   readonly fs?: object
+  /** Archives with the files of extensions. */
+  readonly extensions?: Readonly<Record<string, URL>>
   readonly pgliteWasmModule?: Program
   readonly initDbStartParams?: readonly string[]
   readonly startParams?: readonly string[]

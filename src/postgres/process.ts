@@ -4,6 +4,7 @@
  */
 import { invariant } from '../base/assert.ts'
 import type { EngineImports, EngineModule, EngineOptions, FileSystem, ImportedFunction } from './engine-module.ts'
+import { archivesOf } from './extensions.ts'
 import type { Pglite, PglitePackage } from './pglite-package.ts'
 import { type Instance, type Memory, type Program, webAssembly } from './web-assembly.ts'
 
@@ -28,6 +29,7 @@ export interface BootOptions {
   readonly pglite: PglitePackage
   readonly program: Program
   readonly settings: readonly string[]
+  readonly extensions: readonly string[]
   /** Address of the table of signal handlers. */
   readonly signalHandlers: number
   /** Puts the data directory into the file system of the process. */
@@ -63,9 +65,10 @@ export class PostgresProcess {
 
   static async start(options: BootOptions): Promise<PostgresProcess> {
     const process = new PostgresProcess(options)
-    const { pglite, program, settings, prepareFiles } = options
+    const { pglite, program, settings, extensions, prepareFiles } = options
     process.pglite = await pglite.PGlite.create({
       pgliteWasmModule: program,
+      extensions: archivesOf(pglite, extensions),
       startParams: [...pglite.PGlite.defaultStartParams, ...settings.flatMap(setting => ['-c', setting])],
       fs: {
         init: async (_pglite: unknown, given: EngineOptions) => ({

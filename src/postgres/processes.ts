@@ -11,7 +11,7 @@ import { type FileImage, FileImages, restoreStreams, type StreamImage, takeStrea
 import { carry, MemoryCopy, others, type Range } from './memory-copies.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import { queryMessage } from './protocol.ts'
-import { type Outside, PostgresProcess } from './process.ts'
+import { type BootOptions, type Outside, PostgresProcess } from './process.ts'
 import { signalHandlersOf, withWaitHook } from './wait-hook.ts'
 import { webAssembly } from './web-assembly.ts'
 
@@ -33,7 +33,8 @@ const SEGMENT = 679_834_894
 const CONTROL = 0x9a50_3d32
 const CONTROL_SIZE = 8_192
 
-const standingStill = (): Outside => {
+/** A clock that stands still, and random bytes that are the same each time. */
+export const standingStill = (): Outside => {
   let state = 1
   return {
     clock: () => CREATED_MS,
@@ -69,12 +70,12 @@ export class Processes {
   /** Its memory holds the present shared memory. */
   private current!: PostgresProcess
 
-  static async start(pglite: PglitePackage, count: number): Promise<Processes> {
+  static async start(pglite: PglitePackage, count: number, extensions: readonly string[]): Promise<Processes> {
     const processes = new Processes()
     const bytes = readFileSync(join(pglite.folder, 'pglite.wasm'))
     const program = await webAssembly.compile(withWaitHook(bytes))
     const data = await dataDirectory(pglite, program)
-    const common = { pglite, program, settings: SETTINGS, signalHandlers: signalHandlersOf(bytes) }
+    const common = { pglite, program, settings: SETTINGS, extensions, signalHandlers: signalHandlersOf(bytes) }
     let readings = 0
     const first = await PostgresProcess.start({
       ...common,
@@ -86,7 +87,7 @@ export class Processes {
         processes.giveId(process)
       },
     })
-    processes.add(first)
+    processes.add(first, extensions)
     processes.shared = findShared(first)
     processes.files = new FileImages(first.files, DATA_DIRECTORY)
     while (processes.all.length < count) await processes.startNext(common, readings)
@@ -97,10 +98,7 @@ export class Processes {
    * Starts a further process. It creates shared memory of its own, which is exchanged for the present one before the
    * process registers there: between the two it reads the clock for the last time.
    */
-  private async startNext(
-    common: Pick<Parameters<typeof PostgresProcess.start>[0], 'pglite' | 'program' | 'settings' | 'signalHandlers'>,
-    readings: number,
-  ): Promise<void> {
+  private async startNext(common: Omit<BootOptions, 'outside' | 'prepareFiles'>, readings: number): Promise<void> {
     const { current, shared, files } = this
     current.handle(queryMessage('checkpoint'))
     let seen = 0
@@ -117,12 +115,12 @@ export class Processes {
         carry(current.memory, process.memory, shared)
       },
     })
-    this.add(next)
+    this.add(next, common.extensions)
   }
 
-  private add(process: PostgresProcess): void {
+  private add(process: PostgresProcess, extensions: readonly string[]): void {
     // A library that is loaded later would be missing in restored memory.
-    for (const library of LIBRARIES) process.handle(queryMessage(`load '${library}'`))
+    for (const library of [...LIBRARIES, ...extensions]) process.handle(queryMessage(`load '${library}'`))
     this.all.push(process)
     this.current = process
   }

@@ -2,10 +2,11 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, vi } from 'vitest'
 import { PACKAGE } from '../../src/base/package-folder.ts'
 import { PostgresDatabase } from '../../src/postgres/database.ts'
 import { loadPglite } from '../../src/postgres/pglite-package.ts'
+import { PostgresHost } from '../../workloads/services/postgres-host.ts'
 import { readMigrations } from '../../workloads/services/postgres-migrations.ts'
 import { runMigrationProgram } from '../../workloads/services/postgres-program.ts'
 import { startOptions } from '../../workloads/services/programs.ts'
@@ -32,6 +33,39 @@ describe('migrations', () => {
     expect(() => readMigrations(folder, 'missing.sql')).toThrow('there is no migration at missing.sql')
     expect(() => readMigrations(folder, 'empty')).toThrow('there are no files with SQL in empty')
   })
+
+  it('can be the command of a package', () => {
+    expect(readMigrations(folder, { entry: 'pg/lib/index.js', args: ['up'] })).toEqual([
+      { name: 'pg/lib/index.js up', program: join(folder, 'node_modules/pg/lib/index.js'), args: ['up'] },
+    ])
+    expect(() => readMigrations(folder, { entry: 'knex/cli.js' })).toThrow('there is no program at knex/cli.js')
+  })
+
+  it('create extensions and rows with random keys, and programs get what the service gets', async () => {
+    writeFileSync(
+      join(folder, 'seed.cjs'),
+      `const client = new (require('pg').Client)(process.env.OWN_URL)
+      const name = process.argv[2] + ' in ' + require('path').basename(process.cwd())
+      client.connect().then(() => client.query('create extension citext'))
+        .then(() => client.query('insert into plans (name) values ($1)', [name])).then(() => client.end())`,
+    )
+    const migrations = [
+      'create extension "uuid-ossp"; create table plans (id uuid primary key default uuid_generate_v4(), name text)',
+      "insert into plans (name) values ('free')",
+      "insert into plans (name) values ('paid')",
+      { entry: 'seed.cjs', args: ['seeded'] },
+    ]
+    const service = { entry: 'main.js', cwd: 'sql', env: { OWN_URL: '{postgres}' } }
+    const create = vi.spyOn(PostgresDatabase, 'create')
+    await new PostgresHost({ migrations, extensions: ['citext'] }, service, folder).prepare()
+    const database = await (create.mock.results[0]!.value as Promise<PostgresDatabase>)
+    create.mockRestore()
+    database.reset()
+    expect(database.query("select name from plans where name::citext <> 'FREE'::citext order by 1")).toEqual([
+      { name: 'paid' },
+      { name: 'seeded in sql' },
+    ])
+  }, 120_000)
 
   it('can be a program, and its tables are there in each trial', async () => {
     const write = (name: string, statement: string): ReturnType<typeof startOptions> => {

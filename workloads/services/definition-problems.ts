@@ -5,12 +5,13 @@ import { GUARANTEES } from '../../checkers/guarantees.ts'
 import { closest } from '../../src/base/closest.ts'
 import { shownValue as shown } from '../../src/base/shown-value.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
+import { EXTENSIONS } from '../../src/postgres/extensions.ts'
 import { checkName, checkRecordCount, checkTopics, isCount, type Refuse } from '../scripts/definition-problems.ts'
 import { thrownAt } from '../scripts/thrown-at.ts'
-import type { FedTopicDefinition, ProgramDefinition, ServiceDefinition } from './definition.ts'
+import type { FedTopicDefinition, PostgresDefinition, ProgramDefinition, ServiceDefinition } from './definition.ts'
 import { FIRST_ID, idsIn } from './traces.ts'
 
-const PROGRAM_FIELDS = ['entry', 'args', 'env', 'instances', 'restart']
+const PROGRAM_FIELDS = ['entry', 'args', 'cwd', 'env', 'instances', 'restart']
 const FIELDS = [
   'name',
   'describes',
@@ -74,6 +75,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   for (const topic of feeds) checkValue(topic, refuse)
   if (records !== undefined) checkRecordCount(records, refuse)
   checkStandIns(standIns, folder, refuse)
+  if (definition.postgres !== undefined && definition.postgres !== true) checkPostgres(definition.postgres, refuse)
   if (check !== undefined && typeof check !== 'function')
     refuse(`has a check that is ${shown(check)}`, '`check` is a function that yields findings')
   const guarantees = GUARANTEES.map(({ id }) => id as string)
@@ -110,7 +112,7 @@ function checkFields(value: unknown, known: readonly string[], place: string, re
 }
 
 function checkProgram(program: ProgramDefinition, folder: string, place: string, refuse: Refuse): void {
-  const { entry, args = [], env = {}, instances = 1, restart = 'always' } = program
+  const { entry, args = [], cwd = '.', env = {}, instances = 1, restart = 'always' } = program
   if (typeof entry !== 'string' || entry === '')
     refuse(`has no entry${place}`, "name the file that `node` starts: entry: './src/main.js'")
   if (!existsSync(resolve(folder, entry)))
@@ -120,6 +122,8 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
     )
   if (!Array.isArray(args) || !args.every(arg => typeof arg === 'string'))
     refuse(`has args: ${shown(args)}${place}`, "a list of texts, such as ['--verbose']")
+  if (typeof cwd !== 'string' || !existsSync(resolve(folder, cwd)))
+    refuse(`has cwd: ${shown(cwd)}${place}`, 'a folder that exists; the path begins at the folder of the config file')
   const wrong = Object.entries(env ?? {}).find(([, value]) => typeof value !== 'string')
   if (typeof env !== 'object' || env === null || wrong !== undefined)
     refuse(
@@ -129,6 +133,20 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
   if (!isCount(instances, 1, MOST_INSTANCES))
     refuse(`has instances: ${shown(instances)}${place}`, `a whole number from 1 to ${MOST_INSTANCES}`)
   if (!RESTARTS.includes(restart)) refuse(`has restart: ${shown(restart)}${place}`, `one of: ${RESTARTS.join(', ')}`)
+}
+
+function checkPostgres(postgres: PostgresDefinition, refuse: Refuse): void {
+  checkFields(postgres, ['migrations', 'extensions'], ' in `postgres`', refuse)
+  const { migrations = [], extensions = [] } = postgres
+  for (const one of [migrations].flat()) {
+    if (typeof one === 'string') continue
+    checkFields(one, ['entry', 'args'], ' in `migrations`', refuse)
+    const { entry, args = [] } = one
+    if (!Array.isArray(args) || [entry, ...args].some(word => typeof word !== 'string'))
+      refuse(`has the migration ${shown(one)}`, "a command is { entry: 'knex/bin/cli.js', args: ['migrate:latest'] }")
+  }
+  const wrong = Array.isArray(extensions) ? extensions.find(name => !EXTENSIONS.includes(name)) : extensions
+  if (wrong !== undefined) refuse(`has extensions with ${shown(wrong)}`, `a list of: ${EXTENSIONS.join(', ')}`)
 }
 
 function checkStandIns(standIns: unknown, folder: string, refuse: Refuse): void {

@@ -8,6 +8,8 @@ export interface ProgramDefinition {
   /** The file that `node` starts, relative to the file of the definition: JavaScript or TypeScript. */
   readonly entry: string
   readonly args?: readonly string[]
+  /** The folder in which the process starts; default: that of the file of the definition. */
+  readonly cwd?: string
   /**
    * Environment variables. `{kafka}` stands for the addresses of the brokers, and `{postgres}` for the URL of the
    * database. Default: KAFKA_BROKERS and DATABASE_URL with these.
@@ -28,12 +30,21 @@ export interface FedTopicDefinition extends UserTopic {
   readonly value?: (id: number, key: string | null) => string
 }
 
+/** A program with arguments that migrates the database, such as the command of knex. */
+export interface MigrationCommand {
+  /** A file relative to the file of the definition, or one of a package: `knex/bin/cli.js`. */
+  readonly entry: string
+  readonly args?: readonly string[]
+}
+
 export interface PostgresDefinition {
   /**
    * Creates the tables, once for all trials: SQL, or files with SQL or programs for Node, relative to the file of the
-   * definition. A folder stands for its files, by name.
+   * definition. A folder stands for its files, by name. Programs get `env` and `cwd` of the service.
    */
-  readonly migrations?: string | readonly string[]
+  readonly migrations?: string | MigrationCommand | readonly (string | MigrationCommand)[]
+  /** Extensions that programs create, such as `uuid-ossp`. Those in files with SQL need not be named. */
+  readonly extensions?: readonly string[]
 }
 
 export interface ServiceDefinition extends ProgramDefinition {

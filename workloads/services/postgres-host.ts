@@ -7,8 +7,8 @@ import { PostgresError } from '../../src/postgres/rows.ts'
 import { PostgresServer } from '../../src/postgres/server.ts'
 import type { ClientContext } from '../contract.ts'
 import { consumerSpec } from '../draft-parts.ts'
-import type { PostgresDefinition } from './definition.ts'
-import { readMigrations } from './postgres-migrations.ts'
+import type { PostgresDefinition, ProgramDefinition } from './definition.ts'
+import { EXTENSIONS, extensionsIn, readMigrations } from './postgres-migrations.ts'
 import { runMigrationProgram } from './postgres-program.ts'
 import { startOptions } from './programs.ts'
 import { ServiceTraffic } from './service-traffic.ts'
@@ -20,12 +20,14 @@ const DATABASE = 'postgres'
 
 export class PostgresHost {
   private readonly definition: PostgresDefinition
+  private readonly service: ProgramDefinition
   private readonly folder: string
   private database: Promise<PostgresDatabase> | undefined = undefined
   private loaded: PostgresDatabase | undefined = undefined
 
   /** `folder`: that of the file with the definition. */
-  constructor(definition: PostgresDefinition | true, folder: string) {
+  constructor(definition: PostgresDefinition | true, service: ProgramDefinition, folder: string) {
+    this.service = service
     this.definition = definition === true ? {} : definition
     this.folder = folder
   }
@@ -68,17 +70,21 @@ export class PostgresHost {
   }
 
   private async create(): Promise<PostgresDatabase> {
-    const { folder } = this
-    const migrations = readMigrations(folder, this.definition.migrations ?? [])
-    return PostgresDatabase.create(await loadPglite(folder), async database => {
+    const { folder, definition } = this
+    // Programs may check all variables of the service, also those that name brokers.
+    const options = startOptions(this.service, folder, ['broker-1'], true)
+    const migrations = readMigrations(folder, definition.migrations, options.folder)
+    const inSql = migrations.flatMap(migration => ('sql' in migration ? extensionsIn(migration.sql) : []))
+    const migrate = async (database: PostgresDatabase): Promise<void> => {
       for (const migration of migrations) {
         if ('sql' in migration) apply(database, migration)
         else {
-          const options = startOptions({ entry: migration.program }, folder, [], true)
-          await runMigrationProgram(database, migration.name, options)
+          const { name, program, args = [] } = migration
+          await runMigrationProgram(database, name, { ...options, entry: program, args })
         }
       }
-    })
+    }
+    return PostgresDatabase.create(await loadPglite(folder), migrate, [...(definition.extensions ?? []), ...inSql])
   }
 }
 
@@ -87,7 +93,10 @@ function apply(database: PostgresDatabase, { name, sql }: { readonly name: strin
     database.execute(sql)
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error
-    throw new TrialError('config', `PostgreSQL refused ${name}: ${error.message}`, 'see `migrations` of `postgres`')
+    const hint = /^extension .* is not available/.test(error.message)
+      ? `a trial has these extensions: ${EXTENSIONS.join(', ')}`
+      : 'see `migrations` of `postgres`'
+    throw new TrialError('config', `PostgreSQL refused ${name}: ${error.message}`, hint)
   }
 }
 

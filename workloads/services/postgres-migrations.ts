@@ -1,19 +1,34 @@
 /** Finds the migrations of a service: SQL as text, in files, or in folders of files; and programs for Node. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join, relative, resolve } from 'node:path'
 import { TrialError } from '../../src/base/trial-error.ts'
+import type { MigrationCommand, PostgresDefinition } from './definition.ts'
 
 /** `name`: for error messages. */
 export type Migration =
   | { readonly name: string; readonly sql: string }
   /** A file that Node runs. */
-  | { readonly name: string; readonly program: string }
+  | { readonly name: string; readonly program: string; readonly args?: readonly string[] }
+
+export { EXTENSIONS } from '../../src/postgres/extensions.ts'
+
+/** The extensions that SQL creates, also within the text of a program; with those that a trial does not have. */
+export const extensionsIn = (text: string): readonly string[] =>
+  [...text.matchAll(/create\s+extension\s+(?:if\s+not\s+exists\s+)?\\?"?(\w[\w-]*)/gi)].map(([, name]) =>
+    name!.toLowerCase(),
+  )
 
 const PROGRAM = /\.[cm]?[jt]s$/
 
-/** @param folder paths are relative to it @throws TrialError('config') for a file that is not there */
-export function readMigrations(folder: string, given: string | readonly string[]): Migration[] {
-  return [given].flat().flatMap((one, index) => {
+/**
+ * @param folder paths are relative to it
+ * @param cwd from where packages are looked for
+ * @throws TrialError('config') for a file that is not there
+ */
+export function readMigrations(folder: string, given: PostgresDefinition['migrations'], cwd = folder): Migration[] {
+  return [given ?? []].flat().flatMap((one, index) => {
+    if (typeof one !== 'string') return commandOf(one, folder, cwd)
     const path = resolve(folder, one)
     if (!/[\0\n]/.test(one) && existsSync(path)) return migrationsAt(folder, path)
     if (/\s/.test(one.trim())) return [{ name: `migration ${index + 1}`, sql: one }]
@@ -25,6 +40,18 @@ export function readMigrations(folder: string, given: string | readonly string[]
   })
 }
 
+function commandOf({ entry, args = [] }: MigrationCommand, folder: string, cwd: string): Migration {
+  // Not by `require.resolve`: `exports` of a package often hide its command.
+  const packages = createRequire(join(cwd, 'package.json')).resolve.paths('package') ?? []
+  const program = [folder, ...packages].map(place => resolve(place, entry)).find(path => existsSync(path))
+  if (program !== undefined) return { name: [entry, ...args].join(' '), program, args }
+  throw new TrialError(
+    'config',
+    `there is no program at ${entry} to run the migrations`,
+    'install its package, or give a path relative to the file of the definition',
+  )
+}
+
 function migrationsAt(folder: string, path: string): Migration[] {
   const name = relative(folder, path)
   if (!statSync(path).isDirectory())
@@ -34,7 +61,8 @@ function migrationsAt(folder: string, path: string): Migration[] {
   throw new TrialError(
     'config',
     `there are no files with SQL in ${name}`,
-    'when a program runs your migrations, name its file in `migrations` of `postgres`, such as migrate.js',
+    'when a program runs your migrations, name its file in `migrations` of `postgres`, such as migrate.js, or ' +
+      "its command: { entry: 'knex/bin/cli.js', args: ['migrate:latest'] }",
   )
 }
 

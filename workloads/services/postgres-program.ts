@@ -10,7 +10,10 @@ import type { StartOptions } from './programs.ts'
 const DATABASE = 'postgres'
 const PROGRAM = 'migrations'
 const LONGEST_US = 600_000_000
-const SHOWN_LINES = 5
+const SHOWN_LINES = 8
+
+/** The calls of a stack would push out the line that says what happened. */
+const isNoCall = (line: string): boolean => !/^\s+at /.test(line)
 
 /** @throws TrialError('config') when the program fails */
 export async function runMigrationProgram(
@@ -45,7 +48,7 @@ export async function runMigrationProgram(
         hold: work => simulation.edge.hold(work),
         route: (_host, port) => ({ host: DATABASE, port }),
         followBroker: () => undefined,
-        wrote: line => void lines.push(line),
+        wrote: text => void lines.push(...text.split('\n')),
         ended: reason => void (end = reason),
       },
       options,
@@ -56,7 +59,7 @@ export async function runMigrationProgram(
   throw new TrialError(
     'config',
     `the migration ${name} failed: ${end ?? `it has not ended after ${LONGEST_US / 60_000_000} minutes`}`,
-    lines.length === 0 ? 'it wrote nothing' : `it wrote: ${lines.slice(-SHOWN_LINES).join('\n')}`,
+    lines.length === 0 ? 'it wrote nothing' : `it wrote: ${lines.filter(isNoCall).slice(-SHOWN_LINES).join('\n')}`,
   )
 }
 

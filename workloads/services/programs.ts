@@ -48,7 +48,7 @@ export interface StartOptions {
  * @param hasDatabase whether the trial has a PostgreSQL database
  */
 export function startOptions(
-  { entry, args = [], env = {} }: ProgramDefinition,
+  { entry, args = [], env = {}, cwd = '.' }: ProgramDefinition,
   folder: string,
   brokers: readonly string[],
   hasDatabase: boolean,
@@ -57,7 +57,7 @@ export function startOptions(
   const given = { KAFKA_BROKERS: '{kafka}', ...(hasDatabase ? { DATABASE_URL: '{postgres}' } : {}), ...env }
   return {
     entry: resolve(folder, entry),
-    folder,
+    folder: resolve(folder, cwd),
     args,
     environment: Object.fromEntries(
       Object.entries(given).map(([key, value]) => [

@@ -22,6 +22,8 @@ const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 export interface ServiceProgram extends StartOptions {
   readonly name: string
+  /** Folder of the definition: reports name files relative to it. */
+  readonly root: string
   readonly hosts: HostNames
   /** Machines with the reference producers. */
   readonly feeders: readonly string[]
@@ -36,7 +38,7 @@ export function* runService(context: ClientContext, program: ServiceProgram): Ta
   const traffic = ServiceTraffic.of(outside, logEnds, () => env.now())
   const activity = ServiceActivity.of(outside)
   activity.starts(env.node, program.name, env.now())
-  const observed = observeService(context, program.folder)
+  const observed = observeService(context, program.root)
   const brokers = spec.config.bootstrapServers ?? []
   const life = startService(
     {

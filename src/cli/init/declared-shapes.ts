@@ -40,10 +40,15 @@ export function shapeOfType({ file, node }: Code, values: Values, depth = 0): Sh
     case 'TSTypeAliasDeclaration':
       return of(part(node, 'typeAnnotation'))
     case 'ClassDeclaration':
-      return members(
-        parts(part(node, 'body'), 'body').filter(({ type }) => type === 'ClassProperty'),
-        of,
-      )
+      return objectOf([
+        ...fieldsOf(shapeOfReference({ file, node }, values, depth)),
+        ...fieldsOf(
+          members(
+            parts(part(node, 'body'), 'body').filter(({ type }) => type === 'ClassProperty'),
+            of,
+          ),
+        ),
+      ])
     case 'TSEnumDeclaration':
       return literalOf(part([...parts(node, 'members'), ...parts(part(node, 'body'), 'members')][0], 'initializer'))
     case 'TSTypeReference':
@@ -56,7 +61,7 @@ export function shapeOfType({ file, node }: Code, values: Values, depth = 0): Sh
 }
 
 function shapeOfReference({ file, node }: Code, values: Values, depth: number): Shape {
-  const name = part(node, 'typeName') ?? part(node, 'expression')
+  const name = part(node, 'typeName') ?? part(node, 'expression') ?? part(node, 'superClass')
   const [inner] = parts(part(node, 'typeParameters') ?? part(node, 'typeArguments'), 'params')
   const of = (one: SyntaxNode | undefined): Shape =>
     one === undefined || depth > MOST_DEPTH ? UNKNOWN : shapeOfType({ file, node: one }, values, depth + 1)
@@ -79,9 +84,10 @@ function members(given: readonly SyntaxNode[], of: (node: SyntaxNode | undefined
   return objectOf(
     given.flatMap(member => {
       const name = nameOf(part(member, 'key'))
+      const rules = parts(member, 'decorators').flatMap(one => callsIn(part(one, 'expression')))
       return name === undefined || member['optional'] === true || member['static'] === true
         ? []
-        : [[name, of(part(member, 'typeAnnotation'))] as const]
+        : [[name, narrowed(of(part(member, 'typeAnnotation')), rules)] as const]
     }),
   )
 }
@@ -95,9 +101,33 @@ function literalOf(node: SyntaxNode | undefined): Shape {
     : { kind: 'text' }
 }
 
+/** By the names of rules of Zod, Joi and class-validator, in lower case and without `is`. */
+const FORMATS = [
+  [/^(?:uuid|guid)/, 'uuid'],
+  [/^(?:date|datetime|isodate|isodatetime|isotimestamp|iso8601|datestring)$/, 'date'],
+  [/^email$/, 'email'],
+  [/^ur[li]$/, 'url'],
+] as const
+
+/** A shape with what rules of validation say about it, such as `.min(3)` or `@IsUUID()`. */
+function narrowed(shape: Shape, rules: ReturnType<typeof callsIn>): Shape {
+  if (shape.kind !== 'unknown' && shape.kind !== 'text' && shape.kind !== 'number') return shape
+  const named = (pattern: RegExp) => rules.find(({ name }) => pattern.test(name.toLowerCase().replace(/^is(?!o)/, '')))
+  const format = shape.kind === 'number' ? undefined : FORMATS.find(([pattern]) => named(pattern))
+  if (format !== undefined) return { kind: format[1] }
+  if (shape.kind === 'unknown') return shape
+  const numbers = (pattern: RegExp): readonly number[] =>
+    parts(named(pattern)?.call, 'arguments').flatMap(({ value }) => (typeof value === 'number' ? value : []))
+  const length = numbers(/^length$/)
+  return {
+    kind: shape.kind,
+    least: numbers(/^(?:min|gte|minlength)$/)[0] ?? length[0],
+    most: numbers(/^(?:max|lte|maxlength)$/)[0] ?? length.at(-1),
+  }
+}
+
 const TEXTS = /^(?:string|email|url|cuid2?|nanoid|ulid|base64|char|varchar)$/
 const NUMBERS = /^(?:number|int|integer|int32|bigint|float|float64|positive|nonnegative|num)$/
-const DATES = /^(?:date|datetime|isoDateTime|isoTimestamp)$/
 
 /** A schema such as `z.object({ id: z.number().int(), state: z.enum(['new']) })`. */
 export function shapeOfSchema(code: Code, values: Values, depth = 0): Shape {
@@ -112,15 +142,17 @@ export function shapeOfSchema(code: Code, values: Values, depth = 0): Shape {
   const of = (node: SyntaxNode | undefined): Shape =>
     node === undefined ? UNKNOWN : shapeOfSchema({ file, node }, values, depth + 1)
   const fields = argument(/^(?:object|strictObject|looseObject|extend|Object)$/)
+  const extended = part(part(calls.find(({ name }) => name === 'extend')?.call, 'callee'), 'object')
   if (fields?.type === 'ObjectExpression')
-    return objectOf(
-      parts(fields, 'properties').flatMap(one => {
+    return objectOf([
+      ...fieldsOf(of(extended)),
+      ...parts(fields, 'properties').flatMap(one => {
         const name = nameOf(part(one, 'key'))
         const value = part(one, 'value')
         const isOptional = callsIn(value).some(call => /^(?:optional|nullish|default|Optional)$/.test(call.name))
         return name === undefined || isOptional ? [] : [[name, of(value)] as const]
       }),
-    )
+    ])
   const list = argument(/^(?:array|Array)$/)
   if (list !== undefined) return { kind: 'list', of: of(list) }
   const options = argument(/^(?:enum|nativeEnum|picklist|union|literal|Literal)$/)
@@ -130,9 +162,7 @@ export function shapeOfSchema(code: Code, values: Values, depth = 0): Shape {
     return literalOf(first ?? options)
   }
   const names = calls.map(({ name }) => name.toLowerCase())
-  if (names.some(name => /^(?:uuid|guid)/.test(name))) return { kind: 'uuid' }
-  if (names.some(name => DATES.test(name))) return { kind: 'date' }
-  if (names.some(name => NUMBERS.test(name))) return { kind: 'number' }
+  if (names.some(name => NUMBERS.test(name))) return narrowed({ kind: 'number' }, calls)
   if (names.includes('boolean')) return { kind: 'flag' }
-  return names.some(name => TEXTS.test(name)) ? { kind: 'text' } : UNKNOWN
+  return narrowed(names.some(name => TEXTS.test(name)) ? { kind: 'text' } : UNKNOWN, calls)
 }

@@ -1,4 +1,6 @@
 /** Writes the text of a config file with `defineService`. */
+import { EXTENSIONS } from '../../../workloads/services/postgres-migrations.ts'
+import type { FoundDatabase } from './find-database.ts'
 import { keyText, quoted, recordValue } from './record-value.ts'
 import type { SetVariable } from './service-environment.ts'
 import type { FoundService } from './survey.ts'
@@ -26,6 +28,7 @@ export function draftConfig(
     `name: ${quoted(name)},`,
     `entry: ${quoted(root + entry.file)},`,
     ...(entry.args.length > 0 ? list('args', entry.args.map(quoted), '[]') : []),
+    ...(service.folder === '' ? [] : [`cwd: ${quoted(root + service.folder)},`]),
     ...(environment.length > 0
       ? [
           "// {kafka}: the addresses of the trial's brokers.",
@@ -49,7 +52,7 @@ export function draftConfig(
           '[]',
         )
       : []),
-    ...(database === undefined ? [] : [`postgres: ${migrations(database.migrations, root)},`]),
+    ...(database === undefined ? [] : postgres(database, root)),
     '// Each record must leave one row, record or call that carries its id. A `check` of your own replaces this rule.',
     "// allowed: ['handled-twice'], // if the service may do its work again after a failure",
   ]
@@ -77,10 +80,17 @@ function feed(topic: string, { record, inserted }: FoundService): string {
   return `{\n  name: ${quoted(topic)},\n  value: id =>${body},\n}`
 }
 
-function migrations(paths: readonly string[], root: string): string {
-  if (paths.length === 0) return 'true'
-  const named = paths.map(path => quoted(root + path))
-  return `{ migrations: ${named.length === 1 ? named[0] : `[${named.join(', ')}]`} }`
+function postgres({ migrations, command, extensions }: FoundDatabase, root: string): readonly string[] {
+  const listed = (texts: readonly string[]): string => `[${texts.map(quoted).join(', ')}]`
+  const paths = migrations.map(path => root + path)
+  const known = extensions.filter(name => EXTENSIONS.includes(name))
+  const entry = command && quoted(command.isOfPackage ? command.entry : root + command.entry)
+  const settings = [
+    ...(paths.length > 0 ? [`migrations: ${paths.length === 1 ? quoted(paths[0]!) : listed(paths)}`] : []),
+    ...(command === undefined ? [] : [`migrations: { entry: ${entry}, args: ${listed(command.args)} }`]),
+    ...(known.length > 0 ? [`extensions: ${listed(known)}`] : []),
+  ]
+  return settings.length === 0 ? ['postgres: true,'] : list('postgres', settings, '{}')
 }
 
 /** A list or an object: on one line if it fits, else a line for each part. */

@@ -1,64 +1,59 @@
-/** Finds out whether a service uses PostgreSQL, and what creates its tables. */
-import { posix } from 'node:path'
+/** Finds out whether a service uses PostgreSQL, and what the database must have for it. */
+import { extensionsIn } from '../../../workloads/services/postgres-migrations.ts'
+import { findMigrations, type FoundMigrations } from './find-migrations.ts'
 import { lineOf, type Place, type Project, readJson } from './project.ts'
-import type { Sources } from './sources.ts'
+import { SOURCE, type Sources } from './sources.ts'
 
-export interface FoundDatabase {
+export interface FoundDatabase extends FoundMigrations {
   /** The package that speaks to it. */
   readonly client: string
   readonly place: Place
-  /** Files or a folder with SQL, or programs, that create the tables. */
-  readonly migrations: readonly string[]
-  /** A folder whose migrations are programs, which a trial does not run. */
-  readonly programs: string | undefined
+  /** Those that programs create. */
+  readonly extensions: readonly string[]
+  /** Its settings have a part for development and none for production. */
+  readonly isForDevelopment: boolean
 }
 
 /** Packages that speak PostgreSQL's protocol over a socket of Node, or that load one that does. */
-const CLIENTS = /^(?:pg|postgres|pg-promise|pg-native|slonik|@databases\/pg|postgres-pool|pg-pool)$/
+const CLIENTS =
+  /^(?:pg|postgres|pg-promise|pg-native|slonik|@databases\/pg|postgres-pool|pg-pool|@prisma\/adapter-pg|@mikro-orm\/postgresql)$/
 const LAYERS =
-  /^(?:knex|drizzle-orm|kysely|typeorm|sequelize|@nestjs\/typeorm|@mikro-orm\/postgresql|@prisma\/client|objection)(?:\/|$)/
+  /^(?:knex|drizzle-orm|kysely|typeorm|sequelize|@nestjs\/(?:typeorm|sequelize)|@prisma\/client|objection)(?:\/|$)/
 
-export function findDatabase(sources: Sources, files: readonly string[]): FoundDatabase | undefined {
+/** @param folder of the package of the service */
+export function findDatabase(sources: Sources, files: readonly string[], folder: string): FoundDatabase | undefined {
   const { project } = sources
-  const dependencies = readJson(project, 'package.json')?.['dependencies'] as
-    | Readonly<Record<string, string>>
-    | undefined
-  const hasClient = Object.keys(dependencies ?? {}).some(name => CLIENTS.test(name))
+  const hasClient = project.files
+    .filter(file => file.endsWith('package.json'))
+    .flatMap(file => Object.keys((readJson(project, file)?.['dependencies'] ?? {}) as object))
+    .some(name => CLIENTS.test(name))
+  // Migrations and entities are loaded by patterns, so no import leads to them.
+  const near = project.files.filter(file => folder === '' || file.startsWith(`${folder}/`))
   for (const file of files) {
     const client = sources.importsOf(file).find(name => CLIENTS.test(name) || (hasClient && LAYERS.test(name)))
     if (client === undefined) continue
     const line = lineOf(project.text(file) ?? '', new RegExp(`['"]${client}['"]`))
-    const migrations = migrationsOf(project)
-    const program = migrations.length > 0 ? undefined : project.files.find(one => PROGRAM.test(one))
-    return { client, place: { file, line }, migrations, programs: program && posix.dirname(program) }
+    const found = findMigrations(sources, files, folder)
+    const run = near.filter(one => SOURCE.test(one) || (one.endsWith('.sql') && found.migrations.length === 0))
+    const extensions = [...new Set([...files, ...run].flatMap(one => extensionsOf(project.text(one) ?? '')))]
+    return { client, place: { file, line }, ...found, extensions, isForDevelopment: isForDevelopment(project, near) }
   }
   return undefined
 }
 
-const PROGRAM = /(?:^|\/)migrations?\/[^/]+\.[cm]?[jt]s$/
-
-/** Undoes a migration, or fills tables for tests. */
-const OTHER = /(?:^|[._-])(?:undo|rollback|revert)\.sql$|(?:^|\/)(?:down|undo|drop|seeds?|tests?|fixtures?)\//i
-/** The harness leaves out these by itself. */
-const DOWN = /(?:^|[._-])down\.sql$/i
-
-function migrationsOf(project: Project): readonly string[] {
-  const sql = project.files.filter(file => file.endsWith('.sql') && !DOWN.test(file))
-  const folders = new Map<string, string[]>()
-  for (const file of sql.filter(one => !OTHER.test(one))) {
-    // `prisma/migrations/20260101_first/migration.sql`: one folder for each step.
-    const folder = /^(.*)\/[^/]+\/migration\.sql$/.exec(file)?.[1] ?? posix.dirname(file)
-    folders.set(folder, [...(folders.get(folder) ?? []), file])
-  }
-  const [folder, files] = [...folders].sort(([a], [b]) => rank(a) - rank(b))[0] ?? []
-  if (folder === undefined || files === undefined) return []
-  // The whole folder, if no other file with SQL is in it: later ones count by themselves.
-  const isWhole = sql.every(file => !file.startsWith(`${folder}/`) || files.includes(file))
-  return folder !== '.' && isWhole ? [folder] : files
+/** TypeORM creates those that its columns need. */
+function extensionsOf(text: string): readonly string[] {
+  const types = [...text.matchAll(/(?:Column\(|type:|uuidExtension:)\s*['"](citext|hstore|ltree|cube|pgcrypto)['"]/g)]
+  return [
+    ...extensionsIn(text),
+    ...types.map(([, name]) => name!),
+    ...(/Generated(?:Column)?\(\s*['"]uuid['"]/.test(text) ? ['uuid-ossp'] : []),
+  ]
 }
 
-const rank = (folder: string): number => {
-  const order = [/migrat/i, /drizzle/i, /initdb|init/i, /schema|database|^db|\/db/i, /sql/i]
-  const found = order.findIndex(pattern => pattern.test(folder))
-  return found === -1 ? order.length : found
-}
+/** knex and Sequelize choose their settings by NODE_ENV. */
+const isForDevelopment = (project: Project, files: readonly string[]): boolean =>
+  files
+    .filter(file => /(?:^|\/)(?:knexfile|config\/(?:config|database))\.\w+$/.test(file))
+    .map(file => project.text(file) ?? '')
+    .some(text => /\bdevelopment["']?\s*:/.test(text) && !/\bproduction["']?\s*:/.test(text))

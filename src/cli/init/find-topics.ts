@@ -27,7 +27,7 @@ export function findTraffic(sources: Sources, values: Values, files: readonly st
   const unknown: Place[] = []
   const take = (into: FoundTopic[], code: Code): void => {
     const texts = values.texts(code).filter(({ text }) => isTopicName(text))
-    if (texts.length === 0) unknown.push(placeOf(code))
+    if (texts.length === 0 && into !== groups) unknown.push(placeOf(code))
     for (const known of texts) {
       if (!into.some(({ text }) => text === known.text)) into.push({ ...known, place: placeOf(code) })
     }

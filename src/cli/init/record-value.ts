@@ -17,6 +17,7 @@ const MESSAGE_ID = /^(?:event|message|correlation|request|transaction|idempotenc
 const NUMBERS =
   /^(?:amount|price|total|subtotal|quantity|qty|count|counter|cents|cost|fee|tax|balance|size|bytes|age|duration|ms|seconds|score|weight|width|height|version|seq|sequence|offset|stock|rate|percent|index|latitude|longitude|lat|lng|lon)$/
 const DATE = /(?:At|_at|^at|[dD]ate|[tT]ime|[tT]imestamp|^ts)$/
+const ID_DIGITS = 7
 const FLAG = /^(?:is|has|can)[A-Z_]|enabled|active/
 
 /** @param inserted by the name of a field: the type of the column that takes it */
@@ -94,7 +95,10 @@ class Sampler {
 
 function identityValue(name: string, shape: Shape): string {
   if (shape.kind === 'uuid') return '`00000000-0000-4000-8000-f${id}ffff`'
-  if (shape.kind === 'text') return 'String(id)'
+  if (shape.kind === 'email' || /e?mail$/i.test(name)) return '`user${id}@example.com`'
+  if (shape.kind === 'url') return '`https://example.com/${id}`'
+  if (shape.kind === 'text')
+    return (shape.least ?? 0) > ID_DIGITS ? `String(id).padEnd(${shape.least}, 'x')` : 'String(id)'
   return IDENTITY.test(name) ? 'id' : `\`${name} \${id}\``
 }
 
@@ -103,28 +107,38 @@ function sampleOf(name: string, shape: Shape): string {
     case 'literal':
       return quoted(shape.value)
     case 'number':
-      return isAmount(name) ? '12' : DATE.test(name) ? '1767225600000' : '7'
+      return String(within(isAmount(name) ? 12 : DATE.test(name) ? 1_767_225_600_000 : 7, shape))
+    case 'email':
+    case 'url':
+      return quoted(textSample(shape.kind))
     case 'flag':
       return 'true'
     case 'date':
       return "'2026-01-01T00:00:00.000Z'"
     case 'uuid':
       return "'00000000-0000-4000-8000-000000000007'"
-    case 'text':
-      return textSample(name)
+    case 'text': {
+      const text = textSample(name)
+      return quoted(text.padEnd(shape.least ?? 0, 'x').slice(0, shape.most))
+    }
   }
   if (DATE.test(name)) return "'2026-01-01T00:00:00.000Z'"
   if (FLAG.test(name)) return 'true'
-  return isAmount(name) || IDENTITY.test(name) ? sampleOf(name, { kind: 'number' }) : textSample(name)
+  return isAmount(name) || IDENTITY.test(name) ? sampleOf(name, { kind: 'number' }) : quoted(textSample(name))
 }
 
+const within = (
+  value: number,
+  { least = value, most = Infinity }: Extract<Shape, { kind: 'number' | 'text' }>,
+): number => Math.min(Math.max(value, least), most)
+
 function textSample(name: string): string {
-  if (/e?mail$/i.test(name)) return "'someone@example.com'"
-  if (/url|uri|link|href/i.test(name)) return "'https://example.com/'"
-  if (/currency/i.test(name)) return "'EUR'"
-  if (/country/i.test(name)) return "'DE'"
-  if (DATE.test(name)) return "'2026-01-01T00:00:00.000Z'"
-  return IDENTITY.test(name) ? "'7'" : quoted(name)
+  if (/e?mail$/i.test(name)) return 'someone@example.com'
+  if (/url|uri|link|href/i.test(name)) return 'https://example.com/'
+  if (/currency/i.test(name)) return 'EUR'
+  if (/country/i.test(name)) return 'DE'
+  if (DATE.test(name)) return '2026-01-01T00:00:00.000Z'
+  return IDENTITY.test(name) ? '7' : name
 }
 
 export const quoted = (value: string | number | boolean): string =>

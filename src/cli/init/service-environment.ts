@@ -47,8 +47,14 @@ export function environmentOf(service: FoundService): readonly SetVariable[] {
       place: service.entry.place ?? { file: service.entry.file, line: 1 },
       isGuess: false,
     }))
-  return [...set, ...given, ...unnamedDatabase(service, set)]
+  return [...set, ...given, ...unnamedDatabase(service, set), ...development(service)]
 }
+
+/** A trial sets NODE_ENV to `production`, for which these settings have nothing. */
+const development = ({ database }: FoundService): readonly SetVariable[] =>
+  database?.isForDevelopment === true
+    ? [{ name: 'NODE_ENV', value: 'development', role: 'other', place: database.place, isGuess: false }]
+    : []
 
 /** `new Pool()` reads PGHOST and its like by itself. */
 function unnamedDatabase({ database, addresses }: FoundService, set: readonly SetVariable[]): readonly SetVariable[] {

@@ -7,9 +7,14 @@ import { bare, isCall, isMember, memberName, nameOf, part, parts, type SyntaxNod
 /** Types of columns by their names; a name that several tables have keeps its first type. */
 export type Columns = ReadonlyMap<string, string>
 
+/** Columns of UUIDs in knex and Drizzle, TypeORM, and Sequelize: no other type refuses the text of an id. */
+const UUID_COLUMNS =
+  /\buuid\(\s*['"](\w+)['"]|Column\([^)]*['"]uuid['"][^)]*\)\s*(\w+)|(\w+):\s*(?:\{\s*type:\s*)?\w+\.UUID\b/g
+
 export function columnsIn(texts: readonly string[]): Columns {
   const columns = new Map<string, string>()
   for (const text of texts) {
+    for (const [, ...names] of text.matchAll(UUID_COLUMNS)) columns.set(names.find(Boolean)!, 'uuid')
     const plain = text.replace(/--[^\n]*/g, '')
     for (const [, body] of plain.matchAll(
       /create\s+table\s+(?:if\s+not\s+exists\s+)?[\w."]+\s*\(([\s\S]*?)\)\s*(?:;|$|`)/gi,
@@ -23,7 +28,8 @@ export function columnsIn(texts: readonly string[]): Columns {
   return columns
 }
 
-export const sqlFiles = (project: Project): readonly string[] => project.files.filter(file => file.endsWith('.sql'))
+export const schemaFiles = (project: Project): readonly string[] =>
+  project.files.filter(file => /\.sql$|(?:^|\/)migrations?\/|\.entity\.ts$/.test(file))
 
 export function shapeOfColumn(type: string): Shape | undefined {
   if (/^(?:int|bigint|smallint|serial|bigserial|numeric|decimal|real|double|float)/.test(type))
@@ -60,6 +66,10 @@ export function insertedFields(
         take(column!, given[Number(number) - 1])
     }
   }
+  // An ORM hides its statements: there a field goes to the column with its name. A table makes its `id` itself.
+  for (const [column, type] of found.size > 0 ? [] : columns)
+    for (const name of [column, column.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())])
+      if (name !== 'id') found.set(name, type)
   return found
 }
 

@@ -20,7 +20,7 @@ const PREFIXES =
 const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s
 const FILE = /\.[cm]?[jt]sx?$/
 
-const wordsOf = (line: string): string[] =>
+export const wordsOf = (line: string): string[] =>
   [...line.matchAll(/(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|[^\s"']+)+/g)].map(([word]) => word.replace(/["']/g, ''))
 
 /** @param scripts the scripts of `package.json`, which a command may call */

@@ -1,6 +1,6 @@
 /** Looks for services with a Kafka client in a project, and finds out what a trial needs to know of them. */
 import type { Entry } from './find-entries.ts'
-import { findPrograms } from './find-programs.ts'
+import { findPrograms, type Program } from './find-programs.ts'
 import { findAddresses, type FoundAddresses } from './find-addresses.ts'
 import { type FoundDatabase, findDatabase } from './find-database.ts'
 import { findMissing, type MissingSystem } from './find-missing.ts'
@@ -8,7 +8,7 @@ import { findReads, type ReadVariable } from './find-reads.ts'
 import { findTraffic, type Traffic } from './find-topics.ts'
 import { lineOf, type Place, type Project } from './project.ts'
 import { findRecordShape, type RecordShape } from './record-shape.ts'
-import { columnsIn, insertedFields, sqlFiles } from './sql-columns.ts'
+import { columnsIn, insertedFields, schemaFiles } from './sql-columns.ts'
 import { Sources } from './sources.ts'
 import { Values } from './values.ts'
 import { Variables } from './variables.ts'
@@ -16,6 +16,8 @@ import { Variables } from './variables.ts'
 export interface FoundService {
   readonly name: string
   readonly entry: Entry
+  /** Of its package, in which `npm start` starts it. */
+  readonly folder: string
   readonly client: { readonly name: string; readonly place: Place }
   readonly traffic: Traffic
   readonly reads: readonly ReadVariable[]
@@ -42,9 +44,7 @@ export const CLIENTS: Readonly<Record<string, 'plain' | 'native'>> = {
 /** @returns the most likely service first; empty for a project without a Kafka client */
 export function findServices(project: Project): readonly FoundService[] {
   const sources = new Sources(project)
-  const services = findPrograms(sources, Object.keys(CLIENTS)).flatMap(
-    ({ entry, folder, name }) => serviceAt(sources, new Variables(project, folder), entry, name) ?? [],
-  )
+  const services = findPrograms(sources, Object.keys(CLIENTS)).flatMap(program => serviceAt(sources, program) ?? [])
   return services.sort((a, b) => likelihood(b) - likelihood(a))
 }
 
@@ -52,22 +52,26 @@ export function findServices(project: Project): readonly FoundService[] {
 const likelihood = ({ traffic, database }: FoundService): number =>
   (traffic.reads.length > 0 ? 4 : 0) + (database === undefined ? 0 : 2) + (traffic.writes.length > 0 ? 1 : 0)
 
-function serviceAt(sources: Sources, variables: Variables, entry: Entry, name: string): FoundService | undefined {
+function serviceAt(sources: Sources, { entry, folder, name }: Program): FoundService | undefined {
   const files = sources.reachable(entry.file)
   const client = clientIn(sources, files)
   if (client === undefined) return undefined
-  const values = new Values(sources, variables, files)
-  const reads = findReads(sources, values, variables, files)
   const { project } = sources
-  const statements = [...sqlFiles(project), ...files].map(file => project.text(file) ?? '')
+  const variables = new Variables(project, folder)
+  const values = new Values(sources, variables, files)
+  const database = findDatabase(sources, files, folder)
+  const migrating = (database?.command?.files ?? []).flatMap(file => sources.reachable(file))
+  const reads = findReads(sources, values, variables, [...new Set([...files, ...migrating])])
+  const statements = [...schemaFiles(project), ...files].map(file => project.text(file) ?? '')
   return {
     name,
     entry,
+    folder,
     client,
     traffic: findTraffic(sources, values, files),
     reads,
     variables,
-    database: findDatabase(sources, files),
+    database,
     addresses: findAddresses(sources, values, files),
     missing: findMissing(sources, files),
     record: findRecordShape(sources, values, files),

@@ -1,5 +1,7 @@
 /** Says in plain lines what a config file assumes, and from which lines of the project. */
+import { EXTENSIONS } from '../../../workloads/services/postgres-migrations.ts'
 import type { System } from './find-addresses.ts'
+import type { FoundDatabase } from './find-database.ts'
 import { placeText } from './project.ts'
 import type { FoundTopic } from './find-topics.ts'
 import { recordValue } from './record-value.ts'
@@ -31,15 +33,20 @@ export function assumptionsOf(service: FoundService, environment: readonly SetVa
       .join(', ')
   tell('brokers', variables(brokers) || fixed('kafka') || 'unknown: nothing here seems to hold their addresses')
   if (database !== undefined) {
-    const tables = database.migrations.length > 0 ? `, tables from ${database.migrations.join(', ')}` : ''
     const urls = environment.filter(({ role }) => role === 'postgres')
-    tell('database', `PostgreSQL with ${database.client} (${placeText(database.place)})${tables}`)
+    tell('database', `PostgreSQL with ${database.client} (${placeText(database.place)})${tablesOf(database)}`)
     const address = fixed('postgres') || variables(urls)
     if (address !== '') tell('', address)
   }
   const guesses = environment.filter(({ isGuess }) => isGuess)
   if (guesses.length > 0) tell('guessed', `${variables(guesses)}: no file has a value`)
   return lines
+}
+
+function tablesOf({ migrations, command, atStart }: FoundDatabase): string {
+  if (atStart !== undefined) return `; the service runs its migrations itself (${placeText(atStart)})`
+  if (command !== undefined) return `, tables from \`${[command.entry, ...command.args].join(' ')}\``
+  return migrations.length > 0 ? `, tables from ${migrations.join(', ')}` : ''
 }
 
 const topics = (found: readonly FoundTopic[]): string =>
@@ -67,6 +74,9 @@ export function doubtsOf(service: FoundService, others: readonly FoundService[])
           `the migrations in ${database.programs} are programs: name the file that runs them, such as migrate.js, in ` +
             '`postgres: { migrations }`',
         ]),
+    ...(database?.extensions ?? [])
+      .filter(name => !EXTENSIONS.includes(name))
+      .map(name => `the service needs the extension ${name}, which the PostgreSQL of a trial does not have`),
     ...(traffic.unknown.length > 0
       ? [
           `some topics are only known when the program runs (${traffic.unknown.map(placeText).join(', ')}): add them to ` +

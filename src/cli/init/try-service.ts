@@ -32,7 +32,7 @@ export async function tryService(file: string): Promise<TriedService> {
       {
         wants: kind => kind === 'service-wrote',
         observe(event) {
-          if (event.kind === 'service-wrote') log.push(event.line)
+          if (event.kind === 'service-wrote') log.push(...event.line.split('\n'))
         },
       },
     ],

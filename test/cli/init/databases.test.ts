@@ -1,0 +1,106 @@
+/** Tests what `trial init` writes for services with an ORM, migrations that are programs, and validated records. */
+import { describe, expect, it } from 'vitest'
+import { draftConfig } from '../../../src/cli/init/draft-config.ts'
+import { projectOf } from '../../../src/cli/init/project.ts'
+import { environmentOf } from '../../../src/cli/init/service-environment.ts'
+import { findServices } from '../../../src/cli/init/survey.ts'
+import { doubtsOf } from '../../../src/cli/init/tell-assumptions.ts'
+
+type Files = Readonly<Record<string, string>>
+
+const main = (handler = '', before = ''): string => `
+  import { Kafka } from 'kafkajs'
+  import pg from 'pg'
+  ${before}
+  const consumer = new Kafka({ brokers: ['localhost:9092'] }).consumer({ groupId: settings().group })
+  consumer.subscribe({ topic: 'orders' })
+  consumer.run({ eachMessage({ message }) { ${handler} } })`
+
+function written(files: Files, scripts: object = {}) {
+  const all = { 'package.json': JSON.stringify({ scripts }), ...files }
+  const service = findServices(projectOf(all))[0]!
+  const config = draftConfig(service, environmentOf(service), { name: 'service', root: './' })
+  return { config: config.replace(/\s+/g, ' '), doubts: doubtsOf(service, []) }
+}
+
+describe('migrations', () => {
+  const files = { 'src/main.ts': main(), 'migrations/1-bills.js': '', 'db/init.sql': '', 'scripts/migrate.ts': '' }
+
+  it.each([
+    [{ migrate: 'knex migrate:latest' }, "'knex/bin/cli.js', args: ['migrate:latest']"],
+    [
+      { typeorm: 'typeorm-ts-node-commonjs', 'migration:run': 'npm run typeorm -- migration:run -d src/data.ts' },
+      "'typeorm/cli.js', args: ['migration:run', '-d', 'src/data.ts']",
+    ],
+    [
+      { 'migrate:undo': 'sequelize db:migrate:undo', 'db:migrate': 'npx sequelize-cli db:migrate' },
+      "'sequelize-cli/lib/sequelize', args: ['db:migrate']",
+    ],
+    [{ migrate: 'node-pg-migrate' }, "'node-pg-migrate/bin/node-pg-migrate.js', args: ['up']"],
+    [{ migrate: 'tsc && node dist/scripts/migrate.js up' }, "'./scripts/migrate.ts', args: ['up']"],
+  ])('are run by the command of the scripts %j', (scripts, command) => {
+    expect(written(files, scripts).config).toContain(`migrations: { entry: ${command} }`)
+  })
+
+  it('get the variables that their settings read, and the only environment that these know', () => {
+    const knexfile = 'module.exports = { development: { connection: process.env.MIGRATION_DATABASE_URL } }'
+    const { config } = written({ ...files, 'knexfile.js': knexfile })
+    expect(config).toContain("env: { MIGRATION_DATABASE_URL: '{postgres}', NODE_ENV: 'development' }")
+  })
+
+  it('are left to a service that runs them when it starts', () => {
+    const source = main('', "await migrate(db, { migrationsFolder: './drizzle' })")
+    expect(written({ 'src/main.ts': source, 'drizzle/0.sql': '' }).config).toContain('postgres: true')
+  })
+
+  it('are those of the package, in whose folder the service starts', () => {
+    const { config } = written({
+      'apps/audit/migrations/1.sql': '',
+      'apps/bills/package.json': '{}',
+      'apps/bills/src/main.ts': main(),
+      'apps/bills/sql/1.sql': '',
+    })
+    expect(config).toContain("cwd: './apps/bills'")
+    expect(config).toContain("migrations: './apps/bills/sql'")
+  })
+})
+
+it('names the extensions that programs and entities need, and doubts only those that a trial lacks', () => {
+  const { config, doubts } = written({
+    'src/main.ts': main('', `db.query('CREATE EXTENSION IF NOT EXISTS "pgcrypto"; create extension postgis')`),
+    'src/bill.entity.ts': "class Bill { @PrimaryGeneratedColumn('uuid') id: string }",
+  })
+  expect(config).toContain("extensions: ['pgcrypto', 'uuid-ossp']")
+  expect(doubts).toEqual(['the service needs the extension postgis, which the PostgreSQL of a trial does not have'])
+})
+
+describe('a record', () => {
+  const UUID = '`00000000-0000-4000-8000-f${id}ffff`'
+
+  it('passes the rules of Zod, also those of an extended schema', () => {
+    const schema = `
+      const Base = z.object({ at: z.iso.datetime() })
+      const Order = Base.extend({ id: z.string().min(9), cents: z.number().min(100), to: z.email(), zip: z.string().length(5) })`
+    expect(written({ 'src/main.ts': main('Order.parse(JSON.parse(message.value))', schema) }).config).toContain(
+      "at: '2026-01-01T00:00:00.000Z', id: String(id).padEnd(9, 'x'), cents: 100, to: 'someone@example.com', zip: 'zipxx'",
+    )
+  })
+
+  it('passes the rules of class-validator, also those of an extended class', () => {
+    const classes = `
+      class Base { @IsUUID() orderId: string }
+      class Order extends Base { @IsISO8601() placed: string; @Max(5) stars: number }`
+    expect(
+      written({ 'src/main.ts': main('const order: Order = JSON.parse(message.value)', classes) }).config,
+    ).toContain(`orderId: ${UUID}, placed: '2026-01-01T00:00:00.000Z', stars: 5`)
+  })
+
+  it.each([
+    ['migrations/1.sql', 'create table bills (id serial, order_id uuid);'],
+    ['migrations/1.js', "table.uuid('order_id')"],
+    ['src/bill.entity.ts', "class Bill { @Column({ type: 'uuid' }) orderId: string }"],
+  ])('fits the column that an ORM fills, by %s', (file, text) => {
+    const source = main('const order: { orderId: string } = JSON.parse(message.value); bills.save(order)')
+    expect(written({ 'src/main.ts': source, [file]: text }).config).toContain(`orderId: ${UUID}`)
+  })
+})
