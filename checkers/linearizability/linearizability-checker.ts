@@ -18,7 +18,7 @@ const PREFIX_SHOWN = 64
 const STATES_SHOWN = 3
 
 export function linearizabilityChecker(model: Model, options: Omit<LinearizabilityOptions, 'model'> = {}): Checker {
-  const begin = ({ guarantees, limits, independent, isExplained }: CheckContext): HistoryCheck => {
+  const begin = ({ guarantees, limits, independent, isExplained, explainedUpTo = 0 }: CheckContext): HistoryCheck => {
     const check = new LinearizabilityCheck({
       ...(limits?.steps === undefined ? {} : { budget: limits.steps }),
       ...(limits?.expired === undefined ? {} : { deadline: limits.expired }),
@@ -26,16 +26,23 @@ export function linearizabilityChecker(model: Model, options: Omit<Linearizabili
       ...options,
       model,
     })
+    let calls = 0
+    let hasUnknown = false
     return {
-      add: operation => void check.add(operation),
+      add(operation) {
+        if (operation.type === 'invoke') calls++
+        else if (operation.type === 'info' && operation.process !== 'nemesis') hasUnknown = true
+        check.add(operation)
+      },
       finish() {
         const result = check.finish()
         const found = new FindingCollector(LINEARIZABLE, guarantees)
         for (const counterexample of result.counterexamples)
           found.add('nonlinearizable', () => bodyOf(counterexample, model))
         const checked = found.result(result.verdict === 'unknown' ? reasonOf(result) : undefined)
+        const isPuzzling = hasUnknown && explainedUpTo > 0 && calls <= explainedUpTo && result.verdict === 'valid'
         return result.wrongPartitions === 0
-          ? { ...checked, ...(isExplained === true ? { orders: ordersOf(result) } : {}) }
+          ? { ...checked, ...(isExplained === true || isPuzzling ? { orders: ordersOf(result) } : {}) }
           : {
               ...checked,
               counts: { nonlinearizable: result.wrongPartitions },

@@ -263,6 +263,24 @@ const CASES: Readonly<Record<string, Case>> = {
     code: 0,
     says: /An order that explains every answer:\n {2}1\. at the start: write 0\n {2}2\. process 0: read -> 0[^\n]*\n {2}3\. process 1: write 5 \(outcome unknown\)/,
   },
+  'the order of a short history with an unknown outcome, unasked': {
+    file: jsonl([1, 'invoke', 'write', 5], [1, 'info', 'write', 5], ...did(0, 'read', null, 5)),
+    args: ['--model', 'register'],
+    code: 0,
+    says: /An order that explains every answer:\n {2}1\. process 1: write 5 \(outcome unknown\)/,
+  },
+  'the write that replaced a stale value, which returns only later': {
+    file: jsonl(
+      ...did(0, 'write', 10, 10),
+      [1, 'invoke', 'write', 20],
+      ...did(2, 'read', null, 20),
+      [1, 'ok', 'write', 20],
+      ...did(3, 'read', null, 10),
+    ),
+    args: ['--model', 'register'],
+    code: 1,
+    says: /2\. Process 1: write 20\./,
+  },
   'the serial order of transactions': {
     file: CYCLE.replace('[2 1]', '[1 2]'),
     args: ['--checker', 'list-append', '--explain'],

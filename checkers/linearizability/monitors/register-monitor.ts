@@ -155,9 +155,17 @@ class Sweep {
         r === 0
           ? 'It returned the initial value, although that had been replaced before the call.'
           : 'It returned a value that had been replaced before the call.',
-        rowsAt(this.partition, [first[r]!, first[other]!, call, last[other]!]),
+        rowsAt(this.partition, [first[r]!, first[other]!, call, last[other]!, ...this.writeCalls(other)]),
       )
     )
+  }
+
+  /** The call of the write that made this cluster; none for that of the initial value. */
+  private writeCalls(cluster: number): number[] {
+    const { first, table } = this.partition
+    for (let row = first; row < this.nextCall; row++)
+      if (table.f[row] !== READ && this.scratch.place[row] === cluster) return [table.calls[row]!]
+    return []
   }
 
   private wrong(why: string, against: readonly number[]): false {

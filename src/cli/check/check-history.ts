@@ -37,6 +37,7 @@ export function checkHistory(
     isReadToEnd: request.drained === true,
     hasEqualValues: request.hasEqualValues === true,
     isExplained: request.isExplained === true,
+    explainedUpTo: request.explainedUpTo ?? 0,
     limits: { expired, ...(request.steps === undefined ? {} : { steps: request.steps }) },
     ...(request.versionOrders === undefined ? {} : { versionOrders: request.versionOrders }),
     ...(request.consistencyModel === undefined ? {} : { consistencyModel: request.consistencyModel }),

@@ -23,6 +23,8 @@ export interface CheckRequest {
   readonly initial?: Json | undefined
   /** Also return an order that explains a valid history. */
   readonly isExplained?: boolean
+  /** See `CheckContext.explainedUpTo`. */
+  readonly explainedUpTo?: number
   readonly engine: Engine | undefined
   /** Limit of search steps; undefined: the default of the checker. */
   readonly steps: number | undefined

@@ -41,7 +41,8 @@ export function printCheck(request: CheckRequest, outcome: CheckOutcome, json: b
     )
   for (const note of notes) output.line(`  note: ${note}`)
   for (const result of results) printResult(result, output)
-  if (request.isExplained === true) for (const result of results) printOrders(result, output)
+  for (const result of results)
+    if (request.isExplained === true || result.orders !== undefined) printOrders(result, output)
 }
 
 function printOrders({ checker, verdict, orders }: CheckResult, output: Output): void {

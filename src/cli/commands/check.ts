@@ -60,6 +60,9 @@ Exit codes: 0 valid, 1 invalid, 2 unknown. Histories are JSON, one object a line
 or EDN, as Jepsen writes them, also packed with gzip; or a folder such as store/latest. A path of - reads standard input.
 `
 
+/** Operations whose order fits on one screen. */
+const SHORT_HISTORY = 20
+
 export function defineCheck(command: Command): void {
   withKafkaFlags(
     command
@@ -157,6 +160,7 @@ function requestOf(path: string, flags: CheckFlags): CheckRequest {
     path,
     initial: flags.initial === undefined ? undefined : initialValue(flags.initial),
     isExplained: flags.explain === true,
+    explainedUpTo: flags.json === true || flags.quiet === true ? 0 : SHORT_HISTORY,
     format: flags.format as ReadFormat | undefined,
     times: flags.anyTimes === true ? 'any' : 'rising',
     checkers: named.length > 0 ? named : [flags.model === undefined ? DEFAULT_CHECKER : LINEARIZABLE],
