@@ -13,6 +13,7 @@ import { coordinatorSteps } from './coordinator-steps.ts'
 import { faultSteps } from './fault-steps.ts'
 import { forgottenSteps } from './forgotten-state.ts'
 import { withFatesOfSends } from './fate-of-sends.ts'
+import { idleFor, withoutSideEffects } from './idle-events.ts'
 import { leaderChangeSteps } from './leader-changes.ts'
 import { lostMembershipSteps } from './lost-membership.ts'
 import { lostRecordSteps } from './lost-record.ts'
@@ -45,7 +46,7 @@ export function buildStory({ plan, finding, timeline, trace, history, isShipped 
   const isOfUser = finding.checker === plan.workload && !isShipped
   const told = isOfUser
     ? userSteps({ finding, timeline, trace, nameOf })
-    : { steps: [], partition: finding.key ?? null, hosts: new Set<string>(), since: 0 }
+    : { steps: [], partition: finding.key ?? null, hosts: new Set<string>(), since: 0, isOfReading: false }
   const { partition, hosts, since } = told
   const given = all.filter(
     ({ time, text }) => (time === null || time >= since) && !(isOfUser && isOfOthers(text, partition, timeline)),
@@ -67,7 +68,9 @@ export function buildStory({ plan, finding, timeline, trace, history, isShipped 
         ...coordinatorSteps(given, timeline),
       ]
     : told.steps
-  const others = given.filter(isNews(ofRecord.map(({ step }) => step)))
+  const others = (isOfUser ? withoutSideEffects(given, told.steps) : given).filter(
+    isNews(ofRecord.map(({ step }) => step)),
+  )
   const facts = isOfUser
     ? mostTelling(others, ofRecord, told.steps, MOST_STEPS)
     : withLeaders([...withoutGap(given, removed, timeline), ...whatRemoved.filter(isNews(given))])
@@ -89,6 +92,7 @@ export function buildStory({ plan, finding, timeline, trace, history, isShipped 
     sentences: [finding.title, ...finding.steps.map(({ text }) => text)].join('\n'),
     nameOf,
     told: steps,
+    isIdle: isOfUser ? idleFor(told, steps, timeline) : () => false,
     trace,
   })
   return inOrder(withFatesOfSends([...steps, ...added], timeline, trace))

@@ -1,16 +1,22 @@
 /** Tells which commits of offsets went past a record, and which went back before it. */
-import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { GroupTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
+import { valueAt } from '../../src/trace/timeline/track.ts'
 import { eventsAt } from './events-at.ts'
 import type { RecordPlace, Subject } from './find-subject.ts'
 import type { StoryStep } from './story.ts'
-import type { UserRun } from './user-steps.ts'
-
-/** Worth of a step of `commitSteps`. `isWritten`: the story also has the write of the row of the record. */
-export const worthOfCommit = ({ text }: StoryStep, isWritten: boolean): number =>
-  // To go back is no ordinary commit, and the reason why the record is handled again.
-  text.includes(GOES_BACK) ? 9 : isWritten ? 3 : 8
+import type { RankedStep, UserRun } from './user-steps.ts'
 
 const GOES_BACK = ', which goes back'
+
+/** Whether the step tells of a commit that went back before the record. */
+export const goesBack = ({ text }: StoryStep): boolean => text.includes(GOES_BACK)
+
+/** Ranks the steps of `commitSteps`. `isWritten`: the story also has the write of the row of the record. */
+export function rankCommits(steps: readonly StoryStep[], isWritten: boolean): RankedStep[] {
+  // To go back is no ordinary commit, and the reason why the record is handled again.
+  const ordinary = isWritten && !steps.some(goesBack) ? 3 : 8
+  return steps.map(step => ({ step, worth: goesBack(step) ? 9 : ordinary }))
+}
 
 /**
  * For each group: the first commit that went past the record, and the first later one that went back to it or before.
@@ -21,33 +27,56 @@ export function commitSteps(
   writtenAt: number,
   { timeline, nameOf }: Pick<UserRun, 'timeline' | 'nameOf'>,
 ): StoryStep[] {
-  return Object.entries(timeline.groups).flatMap(([group, { committed }]) => {
+  return Object.entries(timeline.groups).flatMap(([group, { committed, members }]) => {
     const commits = (committed[partition] ?? []).flatMap(([time, commit]) =>
       commit === null || time < writtenAt ? [] : [[time, commit] as const],
     )
     const past = commits.findIndex(([, commit]) => commit.offset > offset)
     if (past < 0) return []
     const back = commits.findIndex(([, commit], row) => row > past && commit.offset <= offset)
-    const steps = [commitStep(commits[past]!, `: ${name} counts as done`)]
+    const covered = commits[past]![1].offset === offset + 1 ? '' : ', like every record before that offset'
+    const steps = [commitStep(commits[past]!, `: ${name} counts as done${covered}`)]
     if (back >= 0) steps.push(commitStep(commits[back]!, `${GOES_BACK}: ${name} is to be read again`))
     return steps
 
-    function commitStep([time, commit]: (typeof commits)[number], meaning: string): StoryStep {
+    function commitStep([time, { offset: to, by }]: (typeof commits)[number], meaning: string): StoryStep {
       const index = eventsAt(timeline.events, time).find(at => timeline.events[at]!.kind === 'committed-offset')
-      const who = commit.by === '' ? 'A client' : nameOf(commit.by)
-      const text = `${who} commits offset ${commit.offset} of ${partition} for group ${group}${meaning}.`
-      const source = committingLine(timeline, commit.by, time)
+      const who = by === '' ? 'A client' : nameOf(by)
+      const { source, isDead } = committingCall(timeline, by, time)
+      const owner = otherOwner(members, partition, by, time)
+      const text =
+        `${who} commits offset ${to} of ${partition} for group ${group}${meaning}.` +
+        (isDead ? ' It had sent the request before it died.' : '') +
+        (owner === undefined ? '' : ` The partition belongs to ${nameOf(owner)} by then; Kafka does not check that.`)
       return { text, time, event: index ?? null, operation: null, source, isAdded: true }
     }
   })
 }
 
-/**
- * Line of the user's code that called for the commit. Null when none did, because the consumer commits automatically.
- */
-function committingLine({ events }: Timeline, host: string, time: number): string | null {
-  const call = events.findLast(
-    event => event.host === host && event.time <= time && /^calls (?:commit|sendOffsets)/.test(event.text),
+/** Host of the member that has the partition at this time; undefined: it is the committer, or there is none. */
+function otherOwner(
+  members: GroupTimeline['members'],
+  partition: string,
+  committer: string,
+  time: number,
+): string | undefined {
+  const owners = Object.values(members).filter(({ assigned }) =>
+    valueAt(assigned, time)?.partitions.includes(partition),
   )
-  return call?.source ?? null
+  return committer === '' || owners.some(({ host }) => host === committer) ? undefined : owners[0]?.host
+}
+
+/**
+ * The line of the user's code that called for the commit, and whether the process had ended when the commit took
+ * effect. No line did if the consumer commits automatically.
+ */
+function committingCall(
+  { events }: Timeline,
+  host: string,
+  time: number,
+): { readonly source: string | null; readonly isDead: boolean } {
+  const before = events.filter(event => event.host === host && event.time <= time)
+  const call = before.findLast(({ text }) => /^calls (?:commit|sendOffsets)/.test(text))
+  const isDead = before.findLast(({ kind }) => kind === 'stopped' || kind === 'started')?.kind === 'stopped'
+  return { source: call?.source ?? null, isDead }
 }

@@ -1,9 +1,10 @@
-/** Tells which client died while it handled the records of a poll, in which call, and what it had written by then. */
+/** Tells which client died, such as while it handled the records of a poll, and what it had written by then. */
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import type { StoryStep } from './story.ts'
-import type { Fact } from './user-facts.ts'
+import { stepAt, type StoryStep } from './story.ts'
+import { isHarness } from './telling-events.ts'
+import { type Fact, factsOf, type UserFacts } from './user-facts.ts'
 
 export interface InterruptedRun {
   readonly timeline: Timeline
@@ -51,4 +52,30 @@ function interruption(
       : `after it has written ${rows === 1 ? 'a row' : `${rows} rows`}`
   const text = `${nameOf(stop.host)} dies${where}, ${done}.`
   return { text, time: stop.time, event: null, operation: null, source: call?.source ?? null, isAdded: true }
+}
+
+/** More crashes than this are no clue to a finding that names neither a record nor a row. */
+const MOST_DEATHS = 2
+
+/** For a finding that names neither: how far each crashed client had come, and what it wrote after its next start. */
+export function deathSteps({ writes }: UserFacts, { timeline, trace, nameOf }: InterruptedRun): StoryStep[] {
+  const deaths = factsOf('process-stopped', 'stopped', timeline, trace).filter(
+    ({ event: { host }, data }) => host.startsWith('client') && !isHarness(host) && data.how.endsWith('crash'),
+  )
+  // Only for the scripts of users, which have names, are all writes of rows known.
+  const ofScripts = deaths.filter(({ event: { host } }) => nameOf(host) !== host)
+  if (ofScripts.length > MOST_DEATHS) return []
+  return ofScripts.flatMap(({ index, event }) => {
+    const own = writes.filter(write => write.event.host === event.host)
+    const last = own.findLast(write => write.index < index)
+    const done = last === undefined ? 'before it has written any row' : `after it has written ${last.key}`
+    const steps = [stepAt(`${nameOf(event.host)} crashes, ${done}.`, index, event)]
+    const start = timeline.events.findIndex(
+      ({ host, kind }, at) => at > index && host === event.host && kind === 'started',
+    )
+    if (start < 0) return steps
+    const later = own.some(write => write.index > start) ? '' : ', and writes no row from then on'
+    const text = `${nameOf(event.host)} starts again from the beginning of its code${later}.`
+    return [...steps, stepAt(text, start, timeline.events[start]!)]
+  })
 }

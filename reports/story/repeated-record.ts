@@ -12,6 +12,7 @@ import type { RankedStep, UserRun } from './user-steps.ts'
 /** With more copies than this, the value is one that all records have. */
 const MOST_COPIES = 3
 const WORTH = 8
+const AGAIN = ' again, in a new call: idempotence covers only the retries of the producer itself'
 
 export function repeatedSteps(subject: Subject, record: RecordPlace, run: UserRun): RankedStep[] {
   const { timeline, trace, nameOf } = run
@@ -21,7 +22,7 @@ export function repeatedSteps(subject: Subject, record: RecordPlace, run: UserRu
   const sent = sendsOf(record, timeline, trace).slice(0, MOST_COPIES)
   const sends = sent.map((index, nth) => {
     const { host, time, source } = timeline.events[index]!
-    const text = `${nameOf(host)} sends ${subject.name}${nth === 0 ? '' : ' again'}.`
+    const text = `${nameOf(host)} sends ${subject.name}${nth === 0 ? '' : AGAIN}.`
     return { text, time, event: index, operation: null, source, isAdded: true }
   })
   return [...appended, ...sends].map(step => ({ step, worth: WORTH }))

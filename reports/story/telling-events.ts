@@ -41,6 +41,8 @@ export interface Wanted {
   readonly since: number
   /** Steps that the story already has. */
   readonly told: readonly StoryStep[]
+  /** Whether the event with this index is known to have no part in the failure. */
+  readonly isIdle: (event: number) => boolean
   readonly trace: ColumnarTrace
 }
 
@@ -57,7 +59,7 @@ export function tellingEvents(timeline: Timeline, wanted: Wanted): StoryStep[] {
     // A call may fail only after its timeout, when the code has long gone on.
     if (event.time > wanted.to && !isFailedCall(event, wanted)) continue
     const one =
-      toldTimes.has(event.time) || isBefore(event, wanted.since) || isCommitTold(event, wanted)
+      toldTimes.has(event.time) || isBefore(event, wanted.since) || isCommitTold(event, wanted) || wanted.isIdle(index)
         ? 0
         : worthOf(event, wanted, timeline)
     if (one > 0) worth.set(index, one)

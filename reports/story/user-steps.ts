@@ -7,18 +7,19 @@ import type { Finding } from '../../checkers/contract.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
-import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
-import { commitSteps, worthOfCommit } from './commit-steps.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import { commitSteps, rankCommits } from './commit-steps.ts'
 import { findSubject, type RecordPlace, type Subject } from './find-subject.ts'
-import { interruptedSteps } from './interrupted-steps.ts'
+import { deathSteps, interruptedSteps } from './interrupted-steps.ts'
+import { missedSteps } from './missed-record.ts'
 import { addedPartitionSteps } from './added-partition.ts'
 import { appendSteps } from './append-steps.ts'
 import { repeatedSteps } from './repeated-record.ts'
 import { rowSteps } from './row-steps.ts'
 import { serviceSteps } from './service-steps.ts'
-import type { StoryStep } from './story.ts'
+import { stepAt, type StoryStep, untimed } from './story.ts'
 import { isHarness } from './telling-events.ts'
-import { factsOf, type UserFacts, userFacts } from './user-facts.ts'
+import { processOf, type UserFacts, userFacts } from './user-facts.ts'
 
 /** A step with its worth: where there is no room for all, those of higher worth stay. */
 export interface RankedStep {
@@ -42,6 +43,8 @@ export interface UserStory {
   readonly hosts: ReadonlySet<string>
   /** Time of the first step: what clients did before does not concern the record. 0 when no client got the record. */
   readonly since: number
+  /** The record is in the log once, and the steps tell how consumers got or missed it. */
+  readonly isOfReading: boolean
 }
 
 const MOST_POLLS = 3
@@ -50,7 +53,10 @@ export function userSteps(run: UserRun): UserStory {
   const { finding, timeline, trace } = run
   const all = userFacts(timeline, trace)
   const subject = findSubject(finding, all.writes, timeline)
-  if (subject === undefined) return { steps: [], partition: finding.key ?? null, hosts: new Set(), since: 0 }
+  if (subject === undefined) {
+    const steps = deathSteps(all, run).map(step => ({ step, worth: 5 }))
+    return { steps, partition: finding.key ?? null, hosts: new Set(), since: 0, isOfReading: false }
+  }
   const { record } = subject
   const appended = record === null ? [] : appendSteps(subject, record, timeline)
   const writtenAt = appended[0]?.time ?? 0
@@ -58,24 +64,30 @@ export function userSteps(run: UserRun): UserStory {
   const facts = { ...all, polls: all.polls.filter(({ event }) => event.time >= writtenAt) }
   const ofRecord = record === null ? facts.polls : pollsOf(record, facts)
   const steps = rowSteps(subject, { ...facts, polls: ofRecord }, run)
+  let isOfReading = false
   if (record !== null) {
     const isWritten = steps.length > 0
     const polls = pollSteps(subject, record, facts, run)
-    steps.push(...polls.map(step => ({ step, worth: isWritten ? 6 : 8 })))
     const got = pollsOf(record, facts)
     const isOfService = got.some(({ data }) => data.isFetched)
+    // The first poll begins the story of a script. That of a service has steps of its own for what the record caused.
+    steps.push(...polls.map((step, nth) => ({ step, worth: isWritten && (nth > 0 || isOfService) ? 6 : 8 })))
     steps.push(...appended.map(step => ({ step, worth: 4 })))
     if (isOfService) steps.push(...serviceSteps(subject, record, got, run))
     else {
       const interrupted = interruptedSteps(subject.name, got, run)
       steps.push(...interrupted.map(step => ({ step, worth: isWritten ? 5 : 8 })))
-      const commits = commitSteps(subject, record, writtenAt, run)
-      steps.push(...commits.map(step => ({ step, worth: worthOfCommit(step, isWritten) })))
-      if (!isWritten && polls.length > 0 && !hasRow(subject, record, facts))
+      steps.push(...rankCommits(commitSteps(subject, record, writtenAt, run), isWritten))
+      if (!isWritten && polls.length > 0 && !hasRow(subject, record, facts)) {
+        const passed = interrupted.length > 0 ? [] : passedOverSteps(subject, record, facts, run)
+        steps.push(...passed.map(step => ({ step, worth: 5 })))
         steps.push({ step: untimed(`No client writes a row for ${subject.name}.`), worth: 7 })
+      }
     }
-    steps.push(...repeatedSteps(subject, record, run), ...addedPartitionSteps(record, timeline))
-    if (polls.length === 0) steps.push(...missedSteps(subject, record, facts, run).map(step => ({ step, worth: 9 })))
+    const repeated = repeatedSteps(subject, record, run)
+    const missed = polls.length === 0 ? missedSteps(subject, { ...record, writtenAt }, all, run) : []
+    steps.push(...repeated, ...addedPartitionSteps(record, timeline), ...missed)
+    isOfReading = repeated.length === 0 && polls.length + missed.length > 0
   }
   const isPolled = record !== null && pollsOf(record, facts).length > 0
   const hosts = steps.flatMap(({ step: { event } }) => (event === null ? [] : [timeline.events[event]!.host]))
@@ -84,22 +96,9 @@ export function userSteps(run: UserRun): UserStory {
     partition: record?.partition ?? null,
     hosts: new Set(hosts.filter(host => host.startsWith('client'))),
     since: isPolled ? Math.min(...steps.map(({ step }) => step.time ?? Infinity)) : 0,
+    isOfReading,
   }
 }
-
-function stepAt(text: string, index: number, { time, source }: TimelineEvent): StoryStep {
-  return { text, time, event: index, operation: null, source, isAdded: true }
-}
-
-/** A step about the whole run. */
-const untimed = (text: string): StoryStep => ({
-  text,
-  time: null,
-  event: null,
-  operation: null,
-  source: null,
-  isAdded: true,
-})
 
 /** Whether any row may be about the record, or clients write no rows at all. */
 function hasRow({ name }: Subject, { partition, offset }: RecordPlace, { writes }: UserFacts): boolean {
@@ -135,43 +134,17 @@ function pollSteps({ name }: Subject, record: RecordPlace, facts: UserFacts, { n
     })
 }
 
-/** Why no client got the record: consumers began behind it, or it was deleted before. */
-function missedSteps(
-  { name }: Subject,
-  { partition, offset }: RecordPlace,
-  { resets, polls }: UserFacts,
-  { timeline, trace, nameOf }: UserRun,
-): StoryStep[] {
-  const read = polls.filter(({ event }) => !isHarness(event.host))
-  // Where clients only write, none was to get the record.
-  const reads = ({ host, text }: TimelineEvent): boolean =>
-    !isHarness(host) && /^calls (?:subscribe|assign)\(/.test(text)
-  if (read.length === 0 && resets.length === 0 && !timeline.events.some(reads)) return []
-  const isOfPartition = (one: { readonly topic: string; readonly partition: number }): boolean =>
-    partitionName(one.topic, one.partition) === partition
-  const deleted = factsOf('log-start', 'retention', timeline, trace).find(
-    ({ data }) => isOfPartition(data) && data.offset > offset,
-  )
-  const behind = resets.find(({ data, event }) => isOfPartition(data) && data.to > offset && !isHarness(event.host))
-  const steps: StoryStep[] = []
-  if (deleted !== undefined) {
-    const { event, index } = deleted
-    steps.push(stepAt(`${event.host} ${event.text}.`, index, event))
+/** The last client that got the record goes on to later records of the partition. */
+function passedOverSteps({ name }: Subject, record: RecordPlace, facts: UserFacts, { nameOf }: UserRun): StoryStep[] {
+  const got = pollsOf(record, facts).at(-1)!
+  for (const poll of facts.polls) {
+    if (poll.index <= got.index || processOf(poll) !== processOf(got)) continue
+    const next = poll.data.partitions.find(one => partitionName(one.topic, one.partition) === record.partition)
+    if (next === undefined || next.firstOffset <= record.offset) continue
+    const text =
+      `${nameOf(poll.event.host)} has written no row for ${name}, and goes on at offset ${next.firstOffset}: ` +
+      'poll() does not return a record again by itself.'
+    return [stepAt(text, poll.index, poll.event)]
   }
-  if (behind !== undefined) {
-    const { event, data, index } = behind
-    const text = `${nameOf(event.host)} begins to read ${partition} at offset ${data.to}, after ${name}.`
-    steps.push(stepAt(text, index, event))
-  }
-  const passed = read.find(({ data }) => data.partitions.some(one => isOfPartition(one) && one.firstOffset > offset))
-  if (behind === undefined && deleted === undefined && passed !== undefined) {
-    const { event, data, index } = passed
-    const next = data.partitions.find(isOfPartition)!.firstOffset
-    const text = `${nameOf(event.host)} goes on in ${partition} at offset ${next}, after ${name}.`
-    steps.push(stepAt(text, index, event))
-  }
-  // Clients in a service fetch by themselves, and may have no poll().
-  const isOfService = read.some(({ data }) => data.isFetched)
-  steps.push(untimed(`No client of the workload ever ${isOfService ? `reads ${name}` : `gets ${name} from poll()`}.`))
-  return steps
+  return []
 }

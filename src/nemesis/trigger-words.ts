@@ -113,7 +113,7 @@ export function describeTrigger(when: Trigger): string {
   return `${when.after === 0 ? 'at ' : ''}${event}${since}${within}`
 }
 
-/** `after 1.46 s without the awaited ISR change of accounts-1`. */
+/** `after waiting 1.46 s in vain for an ISR change of accounts-1`. */
 export function describeTimeout({ on, within = 0 }: Occurrence): string {
-  return `after ${duration(within)} without the awaited ${wordsOf(on).event}`
+  return `after waiting ${duration(within)} in vain for ${withArticle(wordsOf(on).event)}`
 }

@@ -13,6 +13,7 @@ const KINDS: readonly ObservationKind[] = [
   'client-position-reset',
   'client-rebalance',
   'mark',
+  'topic-created',
   'topic-deleted',
 ]
 const MOST_STEPS = 7
@@ -31,8 +32,10 @@ export class ClientEvents implements Observer {
   private readonly seen = new Map<string, Step>()
   /** Partitions of which a client has begun to read, as `host topic-partition`. */
   private readonly begun = new Set<string>()
-  /** Ids of deleted topics. Every controller reports a deletion, but it is one step. */
-  private readonly deleted = new Set<string>()
+  /** Id -> name of deleted topics. Every controller reports a deletion, but it is one step. */
+  private readonly deleted = new Map<string, string>()
+  /** Ids of created topics, for the same reason. */
+  private readonly created = new Set<string>()
 
   constructor(describe: (host: string) => string) {
     this.describe = describe
@@ -61,7 +64,8 @@ export class ClientEvents implements Observer {
     switch (event.kind) {
       case 'client-call-failed': {
         const outcome = event.definite ? '' : '; it may have happened all the same'
-        return `A ${event.call} of ${this.describe(node)} failed: ${event.error}${outcome}.`
+        const to = event.topic === undefined ? '' : ` to topic ${event.topic}`
+        return `A ${event.call} of ${this.describe(node)}${to} failed: ${event.error}${outcome}.`
       }
       case 'client-position-reset':
         return this.resetText(event, node)
@@ -70,16 +74,19 @@ export class ClientEvents implements Observer {
         const partitions = event.partitions.map(({ topic, partition }) => partitionName(topic, partition))
         return (
           `${this.describe(node)} lost ${partitions.join(', ')} to its group ${event.groupId}, and may not commit ` +
-          'for them any more.'
+          `for ${partitions.length === 1 ? 'it' : 'them'} any more.`
         )
       }
       case 'topic-deleted':
         if (this.deleted.has(event.topicId)) return undefined
-        this.deleted.add(event.topicId)
-        return (
-          `Topic ${event.topic} is deleted; a consumer that keeps its position goes on there in a new topic of that ` +
-          'name.'
-        )
+        this.deleted.set(event.topicId, event.topic)
+        return `Topic ${event.topic} is deleted.`
+      case 'topic-created':
+        if (this.created.has(event.topicId)) return undefined
+        this.created.add(event.topicId)
+        return [...this.deleted.values()].includes(event.topic)
+          ? `Topic ${event.topic} is created again: its offsets begin at 0.`
+          : undefined
       case 'mark':
         return event.name === 'consumer-left-for-slow-poll'
           ? `${this.describe(node)} left its group: more than max.poll.interval.ms passed between two polls.`
@@ -90,23 +97,21 @@ export class ClientEvents implements Observer {
   }
 
   private resetText(
-    { topic, partition, from, to, reason }: ObservationOf<'client-position-reset'>,
+    { topic, partition, from, to, reason, strategy }: ObservationOf<'client-position-reset'>,
     node: string,
   ): string | undefined {
     const name = partitionName(topic, partition)
     const client = this.describe(node)
+    const setting = strategy === undefined ? 'auto.offset.reset' : `auto.offset.reset=${strategy}`
     if (reason === 'truncation')
       return `${client} went back in ${name} from offset ${from} to ${to}: the log was truncated.`
     if (reason === 'out-of-range')
-      return (
-        `${client} went from offset ${from} of ${name} to ${to} (auto.offset.reset), since ${from} is not in the ` +
-        'log.'
-      )
+      return `${client} went from offset ${from} of ${name} to ${to} (${setting}), since ${from} is not in the log.`
     const isFirst = !this.begun.has(`${node} ${name}`)
     this.begun.add(`${node} ${name}`)
     // A new reader is expected to begin with the first record, so this explains nothing.
     return isFirst && to === 0
       ? undefined
-      : `${client} began ${name} at offset ${to} (auto.offset.reset), since its group has no committed offset there.`
+      : `${client} began ${name} at offset ${to} (${setting}), since its group has no committed offset there.`
   }
 }

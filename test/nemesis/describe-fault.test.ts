@@ -301,7 +301,7 @@ describe('a fault that has struck', () => {
 
   it('says that the event did not happen in time', () => {
     expect(struck({ on, nth: 2, after: 0, within: 1_458_000 }, LEADER, undefined)).toBe(
-      'after 1.46 s without the awaited ISR change of accounts-1, network partition around broker-1 for 0.25 s',
+      'after waiting 1.46 s in vain for an ISR change of accounts-1, network partition around broker-1 for 0.25 s',
     )
   })
 

@@ -37,19 +37,31 @@ it('names what Kafka’s client did by itself, and each thing once', () => {
     error: 'REBALANCE_IN_PROGRESS',
     definite: true,
   }
-  expect(stepsAfter(slow, lost, slow, refused, { ...refused, call: 'send', definite: false })).toEqual([
+  expect(stepsAfter(slow, lost, slow, refused, { ...refused, call: 'send', topic: 'bills', definite: false })).toEqual([
     'client-3 (billing) left its group: more than max.poll.interval.ms passed between two polls. (2 times)',
-    'client-3 (billing) lost orders-1 to its group g, and may not commit for them any more.',
+    'client-3 (billing) lost orders-1 to its group g, and may not commit for it any more.',
     'A commit of client-3 (billing) failed: REBALANCE_IN_PROGRESS.',
-    'A send of client-3 (billing) failed: REBALANCE_IN_PROGRESS; it may have happened all the same.',
+    'A send of client-3 (billing) to topic bills failed: REBALANCE_IN_PROGRESS; it may have happened all the same.',
   ])
 })
 
 it('names a deleted topic once, although every controller reports it', () => {
   const deleted = { kind: 'topic-deleted', topic: 'orders', topicId: 'x' } as const
-  expect(stepsAfter(deleted, deleted, { ...deleted, topicId: 'y' })).toEqual([
-    expect.stringMatching(/^Topic orders is deleted; .* \(2 times\)$/),
+  expect(stepsAfter(deleted, deleted, { ...deleted, topicId: 'y' })).toEqual(['Topic orders is deleted. (2 times)'])
+})
+
+it('names a topic that is created again, but not one that is created first', () => {
+  const created = { kind: 'topic-created', topic: 'orders', topicId: 'x', partitions: 1 } as const
+  const again = { ...created, topicId: 'y' }
+  expect(stepsAfter(created, { kind: 'topic-deleted', topic: 'orders', topicId: 'x' }, created, again, again)).toEqual([
+    'Topic orders is deleted.',
+    'Topic orders is created again: its offsets begin at 0.',
   ])
+})
+
+it('names the value of auto.offset.reset where it is known', () => {
+  const latest = { ...reset(-1, 7, 'initial'), strategy: 'latest' }
+  expect(stepsAfter(latest)).toEqual([expect.stringContaining('at offset 7 (auto.offset.reset=latest)')])
 })
 
 it('names a position that moved, but not that a new reader begins with the first record', () => {

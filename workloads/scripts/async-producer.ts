@@ -72,7 +72,7 @@ export class AsyncProducer {
     )
     if (!result.ok) {
       const { error, definite } = result
-      this.calls.env.observe({ kind: 'client-call-failed', call: 'send', error, definite })
+      this.calls.env.observe({ kind: 'client-call-failed', call: 'send', topic, error, definite })
       throw new KafkaError(error, definite)
     }
     return { topic: result.topic, partition: result.partition, offset: result.offset }

@@ -95,6 +95,8 @@ export type ClientObservation =
   | {
       readonly kind: 'client-call-failed'
       readonly call: 'commit' | 'send'
+      /** Topic of the record that was sent. */
+      readonly topic?: string
       readonly error: string
       readonly definite: boolean
     }
@@ -159,6 +161,8 @@ export type ClientObservation =
       readonly from: number
       readonly to: number
       readonly reason: 'initial' | 'out-of-range' | 'truncation'
+      /** Value of auto.offset.reset; absent: the settings of the client are not known. */
+      readonly strategy?: string
     }
   | {
       readonly kind: 'client-truncation-detected'

@@ -1,0 +1,56 @@
+/** What a story of a user's own check leaves out although it has room: a reader would take it for a cause. */
+import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import { goesBack } from './commit-steps.ts'
+import type { StoryStep } from './story.ts'
+import type { RankedStep, UserStory } from './user-steps.ts'
+
+/**
+ * @param given what happened to clients, as `client-events.ts` says it
+ * @param told what became of the record
+ */
+export function withoutSideEffects(given: readonly StoryStep[], told: readonly RankedStep[]): StoryStep[] {
+  // A record is read again because a commit went back, whichever other commits failed.
+  const isSetBack = told.some(({ step }) => goesBack(step))
+  const hasLeft = (client: string): boolean => given.some(({ text }) => text.startsWith(`${client} left its group`))
+  return given.filter(({ text }) => {
+    const loser = /^(.*) lost .* to its group /.exec(text)?.[1]
+    return loser === undefined ? !(isSetBack && text.startsWith('A commit of ')) : !hasLeft(loser)
+  })
+}
+
+/** @param steps those that the story has so far */
+export function idleFor(
+  { isOfReading }: Pick<UserStory, 'isOfReading'>,
+  steps: readonly StoryStep[],
+  { events, groups, partitions }: Timeline,
+): (event: number) => boolean {
+  const times = steps.flatMap(({ time }) => (time === null ? [] : [time]))
+  const jumpedAt = steps.findLast(({ text }) => text.endsWith(' is not in the log.'))?.time ?? Infinity
+  /** What brokers make of the batches of producers, and how they replicate them. */
+  const isOfWriting = ({ kind, host, about }: TimelineEvent): boolean =>
+    (kind === 'note' || kind === 'watermark' || kind === 'appended') &&
+    !host.startsWith('client') &&
+    about.some(name => partitions[name] !== undefined)
+  /** Of the commits between two steps of the story, the last one says how far the client had come. */
+  const isOvertaken = (index: number): boolean => {
+    const { host, time, about } = events[index]!
+    const nextStep = Math.min(...times.filter(one => one > time))
+    for (let at = index + 1; nextStep < Infinity && at < events.length && events[at]!.time < nextStep; at++) {
+      const later = events[at]!
+      if (later.kind === 'committed-offset' && later.host === host && about.every(name => later.about.includes(name)))
+        return true
+    }
+    return false
+  }
+  const hasOneClient = (group: string): boolean =>
+    new Set(Object.values(groups[group]?.members ?? {}).map(({ host }) => host)).size === 1
+  return index => {
+    const event = events[index]!
+    if (event.kind === 'retention') return event.time > jumpedAt
+    if (event.kind === 'committed-offset') return event.text.startsWith('commits ') && isOvertaken(index)
+    // One client alone divides its partitions with nobody.
+    if (event.kind === 'group')
+      return /^(?:begins a rebalance|assigns) /.test(event.text) && event.about.some(hasOneClient)
+    return isOfReading && isOfWriting(event)
+  }
+}

@@ -1,0 +1,110 @@
+/** Tells why no client of a user got a record: consumers began behind it, or it was deleted before. */
+import { partitionName } from '../../src/base/partition-name.ts'
+import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
+import { valueAt } from '../../src/trace/timeline/track.ts'
+import { eventsAt } from './events-at.ts'
+import type { RecordPlace, Subject } from './find-subject.ts'
+import { stepAt, type StoryStep, untimed } from './story.ts'
+import { isHarness } from './telling-events.ts'
+import { type Fact, factsOf, processOf, type UserFacts } from './user-facts.ts'
+import type { RankedStep, UserRun } from './user-steps.ts'
+
+interface WrittenRecord extends RecordPlace {
+  readonly writtenAt: number
+}
+
+const WORTH = 9
+/** As much as the append, which it follows. */
+const HELD_WORTH = 4
+/** A record that became readable sooner than this was replicated as usual. */
+const HELD_US = 300_000
+
+export function missedSteps({ name }: Subject, record: WrittenRecord, facts: UserFacts, run: UserRun): RankedStep[] {
+  const { timeline } = run
+  const read = facts.polls.filter(({ event }) => !isHarness(event.host))
+  // Where clients only write, none was to get the record.
+  const reads = ({ host, text }: TimelineEvent): boolean =>
+    !isHarness(host) && /^calls (?:subscribe|assign)\(/.test(text)
+  if (read.length === 0 && facts.resets.length === 0 && !timeline.events.some(reads)) return []
+  const reasons = [...deletedSteps(record, run), ...behindSteps(name, record, facts, run)]
+  // Clients in a service fetch by themselves, and may have no poll().
+  const isOfService = read.some(({ data }) => data.isFetched)
+  const steps = [
+    ...(reasons.length > 0 ? reasons : passedSteps(name, record, read, run)),
+    untimed(`No client of the workload ever ${isOfService ? `reads ${name}` : `gets ${name} from poll()`}.`),
+  ]
+  return [
+    ...steps.map(step => ({ step, worth: WORTH })),
+    ...heldSteps(name, record, timeline).map(step => ({ step, worth: HELD_WORTH })),
+  ]
+}
+
+const isIn =
+  (name: string) =>
+  ({ topic, partition }: { readonly topic: string; readonly partition: number }): boolean =>
+    partitionName(topic, partition) === name
+
+function deletedSteps({ partition, offset }: RecordPlace, { timeline, trace }: UserRun): StoryStep[] {
+  const deleted = factsOf('log-start', 'retention', timeline, trace).find(
+    ({ data }) => isIn(partition)(data) && data.offset > offset,
+  )
+  if (deleted === undefined) return []
+  const { event, index } = deleted
+  return [stepAt(`${event.host} ${event.text}.`, index, event)]
+}
+
+function behindSteps(name: string, { partition, offset }: RecordPlace, facts: UserFacts, run: UserRun): StoryStep[] {
+  const behind = facts.resets.find(
+    ({ data, event }) => isIn(partition)(data) && data.to > offset && !isHarness(event.host),
+  )
+  if (behind === undefined) return []
+  const { event, data, index } = behind
+  const text = `${run.nameOf(event.host)} begins to read ${partition} at offset ${data.to}, after ${name}.`
+  return [stepAt(text, index, event)]
+}
+
+/** The first poll that returned later records. */
+function passedSteps(
+  name: string,
+  { partition, offset, writtenAt }: WrittenRecord,
+  polls: readonly Fact<'client-polled'>[],
+  { timeline, nameOf }: UserRun,
+): StoryStep[] {
+  const spanOf = ({ data }: Fact<'client-polled'>) => data.partitions.find(isIn(partition))
+  const passed = polls.find(poll => poll.event.time >= writtenAt && (spanOf(poll)?.firstOffset ?? -1) > offset)
+  if (passed === undefined) return []
+  const { event, index } = passed
+  const next = spanOf(passed)!.firstOffset
+  const last = polls.findLast(
+    poll => poll.index < index && processOf(poll) === processOf(passed) && spanOf(poll) !== undefined,
+  )
+  const isKept =
+    last !== undefined &&
+    spanOf(last)!.lastOffset + 1 === next &&
+    timeline.partitions[partition]?.registration.some(
+      ([time, registered]) => registered === null && time > last.event.time && time < event.time,
+    )
+  const why = isKept ? ': it has kept its position from the deleted topic' : ''
+  return [stepAt(`${nameOf(event.host)} goes on in ${partition} at offset ${next}, after ${name}${why}.`, index, event)]
+}
+
+/** Why a consumer that was waiting for the record did not get it: replicas in the ISR were down, and so lacked it. */
+function heldSteps(name: string, { partition, offset, writtenAt }: WrittenRecord, timeline: Timeline): StoryStep[] {
+  const { replicas = {}, registration = [] } = timeline.partitions[partition] ?? {}
+  const readableAt = Math.min(
+    ...Object.values(replicas).map(
+      ({ highWatermark }) => highWatermark.find(([time, mark]) => time >= writtenAt && mark > offset)?.[0] ?? Infinity,
+    ),
+  )
+  const isr = valueAt(registration, writtenAt)?.isr ?? []
+  const away = timeline.hosts.flatMap(({ name: host, process }) => {
+    const status = valueAt(process, writtenAt)?.status ?? 'up'
+    return isr.includes(host) && status !== 'up' ? [`${host} is ${status}`] : []
+  })
+  if (away.length === 0 || readableAt === Infinity || readableAt - writtenAt < HELD_US) return []
+  const text =
+    `Consumers cannot read ${name} until ${(readableAt / 1e6).toFixed(3)} s: every replica in the ISR must have it ` +
+    `first, and ${away.join(' and ')}.`
+  const event = eventsAt(timeline.events, writtenAt).findLast(at => timeline.events[at]!.kind === 'appended') ?? null
+  return [{ ...untimed(text), time: writtenAt, event }]
+}

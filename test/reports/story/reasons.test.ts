@@ -1,0 +1,159 @@
+/** Tests that the story of a user's own check says why a record was missed or repeated, and nothing beside that. */
+import { expect, it } from 'vitest'
+import type { Finding } from '../../../checkers/contract.ts'
+import { buildStory } from '../../../reports/story/build-story.ts'
+import { idleFor, withoutSideEffects } from '../../../reports/story/idle-events.ts'
+import { missedSteps } from '../../../reports/story/missed-record.ts'
+import { untimed } from '../../../reports/story/story.ts'
+import { userFacts } from '../../../reports/story/user-facts.ts'
+import type { Observation } from '../../../src/env/observation.ts'
+import type { Plan } from '../../../src/plan/plan.ts'
+import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
+import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import type { PartitionTimeline, Timeline } from '../../../src/trace/timeline/timeline.ts'
+import { SMALL } from '../../plan/fixture.ts'
+import { FINDING, textOf } from './story-parts.ts'
+
+type Events = readonly (readonly [ms: number, host: string, Observation])[]
+
+const PLACE = { topic: 'orders', partition: 0 }
+const MISSING = { title: 'Order 17 was never billed.', key: 'orders-0', offset: 4 }
+const CRASH: Observation = { kind: 'process-stopped', how: 'crash', reason: 'killed' }
+const memberOf = (host: string): string => `${host}-J2cgvHAWSnqJb2oFEYhmLw`
+
+const polled = (offset: number): Observation => ({
+  kind: 'client-polled',
+  partitions: [{ ...PLACE, firstOffset: offset, lastOffset: offset }],
+  source: null,
+})
+const wrote = (key: string): Observation => ({
+  kind: 'database-written',
+  rows: [{ key, previous: null, value: '1', source: null }],
+  source: null,
+})
+const committed = (host: string, offset: number): Observation => ({
+  kind: 'offset-committed',
+  groupId: 'billing',
+  memberId: memberOf(host),
+  producerId: -1,
+  offsets: [{ ...PLACE, offset }],
+})
+
+function runOf(events: Events) {
+  const trace = new ColumnarTrace()
+  for (const [ms, host, event] of events) trace.observation(ms * 1000, host, 0, event)
+  return { trace, timeline: buildTimeline(trace, { servers: [], faults: [] }) }
+}
+
+const told = (events: Events, finding: Partial<Finding>, plan = SMALL): string =>
+  textOf(buildStory({ plan, finding: { ...FINDING, ...finding }, history: [], ...runOf(events) }))
+
+it('tells that a client went on without a row, and that a later commit covers the record', () => {
+  const events: Events = [
+    [1, 'client-1', polled(4)],
+    [2, 'client-1', polled(5)],
+    [3, 'client-1', wrote('billed/18')],
+    [4, 'broker-1', committed('client-1', 6)],
+  ]
+  const story = told(events, MISSING)
+  expect(story).toContain('client-1 has written no row for record 17, and goes on at offset 5')
+  expect(story).toContain('record 17 counts as done, like every record before that offset.')
+})
+
+it('tells that a commit took effect after the death of its client', () => {
+  const events: Events = [
+    [1, 'client-1', polled(4)],
+    [2, 'client-1', CRASH],
+    [3, 'broker-1', committed('client-1', 5)],
+  ]
+  expect(told(events, MISSING)).toContain('counts as done. It had sent the request before it died.')
+})
+
+it('names the owner of a partition for which another member commits', () => {
+  const run = runOf([
+    [1, 'client-1', polled(4)],
+    [2, 'broker-1', committed('client-1', 5)],
+    [3, 'broker-1', committed('client-2', 2)],
+  ])
+  const members = { one: { host: 'client-1', assigned: [[0, { epoch: 1, partitions: ['orders-0'] }]] } } as const
+  const timeline = { ...run.timeline, groups: { billing: { ...run.timeline.groups['billing']!, members } } }
+  const story = buildStory({ ...run, timeline, plan: SMALL, finding: { ...FINDING, ...MISSING }, history: [] })
+  expect(story.filter(({ text }) => text.includes('belongs to client-1 by then'))).toMatchObject([{ time: 3000 }])
+})
+
+it('tells what a crashed script had written, where the finding names no record', () => {
+  const plan = { ...SMALL, operations: [{ id: 0, at: 0, f: 'run', client: 'client-1', script: 'job' }] } as Plan
+  const events: Events = [
+    [1, 'client-1', wrote('begun')],
+    [2, 'client-1', CRASH],
+    [3, 'client-1', { kind: 'process-started', wiped: false }],
+  ]
+  expect(told(events, { title: 'It was never done.' }, plan).split('\n')).toEqual([
+    'client-1 (job) crashes, after it has written begun.',
+    'client-1 (job) starts again from the beginning of its code, and writes no row from then on.',
+  ])
+})
+
+/** Why record 17 was missed, which was written at offset 4 after 2 ms. */
+function missed(events: Events, partition: Partial<PartitionTimeline>, hosts: Timeline['hosts'] = []): string {
+  const { trace, timeline: plain } = runOf(events)
+  const empty = { registration: [], replicas: {}, records: {}, contents: {} }
+  const timeline = { ...plain, hosts, partitions: { 'orders-0': { ...empty, ...partition } } }
+  const record = { partition: 'orders-0', offset: 4, writtenAt: 2000 }
+  const run = { finding: FINDING, timeline, trace, nameOf: String }
+  const steps = missedSteps({ name: 'record 17', row: null, record }, record, userFacts(timeline, trace), run)
+  return textOf(steps.map(({ step }) => step))
+}
+
+it('tells that a consumer kept its position from a deleted topic', () => {
+  const events: Events = [
+    [1, 'client-1', polled(5)],
+    [3, 'client-1', polled(6)],
+  ]
+  expect(missed(events, { registration: [[1500, null]] })).toContain('17: it has kept its position from the deleted')
+  expect(missed(events, {})).toContain('at offset 6, after record 17.')
+})
+
+it('tells that a record could not be read while a replica in the ISR was down', () => {
+  const isr = ['broker-1', 'broker-2']
+  const readableAt = (time: number): Partial<PartitionTimeline> => ({
+    registration: [[0, { leader: 'broker-1', epoch: 0, isr, elr: [], replicas: isr }]],
+    replicas: { 'broker-1': { role: [], highWatermark: [[time, 5]], lastStableOffset: [], logStart: [], batches: [] } },
+  })
+  const events: Events = [[1, 'client-1', polled(3)]]
+  const hosts = [{ name: 'broker-2', process: [[1000, { status: 'down', why: '' }]] }] as unknown as Timeline['hosts']
+  expect(missed(events, readableAt(900_000), hosts)).toMatch(
+    /cannot read record 17 until 0.900 s: .* broker-2 is down\./,
+  )
+  expect(missed(events, readableAt(3000), hosts)).not.toContain('cannot read')
+})
+
+it('leaves out failed commits beside one that went back, and the loss of partitions by a client that left', () => {
+  const left = untimed('client-1 left its group: more than max.poll.interval.ms passed between two polls.')
+  const failed = untimed('A commit of client-2 failed: REBALANCE_IN_PROGRESS.')
+  const [own, other] = [1, 2].map(id => untimed(`client-${id} lost orders-0 to its group billing.`))
+  const back = { step: untimed('client-2 commits offset 2, which goes back.'), worth: 9 }
+  expect(withoutSideEffects([left, own!, other!, failed], [])).toEqual([left, other, failed])
+  expect(withoutSideEffects([left, failed], [back])).toEqual([left])
+})
+
+it('fills no gap with events that have no part in the failure', () => {
+  const events = (
+    [
+      ['retention', 'broker-1', 'deletes offsets 0-3', false],
+      ['committed-offset', 'client-1', 'commits offset 1', true],
+      ['committed-offset', 'client-1', 'commits offset 2', false],
+      ['watermark', 'broker-1', 'moves the high watermark back', true],
+      ['group', 'broker-1', 'begins a rebalance of group billing', true],
+      ['group', 'broker-1', 'removes client-1 from group billing', false],
+      ['polled', 'client-1', 'resets its position', false],
+      ['retention', 'broker-1', 'deletes offsets 4-9', true],
+    ] as const
+  ).map(([kind, host, text, isIdle], time) => ({ kind, host, text, isIdle, time, about: ['orders-0', 'billing'] }))
+  const groups = { billing: { members: { one: { host: 'client-1' } } } }
+  const timeline = { events, groups, partitions: { 'orders-0': {} } } as unknown as Timeline
+  const steps = [{ ...untimed('client-1 went from offset 2 to 4, since 2 is not in the log.'), time: 6 }]
+  const isIdle = idleFor({ isOfReading: true }, steps, timeline)
+  expect(events.map((_, index) => isIdle(index))).toEqual(events.map(event => event.isIdle))
+  expect(idleFor({ isOfReading: false }, steps, timeline)(3)).toBe(false)
+})
