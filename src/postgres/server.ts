@@ -124,8 +124,9 @@ export class PostgresServer {
     if (session?.process !== undefined) this.signal(session.process, 'cancel')
   }
 
-  private isCommit({ status }: Session, { statements }: Unit): boolean {
-    return statements.some(sql => (status === 'I' ? !ONLY_READS.test(sql) : COMMITS.test(sql)))
+  private isCommit({ status, hasEffects }: Session, { statements }: Unit): boolean {
+    if (status === 'I') return statements.some(sql => !ONLY_READS.test(sql))
+    return (hasEffects || statements.length > 1) && statements.some(sql => COMMITS.test(sql))
   }
 
   /** The log reaches the disk before the commit counts. A crash before that undoes it. */

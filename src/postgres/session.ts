@@ -17,6 +17,8 @@ const NO_SETTINGS: ReadonlySet<string> = new Set(['user', 'database', 'replicati
 /** Type of the answer to a Parse message. */
 const PARSED = '1'
 const LISTENS = /(?:^|;)\s*listen\b/i
+/** What PostgreSQL answers to statements that leave nothing to commit. */
+const WITHOUT_EFFECT = /^(?:BEGIN|START TRANSACTION|SET|SHOW|(?:SELECT|UPDATE|DELETE|INSERT 0) 0)$/
 
 export class Session {
   readonly id: number
@@ -27,6 +29,8 @@ export class Session {
   missing: readonly Uint8Array[] = []
   /** `I`: no transaction is open. */
   status = 'I'
+  /** The open transaction has found or changed something. That of a worker who polls an empty table has not. */
+  hasEffects = false
   /** The client has sent no Sync after its latest messages, so their transaction is open too. */
   private lacksSync = false
   /** A unit of work has begun, and its answer is not sent yet. */
@@ -106,6 +110,8 @@ export class Session {
     const ready = messages.findLast(({ type }) => type === 'Z')
     this.lacksSync = ready === undefined
     if (ready !== undefined) this.status = String.fromCharCode(ready.bytes[5]!)
+    const completed = messages.filter(({ type }) => type === 'C').map(({ bytes }) => textsOf(bytes, 5)[0]!)
+    this.hasEffects = this.isInTransaction && (this.hasEffects || completed.some(tag => !WITHOUT_EFFECT.test(tag)))
     this.notePrepared(prepares, messages.filter(({ type }) => type === PARSED).length)
     for (const sql of statements) {
       if (bindsSession(sql)) this.isBound = true

@@ -72,15 +72,14 @@ export class ServiceCoverage implements Observer {
         steps.hasWritten = false
         return this.handled(event)
       case 'client-call-failed':
-        if (event.call === 'commit' && steps.hasWritten && AFTER_REBALANCE.has(event.error))
-          this.hit('service-rebalanced-in-work')
+        if (event.call === 'commit' && AFTER_REBALANCE.has(event.error)) this.rebalanced(steps)
         return
       case 'client-transaction':
         if (event.phase !== 'commit') return
         steps.hasWritten = false
         return this.hit('service-handled-record')
       case 'client-rebalance':
-        if (event.change !== 'assigned' && steps.hasWritten) this.hit('service-rebalanced-in-work')
+        if (event.change !== 'assigned') this.rebalanced(steps)
         return
       case 'process-stopped':
         if (event.how === 'crash' || event.how === 'machine-crash') this.killed(steps, time)
@@ -94,6 +93,12 @@ export class ServiceCoverage implements Observer {
     const steps = this.steps.get(client)
     if (steps !== undefined) steps.hasWritten = true
     if (phase === 'durable') this.durable = { host, time }
+  }
+
+  /** Counts once for a write, however often its commit is refused. */
+  private rebalanced(steps: Steps): void {
+    if (steps.hasWritten) this.hit('service-rebalanced-in-work')
+    steps.hasWritten = false
   }
 
   private killed({ hasWritten, askedAt }: Steps, time: Micros): void {

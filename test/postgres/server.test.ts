@@ -106,6 +106,15 @@ describe('a commit', () => {
     expect(await commitsOf(source)).toEqual(['begun', 'begun', 'durable', '23505'])
   })
 
+  it('is none when its transaction has neither found nor changed a row', async () => {
+    const poll = (least: number): string => `
+      const client = await pool.connect()
+      for (const sql of ['begin', 'select * from accounts where id > ${least} for update', 'commit']) await client.query(sql)
+      client.release()`
+    expect(await commitsOf(poll(1_000))).toEqual([])
+    expect(await commitsOf(poll(0))).toEqual(['begun', 'durable'])
+  })
+
   it('is seen when the client asks for a description before it runs the statement', async () => {
     const source = `
       const socket = require('net').connect(5432, 'postgres')

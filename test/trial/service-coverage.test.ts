@@ -45,7 +45,7 @@ it('tells a process that was killed before its commit from one that was killed a
 })
 
 it('counts partitions that a consumer loses in the middle of its work', () => {
-  expect(countsOf([revoked, sent(ApiKey.Produce), revoked])).toEqual({ 'service-rebalanced-in-work': 1 })
+  expect(countsOf([revoked, sent(ApiKey.Produce), revoked, revoked])).toEqual({ 'service-rebalanced-in-work': 1 })
 })
 
 it('tells a database that was killed before its answer from one that was killed later', () => {
