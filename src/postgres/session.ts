@@ -153,7 +153,8 @@ export class Session {
     this.first = view.subarray(request.length)
     const code = request.readInt32BE(4)
     if (code === ASKS_FOR_TLS || code === ASKS_FOR_GSS) {
-      this.send(Buffer.from('N'))
+      // The TLS sockets of a service carry plain bytes, so nothing changes here after a yes.
+      this.send(Buffer.from(code === ASKS_FOR_TLS ? 'S' : 'N'))
       return true
     }
     if (code === CANCELS) {

@@ -1,4 +1,5 @@
 /** Serves the cluster of a running trial on ports of this machine, and records what comes from outside. */
+import { randomBytes } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { Micros } from '../base/time.ts'
 import { BROKER_PORT, brokersOf, controllersOf } from '../config/cluster.ts'
@@ -7,12 +8,12 @@ import type { SessionInput } from '../plan/served-session.ts'
 import type { RunningTrial } from '../trial/running-trial.ts'
 import { type ClientSocket, isBadRequest } from '../wire/gateway-connection.ts'
 import { BrokerPort, LOOPBACK } from './broker-port.ts'
+import { Authentication } from '../wire/sasl/authentication.ts'
+import type { Users } from '../wire/sasl/exchange.ts'
 import { type ClusterState, stateOf } from './cluster-state.ts'
 import type { Controlled, Struck } from './control-port.ts'
 import { type DrawnFaults, drawFaults, partUs } from './drawn-faults.ts'
 import { LiveClock } from './live-clock.ts'
-import { Authentication } from './sasl/authentication.ts'
-import type { Users } from './sasl/exchange.ts'
 
 /** The wall clocks of the cluster are set when they are off by more, for example after this machine has slept. */
 const CLOCK_ERROR_MS = 1_000
@@ -131,7 +132,7 @@ export class ServedCluster implements Controlled {
       end: () => socket.destroySoon(),
     }
     this.input(['open', connection, host], client)
-    const authentication = new Authentication({ users: this.options.users, ...client })
+    const authentication = new Authentication({ users: this.options.users, randomBytes, ...client })
     socket.on('data', chunk => {
       const requests = this.requestsIn(authentication, chunk)
       if (requests === undefined) socket.destroy()

@@ -46,6 +46,8 @@ export class ModuleLoader {
   /** `require.cache`. Modules that are removed from it load anew. */
   readonly cache: Require['cache'] = Object.create(null) as Require['cache']
   readonly extensions: Require['extensions'] = { '.js': undefined, '.json': undefined, '.node': undefined }
+  /** What the service has put in the place of `Module._resolveFilename`, as module-alias does. */
+  resolveFilename: ((id: string, parent: object) => string) | undefined = undefined
   private readonly options: LoaderOptions
   private readonly graph: ModuleGraph
   /** The file of the program. */
@@ -66,10 +68,26 @@ export class ModuleLoader {
     })
   }
 
-  /** Runs the program. The promise settles when all its modules have run. */
-  async run(program: string): Promise<void> {
+  /**
+   * Runs the program. The promise settles when all its modules have run.
+   * @param preload modules that run before it, named as from `folder`
+   */
+  async run(program: string, preload: readonly string[] = [], folder = dirname(program)): Promise<void> {
     this.program = this.options.resolver.resolve(program, program, 'require')
+    for (const id of preload) await this.runFirst(id, join(folder, 'preload.js'))
     const located = this.at(this.program, undefined)
+    if ('code' in located) await this.graph.load(located).pending
+    else located.exports()
+  }
+
+  /** `--require` may leave out the ending of a file, and `--import` may name a package that is only for `import`. */
+  private async runFirst(id: string, from: string): Promise<void> {
+    let located: Located | OtherModule
+    try {
+      located = this.locate(id, from, 'require')
+    } catch {
+      located = this.locate(id, from, 'import')
+    }
     if ('code' in located) await this.graph.load(located).pending
     else located.exports()
   }
@@ -91,7 +109,8 @@ export class ModuleLoader {
       const name = id.replace(/^node:/, '')
       return { exports: () => builtin(name) }
     }
-    return this.at(resolver.resolve(id, from, kind), parent)
+    const own = kind === 'require' ? this.resolveFilename?.(id, parent ?? { filename: from }) : undefined
+    return this.at(resolver.resolve(own ?? id, from, kind), parent)
   }
 
   private at(file: string, parent: CommonModule | undefined): Located | OtherModule {

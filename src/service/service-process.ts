@@ -15,6 +15,8 @@ import { ModuleSources } from './module-source.ts'
 import { enlist } from './thread.ts'
 
 export interface ServiceOptions extends ProcessOptions {
+  /** Modules that run before the program. */
+  readonly preload?: readonly string[] | undefined
   /** Files of modules that replace others, by the names of these. */
   readonly standIns?: ReadonlyMap<string, string>
 }
@@ -47,7 +49,7 @@ export function startService(surroundings: Surroundings, options: ServiceOptions
   life.later(() => {
     life.isStarting = true
     const started = (): void => void (life.isStarting = false)
-    loader.run(options.entry).then(started, (error: unknown) => {
+    loader.run(options.entry, options.preload, options.folder).then(started, (error: unknown) => {
       started()
       life.fail(error)
     })

@@ -12,6 +12,19 @@ beforeAll(async () => {
 }, 120_000)
 
 describe('node-postgres', () => {
+  it('connects with TLS, as settings for production demand', async () => {
+    const { lines } = await runWithDatabase(
+      database,
+      `
+      const client = new Client({ host: 'postgres', user: 'app', ssl: { rejectUnauthorized: false } })
+      await client.connect()
+      print((await client.query('select balance from accounts where id = $1', [1])).rows)
+      await client.end()
+      print('ended')`,
+    )
+    expect(lines).toEqual(['[{"balance":100}]', 'ended'])
+  })
+
   it('runs transactions, prepared statements and errors', async () => {
     const { lines } = await runWithDatabase(
       database,

@@ -1,16 +1,17 @@
 /** Clients log in with SASL as at a broker of Kafka, and nothing of it reaches the cluster. */
-import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
+import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { decodeResponse, encodeFrame } from '../../src/protocol/frame-bytes.ts'
-import { Authentication } from '../../src/serve/sasl/authentication.ts'
-import type { Users } from '../../src/serve/sasl/exchange.ts'
+import { Authentication } from '../../src/wire/sasl/authentication.ts'
+import type { Users } from '../../src/wire/sasl/exchange.ts'
 
 function client(users?: Users) {
   const answers: Uint8Array[] = []
   const ends: string[] = []
   const authentication = new Authentication({
     users,
+    randomBytes,
     write: bytes => void answers.push(bytes),
     end: reason => void ends.push(reason),
   })

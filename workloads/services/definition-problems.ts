@@ -11,7 +11,7 @@ import { thrownAt } from '../scripts/thrown-at.ts'
 import type { FedTopicDefinition, PostgresDefinition, ProgramDefinition, ServiceDefinition } from './definition.ts'
 import { FIRST_ID, idsIn } from './traces.ts'
 
-const PROGRAM_FIELDS = ['entry', 'args', 'cwd', 'env', 'instances', 'restart']
+const PROGRAM_FIELDS = ['entry', 'args', 'preload', 'cwd', 'env', 'instances', 'restart']
 const FIELDS = [
   'name',
   'describes',
@@ -112,7 +112,7 @@ function checkFields(value: unknown, known: readonly string[], place: string, re
 }
 
 function checkProgram(program: ProgramDefinition, folder: string, place: string, refuse: Refuse): void {
-  const { entry, args = [], cwd = '.', env = {}, instances = 1, restart = 'always' } = program
+  const { entry, args = [], preload = [], cwd = '.', env = {}, instances = 1, restart = 'always' } = program
   if (typeof entry !== 'string' || entry === '')
     refuse(`has no entry${place}`, "name the file that `node` starts: entry: './src/main.js'")
   if (!existsSync(resolve(folder, entry)))
@@ -122,6 +122,8 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
     )
   if (!Array.isArray(args) || !args.every(arg => typeof arg === 'string'))
     refuse(`has args: ${shown(args)}${place}`, "a list of texts, such as ['--verbose']")
+  if (!Array.isArray(preload) || !preload.every(id => typeof id === 'string'))
+    refuse(`has preload: ${shown(preload)}${place}`, "a list of modules, such as ['dotenv/config']")
   if (typeof cwd !== 'string' || !existsSync(resolve(folder, cwd)))
     refuse(`has cwd: ${shown(cwd)}${place}`, 'a folder that exists; the path begins at the folder of the config file')
   const wrong = Object.entries(env ?? {}).find(([, value]) => typeof value !== 'string')

@@ -8,6 +8,8 @@ export interface ProgramDefinition {
   /** The file that `node` starts, relative to the file of the definition: JavaScript or TypeScript. */
   readonly entry: string
   readonly args?: readonly string[]
+  /** Modules that run before the entry, as with `node --require` or `--import` in `cwd`: `dotenv/config`. */
+  readonly preload?: readonly string[]
   /** The folder in which the process starts; default: that of the file of the definition. */
   readonly cwd?: string
   /**

@@ -40,6 +40,7 @@ export interface StartOptions {
   readonly entry: string
   readonly folder: string
   readonly args: readonly string[]
+  readonly preload: readonly string[]
   readonly environment: Readonly<Record<string, string>>
 }
 
@@ -48,7 +49,7 @@ export interface StartOptions {
  * @param hasDatabase whether the trial has a PostgreSQL database
  */
 export function startOptions(
-  { entry, args = [], env = {}, cwd = '.' }: ProgramDefinition,
+  { entry, args = [], preload = [], env = {}, cwd = '.' }: ProgramDefinition,
   folder: string,
   brokers: readonly string[],
   hasDatabase: boolean,
@@ -59,6 +60,7 @@ export function startOptions(
     entry: resolve(folder, entry),
     folder: resolve(folder, cwd),
     args,
+    preload,
     environment: Object.fromEntries(
       Object.entries(given).map(([key, value]) => [
         key,

@@ -48,7 +48,9 @@ export class Definitions {
     if (!VARIABLE.test(name)) return undefined
     // `env.KAFKA_TOPIC`, where `env` is what a library made of `process.env`.
     const definition = this.definition({ file, node: object })
-    return definition !== undefined && isCall(bare(definition.node)) ? name : undefined
+    const call = definition && bare(definition.node)
+    // `Sequelize.UUID` is a constant of a package.
+    return call !== undefined && isCall(call) && !isPackage(call) ? name : undefined
   }
 
   /** The code that defines what an expression means: follows names, members and imports. */
@@ -208,6 +210,9 @@ export const isEnvironment = (node: SyntaxNode): boolean =>
   isMember(node) &&
   nameOf(part(node, 'property')) === 'env' &&
   (nameOf(part(node, 'object')) === 'process' || part(node, 'object')?.type === 'MetaProperty')
+
+const isPackage = (call: SyntaxNode): boolean =>
+  calledName(call) === 'require' && !(nameOf(parts(call, 'arguments')[0]) ?? '.').startsWith('.')
 
 function requiredFile(sources: Sources, file: string, node: SyntaxNode): string | undefined {
   const isRequire = isCall(node) && calledName(node) === 'require'

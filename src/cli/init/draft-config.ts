@@ -28,6 +28,7 @@ export function draftConfig(
     `name: ${quoted(name)},`,
     `entry: ${quoted(root + entry.file)},`,
     ...(entry.args.length > 0 ? list('args', entry.args.map(quoted), '[]') : []),
+    ...(entry.preload?.length ? list('preload', entry.preload.map(quoted), '[]') : []),
     ...(service.folder === '' ? [] : [`cwd: ${quoted(root + service.folder)},`]),
     ...(environment.length > 0
       ? [

@@ -12,6 +12,8 @@ export interface FoundDatabase extends FoundMigrations {
   readonly extensions: readonly string[]
   /** Its settings have a part for development and none for production. */
   readonly isForDevelopment: boolean
+  /** Variables for its URL that the settings of Sequelize name. */
+  readonly urlVariables: readonly string[]
 }
 
 /** Packages that speak PostgreSQL's protocol over a socket of Node, or that load one that does. */
@@ -36,7 +38,7 @@ export function findDatabase(sources: Sources, files: readonly string[], folder:
     const found = findMigrations(sources, files, folder)
     const run = near.filter(one => SOURCE.test(one) || (one.endsWith('.sql') && found.migrations.length === 0))
     const extensions = [...new Set([...files, ...run].flatMap(one => extensionsOf(project.text(one) ?? '')))]
-    return { client, place: { file, line }, ...found, extensions, isForDevelopment: isForDevelopment(project, near) }
+    return { client, place: { file, line }, ...found, extensions, ...settingsIn(project, near) }
   }
   return undefined
 }
@@ -52,8 +54,17 @@ function extensionsOf(text: string): readonly string[] {
 }
 
 /** knex and Sequelize choose their settings by NODE_ENV. */
-const isForDevelopment = (project: Project, files: readonly string[]): boolean =>
-  files
+function settingsIn(
+  project: Project,
+  files: readonly string[],
+): Pick<FoundDatabase, 'isForDevelopment' | 'urlVariables'> {
+  const text = files
     .filter(file => /(?:^|\/)(?:knexfile|config\/(?:config|database))\.\w+$/.test(file))
-    .map(file => project.text(file) ?? '')
-    .some(text => /\bdevelopment["']?\s*:/.test(text) && !/\bproduction["']?\s*:/.test(text))
+    .map(file => project.text(file))
+    .join('\n')
+  const named = [...text.matchAll(/use_env_variable["']?\s*:\s*["'](\w+)/g)].map(([, name]) => name!)
+  return {
+    isForDevelopment: /\bdevelopment["']?\s*:/.test(text) && !/\bproduction["']?\s*:/.test(text),
+    urlVariables: [...new Set(named)],
+  }
+}

@@ -8,6 +8,7 @@ import { sourcePaths } from './typescript-project.ts'
 export interface Entry {
   readonly file: string
   readonly args: readonly string[]
+  readonly preload?: readonly string[]
   readonly variables: Readonly<Record<string, string>>
   /** What starts it: "`npm start` runs it". */
   readonly because: string

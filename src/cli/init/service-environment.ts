@@ -36,8 +36,15 @@ const DATABASE_PARTS: readonly (readonly [RegExp, string])[] = [
   [/(?:DATABASE|NAME|DB)$/, 'postgres'],
 ]
 
+/** For SASL. SCRAM takes only this password in a trial. */
+const LOGIN_PARTS: readonly (readonly [RegExp, string])[] = [
+  [/(?:PASS(?:WORD)?|SECRET)$/, 'secret'],
+  [/(?:USER(?:NAME)?|API_?KEY)$/, 'trial'],
+  [/MECHANISM$/, 'plain'],
+]
+
 export function environmentOf(service: FoundService): readonly SetVariable[] {
-  const set = service.reads.flatMap(read => variableOf(read, service) ?? [])
+  const set = [...service.reads.flatMap(read => variableOf(read, service) ?? []), ...namedBySettings(service)]
   const given = Object.entries(service.entry.variables)
     .filter(([name]) => !LEFT_OUT.test(name) && !set.some(one => one.name === name))
     .map(([name, value]) => ({
@@ -49,6 +56,11 @@ export function environmentOf(service: FoundService): readonly SetVariable[] {
     }))
   return [...set, ...given, ...unnamedDatabase(service, set), ...development(service)]
 }
+
+const namedBySettings = ({ database, reads }: FoundService): readonly SetVariable[] =>
+  (database?.urlVariables ?? [])
+    .filter(name => !reads.some(read => read.name === name))
+    .map(name => ({ name, value: '{postgres}', role: 'postgres', place: database!.place, isGuess: false }))
 
 /** A trial sets NODE_ENV to `production`, for which these settings have nothing. */
 const development = ({ database }: FoundService): readonly SetVariable[] =>
@@ -89,8 +101,9 @@ function variableOf(
   const part =
     database !== undefined && SQL.test(name) && !TLS.test(name) && DATABASE_PARTS.find(([ending]) => ending.test(name))
   if (part) return as('postgres', part[1])
-  // The trial's servers speak neither TLS nor SASL, and programs without these settings use neither.
-  if (TLS.test(name)) return undefined
+  // Programs that can do without TLS and SASL get neither.
+  const login = isNeeded ? LOGIN_PARTS.find(([pattern]) => pattern.test(name)) : undefined
+  if (TLS.test(name)) return login && as('other', login[1])
   if (given !== undefined)
     return { ...as('other', SECRET.test(name) ? 'secret' : given.value.replace(LOGIN, '//')), place: given }
   return isNeeded ? { ...as('other', guess(name)), isGuess: true } : undefined

@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import { isNode, nameOf, part, parseSource, parts, type SyntaxNode, type SyntaxTree } from './syntax.ts'
 import { lineOfNode } from './syntax.ts'
 import { nearestFolder, packagesOf } from './packages.ts'
-import { type Place, type Project, projectBelow } from './project.ts'
+import { type Place, type Project, projectBelow, readJson } from './project.ts'
 import { pathAliases } from './typescript-project.ts'
 
 /** A piece of code, and the module that holds it. */
@@ -59,7 +59,7 @@ export class Sources {
     if (specifier.startsWith('.')) return this.fileAt(posix.join(posix.dirname(from), specifier))
     const folder = nearestFolder(this.files, from, 'tsconfig.json')
     const paths = folder === undefined ? [] : this.aliasesIn(folder)(specifier).map(path => posix.join(folder, path))
-    for (const path of [...paths, ...this.inPackages(specifier)]) {
+    for (const path of [...paths, ...this.byManifest(specifier, from), ...this.inPackages(specifier)]) {
       const file = this.fileAt(path)
       if (file !== undefined) return file
     }
@@ -73,6 +73,18 @@ export class Sources {
       this.aliases.set(folder, aliases)
     }
     return aliases
+  }
+
+  /** `imports` of package.json, and `_moduleAliases` of the package module-alias. */
+  private byManifest(specifier: string, from: string): readonly string[] {
+    const folder = nearestFolder(this.files, from, 'package.json') ?? ''
+    const { imports, _moduleAliases: aliases } = readJson(this.project, posix.join(folder, 'package.json')) ?? {}
+    return Object.entries({ ...(imports as object), ...(aliases as object) }).flatMap(([name, target]) => {
+      const [start] = name.split('*') as [string]
+      const fits = name.includes('*') ? specifier.startsWith(start) : `${specifier}/`.startsWith(`${name}/`)
+      if (!fits || typeof target !== 'string') return []
+      return posix.join(folder, target.split('*')[0] + specifier.slice(start.length))
+    })
   }
 
   /** Other packages of a monorepo: `@shop/topics` -> `packages/topics/src`. */

@@ -4,6 +4,8 @@ export interface StartedFile {
   /** As written: it may lack its ending or lie in a folder of built files. */
   readonly path: string
   readonly args: readonly string[]
+  /** Modules that it loads first. */
+  readonly preload?: readonly string[]
   /** Variables that the command sets. */
   readonly variables: Readonly<Record<string, string>>
 }
@@ -77,11 +79,18 @@ function isScript(
   return name !== undefined && Object.hasOwn(scripts, name) ? name : undefined
 }
 
-function programIn(words: string[]): { readonly path: string; readonly args: readonly string[] } {
+/** A trial runs TypeScript by itself, and has no use for agents that observe a process. */
+const NOT_PRELOADED =
+  /^(?:ts-node|tsx|tsconfig-paths|jiti|@swc|@babel|esbuild|source-map)|instrument|trac(?:e|ing)|telemetry|otel|sentry|newrelic|apm/
+
+function programIn(words: string[]): Omit<StartedFile, 'variables'> {
+  const preload: string[] = []
   while (words.length > 0) {
     const word = words.shift()!
-    if (WITH_VALUE.test(word)) words.shift()
-    else if (!word.startsWith('-') && !/^(?:watch|run|start)$/.test(word)) return { path: word, args: words }
+    const [, isFirst, attached] = /^(-r|--require|--import)(?:=(.*))?$/.exec(word) ?? []
+    const value = attached ?? (WITH_VALUE.test(word) ? words.shift() : undefined)
+    if (isFirst !== undefined && value !== undefined && !NOT_PRELOADED.test(value)) preload.push(value)
+    if (!word.startsWith('-') && !/^(?:watch|run|start)$/.test(word)) return { path: word, args: words, preload }
   }
-  return { path: '.', args: [] }
+  return { path: '.', args: [], preload }
 }

@@ -2,9 +2,9 @@
 import { posix, relative, sep } from 'node:path'
 import { WORKLOADS } from '../../../workloads/index.ts'
 import { draftConfig } from './draft-config.ts'
-import { openProject, placeText } from './project.ts'
+import { openProject, placeText, readJson } from './project.ts'
 import { environmentOf } from './service-environment.ts'
-import { type FoundService, findServices } from './survey.ts'
+import { CLIENTS, type FoundService, findServices } from './survey.ts'
 import { assumptionsOf, doubtsOf } from './tell-assumptions.ts'
 
 export interface ServiceConfig {
@@ -16,8 +16,16 @@ export interface ServiceConfig {
 
 /** Says why there is no config file for the services of a project that uses Kafka; undefined if none does. */
 export function whyNoService(folder: string): string | undefined {
-  const [service] = findServices(openProject(folder))
-  if (service === undefined) return undefined
+  const project = openProject(folder)
+  const [service] = findServices(project)
+  if (service === undefined) {
+    const installed = Object.keys((readJson(project, 'package.json')?.['dependencies'] ?? {}) as object)
+    const client = installed.find(name => Object.hasOwn(CLIENTS, name) && name !== '@nestjs/microservices')
+    return (
+      client &&
+      `the project has ${client}, but no program was found that loads it: name yours in \`entry\` of \`defineService\``
+    )
+  }
   const { entry, client, traffic } = service
   const places = traffic.unknown.map(placeText).join(', ')
   const why = places === '' ? 'reads no topic' : `reads topics that are only known when it runs (${places})`

@@ -97,7 +97,7 @@ function threadModules(life: Life, { loader, globals, process }: Parts): Modules
   }
 }
 
-/** Libraries that observe others replace methods here. That has no effect, and does no harm. */
+/** Libraries that observe others replace methods here. Only a new `_resolveFilename` has an effect. */
 function moduleOf(loader: ModuleLoader): object {
   const createRequire = (from: string | URL) => loader.createRequire(from)
   const near = (parent?: { readonly filename?: string }) => createRequire(parent?.filename ?? process.cwd() + sep)
@@ -114,6 +114,15 @@ function moduleOf(loader: ModuleLoader): object {
       return near(this as { readonly filename?: string })(id)
     }
   }
+  const resolveFilename = (id: string, parent?: object): string => near(parent).resolve(id)
+  Object.defineProperty(Module, '_resolveFilename', {
+    enumerable: true,
+    configurable: true,
+    get: () => loader.resolveFilename ?? resolveFilename,
+    set(own: typeof resolveFilename) {
+      loader.resolveFilename = own
+    },
+  })
   return Object.assign(Module, {
     Module,
     builtinModules,
@@ -123,7 +132,6 @@ function moduleOf(loader: ModuleLoader): object {
     _extensions: loader.extensions,
     _load: (id: string, parent?: object) => near(parent)(id),
     _nodeModulePaths: (folder: string) => modulePaths(folder),
-    _resolveFilename: (id: string, parent?: object) => near(parent).resolve(id),
     enableCompileCache: () => ({ status: 3 }),
     findSourceMap: () => undefined,
     register() {},

@@ -74,6 +74,29 @@ it('names the extensions that programs and entities need, and doubts only those 
   expect(doubts).toEqual(['the service needs the extension postgis, which the PostgreSQL of a trial does not have'])
 })
 
+it('follows aliases of modules, and loads first what the start command loads first', () => {
+  const start = 'node -r ts-node/register --require=module-alias/register --import ./tracing.js src/main.ts'
+  const manifest = { scripts: { start }, _moduleAliases: { '@lib': 'lib' }, imports: { '#db/*': './db/*.js' } }
+  const { config } = written({
+    'package.json': JSON.stringify(manifest),
+    'src/main.ts': "require('@lib/consumer')",
+    'lib/consumer.js': main('', "import '#db/pool'"),
+    'db/pool.js': 'connect(process.env.BILLS_DATABASE_URL)',
+  })
+  expect(config).toContain("preload: ['module-alias/register']")
+  expect(config).toContain("BILLS_DATABASE_URL: '{postgres}'")
+})
+
+it("sets the variables of a login and of Sequelize's settings, and takes no constant for a variable", () => {
+  const before = `
+    const Sequelize = require('sequelize')
+    const sasl = { username: process.env.KAFKA_USERNAME, password: process.env.KAFKA_PASSWORD, type: Sequelize.UUID }`
+  const settings = '{ "production": { "use_env_variable": "STOCK" } }'
+  expect(written({ 'src/main.ts': main('', before), 'config/config.json': settings }).config).toContain(
+    "env: { KAFKA_USERNAME: 'trial', KAFKA_PASSWORD: 'secret', STOCK: '{postgres}' }",
+  )
+})
+
 describe('a record', () => {
   const UUID = '`00000000-0000-4000-8000-f${id}ffff`'
 

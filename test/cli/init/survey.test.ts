@@ -362,12 +362,18 @@ it('names the workload as `defineService` accepts it', () => {
   expect(names).toEqual(['order-service', 'order-service', 'billing', 'nd-billing', 'bank-service', 'consume-orders'])
 })
 
-it('copies no secrets, and switches nothing on that a trial lacks', () => {
+it('copies no secrets, and sets no more of TLS and SASL than the program needs', () => {
   const env = found({
     'index.js': `${CONSUMER}
       const { KAFKA_USERNAME, KAFKA_PASSWORD, STRIPE_KEY, MAIL_URL } = process.env
       const store = process.env.REDIS_URL ? redis() : memory()`,
     '.env': 'STRIPE_KEY=sk_live_1\nMAIL_URL=smtp://me:pw@mail.example\nKAFKA_USERNAME=me\nKAFKA_PASSWORD=pw',
   })?.env
-  expect(env).toEqual({ KAFKA_BROKERS: '{kafka}', STRIPE_KEY: 'secret', MAIL_URL: 'smtp://mail.example' })
+  expect(env).toEqual({
+    KAFKA_BROKERS: '{kafka}',
+    KAFKA_USERNAME: 'trial',
+    KAFKA_PASSWORD: 'secret',
+    STRIPE_KEY: 'secret',
+    MAIL_URL: 'smtp://mail.example',
+  })
 })

@@ -255,3 +255,12 @@ it('finds a package from another folder, as resolve-from does for the command of
     print(paths[0] === __dirname + '/node_modules', Module._resolveFilename('pg', { filename: __filename, paths }) === require.resolve('pg'))`)
   expect(lines).toEqual(['true true'])
 })
+
+it('requires by the names that a replaced _resolveFilename gives, as module-alias does', async () => {
+  const lines = await output(`
+    const Module = require('module')
+    const usual = Module._resolveFilename
+    Module._resolveFilename = (id, parent) => usual(id.replace('@db', 'pg'), parent)
+    print(require('@db') === require('pg'))`)
+  expect(lines).toEqual(['true'])
+})

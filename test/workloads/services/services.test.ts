@@ -1,5 +1,5 @@
 /** Services with kafkajs as they are, in calm trials: what is judged, when they have finished, and how they restart. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -55,6 +55,20 @@ describe('a service without a check', () => {
   })
 })
 
+describe('a service with TLS and SASL', () => {
+  const login = (mechanism: string, password: string): Promise<string> =>
+    outcome('', { env: { SASL: JSON.stringify({ mechanism, username: 'copier', password }) } })
+
+  it('logs in with any password for PLAIN, and with the one of trials for SCRAM', async () => {
+    expect(await login('plain', 'mine')).toBe('valid')
+    expect(await login('scram-sha-512', 'secret')).toBe('valid')
+  })
+
+  it('is told which password SCRAM takes', async () => {
+    expect(await login('scram-sha-256', 'mine')).toContain("SCRAM with the password 'secret'")
+  })
+})
+
 describe('what counts as handled', () => {
   it('is not owed from before the group began, which is the default of kafkajs', async () => {
     expect(await outcome('begins-at-the-end', { records: [60, 60] })).toBe('valid')
@@ -99,4 +113,10 @@ describe('the end of a trial', () => {
     expect(text).toMatch(/prices ended \d+ times, at last with exit code 1: .*KAFKA_BROKERS is missing/)
     expect(await outcome('', { services: { prices: { ...dies, restart: 'never' } } })).toBe('valid')
   })
+})
+
+it('runs the modules of `preload` before the entry', async () => {
+  const first = join(out, 'first.cjs')
+  writeFileSync(first, "process.env.KAFKA_BROKERS = 'broker-1:9092'")
+  expect(await outcome('', { env: { KAFKA_BROKERS: '' }, preload: [first] })).toBe('valid')
 })

@@ -4,7 +4,8 @@
  */
 import type { Micros } from '../../../base/time.ts'
 import { type Chunk, chunkFrame, type CloseReason, type Connection } from '../../../env/network.ts'
-import { GatewayConnection } from '../../../wire/gateway-connection.ts'
+import { GatewayConnection, isBadRequest } from '../../../wire/gateway-connection.ts'
+import { Authentication } from '../../../wire/sasl/authentication.ts'
 import type { Address, ByteTap, Life } from '../../life.ts'
 
 export interface Pipe {
@@ -43,20 +44,45 @@ export function openPipe(life: Life, { host, port }: Address, end: PipeEnd): Pip
     },
   })
   gateway.open(null)
+  const hangUp = (): void => {
+    gateway.close()
+    env.timer(0, () => end.ended('closed-by-peer'))
+  }
+  const authentication = authenticationOf(life, end, hangUp)
   return {
     get isOpen() {
       return connection.isOpen
     },
-    write: bytes => gateway.push(new Uint8Array(bytes)),
-    // A broker closes a connection at once when its client ends it.
-    finish() {
-      gateway.close()
-      life.env.timer(0, () => end.ended('closed-by-peer'))
+    write(bytes) {
+      try {
+        for (const request of authentication.push(new Uint8Array(bytes))) gateway.push(request)
+      } catch (error) {
+        if (!isBadRequest(error)) throw error
+        hangUp()
+      }
     },
+    // A broker closes a connection at once when its client ends it.
+    finish: hangUp,
     close: () => gateway.close(),
     keepAlive: idleUs => connection.keepAlive?.(idleUs),
   }
 }
+
+/** With SCRAM, the broker proves that it knows the password, so it cannot accept every one. */
+const SCRAM_PASSWORD = 'secret'
+
+/** Lets a service log in to a broker under any name. */
+const authenticationOf = ({ env, surroundings }: Life, end: PipeEnd, hangUp: () => void): Authentication =>
+  new Authentication({
+    users: undefined,
+    scramPassword: SCRAM_PASSWORD,
+    randomBytes: length => Buffer.alloc(length, 1),
+    write: bytes => void env.timer(0, () => end.received(bytes)),
+    end(reason) {
+      surroundings.wrote(`the broker refused to log the service in: ${reason}`)
+      hangUp()
+    },
+  })
 
 /** Bytes as they are. A piece without bytes ends its direction; the side that gets the second end closes. */
 export class ChunkPipe implements Pipe {

@@ -146,7 +146,8 @@ export class TcpHandle implements PipeEnd {
   }
 
   close(done?: () => void): void {
-    if (this.isClosed) return
+    // After STARTTLS two sockets have this handle, and each waits for its end.
+    if (this.isClosed) return done && this.life.later(done)
     this.isClosed = true
     this.connecting = undefined
     this.pipe?.close()

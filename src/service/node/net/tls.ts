@@ -51,6 +51,7 @@ function socketClassOf(life: Life, timers: Timers): TLSSocketClass {
       this._handle = handle
       Object.assign(this, { connecting: inner!.connecting })
       this.once('close', () => inner!.destroy())
+      inner!.once('close', () => this.destroy())
       if (!this.connecting) this.read(0)
     }
 

@@ -8,6 +8,7 @@ if (process.env.KAFKA_BROKERS === '') throw new Error('KAFKA_BROKERS is missing'
 const kafka = new Kafka({
   brokers: process.env.KAFKA_BROKERS.split(','),
   logLevel: logLevel.NOTHING,
+  ...(process.env.SASL && { ssl: true, sasl: JSON.parse(process.env.SASL) }),
   requestTimeout: 2000,
   retry: { initialRetryTime: 100, retries: 8 },
 })

@@ -7,7 +7,7 @@ import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { decodeRequest, encodeFrame } from '../../protocol/frame-bytes.ts'
 import type { SaslAuthenticateRequest, SaslHandshakeRequest } from '../../protocol/generated/types.ts'
-import { FrameSplitter } from '../../wire/frame-splitter.ts'
+import { FrameSplitter } from '../frame-splitter.ts'
 import { type Answer, AuthenticationError, type Exchange, type Users } from './exchange.ts'
 import { bearer, plain } from './plain.ts'
 import { scram } from './scram.ts'
@@ -16,6 +16,9 @@ const LENGTH_SIZE = 4
 
 export interface AuthenticationOptions {
   readonly users: Users
+  /** Without `users`: the password with which anybody passes SCRAM. */
+  readonly scramPassword?: string
+  readonly randomBytes: (length: number) => Buffer
   readonly write: (bytes: Uint8Array) => void
   /** Closes the connection of a client that was refused. */
   readonly end: (reason: string) => void
@@ -93,23 +96,25 @@ export class Authentication {
       if (answer.isComplete) this.exchange = undefined
       return answer
     } catch (error) {
-      if (error instanceof AuthenticationError) return error
-      throw error
+      if (!(error instanceof AuthenticationError)) throw error
+      const { users, scramPassword } = this.options
+      if (users === undefined && scramPassword !== undefined && error.message.includes('SCRAM'))
+        error.message += `: a trial takes SCRAM with the password '${scramPassword}'`
+      return error
     }
   }
 
   /** SCRAM needs known passwords, and a bearer token proves none. */
   private mechanisms(): ReadonlyMap<string, () => Exchange> {
-    const { users } = this.options
-    return new Map<string, () => Exchange>([
-      ['PLAIN', () => plain(users)],
-      ...(users === undefined
-        ? ([['OAUTHBEARER', bearer]] as const)
-        : ([
-            ['SCRAM-SHA-256', () => scram('sha256', users)],
-            ['SCRAM-SHA-512', () => scram('sha512', users)],
-          ] as const)),
-    ])
+    const { users, scramPassword, randomBytes } = this.options
+    const passwordOf = (name: string): string | undefined => (users === undefined ? scramPassword : users.get(name))
+    const known = new Map<string, () => Exchange>([['PLAIN', () => plain(users)]])
+    if (users === undefined) known.set('OAUTHBEARER', bearer)
+    if (users !== undefined || scramPassword !== undefined) {
+      known.set('SCRAM-SHA-256', () => scram('sha256', passwordOf, randomBytes))
+      known.set('SCRAM-SHA-512', () => scram('sha512', passwordOf, randomBytes))
+    }
+    return known
   }
 
   private respond({ apiKey, apiVersion, correlationId }: Frame, body: object): void {

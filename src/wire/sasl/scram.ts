@@ -2,8 +2,8 @@
  * The server's side of SCRAM (RFC 5802, ScramSaslServer). Both sides prove that they know the password, so the server
  * must know it, too.
  */
-import { createHash, createHmac, pbkdf2Sync, randomBytes, timingSafeEqual } from 'node:crypto'
-import { AuthenticationError, type Exchange, type Users } from './exchange.ts'
+import { createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto'
+import { AuthenticationError, type Exchange } from './exchange.ts'
 
 export type ScramHash = 'sha256' | 'sha512'
 
@@ -18,7 +18,11 @@ interface FirstMessage {
   readonly nonce: string
 }
 
-export function scram(hash: ScramHash, users: Exclude<Users, undefined>): Exchange {
+export function scram(
+  hash: ScramHash,
+  passwordOf: (name: string) => string | undefined,
+  randomBytes: (length: number) => Buffer,
+): Exchange {
   const refusal = `${REFUSED} SCRAM-${hash.toUpperCase().replace('SHA', 'SHA-')}`
   const salt = randomBytes(16)
   let first: FirstMessage | undefined
@@ -32,7 +36,7 @@ export function scram(hash: ScramHash, users: Exclude<Users, undefined>): Exchan
         serverFirst = `r=${nonce},s=${salt.toString('base64')},i=${ITERATIONS}`
         return { token: Buffer.from(serverFirst), isComplete: false }
       }
-      const password = users.get(first.name)
+      const password = passwordOf(first.name)
       const signature = password === undefined ? undefined : verify(text, { hash, salt, password, first, serverFirst })
       if (signature === undefined) throw new AuthenticationError(refusal)
       return { token: Buffer.from(`v=${signature}`), isComplete: true }
