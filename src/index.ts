@@ -6,6 +6,7 @@ export type {
   PostgresDefinition,
   ProgramDefinition,
   ServiceDefinition,
+  SqliteDefinition,
 } from '../workloads/services/definition.ts'
 export { defineWorkload } from '../workloads/define-workload.ts'
 export type { WorkloadDefinition } from '../workloads/define-workload.ts'
@@ -18,6 +19,7 @@ export type { ConsumedRecord } from '../workloads/scripts/consumed-record.ts'
 export type { AsyncShareConsumer, SharedRecord } from '../workloads/scripts/async-share-consumer.ts'
 export type { AsyncProducer, RecordToSend } from '../workloads/scripts/async-producer.ts'
 export type { DatabaseTransaction } from '../workloads/clients/external-database.ts'
+export type { SqliteDatabase } from '../workloads/services/sqlite-databases.ts'
 export type { SqlRow, SqlTransaction, SqlValue } from '../workloads/clients/sql-database.ts'
 export type { Workload } from '../workloads/contract.ts'
 export { defineConfig } from './trial/load-config.ts'

@@ -23,6 +23,8 @@ import { judgeService } from './services/judge-service.ts'
 import { POSTGRES_HOST, PostgresHost } from './services/postgres-host.ts'
 import { HostNames, type Program, programsOf, startOptions } from './services/programs.ts'
 import { runService } from './services/run-service.ts'
+import { SqliteDatabases } from './services/sqlite-databases.ts'
+import { SqliteStart } from './services/sqlite-start.ts'
 import { FIRST_ID } from './services/traces.ts'
 import { ServiceActivity } from './services/service-activity.ts'
 import { unwatchLines } from './services/user-lines.ts'
@@ -38,6 +40,7 @@ export function defineService(definition: ServiceDefinition): Workload {
   const programs = programsOf(definition, FEEDERS)
   const postgres =
     definition.postgres === undefined ? undefined : new PostgresHost(definition.postgres, definition, folder)
+  const sqlite = SqliteStart.of(definition, folder)
   const entries = new Map(programs.map(program => [program.name, resolve(folder, program.definition.entry)]))
   const codecs = readableCodecs([...entries.values()])
   const payload: PayloadOf = (id, key, size) => {
@@ -49,7 +52,10 @@ export function defineService(definition: ServiceDefinition): Workload {
     name,
     describes: definition.describes ?? 'a service of your own',
     draw: shape => draw(definition, programs, postgres, shape).map(drawn => ({ ...drawn, codecs })),
-    prepare: async () => postgres?.prepare(),
+    async prepare() {
+      await postgres?.prepare()
+      await sqlite?.prepare()
+    },
     ended() {
       unwatchLines()
       forgetProcesses()
@@ -59,10 +65,11 @@ export function defineService(definition: ServiceDefinition): Workload {
         checkSends(definition, context)
         yield* runClient(context, payload)
       } else if (context.env.node === POSTGRES_HOST) postgres?.run(context)
-      else yield* runProgram(definition, programs, folder, context)
+      else yield* runProgram(definition, programs, folder, context, sqlite)
     },
     drain(context) {
       postgres?.leaveTraces(context.outside)
+      SqliteDatabases.in(context.outside).leaveTraces(context.outside)
       return drainServices(context, payload, definition)
     },
     checkers: ['kafka-log'],
@@ -96,6 +103,7 @@ function runProgram(
   programs: readonly Program[],
   folder: string,
   context: ClientContext,
+  sqlite: SqliteStart | undefined,
 ): Task<void> {
   const { spec, operations } = context
   const run = operations.find(operation => operation.f === 'run')!
@@ -110,6 +118,7 @@ function runProgram(
     hosts: new HostNames(programs),
     feeders: feederHosts(FEEDERS),
     standIns: new Map(Object.entries(definition.standIns ?? {}).map(([id, path]) => [id, resolve(folder, path)])),
+    sqlite,
     reads: new Set(definition.feeds.map(topic => topic.name)),
   })
 }
@@ -148,6 +157,7 @@ function draw(
     server: OUTSIDE_CLIENT_SETTINGS,
     services: starts.map(({ client }) => client),
     ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
+    ...(definition.sqlite === undefined ? {} : { hasSqlite: true }),
     // A rebalance may wait for one dead member to join, and then for another to assign the partitions.
     settleMs: 200_000,
   }))

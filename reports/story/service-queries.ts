@@ -15,11 +15,11 @@ export interface Queries {
   readonly reads: readonly ServiceWrite[]
 }
 
-const CHANGES = /\b(?:insert|update|delete|merge)\b/i
+const CHANGES = /\b(?:insert|update|delete|merge|replace\s+into)\b/i
 const READS = /^\s*(?:select|with)\b/i
 /** Parameters in the text of a statement. */
 const VALUES = /'(?:[^']|'')*'|\b\d[\w.]*/g
-const CHANGED_NONE = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b/
+const CHANGED_NONE = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b|^0 rows changed/
 
 export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace): Queries {
   const nameOf = (one: Fact<'service-queried'> | Fact<'service-query-ended'>): string =>
@@ -81,7 +81,7 @@ function outcomeOf(query: Query, all: readonly Query[]): string | undefined {
   )
   if (last === undefined) return ', but never commits it'
   if (last.end === undefined) return ', but gets no answer to its COMMIT'
-  return /^commit|^end/i.test(last.data.sql) && last.end.data.result.startsWith('COMMIT')
+  return /^commit|^end|^release/i.test(last.data.sql) && last.end.data.result.startsWith('COMMIT')
     ? undefined
     : ', but rolls it back'
 }

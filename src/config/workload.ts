@@ -192,6 +192,8 @@ export interface WorkloadDraft {
   readonly services?: readonly string[]
   /** Host of the database of these services; absent: they have none. */
   readonly database?: string
+  /** These services keep data in SQLite. */
+  readonly hasSqlite?: boolean
   /** Codecs that all clients can read; absent: all of Kafka. */
   readonly codecs?: readonly CompressionType[]
   /** Additional time that the clients need to settle, for example until sessions and transactions have timed out. */

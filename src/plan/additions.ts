@@ -51,6 +51,8 @@ export interface Surroundings {
   readonly services: readonly string[]
   /** Host of their database; undefined: they have none. */
   readonly database: string | undefined
+  /** They keep data in SQLite. */
+  readonly hasSqlite?: boolean
   /** Partitions of the topics and of the coordinators. */
   readonly partitions: readonly Focus[]
   readonly requestTimeoutMs: Millis

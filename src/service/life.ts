@@ -9,6 +9,8 @@ import type { Micros } from '../base/time.ts'
 import type { Env } from '../env/env.ts'
 import type { ConnectionTap } from '../wire/tap/tap.ts'
 import { Handles } from './handles.ts'
+import type { ConnectionObserver } from './sqlite/connection.ts'
+import type { OpenedDatabase } from './sqlite/host.ts'
 import { noteDrained, noteRunning, type Runner } from './thread.ts'
 
 /** Where a connection leads: a host of the simulation and one of its ports. */
@@ -66,6 +68,8 @@ export interface Surroundings {
   followBroker(host: string, port: number): ConnectionTap | undefined
   /** Follows the bytes of a connection to any other host of the simulation, for traces. */
   followBytes?(address: Address): ByteTap | undefined
+  /** Follows a connection to SQLite. */
+  followSqlite?(database: OpenedDatabase): ConnectionObserver
   /** A line that the service has written. */
   wrote(line: string): void
   /** The process has ended by itself, for this reason. */

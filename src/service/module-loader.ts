@@ -40,6 +40,8 @@ export interface LoaderOptions {
   readonly standIns: ReadonlyMap<string, string>
   /** Exports of packages that the simulation replaces itself, by their names. */
   readonly replaced?: ReadonlyMap<string, () => unknown>
+  /** What replaces a native add-on that the file `from` asks for; undefined: `id` names none that is replaced. */
+  readonly addOn?: (id: string, from: string) => (() => unknown) | undefined
 }
 
 export class ModuleLoader {
@@ -105,6 +107,8 @@ export class ModuleLoader {
     if (standIn !== undefined && standIn !== from) return this.at(standIn, parent)
     const exports = this.options.replaced?.get(id)
     if (exports !== undefined) return { exports }
+    const addOn = this.options.addOn?.(id, from)
+    if (addOn !== undefined) return { exports: addOn }
     if (isBuiltin(id)) {
       const name = id.replace(/^node:/, '')
       return { exports: () => builtin(name) }

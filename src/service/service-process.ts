@@ -12,6 +12,7 @@ import { Life, type Surroundings } from './life.ts'
 import { ModuleLoader } from './module-loader.ts'
 import { ModuleResolver } from './module-resolver.ts'
 import { ModuleSources } from './module-source.ts'
+import { sqliteOf } from './sqlite/modules.ts'
 import { enlist } from './thread.ts'
 
 export interface ServiceOptions extends ProcessOptions {
@@ -32,7 +33,8 @@ export function startService(surroundings: Surroundings, options: ServiceOptions
   enlist(life, options.environment['TZ'] ?? 'UTC')
   const builtin = (name: string): unknown => builtins(name)
   const parts = partsOf(life, { ...options, builtin, loader: () => loader })
-  const builtins = builtinsOf(life, parts)
+  const sqlite = sqliteOf(life, parts.process.cwd)
+  const builtins = builtinsOf(life, parts, sqlite.builtin)
   const globals = globalsOf(life, parts)
   const scope = scopeOf(life, globals)
   const names = ['global', 'globalThis', 'Function', ...Object.keys(globals)]
@@ -42,6 +44,7 @@ export function startService(surroundings: Surroundings, options: ServiceOptions
     resolver,
     globals: names.map(name => scope[name]),
     builtin,
+    addOn: sqlite.addOn,
     standIns: options.standIns ?? new Map(),
     replaced: new Map([['thread-stream', lazy(() => threadStreamOf(parts.output))]]),
   })

@@ -13,6 +13,7 @@ import { SqlDatabase, type SqlRow, type SqlValue } from '../clients/sql-database
 import { type PayloadOf, valueOf } from '../clients/records.ts'
 import { consumed, type ConsumedRecord } from './consumed-record.ts'
 import { postgresIn } from '../services/postgres-host.ts'
+import { type SqliteDatabase, SqliteDatabases } from '../services/sqlite-databases.ts'
 import { thrownAt } from './thrown-at.ts'
 import { logName } from '../clients/topic-incarnations.ts'
 
@@ -42,8 +43,10 @@ export interface FinishedTrial {
 
 /** What a check gets. It extends `FinishedTrial`, so users' functions that take a `FinishedTrial` accept it, too. */
 export interface JudgedTrial extends FinishedTrial {
-  /** Queries the database of `context.sql`, or the PostgreSQL of a service. */
+  /** Queries the database of `context.sql`, or the PostgreSQL of a service, or else its only SQLite file. */
   sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]
+  /** The SQLite files that services have opened: one for each machine and path. */
+  readonly sqlite: readonly SqliteDatabase[]
 }
 
 export interface UserFinding {
@@ -170,7 +173,11 @@ export function judgeByUser(
       hasSeenDatabase = true
       const postgres = postgresIn(outside)
       if (postgres !== undefined) return postgres.query(statement, values) as readonly SqlRow[]
-      return sqlDatabaseIn(outside).all(statement, values)
+      return SqliteDatabases.in(outside).only?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
+    },
+    get sqlite() {
+      hasSeenDatabase = true
+      return SqliteDatabases.in(outside).all
     },
   }
   const missing = requires.find(one => !context.guarantees.owed.has(one))

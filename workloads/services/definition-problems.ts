@@ -20,6 +20,7 @@ const FIELDS = [
   'writes',
   'records',
   'postgres',
+  'sqlite',
   'standIns',
   'check',
   'requires',
@@ -76,6 +77,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   if (records !== undefined) checkRecordCount(records, refuse)
   checkStandIns(standIns, folder, refuse)
   if (definition.postgres !== undefined && definition.postgres !== true) checkPostgres(definition.postgres, refuse)
+  checkSqlite(definition, refuse)
   if (check !== undefined && typeof check !== 'function')
     refuse(`has a check that is ${shown(check)}`, '`check` is a function that yields findings')
   const guarantees = GUARANTEES.map(({ id }) => id as string)
@@ -83,6 +85,15 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   if (wrong !== undefined) refuse(`has requires with ${shown(wrong)}`, `a list of: ${guarantees.join(', ')}`)
   if (!Array.isArray(allowed) || !allowed.every(one => typeof one === 'string'))
     refuse(`has allowed: ${shown(allowed)}`, "a list of anomalies, such as ['handled-twice']")
+}
+
+function checkSqlite({ sqlite }: ServiceDefinition, refuse: Refuse): void {
+  if (sqlite === undefined || sqlite === true) return
+  if (typeof sqlite?.file !== 'string' || sqlite.file === '' || sqlite.file === ':memory:')
+    refuse('has `sqlite` without a file', "give `true`, or { file: './data/app.db', migrations: './migrations' }")
+  checkFields(sqlite, ['file', 'migrations'], ' in `sqlite`', refuse)
+  if (![sqlite.migrations ?? []].flat().every(one => typeof one === 'string'))
+    refuse(`has migrations: ${shown(sqlite.migrations)} in \`sqlite\``, 'give SQL or a path, or a list of them')
 }
 
 function checkOther(

@@ -49,6 +49,13 @@ export interface PostgresDefinition {
   readonly extensions?: readonly string[]
 }
 
+export interface SqliteDefinition {
+  /** The database that the service opens, relative to the file of the definition. */
+  readonly file: string
+  /** As those of `postgres`. Every machine of every trial begins with a copy of the migrated file. */
+  readonly migrations?: PostgresDefinition['migrations']
+}
+
 export interface ServiceDefinition extends ProgramDefinition {
   readonly name: string
   readonly describes?: string
@@ -61,6 +68,8 @@ export interface ServiceDefinition extends ProgramDefinition {
   readonly records?: readonly [number, number]
   /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`. */
   readonly postgres?: PostgresDefinition | true
+  /** The service uses SQLite: faults also aim at its transactions. */
+  readonly sqlite?: SqliteDefinition | true
   /**
    * Modules that replace others, by the names under which the programs load them. Paths are relative to the file of the
    * definition.

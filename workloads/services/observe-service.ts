@@ -9,6 +9,7 @@ import { ObservedService } from '../../src/wire/tap/service/observed-service.ts'
 import type { ConnectionTap } from '../../src/wire/tap/tap.ts'
 import type { ClientContext } from '../contract.ts'
 import { pathBelow } from '../scripts/user-place.ts'
+import { observeSqlite } from './observed-sqlite.ts'
 import { ObservedStatements } from './observed-statements.ts'
 import { type CodeLine, lineOfOperation, lineOnStack, watchLines } from './user-lines.ts'
 
@@ -42,6 +43,7 @@ export function observeService({ env, logEnds }: Pick<ClientContext, 'env' | 'lo
             () => ++statements,
           )
         : undefined,
+    followSqlite: () => observeSqlite(env, line, () => ++statements),
     wrote(text: string): void {
       env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line() : null })
     },

@@ -35,7 +35,7 @@ export function readMigrations(folder: string, given: PostgresDefinition['migrat
     throw new TrialError(
       'config',
       `there is no migration at ${one}`,
-      '`migrations` of `postgres` takes SQL, or paths relative to the file of the definition',
+      '`migrations` takes SQL, or paths relative to the file of the definition',
     )
   })
 }
@@ -61,7 +61,7 @@ function migrationsAt(folder: string, path: string): Migration[] {
   throw new TrialError(
     'config',
     `there are no files with SQL in ${name}`,
-    'when a program runs your migrations, name its file in `migrations` of `postgres`, such as migrate.js, or ' +
+    'when a program runs your migrations, name its file in `migrations`, such as migrate.js, or ' +
       "its command: { entry: 'knex/bin/cli.js', args: ['migrate:latest'] }",
   )
 }

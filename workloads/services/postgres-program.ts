@@ -3,6 +3,7 @@ import { TrialError } from '../../src/base/trial-error.ts'
 import { objectFrameCodec } from '../../src/protocol/frame-codec.ts'
 import type { PostgresDatabase } from '../../src/postgres/database.ts'
 import { PostgresServer } from '../../src/postgres/server.ts'
+import type { Life } from '../../src/service/life.ts'
 import { startService } from '../../src/service/service-process.ts'
 import { Simulation } from '../../src/sim/simulation.ts'
 import type { StartOptions } from './programs.ts'
@@ -15,11 +16,15 @@ const SHOWN_LINES = 8
 /** The calls of a stack would push out the line that says what happened. */
 const isNoCall = (line: string): boolean => !/^\s+at /.test(line)
 
-/** @throws TrialError('config') when the program fails */
+/**
+ * @param database undefined: the program migrates a file, which `starts` puts on its machine
+ * @throws TrialError('config') when the program fails
+ */
 export async function runMigrationProgram(
-  database: PostgresDatabase,
+  database: PostgresDatabase | undefined,
   name: string,
   options: StartOptions,
+  starts?: (life: Life) => void,
 ): Promise<void> {
   const lines: string[] = []
   let end: string | undefined
@@ -38,9 +43,9 @@ export async function runMigrationProgram(
     connectionsTimeOut: false,
   })
   for (const host of [DATABASE, PROGRAM]) simulation.addMachine(host)
-  simulation.machine(DATABASE).start(env => void new PostgresServer(env, database, false))
+  if (database !== undefined) simulation.machine(DATABASE).start(env => void new PostgresServer(env, database, false))
   simulation.machine(PROGRAM).start(env => {
-    startService(
+    const life = startService(
       {
         env,
         trial: simulation,
@@ -53,6 +58,7 @@ export async function runMigrationProgram(
       },
       options,
     )
+    starts?.(life)
   })
   await simulation.runAsync(LONGEST_US, () => end !== undefined)
   if (end === 'exit code 0') return

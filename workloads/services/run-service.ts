@@ -7,12 +7,15 @@ import { msToUs } from '../../src/base/time.ts'
 import { BROKER_PORT } from '../../src/config/cluster.ts'
 import { startService } from '../../src/service/service-process.ts'
 import type { ClientContext } from '../contract.ts'
+import { pathBelow } from '../scripts/user-place.ts'
 import { showsAbortMarker } from './client-libraries.ts'
 import { observeService } from './observe-service.ts'
 import type { HostNames, StartOptions } from './programs.ts'
 import { routeOf } from './routes.ts'
 import { ServiceActivity } from './service-activity.ts'
 import { ServiceTraffic } from './service-traffic.ts'
+import { SqliteDatabases } from './sqlite-databases.ts'
+import type { SqliteStart } from './sqlite-start.ts'
 import { traceOfCall, Traces } from './traces.ts'
 
 const GRACE_MS = 10_000
@@ -31,6 +34,7 @@ export interface ServiceProgram extends StartOptions {
   readonly reads: ReadonlySet<string>
   /** Files of modules that replace others, by the names of these. */
   readonly standIns: ReadonlyMap<string, string>
+  readonly sqlite: SqliteStart | undefined
 }
 
 export function* runService(context: ClientContext, program: ServiceProgram): Task<void> {
@@ -52,6 +56,24 @@ export function* runService(context: ClientContext, program: ServiceProgram): Ta
           ? observed.follow(host, traffic.follow(program.name, env, host))
           : undefined,
       followBytes: address => observed.followBytes(address),
+      followSqlite({ path, storage }) {
+        const { name, folder } = program
+        if (path !== undefined)
+          SqliteDatabases.of(outside).add({
+            program: name,
+            host: env.node,
+            file: pathBelow(folder, path),
+            path,
+            storage,
+          })
+        return {
+          ...(env.isTraced ? { runs: observed.followSqlite() } : {}),
+          wrote(phase) {
+            traffic.works()
+            env.observe({ kind: 'database-commit', phase, client: env.node, isLocal: true })
+          },
+        }
+      },
       wrote: line => {
         activity.writes(env.node, line)
         if (showsAbortMarker(line)) traffic.saw(program.name, 'abort marker')
@@ -66,6 +88,7 @@ export function* runService(context: ClientContext, program: ServiceProgram): Ta
     },
     program,
   )
+  program.sqlite?.provide(life)
   yield* stop.wait()
   while (program.feeders.some(isBusy) || !traffic.isDone(program.reads, settleUs, activity.isRecovering(env.now())))
     yield* env.sleep(msToUs(LOOK_EVERY_MS)).wait()

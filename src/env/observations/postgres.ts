@@ -15,4 +15,10 @@ export type PostgresObservation =
    * `begun`: a crash now undoes the transaction; `durable`: a crash now keeps it, but the client does not learn of it.
    * A statement outside of a transaction commits by itself.
    */
-  | { readonly kind: 'database-commit'; readonly phase: 'begun' | 'durable'; readonly client: string }
+  | {
+      readonly kind: 'database-commit'
+      readonly phase: 'begun' | 'durable'
+      readonly client: string
+      /** Of SQLite, in the client's own process. There `begun` is the first write of an open transaction. */
+      readonly isLocal?: true
+    }

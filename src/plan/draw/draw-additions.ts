@@ -85,6 +85,7 @@ function surroundingsOf(basis: PlanBasis, clocksFail: boolean): Surroundings {
     coordinators,
     services: draft.services ?? [],
     database: draft.database,
+    hasSqlite: draft.hasSqlite ?? false,
     partitions: [
       ...draft.topics.flatMap(({ name, partitions }) =>
         Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition })),

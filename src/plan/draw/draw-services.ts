@@ -35,6 +35,8 @@ export interface ServiceBounds extends Place {
   readonly services: readonly string[]
   /** Host of their database; undefined: they have none. */
   readonly database: string | undefined
+  /** They keep data in SQLite. */
+  readonly hasSqlite?: boolean
   /** Faults drawn so far. */
   readonly others: readonly Fault[]
 }
@@ -69,6 +71,7 @@ export function drawServices(bounds: ServiceBounds, random: Random): ServiceFaul
         { weight: 3, arbitrary: fc.tuple(stopBetweenSteps(bounds)) },
         { weight: 1, arbitrary: fc.tuple(rebalanceInHandler(bounds), stopBetweenSteps(bounds)) },
         { weight: 2, arbitrary: fc.tuple(disturbedStep(bounds), stopBetweenSteps(bounds)) },
+        ...(bounds.hasSqlite ? [{ weight: 5, arbitrary: fc.tuple(atSqliteCommits()) }] : []),
         ...(database === undefined
           ? []
           : [
@@ -280,6 +283,24 @@ function atCommits(bounds: ServiceBounds, database: string): Arbitrary<Chain> {
       const on: TriggerEvent = { kind: 'database-commit', phase }
       const when = index === 0 ? { on, nth, after: 0 } : { on, nth: Math.ceil(nth / 4), after: 0, since: index - 1 }
       return { when, action }
+    }),
+  )
+}
+
+/** A service is killed, or loses power, in an open transaction of SQLite or soon after its commit. */
+function atSqliteCommits(): Arbitrary<Chain> {
+  const step = fc.record({
+    phase: fc.constantFrom('begun', 'durable', 'durable'),
+    nth: fc.integer({ min: 1, max: 10 }),
+    after: fc.oneof(fc.constant(0), eventDelay),
+    machine: fc.boolean(),
+    durationUs: micros(1, 500),
+  })
+  return fc.array(step, { minLength: 1, maxLength: LONGEST_CHAIN, size: 'max' }).map(steps =>
+    steps.map(({ phase, nth, after, machine, durationUs }, index): Step => {
+      const on: TriggerEvent = { kind: 'database-commit', phase }
+      const when = index === 0 ? { on, nth, after } : { on, nth: Math.ceil(nth / 4), after, since: index - 1 }
+      return { when, action: { kind: 'crash', machine, target: SENDER, durationUs } }
     }),
   )
 }

@@ -57,7 +57,6 @@ export const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
   ['inspector/promises', 'use `trial replay`, and look at the trace'],
   ['repl', undefined],
   ['sea', undefined],
-  ['sqlite', undefined],
   ['test', undefined],
   ['test/reporters', undefined],
   ['trace_events', undefined],
@@ -90,10 +89,12 @@ function exportsOf(name: string): Readonly<Record<string, unknown>> {
 /** Versions of Node have different modules. */
 const isUnknown = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ERR_UNKNOWN_BUILTIN_MODULE'
 
-export function builtinsOf(life: Life, parts: Parts): (name: string) => unknown {
+export function builtinsOf(life: Life, parts: Parts, sqlite: () => unknown): (name: string) => unknown {
   const replaced = { ...replacedModules(life, parts), ...contextsOf(life, parts) }
   const loaded = new Map<string, unknown>()
   const load = (name: string): unknown => {
+    // Also where Node lacks it.
+    if (name === 'sqlite') return sqlite()
     const make = replaced[name]
     if (make !== undefined) return name === 'process' ? make() : withRefusals(life, name, exportsOf(name), make())
     if (PURE.has(name)) return exportsOf(name)

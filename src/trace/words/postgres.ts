@@ -4,6 +4,11 @@ import { label, shown, shownWithin, type WordsFor } from './phrases.ts'
 
 const LONGEST_SQL = 160
 
+function localCommit(phase: 'begun' | 'durable') {
+  const text = phase === 'begun' ? 'has written to SQLite, and not yet committed' : 'has committed to SQLite'
+  return { kind: 'database', weight: 0, text, label: phase === 'begun' ? 'has written' : 'has committed' } as const
+}
+
 export const POSTGRES_WORDS: WordsFor<PostgresObservation> = {
   'database-statement': ({ client, sql, result }) => ({
     kind: 'database',
@@ -12,11 +17,17 @@ export const POSTGRES_WORDS: WordsFor<PostgresObservation> = {
     label: label(`${client}: ${shown(sql)}`, 'runs a statement'),
     about: [client],
   }),
-  'database-commit': ({ client, phase }) => ({
-    kind: 'database',
-    weight: 0,
-    text: phase === 'begun' ? `begins to commit for ${client}` : `has committed for ${client}, and is about to say so`,
-    label: phase === 'begun' ? 'begins to commit' : 'has committed',
-    about: [client],
-  }),
+  'database-commit': ({ client, phase, isLocal }) =>
+    isLocal
+      ? localCommit(phase)
+      : {
+          kind: 'database',
+          weight: 0,
+          text:
+            phase === 'begun'
+              ? `begins to commit for ${client}`
+              : `has committed for ${client}, and is about to say so`,
+          label: phase === 'begun' ? 'begins to commit' : 'has committed',
+          about: [client],
+        },
 }

@@ -1,0 +1,227 @@
+/** A connection of SQLite, as its C interface has it. The three modules that services know are built on it. */
+import { type Engine, OPEN_CREATE, OPEN_READWRITE } from './engine.ts'
+import { UserFunctions } from './functions.ts'
+import { OK, SqliteFailure } from './result-codes.ts'
+import { Statement } from './statement.ts'
+import { MemoryFile } from './storage.ts'
+import { rowOf, type Value } from './values.ts'
+
+export interface StatementEnd {
+  /** The first few. */
+  readonly rows: readonly (readonly Value[])[]
+  readonly error: { readonly thrown: unknown } | undefined
+  /** Undefined: it is no INSERT, UPDATE or DELETE. */
+  readonly changes: number | undefined
+}
+
+export interface ConnectionObserver {
+  /** A statement begins. @returns what is called at its end */
+  runs?(statement: Statement): (end: StatementEnd) => void
+  /** A transaction has changed its first row of a file, and is still open; or it has committed its rows. */
+  wrote(phase: 'begun' | 'durable'): void
+}
+
+export interface ConnectionOptions {
+  readonly flags?: number
+  readonly timeoutMs?: number
+  readonly hasForeignKeys?: boolean
+  /** Text in double quotes that names no column is a string. */
+  readonly takesDoubleQuotes?: boolean
+  /** With a write-ahead log, `synchronous` is NORMAL unless it is set: commits are not synced. */
+  readonly syncsLogLess?: boolean
+  /** @param path undefined for a database in memory */
+  readonly observe?: ((path: string | undefined) => ConnectionObserver | undefined) | undefined
+}
+
+const EXTENDED_CODES = 0x0200_0000
+/** The build lacks `sqlite3_db_config`: the offset of the flags in a connection, and those for double quotes. */
+const FLAGS = 32
+const DOUBLE_QUOTES = 0x6000_0000
+const SETS_SYNCHRONOUS = /\bpragma\s+(?:\w+\.)?synchronous\s*[=(]/i
+/** Bytes of the header that are 2 in a database with a write-ahead log. */
+const FORMAT = [18, 20] as const
+
+export class Connection {
+  readonly engine: Engine
+  readonly handle: number
+  /** Undefined: the database is in memory. */
+  readonly path: string | undefined
+  readonly statements = new Set<Statement>()
+  readonly functions: UserFunctions
+  private observer: ConnectionObserver | undefined = undefined
+  private syncsLogLess = false
+  /** Rows are changed, and not committed yet. */
+  private hasWritten = false
+
+  /** @param source the name of a file, or the bytes of a database, which is then in memory. @throws SqliteFailure */
+  constructor(engine: Engine, source: string | Uint8Array, options: ConnectionOptions = {}) {
+    const { wasm, results } = engine
+    const { flags = OPEN_READWRITE | OPEN_CREATE, timeoutMs = 0, hasForeignKeys = true } = options
+    engine.machine.requireAlive()
+    const name = typeof source === 'string' ? source : engine.scratchName()
+    if (typeof source !== 'string') engine.scratch.files.set(name, new MemoryFile(source))
+    const code = wasm.lend(name, text => wasm.call('open_v2', text, results, flags | EXTENDED_CODES, 0))
+    this.engine = engine
+    this.handle = wasm.int(results)
+    this.functions = new UserFunctions(this)
+    if (code !== OK) {
+      const { thrown } = this.errorOf(code)
+      wasm.call('close_v2', this.handle)
+      throw thrown
+    }
+    if (options.takesDoubleQuotes) wasm.setInt(this.handle + FLAGS, wasm.int(this.handle + FLAGS) | DOUBLE_QUOTES)
+    this.exec(`PRAGMA busy_timeout = ${timeoutMs}; PRAGMA foreign_keys = ${hasForeignKeys}`)
+    this.path = typeof source === 'string' ? this.pathOf('main') : undefined
+    this.syncsLogLess = options.syncsLogLess ?? false
+    this.observer = options.observe?.(this.path)
+  }
+
+  get isInTransaction(): boolean {
+    return this.engine.wasm.call('get_autocommit', this.handle) === 0
+  }
+
+  /** Of the last INSERT, UPDATE or DELETE. */
+  get changes(): number {
+    return this.engine.wasm.call('changes', this.handle)
+  }
+
+  get lastRowId(): bigint {
+    return this.engine.wasm.callBig('last_insert_rowid', this.handle)
+  }
+
+  /** The file of the main database, or of an attached one. */
+  pathOf(database: string): string | undefined {
+    const found = this.unobserved(() => this.all('PRAGMA database_list')).find(({ name }) => name === database)
+    return (found?.['file'] as string | undefined) || undefined
+  }
+
+  /** Prepares the first statement of the text; undefined: there is none. */
+  prepare(sql: string): { readonly statement: Statement | undefined; readonly rest: string } {
+    const { wasm, results, machine } = this.engine
+    machine.requireAlive()
+    if (this.syncsLogLess) this.syncLess(sql)
+    return wasm.lend(sql, (text, length) => {
+      this.check(wasm.call('prepare_v2', this.handle, text, length + 1, results, results + 4))
+      const [handle, end] = [wasm.int(results), wasm.int(results + 4)]
+      const statement = handle === 0 ? undefined : new Statement(this, handle, wasm.heap.toString('utf8', text, end))
+      if (statement !== undefined) this.statements.add(statement)
+      return { statement, rest: wasm.text(end)! }
+    })
+  }
+
+  /** Runs the first statement of the text. @returns the rest, which is empty at the end */
+  execFirst(sql: string, before?: (statement: Statement) => void): string {
+    const { statement, rest } = this.prepare(sql)
+    if (statement === undefined) return ''
+    try {
+      before?.(statement)
+      while (statement.step() !== undefined);
+    } finally {
+      statement.finalize()
+    }
+    return rest
+  }
+
+  exec(sql: string, before?: (statement: Statement) => void): void {
+    for (let rest = sql; rest !== '';) rest = this.execFirst(rest, before)
+  }
+
+  all(sql: string, values: readonly Value[] = []): Record<string, Value>[] {
+    const { statement } = this.prepare(sql)
+    if (statement === undefined) return []
+    try {
+      for (const [position, value] of values.entries()) statement.bind(position, value)
+      const rows = statement.all()
+      const { names } = statement
+      return rows.map(row => rowOf(names, row))
+    } finally {
+      statement.finalize()
+    }
+  }
+
+  /** For statements that are not the service's. */
+  unobserved<T>(code: () => T): T {
+    const { observer } = this
+    this.observer = undefined
+    try {
+      return code()
+    } finally {
+      this.observer = observer
+    }
+  }
+
+  /** The bytes of a file with the same content. */
+  serialize(database = 'main'): Uint8Array {
+    const { scratch } = this.engine
+    const name = this.engine.scratchName()
+    this.unobserved(() => this.all(`VACUUM ${quotedName(database)} INTO ?`, [name]))
+    const file = scratch.open(name, true)!
+    scratch.remove(name)
+    return file.read(0, file.size).fill(1, ...FORMAT)
+  }
+
+  /** Replaces the database in a file by a copy of this one. @returns the number of pages */
+  backUp(name: string, database = 'main'): number {
+    const { storage } = this.engine.machine
+    const bytes = this.serialize(database)
+    // Reading it brings in what its journals hold, and closing removes them.
+    const target = new Connection(this.engine, name)
+    try {
+      target.exec('PRAGMA schema_version')
+    } finally {
+      target.close()
+    }
+    const path = storage.pathOf(name)
+    const file = storage.open(path, true)!
+    file.truncate(0)
+    file.write(0, bytes)
+    storage.sync(path)
+    return bytes.length / Number(this.unobserved(() => this.all('PRAGMA page_size'))[0]!['page_size'])
+  }
+
+  /** Rolls back what is not committed. */
+  close(): void {
+    for (const statement of this.statements) statement.finalize()
+    this.engine.wasm.call('close_v2', this.handle)
+  }
+
+  /** @throws SqliteFailure */
+  check(code: number): void {
+    if (code !== OK) throw this.errorOf(code).thrown
+  }
+
+  /** What the last call has failed with. Functions of users may throw anything. */
+  errorOf(code: number): { readonly thrown: unknown } {
+    const { wasm } = this.engine
+    return (
+      this.functions.takeError() ?? { thrown: new SqliteFailure(code, wasm.text(wasm.call('errmsg', this.handle))!) }
+    )
+  }
+
+  /** Called by a statement before its first step. */
+  begins(statement: Statement): ((end: StatementEnd) => void) | undefined {
+    if (this.syncsLogLess) this.syncLess('')
+    return this.observer?.runs?.(statement)
+  }
+
+  /** Called by a statement at its end. */
+  ends({ changes, verb }: Statement, hasSucceeded: boolean): void {
+    if (this.path === undefined) return
+    const hadWritten = this.hasWritten
+    const isWritten = hadWritten || changes > 0
+    this.hasWritten = isWritten && this.isInTransaction
+    if (this.hasWritten && !hadWritten) this.observer?.wrote('begun')
+    if (isWritten && !this.hasWritten && hasSucceeded && verb !== 'ROLLBACK') this.observer?.wrote('durable')
+  }
+
+  /** @param next the statement that is about to be prepared */
+  private syncLess(next: string): void {
+    if (SETS_SYNCHRONOUS.test(next)) this.syncsLogLess = false
+    else if (this.path !== undefined && !this.isInTransaction && this.engine.hasLog(this.path)) {
+      this.syncsLogLess = false
+      this.unobserved(() => this.exec('PRAGMA synchronous = NORMAL'))
+    }
+  }
+}
+
+export const quotedName = (name: string): string => `"${name.replaceAll('"', '""')}"`
