@@ -188,4 +188,21 @@ export const SERVICES = [
       anomaly: 'handled-twice',
     },
   },
+  {
+    name: 'ledger',
+    folder: 'scripts/services/ledger',
+    definition: {
+      entry: 'ledger.js',
+      instances: 1,
+      feeds: [{ name: 'orders', partitions: 2, value: order }],
+      sqlite: { file: 'ledger.db', migrations: 'schema.sql' },
+    },
+    twin: {
+      fault: 'does not sync its commits',
+      file: 'ledger.js',
+      from: `db.pragma('synchronous = FULL')\n`,
+      to: '',
+      anomaly: 'never-handled',
+    },
+  },
 ]

@@ -92,8 +92,7 @@ function checkSqlite({ sqlite }: ServiceDefinition, refuse: Refuse): void {
   if (typeof sqlite?.file !== 'string' || sqlite.file === '' || sqlite.file === ':memory:')
     refuse('has `sqlite` without a file', "give `true`, or { file: './data/app.db', migrations: './migrations' }")
   checkFields(sqlite, ['file', 'migrations'], ' in `sqlite`', refuse)
-  if (![sqlite.migrations ?? []].flat().every(one => typeof one === 'string'))
-    refuse(`has migrations: ${shown(sqlite.migrations)} in \`sqlite\``, 'give SQL or a path, or a list of them')
+  checkMigrations(sqlite.migrations, refuse)
 }
 
 function checkOther(
@@ -150,16 +149,20 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
 
 function checkPostgres(postgres: PostgresDefinition, refuse: Refuse): void {
   checkFields(postgres, ['migrations', 'extensions'], ' in `postgres`', refuse)
-  const { migrations = [], extensions = [] } = postgres
-  for (const one of [migrations].flat()) {
+  const { migrations, extensions = [] } = postgres
+  checkMigrations(migrations, refuse)
+  const wrong = Array.isArray(extensions) ? extensions.find(name => !EXTENSIONS.includes(name)) : extensions
+  if (wrong !== undefined) refuse(`has extensions with ${shown(wrong)}`, `a list of: ${EXTENSIONS.join(', ')}`)
+}
+
+function checkMigrations(migrations: PostgresDefinition['migrations'], refuse: Refuse): void {
+  for (const one of [migrations ?? []].flat()) {
     if (typeof one === 'string') continue
     checkFields(one, ['entry', 'args'], ' in `migrations`', refuse)
     const { entry, args = [] } = one
     if (!Array.isArray(args) || [entry, ...args].some(word => typeof word !== 'string'))
       refuse(`has the migration ${shown(one)}`, "a command is { entry: 'knex/bin/cli.js', args: ['migrate:latest'] }")
   }
-  const wrong = Array.isArray(extensions) ? extensions.find(name => !EXTENSIONS.includes(name)) : extensions
-  if (wrong !== undefined) refuse(`has extensions with ${shown(wrong)}`, `a list of: ${EXTENSIONS.join(', ')}`)
 }
 
 function checkStandIns(standIns: unknown, folder: string, refuse: Refuse): void {

@@ -52,7 +52,7 @@ export interface PostgresDefinition {
 export interface SqliteDefinition {
   /** The database that the service opens, relative to the file of the definition. */
   readonly file: string
-  /** As those of `postgres`. Every machine of every trial begins with a copy of the migrated file. */
+  /** As those of `postgres`. They begin with an empty file; every machine of every trial gets a copy of the result. */
   readonly migrations?: PostgresDefinition['migrations']
 }
 

@@ -14,7 +14,7 @@ export interface SqliteDatabase {
   readonly program: string
   /** The machine, such as `client-3`. */
   readonly host: string
-  /** Relative to the file of the definition, if it is below its folder. */
+  /** Relative to the folder in which the process starts; of a file elsewhere, only the name. */
   readonly file: string
   /** Blobs come as text, and so do integers that are too large for a number. */
   sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]

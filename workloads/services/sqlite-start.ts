@@ -1,12 +1,11 @@
 /** The SQLite file with which each machine of a service begins: migrated once, and copied for every trial. */
-import { existsSync, readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { Life } from '../../src/service/life.ts'
 import { Overlay } from '../../src/service/node/fs/overlay.ts'
 import { DatabaseCopy, type DatabaseFiles, filesIn, putFiles } from '../../src/service/sqlite/database-copy.ts'
 import { translating } from '../../src/service/sqlite/result-codes.ts'
-import { JOURNALS, machineStorage, type Storage } from '../../src/service/sqlite/storage.ts'
+import { machineStorage, type Storage } from '../../src/service/sqlite/storage.ts'
 import type { ServiceDefinition, SqliteDefinition } from './definition.ts'
 import { readMigrations } from './postgres-migrations.ts'
 import { runMigrationProgram } from './postgres-program.ts'
@@ -38,38 +37,41 @@ export class SqliteStart {
 
   /** @throws TrialError('config') when a migration fails */
   async prepare(): Promise<void> {
-    this.files = await (this.migrating ??= this.migrate())
+    if (this.definition.migrations !== undefined) this.files = await (this.migrating ??= this.migrate())
   }
 
   /** Called before the program of a process runs. */
   provide(life: Life): void {
     if (this.disks.has(life.env.disk)) return
     this.disks.add(life.env.disk)
-    this.put(life, this.files!)
+    this.put(life, this.files)
   }
 
-  private put(life: Life, files: DatabaseFiles): Storage {
+  /** Makes the folder, as a volume would be there. @param files undefined: the file of the project stays, if any */
+  private put(life: Life, files: DatabaseFiles | undefined): Storage {
     const overlay = new Overlay(life, () => this.folder)
     const storage = machineStorage(overlay)
     overlay.makeDirectory(dirname(this.path))
-    putFiles(storage, this.path, files)
+    overlay.syncNow(this.path)
+    if (files !== undefined) putFiles(storage, this.path, files)
     return storage
   }
 
   private async migrate(): Promise<DatabaseFiles> {
     const { folder, path, options } = this
-    // A file outside the project may be a database in use on this computer.
-    const endings = path.startsWith(resolve(folder, '_').slice(0, -1)) ? ['', ...JOURNALS] : []
-    let files: DatabaseFiles = new Map(
-      endings.filter(ending => existsSync(path + ending)).map(ending => [ending, readFileSync(path + ending)]),
-    )
+    let files: DatabaseFiles = new Map()
     for (const migration of readMigrations(folder, this.definition.migrations, options.folder)) {
       if ('sql' in migration) files = applied(files, migration)
       else {
         const before = files
         let storage: Storage | undefined
         const { name, program: entry, args = [] } = migration
-        await runMigrationProgram(undefined, name, { ...options, entry, args }, life => (storage = this.put(life, before)))
+        await runMigrationProgram(
+          undefined,
+          name,
+          { ...options, entry, args },
+          life => (storage = this.put(life, before)),
+        )
         files = filesIn(storage!, path)
       }
     }

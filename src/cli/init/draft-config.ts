@@ -1,6 +1,7 @@
 /** Writes the text of a config file with `defineService`. */
 import { EXTENSIONS } from '../../../workloads/services/postgres-migrations.ts'
 import type { FoundDatabase } from './find-database.ts'
+import type { FoundMigrations } from './find-migrations.ts'
 import { keyText, quoted, recordValue } from './record-value.ts'
 import type { SetVariable } from './service-environment.ts'
 import type { FoundService } from './survey.ts'
@@ -54,6 +55,7 @@ export function draftConfig(
         )
       : []),
     ...(database === undefined ? [] : postgres(database, root)),
+    ...sqliteOf(service, root),
     '// Each record must leave one row, record or call that carries its id. A `check` of your own replaces this rule.',
     "// allowed: ['handled-twice'], // if the service may do its work again after a failure",
   ]
@@ -81,16 +83,34 @@ function feed(topic: string, { record, inserted }: FoundService): string {
   return `{\n  name: ${quoted(topic)},\n  value: id =>${body},\n}`
 }
 
-function postgres({ migrations, command, extensions }: FoundDatabase, root: string): readonly string[] {
-  const listed = (texts: readonly string[]): string => `[${texts.map(quoted).join(', ')}]`
+const listed = (texts: readonly string[]): string => `[${texts.map(quoted).join(', ')}]`
+
+function migrationsOf({ migrations, command }: FoundMigrations, root: string): readonly string[] {
   const paths = migrations.map(path => root + path)
-  const known = extensions.filter(name => EXTENSIONS.includes(name))
   const entry = command && quoted(command.isOfPackage ? command.entry : root + command.entry)
-  const settings = [
+  return [
     ...(paths.length > 0 ? [`migrations: ${paths.length === 1 ? quoted(paths[0]!) : listed(paths)}`] : []),
     ...(command === undefined ? [] : [`migrations: { entry: ${entry}, args: ${listed(command.args)} }`]),
-    ...(known.length > 0 ? [`extensions: ${listed(known)}`] : []),
   ]
+}
+
+function sqliteOf({ sqlite, database }: FoundService, root: string): readonly string[] {
+  if (sqlite === undefined) return []
+  const { file } = sqlite
+  // Beside PostgreSQL, the migrations that were found are taken to be its.
+  const migrations = database === undefined ? migrationsOf(sqlite, root) : []
+  return [
+    ...(file === undefined
+      ? ['sqlite: true,']
+      : list('sqlite', [`file: ${quoted(file.startsWith('/') ? file : root + file)}`, ...migrations], '{}')),
+    '// Each instance would have a file of its own, and would not see what the other has done.',
+    'instances: 1,',
+  ]
+}
+
+function postgres(database: FoundDatabase, root: string): readonly string[] {
+  const known = database.extensions.filter(name => EXTENSIONS.includes(name))
+  const settings = [...migrationsOf(database, root), ...(known.length > 0 ? [`extensions: ${listed(known)}`] : [])]
   return settings.length === 0 ? ['postgres: true,'] : list('postgres', settings, '{}')
 }
 

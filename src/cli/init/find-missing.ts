@@ -15,7 +15,7 @@ const SYSTEMS: readonly (readonly [RegExp, string])[] = [
   [/^(?:mysql2?|mariadb)(?:\/|$)/, 'MySQL'],
   [/^(?:amqplib|amqp-connection-manager|rhea)$/, 'a message broker other than Kafka'],
   [/^(?:mssql|tedious|oracledb|cassandra-driver|neo4j-driver)$/, 'a database other than PostgreSQL'],
-  [/^(?:better-sqlite3|sqlite3|bcrypt|sharp|canvas|pg-native)$/, 'a native add-on'],
+  [/^(?:bcrypt|sharp|canvas|pg-native)$/, 'a native add-on'],
 ]
 const PRISMA = '@prisma/client'
 

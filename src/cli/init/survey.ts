@@ -5,6 +5,7 @@ import { findAddresses, type FoundAddresses } from './find-addresses.ts'
 import { type FoundDatabase, findDatabase } from './find-database.ts'
 import { findMissing, type MissingSystem } from './find-missing.ts'
 import { findReads, type ReadVariable } from './find-reads.ts'
+import { findSqlite, type FoundSqlite } from './find-sqlite.ts'
 import { findTraffic, type Traffic } from './find-topics.ts'
 import { lineOf, type Place, type Project } from './project.ts'
 import { findRecordShape, type RecordShape } from './record-shape.ts'
@@ -23,6 +24,7 @@ export interface FoundService {
   readonly reads: readonly ReadVariable[]
   readonly variables: Variables
   readonly database: FoundDatabase | undefined
+  readonly sqlite: FoundSqlite | undefined
   readonly addresses: FoundAddresses
   readonly missing: readonly MissingSystem[]
   readonly record: RecordShape | undefined
@@ -49,8 +51,10 @@ export function findServices(project: Project): readonly FoundService[] {
 }
 
 /** A trial feeds topics, so a service that reads some comes first, and then one that leaves something. */
-const likelihood = ({ traffic, database }: FoundService): number =>
-  (traffic.reads.length > 0 ? 4 : 0) + (database === undefined ? 0 : 2) + (traffic.writes.length > 0 ? 1 : 0)
+const likelihood = ({ traffic, database, sqlite }: FoundService): number =>
+  (traffic.reads.length > 0 ? 4 : 0) +
+  ((database ?? sqlite) === undefined ? 0 : 2) +
+  (traffic.writes.length > 0 ? 1 : 0)
 
 function serviceAt(sources: Sources, { entry, folder, name }: Program): FoundService | undefined {
   const files = sources.reachable(entry.file)
@@ -60,7 +64,10 @@ function serviceAt(sources: Sources, { entry, folder, name }: Program): FoundSer
   const variables = new Variables(project, folder)
   const values = new Values(sources, variables, files)
   const database = findDatabase(sources, files, folder)
-  const migrating = (database?.command?.files ?? []).flatMap(file => sources.reachable(file))
+  // A layer such as knex speaks to PostgreSQL if that is there: SQLite is then for tests.
+  const found = findSqlite(sources, values, files, folder)
+  const sqlite = found?.client === database?.client ? undefined : found
+  const migrating = ((database ?? sqlite)?.command?.files ?? []).flatMap(file => sources.reachable(file))
   const reads = findReads(sources, values, variables, [...new Set([...files, ...migrating])])
   const statements = [...schemaFiles(project), ...files].map(file => project.text(file) ?? '')
   return {
@@ -72,6 +79,7 @@ function serviceAt(sources: Sources, { entry, folder, name }: Program): FoundSer
     reads,
     variables,
     database,
+    sqlite,
     addresses: findAddresses(sources, values, files),
     missing: findMissing(sources, files),
     record: findRecordShape(sources, values, files),

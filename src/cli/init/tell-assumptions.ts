@@ -1,7 +1,7 @@
 /** Says in plain lines what a config file assumes, and from which lines of the project. */
 import { EXTENSIONS } from '../../../workloads/services/postgres-migrations.ts'
 import type { System } from './find-addresses.ts'
-import type { FoundDatabase } from './find-database.ts'
+import type { FoundMigrations } from './find-migrations.ts'
 import { placeText } from './project.ts'
 import type { FoundTopic } from './find-topics.ts'
 import { recordValue } from './record-value.ts'
@@ -38,12 +38,18 @@ export function assumptionsOf(service: FoundService, environment: readonly SetVa
     const address = fixed('postgres') || variables(urls)
     if (address !== '') tell('', address)
   }
+  if (service.sqlite !== undefined) {
+    const { client: module, place, file } = service.sqlite
+    const tables = database === undefined && file !== undefined ? tablesOf(service.sqlite) : ''
+    tell('database', `SQLite with ${module} (${placeText(place)})${file === undefined ? '' : ` in ${file}`}${tables}`)
+    tell('instances', '1, because each machine has its own SQLite file')
+  }
   const guesses = environment.filter(({ isGuess }) => isGuess)
   if (guesses.length > 0) tell('guessed', `${variables(guesses)}: no file has a value`)
   return lines
 }
 
-function tablesOf({ migrations, command, atStart }: FoundDatabase): string {
+function tablesOf({ migrations, command, atStart }: FoundMigrations): string {
   if (atStart !== undefined) return `; the service runs its migrations itself (${placeText(atStart)})`
   if (command !== undefined) return `, tables from \`${[command.entry, ...command.args].join(' ')}\``
   return migrations.length > 0 ? `, tables from ${migrations.join(', ')}` : ''
@@ -57,6 +63,12 @@ const topics = (found: readonly FoundTopic[]): string =>
 const variables = (set: readonly SetVariable[]): string =>
   set.map(({ name, place }) => `${name} (${placeText(place)})`).join(', ')
 
+function sqliteDoubts({ sqlite }: FoundService): readonly string[] {
+  if (sqlite === undefined || sqlite.atStart !== undefined) return []
+  const isLeftOut = sqlite.programs !== undefined || (sqlite.file === undefined && tablesOf(sqlite) !== '')
+  return isLeftOut ? ['the migrations of SQLite do not run yet: complete `sqlite: { file, migrations }`'] : []
+}
+
 /** What somebody must look at, because nothing here can settle it. */
 export function doubtsOf(service: FoundService, others: readonly FoundService[]): readonly string[] {
   const { client, traffic, missing, database } = service
@@ -68,6 +80,7 @@ export function doubtsOf(service: FoundService, others: readonly FoundService[])
       ({ package: name, place, system }) =>
         `${name} (${placeText(place)}) needs ${system}, which a trial does not have: replace it by \`standIns\``,
     ),
+    ...(database === undefined ? sqliteDoubts(service) : []),
     ...(database?.programs === undefined
       ? []
       : [

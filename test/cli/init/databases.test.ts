@@ -23,6 +23,33 @@ function written(files: Files, scripts: object = {}) {
   return { config: config.replace(/\s+/g, ' '), doubts: doubtsOf(service, []) }
 }
 
+describe('SQLite', () => {
+  const using = (code: string): string => main('', code).replace("import pg from 'pg'", '')
+  const better = (name: string): string => using(`import Database from 'better-sqlite3'; new Database(${name})`)
+
+  it('gets its file, its migrations and one instance', () => {
+    const { config, doubts } = written({ 'src/main.ts': better("process.env.DB ?? './data/a.db'"), 'db/1.sql': '' })
+    expect(config).toMatch(/sqlite: { file: '.\/data\/a.db', migrations: '.\/db' }, .* instances: 1,/)
+    expect(doubts).toEqual([])
+  })
+
+  it('gets no migrations that the service runs itself', () => {
+    const code = "import { DatabaseSync } from 'node:sqlite'; new DatabaseSync('/data/a.db').exec(read('db/1.sql'))"
+    expect(written({ 'src/main.ts': using(code), 'db/1.sql': '' }).config).toContain("sqlite: { file: '/data/a.db' },")
+  })
+
+  it('is found behind an ORM', () => {
+    const code = "import { Sequelize } from 'sequelize'; new Sequelize({ dialect: 'sqlite', storage: 'a.sqlite' })"
+    expect(written({ 'src/main.ts': using(code) }).config).toContain("sqlite: { file: './a.sqlite' },")
+  })
+
+  it('asks for a file that is only known when the program runs', () => {
+    const { config, doubts } = written({ 'src/main.ts': better('process.argv[2]'), 'db/1.sql': '' })
+    expect(config).toContain('sqlite: true,')
+    expect(doubts).toEqual(['the migrations of SQLite do not run yet: complete `sqlite: { file, migrations }`'])
+  })
+})
+
 describe('migrations', () => {
   const files = { 'src/main.ts': main(), 'migrations/1-bills.js': '', 'db/init.sql': '', 'scripts/migrate.ts': '' }
 

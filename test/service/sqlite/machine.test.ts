@@ -17,10 +17,16 @@ const writer = (file: string, pragmas: string): string => `
   for (let row = 0; row < 30; row++) db.exec('INSERT INTO t VALUES (randomblob(3000))')
   setInterval(() => {}, 1000)`
 
+/** A power failure takes all that was not synced. */
+const LOSES_ALL = {
+  mode: 'explicit',
+  fired: ['', 'a.db', 'a.db-wal', 'a.db-journal'].map(name => ({ key: `lossy:alone:data/${name}:1`, value: 0 })),
+} as const
+const LOSES_SOME = { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 1 } as const
+
 /** What the writer finds after the failure. */
-async function after(failure: 'kill' | 'power', source: string, rootKey = 1): Promise<string> {
-  const choices = { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 0.5 } as const
-  const { simulation, lines, run, start } = trial({ alone: source }, { simulation: { rootKey, choices } })
+async function after(failure: 'kill' | 'power', source: string, options: TrialOptions = {}): Promise<string> {
+  const { simulation, lines, run, start } = trial({ alone: source }, options)
   await run(1)
   const machine = simulation.machine('alone')
   if (failure === 'kill') machine.crashProcess()
@@ -32,7 +38,8 @@ async function after(failure: 'kill' | 'power', source: string, rootKey = 1): Pr
 
 const afterPowerFailures = async (pragmas: string): Promise<readonly string[]> => {
   const found = new Set<string>()
-  for (let key = 1; key <= 6; key++) found.add(await after('power', writer('/data/a.db', pragmas), key))
+  for (const [rootKey, choices] of [LOSES_ALL, LOSES_SOME, LOSES_SOME].entries())
+    found.add(await after('power', writer('/data/a.db', pragmas), { simulation: { rootKey, choices } }))
   return [...found]
 }
 

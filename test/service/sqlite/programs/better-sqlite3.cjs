@@ -3,14 +3,18 @@ const { show } = require('./show.cjs')
 
 function values(db) {
   const get = (sql, ...given) => db.prepare(sql).get(...given)
-  show('types', () => get('SELECT ? a, typeof(?) b, ? c, ? d, ? e, ? f', 1, 1, 'ä\0😀', Buffer.of(0, 1), null, 2n ** 62n))
+  show('types', () =>
+    get('SELECT ? a, typeof(?) b, ? c, ? d, ? e, ? f', 1, 1, 'ä\0😀', Buffer.of(0, 1), null, 2n ** 62n),
+  )
   show('empty', () => get('SELECT ? a, ? b, ? c', '', Buffer.alloc(0), undefined))
   show('safe', () => db.prepare('SELECT 9007199254740993 a, 1.5 b').safeIntegers().get())
   show('named', () => get("SELECT @a a, :b b, $c c, @a d, ? e, ':no' f -- ?", 5, { a: 1, b: 2, c: 3, other: 4 }))
   show('numbered', () => get('SELECT ?2 a, ?1 b', { 1: 'x', 2: 'y' }))
-  for (const given of [[], [1, 2], [true], [new Date(0)], [2n ** 63n], [[1]]]) show('one', () => get('SELECT ? a', ...given))
+  for (const given of [[], [1, 2], [true], [new Date(0)], [2n ** 63n], [[1]]])
+    show('one', () => get('SELECT ? a', ...given))
   for (const given of [[], [{}], [new Map()], [{ a: 1 }, {}]]) show('name', () => get('SELECT @a a', ...given))
-  for (const sql of ['', 'SELECT 1; SELECT 2', 'SELECT 1; -- x', 'SELEC', 'SELECT "no"', 7]) show('text', () => get(sql))
+  for (const sql of ['', 'SELECT 1; SELECT 2', 'SELECT 1; -- x', 'SELEC', 'SELECT "no"', 7])
+    show('text', () => get(sql))
 }
 
 function statements(db) {
