@@ -46,7 +46,9 @@ export interface ModuleCode extends Omit<Converted, 'text'> {
   readonly code: Outer
 }
 
-const LOOKS_LIKE_MODULE = /import statement|'import\.meta'|Unexpected token 'export'|await is only valid/
+/** In the words of V8, and of the parser that reads scripts with `import()` before it. */
+const LOOKS_LIKE_MODULE =
+  /import statement|'import\.meta'|Unexpected token 'export'|await is only valid|may appear only with 'sourceType/
 
 export class ModuleSources {
   private readonly globals: readonly string[]

@@ -44,7 +44,7 @@ describe('migrations', () => {
   it('create extensions and rows with random keys, and programs get what the service gets', async () => {
     writeFileSync(
       join(folder, 'seed.cjs'),
-      `const client = new (require('pg').Client)(process.env.OWN_URL)
+      `const client = new (require('pg').Client)(process.env.OWN_URL.replace('5432', '5433'))
       const name = process.argv[2] + ' in ' + require('path').basename(process.cwd())
       client.connect().then(() => client.query('create extension citext'))
         .then(() => client.query('insert into plans (name) values ($1)', [name])).then(() => client.end())`,

@@ -7,6 +7,7 @@ import type { Life } from '../../src/service/life.ts'
 import { startService } from '../../src/service/service-process.ts'
 import { Simulation } from '../../src/sim/simulation.ts'
 import type { StartOptions } from './programs.ts'
+import { POSTGRES } from './routes.ts'
 
 const DATABASE = 'postgres'
 const PROGRAM = 'migrations'
@@ -51,7 +52,7 @@ export async function runMigrationProgram(
         trial: simulation,
         touched: drained => simulation.edge.touched(drained),
         hold: work => simulation.edge.hold(work),
-        route: (_host, port) => ({ host: DATABASE, port }),
+        route: () => POSTGRES,
         followBroker: () => undefined,
         wrote: text => void lines.push(...text.split('\n')),
         ended: reason => void (end = reason),

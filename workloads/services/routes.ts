@@ -6,8 +6,10 @@ import type { HostNames } from './programs.ts'
 const LOCAL: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1', '0.0.0.0'])
 const HOSTS = /^(?:broker|controller|client)-\d+$|^postgres$/
 /** On which developers have Kafka, by its own documentation and the images of containers. */
-const KAFKA_PORTS: ReadonlySet<number> = new Set([9092, 9093, 9094, 19_092, 29_092])
-const POSTGRES_PORT = 5432
+export const isKafkaPort = (port: number): boolean => /^[1-4]?909[2-4]$/.test(String(port))
+/** Also those of a second server on one machine, of PgBouncer, and of Supabase. */
+export const isPostgresPort = (port: number): boolean => /^(?:[12]?543[2-9]|5432\d|6432|6543)$/.test(String(port))
+export const POSTGRES: Address = { host: 'postgres', port: 5432 }
 
 /**
  * Where a connection to this host name and port leads; undefined: to the world outside. An address in the code of a
@@ -26,7 +28,7 @@ export function routeOf(
   const program = programs.find(name)
   if (program !== undefined) return { host: program, port }
   const [broker] = brokers
-  if (KAFKA_PORTS.has(port) && broker !== undefined) return { host: broker, port: BROKER_PORT }
-  if (port === POSTGRES_PORT) return { host: 'postgres', port }
+  if (isKafkaPort(port) && broker !== undefined) return { host: broker, port: BROKER_PORT }
+  if (isPostgresPort(port)) return POSTGRES
   return LOCAL.has(name) ? { host: node, port } : undefined
 }

@@ -7,8 +7,9 @@ const ACTIVITY = 'service-activity'
 const RECOVERED_US = msToUs(10_000)
 /** Longer than a supervisor waits before it starts a process again: after this time it has given up. */
 const GIVEN_UP_US = msToUs(5_000)
-/** Lines of a stack or of a printed object, which follow the line that says what happened. */
-const CONTINUES = /^(?:\s|[{}[\]]|$)/
+/** Lines of a stack or of a printed object, which follow the line that says what happened; not JSON or `[Nest]`. */
+const CONTINUES = /^(?:\s|[{}[\]](?![\w"])|$)/
+const LONGEST_LINE = 300
 
 interface Process {
   readonly program: string
@@ -68,7 +69,7 @@ export class ServiceActivity {
   writes(host: string, text: string): void {
     const process = this.processes.get(host)
     const line = text.split('\n').find(one => !CONTINUES.test(one))
-    if (process !== undefined && line !== undefined) process.latestLine = line.trim()
+    if (process !== undefined && line !== undefined) process.latestLine = line.trim().slice(0, LONGEST_LINE)
   }
 
   ends(host: string, { reason, time, isMissed }: EndOfProcess): void {

@@ -1,4 +1,5 @@
 /** Finds where a service gets the addresses of Kafka's brokers and of its database from: variables, or its own text. */
+import { isKafkaPort, isPostgresPort } from '../../../workloads/services/routes.ts'
 import type { Place } from './project.ts'
 import { type Code, placeOf, type Sources } from './sources.ts'
 import { calledName, isCall, isNode, nameOf, part, parts, type SyntaxNode, valueAt } from './syntax.ts'
@@ -10,6 +11,8 @@ export interface FixedAddress {
   readonly system: System
   /** `localhost:9092` */
   readonly address: string
+  /** A trial leads it to its own servers. */
+  readonly isKnown: boolean
   readonly place: Place
 }
 
@@ -27,11 +30,12 @@ const MOST_STEPS = 6
 export function findAddresses(sources: Sources, values: Values, files: readonly string[]): FoundAddresses {
   const brokerVariables = new Set<string>()
   const fixed = new Map<string, FixedAddress>()
-  const take = (system: System, code: Code, text: string): void => {
+  const take = (system: System, code: Code, text: string, givenPort?: string): void => {
     const address = /^(?:\w+:\/\/)?(?:[^@/]*@)?([\w.-]+)(?::(\d+))?/.exec(text)
     if (address === null || address[1] === 'broker-1') return
-    const port = address[2] ?? (system === 'kafka' ? '9092' : '5432')
-    fixed.set(`${address[1]}:${port}`, { system, address: `${address[1]}:${port}`, place: placeOf(code) })
+    const port = address[2] ?? givenPort ?? (system === 'kafka' ? '9092' : '5432')
+    const isKnown = (system === 'kafka' ? isKafkaPort : isPostgresPort)(Number(port))
+    fixed.set(`${address[1]}:${port}`, { system, address: `${address[1]}:${port}`, isKnown, place: placeOf(code) })
   }
   for (const file of files) {
     for (const node of sources.tree(file)?.nodes ?? []) {
@@ -43,10 +47,11 @@ export function findAddresses(sources: Sources, values: Values, files: readonly 
         if (variables.length === 0) for (const { text } of values.texts(code)) take('kafka', code, text)
       }
       if (isCall(node) && DATABASES.test(calledName(node) ?? ''))
-        for (const given of databaseAddresses(node)) {
+        for (const [given, port] of databaseAddresses(node)) {
           const code = { file, node: given }
           if (variablesIn(code, values).length > 0) continue
-          for (const { text } of values.texts(code)) take('postgres', code, text)
+          for (const { text } of values.texts(code))
+            take('postgres', code, text, port && values.texts({ file, node: port })[0]?.text)
         }
     }
   }
@@ -54,11 +59,15 @@ export function findAddresses(sources: Sources, values: Values, files: readonly 
 }
 
 /** `new Pool({ host: 'db' })`, `postgres('postgres://...')`, `knex({ connection: { host: 'db' } })` */
-function databaseAddresses(call: SyntaxNode): readonly SyntaxNode[] {
-  return parts(call, 'arguments').flatMap(given => {
-    if (given.type === 'StringLiteral') return String(given['value']).startsWith('postgres') ? [given] : []
+function databaseAddresses(
+  call: SyntaxNode,
+): readonly (readonly [address: SyntaxNode, port?: SyntaxNode | undefined])[] {
+  return parts(call, 'arguments').flatMap((given): ReturnType<typeof databaseAddresses> => {
+    if (given.type === 'StringLiteral') return String(given['value']).startsWith('postgres') ? [[given]] : []
     const options = valueAt(given, 'connection') ?? given
-    return ['host', 'connectionString', 'url'].flatMap(key => valueAt(options, key) ?? [])
+    return ['host', 'connectionString', 'url']
+      .flatMap(key => valueAt(options, key) ?? [])
+      .map(address => [address, valueAt(options, 'port')])
   })
 }
 

@@ -36,7 +36,7 @@ export function findTraffic(sources: Sources, values: Values, files: readonly st
     for (const node of sources.tree(file)?.nodes ?? []) {
       if (isCall(node)) {
         for (const topic of topicsRead(node)) take(reads, { file, node: topic })
-        for (const topic of topicsWritten({ file, node }, values)) take(writes, topic)
+        for (const topic of topicsWritten({ file, node }, values, sources.project.text(file) ?? '')) take(writes, topic)
       }
       const group = node.type === 'ObjectProperty' && nameOf(part(node, 'key')) === 'groupId' && part(node, 'value')
       if (group) take(groups, { file, node: group })
@@ -62,7 +62,7 @@ function topicsRead(call: SyntaxNode): readonly SyntaxNode[] {
   return /consumer|kafka/i.test(calledOn(callee)) ? [options] : []
 }
 
-function topicsWritten({ file, node: call }: Code, values: Values): readonly Code[] {
+function topicsWritten({ file, node: call }: Code, values: Values, text: string): readonly Code[] {
   const name = calledName(call) ?? ''
   const callee = part(call, 'callee')
   const [given] = parts(call, 'arguments')
@@ -76,7 +76,9 @@ function topicsWritten({ file, node: call }: Code, values: Values): readonly Cod
   })
   if (inner.length > 0) return inner
   // NestJS: `client.emit('orders', order)`
-  return name === 'emit' && /client|kafka/i.test(calledOn(callee)) ? [{ file, node: given }] : []
+  const clients = [...text.matchAll(/(\w+)!?\s*:\s*Client(?:Kafka|Proxy)/g)].map(([, client]) => `.${client}`)
+  const isClient = /client|kafka/i.test(calledOn(callee)) || clients.some(one => calledOn(callee).endsWith(one))
+  return name === 'emit' && isClient ? [{ file, node: given }] : []
 }
 
 /** `topic` of the objects in a list, or of those that a function makes for it. */

@@ -29,7 +29,10 @@ export function assumptionsOf(service: FoundService, environment: readonly SetVa
   const fixed = (system: System): string =>
     addresses.fixed
       .filter(one => one.system === system)
-      .map(({ address, place }) => `${address} (${placeText(place)}), which leads to the trial's own`)
+      .map(
+        ({ address, place, isKnown }) =>
+          `${address} (${placeText(place)})${isKnown ? ", which leads to the trial's own" : ''}`,
+      )
       .join(', ')
   tell('brokers', variables(brokers) || fixed('kafka') || 'unknown: nothing here seems to hold their addresses')
   if (database !== undefined) {
@@ -71,8 +74,14 @@ function sqliteDoubts({ sqlite }: FoundService): readonly string[] {
 
 /** What somebody must look at, because nothing here can settle it. */
 export function doubtsOf(service: FoundService, others: readonly FoundService[]): readonly string[] {
-  const { client, traffic, missing, database } = service
+  const { client, traffic, missing, database, addresses } = service
   return [
+    ...addresses.fixed
+      .filter(({ isKnown }) => !isKnown)
+      .map(
+        ({ system, address, place }) =>
+          `${address} (${placeText(place)}) leads nowhere in a trial: take the address from a variable, or use port ${system === 'kafka' ? 9092 : 5432}`,
+      ),
     ...(CLIENTS[client.name] === 'native'
       ? [`${client.name} is a native add-on, which a trial cannot run: test this service with \`trial serve\``]
       : []),

@@ -19,6 +19,7 @@ export interface TriedService {
 }
 
 const MOST_LINES = 12
+const LONGEST_LINE = 300
 const SEED = 'init'
 
 /** @throws TrialError if the config file cannot be loaded */
@@ -52,6 +53,9 @@ export async function tryService(file: string): Promise<TriedService> {
 /**
  * Each line once, without calls inside the harness: a process that fails at its start says the same again and again.
  */
-const withoutRepetition = (lines: readonly string[]): readonly string[] => [
-  ...new Set(lines.filter(line => !/^\s+at /.test(line) && line.trim() !== '')),
-]
+function withoutRepetition(lines: readonly string[]): readonly string[] {
+  const said = lines.filter(line => !/^\s+at /.test(line) && line.trim() !== '')
+  // Lines that differ only in times and counts say the same.
+  const byWords = new Map(said.map(line => [line.replace(/\d+/g, ''), line]))
+  return [...byWords.values()].map(line => (line.length > LONGEST_LINE ? `${line.slice(0, LONGEST_LINE)}…` : line))
+}

@@ -124,6 +124,20 @@ it("sets the variables of a login and of Sequelize's settings, and takes no cons
   )
 })
 
+it('says which addresses in the code lead nowhere', () => {
+  const pools = "new pg.Pool({ host: 'localhost', port: 5433 }); new pg.Pool({ host: 'db', port: 7000 })"
+  expect(written({ 'src/main.ts': main('', pools) }).doubts).toEqual([
+    'db:7000 (src/main.ts:4) leads nowhere in a trial: take the address from a variable, or use port 5432',
+  ])
+})
+
+it('knows a client of NestJS by its type', () => {
+  const service = `class Bills {
+    constructor(private events: ClientKafka, private bus: EventEmitter2) {}
+    add() { this.events.emit('billed', {}); this.bus.emit('inner', {}) } }`
+  expect(written({ 'src/main.ts': main('', service) }).config).toContain("writes: [{ name: 'billed' }],")
+})
+
 describe('a record', () => {
   const UUID = '`00000000-0000-4000-8000-f${id}ffff`'
 

@@ -141,3 +141,11 @@ it.each([{ main: 'lib/index.js' }, { exports: './lib/index.js' }])(
     expect(await new Host().run(join(folder, 'main.ts'))).toEqual(['orders'])
   },
 )
+
+it('recognizes an ES module in a package without a type, also when it has import()', async () => {
+  const files = {
+    'main.js': `import { sep } from 'node:path'\nprint(sep)\nexport const later = () => import('x')`,
+    'package.json': '{}',
+  }
+  expect(await printed(files)).toEqual(['/'])
+})

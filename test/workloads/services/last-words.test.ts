@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest'
+import { ServiceActivity } from '../../../workloads/services/service-activity.ts'
+
+it.each(['{"level":"ERROR","message":"no table"}', '[Nest] 4242 ERROR no table'])(
+  'takes %s for what a service logged last, and not the end of a printed object',
+  line => {
+    const activity = new ServiceActivity()
+    activity.starts('client-3', 'billing', 0)
+    for (const text of [line, '  code: 42', '}']) activity.writes('client-3', text)
+    expect(activity.lastWords).toBe(`billing ran, and logged last: ${line}`)
+  },
+)
