@@ -26,6 +26,7 @@ export function idleFor(
 ): (event: number) => boolean {
   const times = steps.flatMap(({ time }) => (time === null ? [] : [time]))
   const jumpedAt = steps.findLast(({ text }) => text.endsWith(' is not in the log.'))?.time ?? Infinity
+  const hasReset = steps.some(({ text }) => text.includes('(auto.offset.reset'))
   /** What brokers make of the batches of producers, and how they replicate them. */
   const isOfWriting = ({ kind, host, about }: TimelineEvent): boolean =>
     (kind === 'note' || kind === 'watermark' || kind === 'appended') &&
@@ -48,9 +49,9 @@ export function idleFor(
     const event = events[index]!
     if (event.kind === 'retention') return event.time > jumpedAt
     if (event.kind === 'committed-offset') return event.text.startsWith('commits ') && isOvertaken(index)
-    // One client alone divides its partitions with nobody.
+    // One client alone divides its partitions with nobody, and a reset says by itself why it began where it did.
     if (event.kind === 'group')
-      return /^(?:begins a rebalance|assigns) /.test(event.text) && event.about.some(hasOneClient)
-    return isOfReading && isOfWriting(event)
+      return (hasReset || /^(?:begins a rebalance|assigns) /.test(event.text)) && event.about.some(hasOneClient)
+    return isOfReading && (event.kind === 'retry' || isOfWriting(event))
   }
 }

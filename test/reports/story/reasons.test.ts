@@ -148,6 +148,7 @@ it('fills no gap with events that have no part in the failure', () => {
       ['group', 'broker-1', 'removes client-1 from group billing', false],
       ['polled', 'client-1', 'resets its position', false],
       ['retention', 'broker-1', 'deletes offsets 4-9', true],
+      ['retry', 'client-2', 'sends a batch again', true],
     ] as const
   ).map(([kind, host, text, isIdle], time) => ({ kind, host, text, isIdle, time, about: ['orders-0', 'billing'] }))
   const groups = { billing: { members: { one: { host: 'client-1' } } } }
@@ -156,4 +157,6 @@ it('fills no gap with events that have no part in the failure', () => {
   const isIdle = idleFor({ isOfReading: true }, steps, timeline)
   expect(events.map((_, index) => isIdle(index))).toEqual(events.map(event => event.isIdle))
   expect(idleFor({ isOfReading: false }, steps, timeline)(3)).toBe(false)
+  const reset = untimed('client-1 began orders-0 at offset 0 (auto.offset.reset=earliest).')
+  expect(idleFor({ isOfReading: false }, [reset], timeline)(5)).toBe(true)
 })
