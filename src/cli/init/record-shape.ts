@@ -206,14 +206,34 @@ class Follower {
     }
     if (name === 'Number' || name === 'BigInt' || name === 'parseInt') return { kind: 'number' }
     if (name === 'Date') return { kind: 'date' }
+    const parameters = /^(?:run|get|all)$/.test(name) ? this.namedParameters({ file, node: callee }) : []
+    if (parameters.length > 0) return objectOf(parameters.map(field => [field, UNKNOWN]))
     const definition = this.definitionOf({ file, node: callee }, name)
     return definition === undefined ? UNKNOWN : this.parameter(definition, index, calls + 1)
+  }
+
+  /** `db.prepare('INSERT INTO bills VALUES (@orderId)').run(order)` of SQLite reads these fields. */
+  private namedParameters({ file, node }: Code): readonly string[] {
+    const object = isMember(node) ? part(node, 'object') : undefined
+    const prepared =
+      object && (isCall(object) ? { file, node: object } : this.values.definition({ file, node: object }))
+    if (prepared === undefined || calledName(prepared.node) !== 'prepare') return []
+    const texts = parts(prepared.node, 'arguments').flatMap(sql =>
+      this.values.texts({ file: prepared.file, node: sql }),
+    )
+    return texts.flatMap(({ text }) =>
+      [...text.matchAll(/'[^']*'|[@:$]([A-Za-z_]\w*)/g)].flatMap(([, name]) => name ?? []),
+    )
   }
 
   /** The function that a call calls. For a method of an object, the only method with its name in the project. */
   private definitionOf(callee: Code, name: string): Code | undefined {
     const found = this.values.definition(callee)
     if (found !== undefined && isFunction(found.node)) return found
+    // `db.transaction(code)` of better-sqlite3 returns a function that passes its arguments on.
+    const [inner] =
+      found !== undefined && calledName(found.node) === 'transaction' ? parts(found.node, 'arguments') : []
+    if (inner !== undefined && isFunction(inner)) return { file: found!.file, node: inner }
     for (const file of isMember(callee.node) ? this.files : []) {
       const node = this.sources.tree(file)?.nodes.find(one => isFunction(one) && nameOf(part(one, 'key')) === name)
       if (node !== undefined) return { file, node }

@@ -71,7 +71,7 @@ export function drawServices(bounds: ServiceBounds, random: Random): ServiceFaul
         { weight: 3, arbitrary: fc.tuple(stopBetweenSteps(bounds)) },
         { weight: 1, arbitrary: fc.tuple(rebalanceInHandler(bounds), stopBetweenSteps(bounds)) },
         { weight: 2, arbitrary: fc.tuple(disturbedStep(bounds), stopBetweenSteps(bounds)) },
-        ...(bounds.hasSqlite ? [{ weight: 5, arbitrary: fc.tuple(atSqliteCommits()) }] : []),
+        ...(bounds.hasSqlite ? [{ weight: 8, arbitrary: fc.tuple(atSqliteCommits()) }] : []),
         ...(database === undefined
           ? []
           : [
@@ -290,9 +290,10 @@ function atCommits(bounds: ServiceBounds, database: string): Arbitrary<Chain> {
 /** A service is killed, or loses power, in an open transaction of SQLite or soon after its commit. */
 function atSqliteCommits(): Arbitrary<Chain> {
   const step = fc.record({
-    phase: fc.constantFrom('begun', 'durable', 'durable'),
+    // A service without transactions never reaches `begun`.
+    phase: fc.constantFrom('begun', 'durable', 'durable', 'durable'),
     nth: fc.integer({ min: 1, max: 10 }),
-    after: fc.oneof(fc.constant(0), eventDelay),
+    after: fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, { weight: 1, arbitrary: eventDelay }),
     machine: fc.boolean(),
     durationUs: micros(1, 500),
   })

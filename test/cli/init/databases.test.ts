@@ -38,6 +38,15 @@ describe('SQLite', () => {
     expect(written({ 'src/main.ts': using(code), 'db/1.sql': '' }).config).toContain("sqlite: { file: '/data/a.db' },")
   })
 
+  it('gets records with the fields that its statements name', () => {
+    const code = `import Database from 'better-sqlite3'
+      const db = new Database('a.db')
+      const insert = db.prepare("INSERT INTO bills VALUES (@orderId, :cents, ':no')")
+      const book = db.transaction(order => insert.run(order))`
+    const source = main('book(JSON.parse(message.value))', code).replace("import pg from 'pg'", '')
+    expect(written({ 'src/main.ts': source }).config).toMatch(/JSON.stringify\({ orderId: [^,]*id[^,]*, cents: \d+ }\)/)
+  })
+
   it('is found behind an ORM', () => {
     const code = "import { Sequelize } from 'sequelize'; new Sequelize({ dialect: 'sqlite', storage: 'a.sqlite' })"
     expect(written({ 'src/main.ts': using(code) }).config).toContain("sqlite: { file: './a.sqlite' },")
