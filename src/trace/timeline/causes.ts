@@ -284,7 +284,9 @@ export function lastWhere(
 /** Whether a text contains the name, and not only as part of a longer name. */
 export function hasName(text: string, name: string): boolean {
   if (name === '') return false
+  // The id of a record counts within a UUID or `order-1000017`, as it does for the default check of services.
+  const continues = /^1\d{6}$/.test(name) ? /\d/ : /[\w-]/
   for (let at = text.indexOf(name); at >= 0; at = text.indexOf(name, at + 1))
-    if (!/[\w-]/.test(text[at - 1] ?? ' ') && !/[\w-]/.test(text[at + name.length] ?? ' ')) return true
+    if (!continues.test(text[at - 1] ?? ' ') && !continues.test(text[at + name.length] ?? ' ')) return true
   return false
 }
