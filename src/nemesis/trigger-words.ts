@@ -61,10 +61,7 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
   'client-rebalance': ({ change = 'changed' }) =>
     words(`rebalance with partitions ${change}`, `had partitions ${change}`),
   'client-committed': () => words('offset commit of a consumer', 'committed offsets'),
-  'database-commit': ({ phase }) =>
-    phase === 'begun'
-      ? words('commit that the database begins', 'begun to commit a transaction')
-      : words('commit of the database', 'committed a transaction, and not yet answered'),
+  'database-commit': ({ phase }) => databaseCommit(phase),
   'transaction-state': ({ state }) => words(`transaction in state ${state}`, `moved a transaction to state ${state}`),
   'group-state': () => words('change of a consumer group', 'changed the state of a consumer group'),
   fault: () => words('start or end of a fault', 'been hit by a fault'),
@@ -116,4 +113,12 @@ export function describeTrigger(when: Trigger): string {
 /** `after waiting 1.46 s in vain for an ISR change of accounts-1`. */
 export function describeTimeout({ on, within = 0 }: Occurrence): string {
   return `after waiting ${duration(within)} in vain for ${withArticle(wordsOf(on).event)}`
+}
+
+function databaseCommit(phase: string | undefined) {
+  if (phase === 'written') return words('open transaction of SQLite', 'written to SQLite, and not yet committed')
+  if (phase === 'committed') return words('commit to SQLite', 'committed to SQLite')
+  return phase === 'begun'
+    ? words('commit that the database begins', 'begun to commit a transaction')
+    : words('commit of the database', 'committed a transaction, and not yet answered')
 }

@@ -92,7 +92,7 @@ export class ServiceCoverage implements Observer {
   private commits({ phase, client }: ObservationOf<'database-commit'>, host: string, time: Micros): void {
     const steps = this.steps.get(client)
     if (steps !== undefined) steps.hasWritten = true
-    if (phase === 'durable' && host !== client) this.durable = { host, time }
+    if (phase === 'durable') this.durable = { host, time }
   }
 
   /** Counts once for a write, however often its commit is refused. */

@@ -70,7 +70,7 @@ export function* runService(context: ClientContext, program: ServiceProgram): Ta
           ...(env.isTraced ? { runs: observed.followSqlite() } : {}),
           wrote(phase) {
             traffic.works()
-            env.observe({ kind: 'database-commit', phase, client: env.node, isLocal: true })
+            env.observe({ kind: 'database-commit', phase, client: env.node })
           },
         }
       },

@@ -17,8 +17,7 @@ export type PostgresObservation =
    */
   | {
       readonly kind: 'database-commit'
-      readonly phase: 'begun' | 'durable'
+      /** The last two are of SQLite, in the client itself: an open transaction has its first row; it is over. */
+      readonly phase: 'begun' | 'durable' | 'written' | 'committed'
       readonly client: string
-      /** Of SQLite, in the client's own process. There `begun` is the first write of an open transaction. */
-      readonly isLocal?: true
     }

@@ -290,8 +290,8 @@ function atCommits(bounds: ServiceBounds, database: string): Arbitrary<Chain> {
 /** A service is killed, or loses power, in an open transaction of SQLite or soon after its commit. */
 function atSqliteCommits(): Arbitrary<Chain> {
   const step = fc.record({
-    // A service without transactions never reaches `begun`.
-    phase: fc.constantFrom('begun', 'durable', 'durable', 'durable'),
+    // A service without transactions never reaches `written`.
+    phase: fc.constantFrom('written', 'committed', 'committed', 'committed'),
     nth: fc.integer({ min: 1, max: 10 }),
     after: fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, { weight: 1, arbitrary: eventDelay }),
     machine: fc.boolean(),

@@ -18,7 +18,7 @@ export interface ConnectionObserver {
   /** A statement begins. @returns what is called at its end */
   runs?(statement: Statement): (end: StatementEnd) => void
   /** A transaction has changed its first row of a file, and is still open; or it has committed its rows. */
-  wrote(phase: 'begun' | 'durable'): void
+  wrote(phase: 'written' | 'committed'): void
 }
 
 export interface ConnectionOptions {
@@ -210,8 +210,8 @@ export class Connection {
     const hadWritten = this.hasWritten
     const isWritten = hadWritten || changes > 0
     this.hasWritten = isWritten && this.isInTransaction
-    if (this.hasWritten && !hadWritten) this.observer?.wrote('begun')
-    if (isWritten && !this.hasWritten && hasSucceeded && verb !== 'ROLLBACK') this.observer?.wrote('durable')
+    if (this.hasWritten && !hadWritten) this.observer?.wrote('written')
+    if (isWritten && !this.hasWritten && hasSucceeded && verb !== 'ROLLBACK') this.observer?.wrote('committed')
   }
 
   /** @param next the statement that is about to be prepared */

@@ -4,9 +4,9 @@ import { label, shown, shownWithin, type WordsFor } from './phrases.ts'
 
 const LONGEST_SQL = 160
 
-function localCommit(phase: 'begun' | 'durable') {
-  const text = phase === 'begun' ? 'has written to SQLite, and not yet committed' : 'has committed to SQLite'
-  return { kind: 'database', weight: 0, text, label: phase === 'begun' ? 'has written' : 'has committed' } as const
+function localCommit(phase: 'written' | 'committed') {
+  const text = phase === 'written' ? 'has written to SQLite, and not yet committed' : 'has committed to SQLite'
+  return { kind: 'database', weight: 0, text, label: phase === 'written' ? 'has written' : 'has committed' } as const
 }
 
 export const POSTGRES_WORDS: WordsFor<PostgresObservation> = {
@@ -17,8 +17,8 @@ export const POSTGRES_WORDS: WordsFor<PostgresObservation> = {
     label: label(`${client}: ${shown(sql)}`, 'runs a statement'),
     about: [client],
   }),
-  'database-commit': ({ client, phase, isLocal }) =>
-    isLocal
+  'database-commit': ({ client, phase }) =>
+    phase === 'written' || phase === 'committed'
       ? localCommit(phase)
       : {
           kind: 'database',
