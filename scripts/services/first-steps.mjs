@@ -36,12 +36,13 @@ async function findLoss(place, { anomaly, file }) {
   const failure = failures.find(one => one.anomaly === anomaly)
   if (failure === undefined) throw new Error(`base seed ${place.seed}: ${anomaly} was not found`)
   const folder = join(place.path, dirname(failure.report))
-  const read = name => JSON.parse(readFileSync(join(folder, name), 'utf8'))
-  const faults = read('plan.json').faults.length
-  if (faults > MOST_FAULTS) throw new Error(`${folder}: shrinking left ${faults} faults`)
-  const { story } = read('report.json')
-  const namesCommit = story.some(({ text, source }) => /commit/.test(text) && source?.startsWith(`${file}:`))
-  if (!namesCommit) throw new Error(`${folder}: the story does not name the line of the commit`)
+  const read = name => readFileSync(join(folder, name), 'utf8')
+  // This count includes messages that the network has lost or delayed by chance.
+  const faults = Number(JSON.parse(read('report.json')).story.sizes.find(({ what }) => what.startsWith('faults')).after)
+  if (!(faults <= MOST_FAULTS)) throw new Error(`${folder}: shrinking left ${faults} faults`)
+  const steps = read('report.html').match(/<li\b.*?<\/li>/gs)
+  if (!steps.some(step => /commit/.test(step) && step.includes(`${file}:`)))
+    throw new Error(`${folder}: the page does not name the line of the commit`)
   return { token: failure.token ?? join(folder, 'repro.trial.json'), faults, seconds }
 }
 
