@@ -122,7 +122,11 @@ function endOf({ row }: TimelineEvent, trace: ColumnarTrace): ObservationOf<'pro
   return traced.type === 'observation' && traced.event.kind === 'process-stopped' ? traced.event : undefined
 }
 
-const isEnd = (event: TimelineEvent, trace: ColumnarTrace): boolean => endOf(event, trace) !== undefined
+/** Every process shuts down when its trial is over, which explains nothing. */
+function isEnd(event: TimelineEvent, trace: ColumnarTrace): boolean {
+  const end = endOf(event, trace)
+  return end !== undefined && end.reason !== 'shutdown'
+}
 
 function howEnded(event: TimelineEvent, trace: ColumnarTrace): string {
   const { how, reason } = endOf(event, trace)!

@@ -9,7 +9,12 @@ import type { CheckResult, Finding } from '../../checkers/contract.ts'
 import type { CompressionType } from '../../src/base/compression-type.ts'
 
 /** What was seen of a client. */
-export type Sight = 'silent connection' | 'two aborted transactions' | 'abort marker' | 'retry to another partition'
+export type Sight =
+  | 'silent connection'
+  | 'two aborted transactions'
+  | 'abort marker'
+  | 'retry to another partition'
+  | 'join timed out'
 
 interface KnownFault {
   readonly sight: Sight
@@ -75,6 +80,14 @@ const LIBRARIES: Readonly<Record<string, Library>> = {
         link: `${PLATFORMATIC}/issues/391`,
         explains: 'no-progress',
       },
+      {
+        sight: 'join timed out',
+        text:
+          'gives up a JoinGroup after `requestTimeout`, by default 30 s, while the group may wait longer for a member ' +
+          'that has crashed; a `requestTimeout` above `rebalanceTimeout` prevents that',
+        link: `${PLATFORMATIC}/blob/v1.35.0/src/network/connection.ts`,
+        mayCause: ['no-progress'],
+      },
     ],
   },
 }
@@ -82,6 +95,9 @@ const LIBRARIES: Readonly<Record<string, Library>> = {
 /** The error of @platformatic/kafka at a marker that it does not expect. */
 const AT_ABORT_MARKER = /Cannot set properties of undefined \(setting '1'\)/
 export const showsAbortMarker = (line: string): boolean => AT_ABORT_MARKER.test(line)
+
+/** The error of @platformatic/kafka when it gives up a request. */
+export const showsTimeout = (line: string): boolean => line.includes('Request timed out')
 
 interface Installed {
   readonly name: string

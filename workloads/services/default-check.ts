@@ -12,6 +12,8 @@ const MOST_NAMED = 4
 /** A record of the reference producers, as the final drain found it. */
 interface FedRecord {
   readonly topic: string
+  readonly partition: string
+  readonly offset: number
   /** Such as `orders-0 at offset 3`. */
   readonly name: string
   readonly value: string | null
@@ -29,6 +31,11 @@ export interface LeftTraces {
   readonly beginnings: ReadonlyMap<string, number>
   /** Topics that the services have written, although `writes` does not name them, so the drain has not read them. */
   readonly undeclared: readonly string[]
+  /**
+   * Only of services that got stuck: for each `topic-partition` the offset that they have committed. Records from there
+   * on still wait in the topic, and are not lost.
+   */
+  readonly stuckAt?: ReadonlyMap<string, number>
 }
 
 /** The ids of all records that the reference producers have sent. Other numbers of seven digits are no ids. */
@@ -61,7 +68,7 @@ function tracesById(
 }
 
 export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
-  const { log, history, traces, fed, isKept, beginnings, undeclared } = left
+  const { log, history, traces, fed, isKept, beginnings, undeclared, stuckAt } = left
   const records = fedRecords(log, fed)
   const acknowledged = acknowledgedIds(history)
   const sent = sentIds(history)
@@ -69,8 +76,9 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
   const skipped = idsBefore(beginnings, log)
   const handled = [...records.keys()].filter(id => places.has(id)).length
   const where = [...new Set(traces.map(({ place }) => place))]
-  for (const [id, { topic, name, value }] of records) {
-    if (!acknowledged.has(id) || places.has(id) || skipped.has(id)) continue
+  for (const [id, { topic, partition, offset, name, value }] of records) {
+    const isWaiting = stuckAt !== undefined && offset >= (stuckAt.get(partition) ?? 0)
+    if (!acknowledged.has(id) || places.has(id) || skipped.has(id) || isWaiting) continue
     yield {
       anomaly: 'never-handled',
       title: `Record ${id} of topic ${topic} was never handled: nothing that the service left carries its id.`,
@@ -116,7 +124,13 @@ function fedRecords(log: FinishedTrial['log'], fed: ReadonlySet<string>): Readon
     if (!fed.has(topic)) continue
     for (const { id, offset, value } of content)
       if (typeof id === 'number' && !records.has(FIRST_ID + id))
-        records.set(FIRST_ID + id, { topic, name: `${partition} at offset ${offset}`, value: value ?? null })
+        records.set(FIRST_ID + id, {
+          topic,
+          partition,
+          offset,
+          name: `${partition} at offset ${offset}`,
+          value: value ?? null,
+        })
   }
   return records
 }

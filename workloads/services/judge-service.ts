@@ -36,12 +36,15 @@ export function judgeService(
     return undecided(
       `the services left nothing that carries the id of a record. ${undeclaredNote(undeclared)}At the end, ${lastWords}`,
     )
-  const check = definition.check ?? defaultCheck(definition, { traces, undeclared, beginnings: traffic.beginnings })
+  const stalls = [...withoutProgress(traffic, activity)]
+  const stuck = stalls.length === 0 ? {} : { stuckAt: traffic.committedOffsets }
+  const check =
+    definition.check ?? defaultCheck(definition, { traces, undeclared, beginnings: traffic.beginnings, ...stuck })
   const result = judgeByUser(
     {
       name,
       check: function* (trial) {
-        yield* withoutProgress(traffic, activity)
+        yield* stalls
         yield* check(trial)
       },
       requires,
@@ -100,7 +103,7 @@ function undeclaredTopics({ feeds, writes = [] }: ServiceDefinition, traffic: Se
 
 function defaultCheck(
   { feeds }: ServiceDefinition,
-  left: Pick<LeftTraces, 'traces' | 'beginnings' | 'undeclared'>,
+  left: Pick<LeftTraces, 'traces' | 'beginnings' | 'undeclared' | 'stuckAt'>,
 ): UserCheck {
   const fed = new Set(feeds.map(({ name }) => name))
   const isKept = !feeds.some(({ configs = {} }) => Object.keys(configs).some(config => REMOVES.test(config)))

@@ -8,7 +8,7 @@ import { BROKER_PORT } from '../../src/config/cluster.ts'
 import { startService } from '../../src/service/service-process.ts'
 import type { ClientContext } from '../contract.ts'
 import { pathBelow } from '../scripts/user-place.ts'
-import { showsAbortMarker } from './client-libraries.ts'
+import { showsAbortMarker, showsTimeout } from './client-libraries.ts'
 import { observeService } from './observe-service.ts'
 import type { HostNames, StartOptions } from './programs.ts'
 import { routeOf } from './routes.ts'
@@ -77,6 +77,7 @@ export function* runService(context: ClientContext, program: ServiceProgram): Ta
       wrote: line => {
         activity.writes(env.node, line)
         if (showsAbortMarker(line)) traffic.saw(program.name, 'abort marker')
+        if (showsTimeout(line) && traffic.isJoining(env)) traffic.saw(program.name, 'join timed out')
         observed.wrote(line)
       },
       called(call) {

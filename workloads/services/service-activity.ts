@@ -118,8 +118,11 @@ export class ServiceActivity {
   }
 }
 
-function wordsOf({ program, latestLine, ends, end }: Process): string {
-  if (end !== undefined) return `${program} ended ${ends === 1 ? '' : `${ends} times, at last `}with ${end}`
+function wordsOf({ program, latestLine, ends, end, isDown }: Process): string {
+  if (end !== undefined) {
+    const since = isDown || latestLine === undefined ? '' : `; started again, it logged last: ${latestLine}`
+    return `${program} ended ${ends === 1 ? '' : `${ends} times, at last `}with ${end}${since}`
+  }
   return latestLine === undefined
     ? `${program} ran, and logged nothing`
     : `${program} ran, and logged last: ${latestLine}`

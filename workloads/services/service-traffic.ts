@@ -203,6 +203,22 @@ export class ServiceTraffic {
     )
   }
 
+  /** For each `topic-partition` the smallest offset that a group of the services has committed. */
+  get committedOffsets(): ReadonlyMap<string, number> {
+    const groups = [...this.committed.values()]
+    return new Map(
+      this.logs().flatMap(({ log, topic, partition }) => {
+        const offsets = groups.flatMap(committed => committed.get(log) ?? [])
+        return offsets.length === 0 ? [] : [[partitionName(topic, partition), Math.min(...offsets)] as const]
+      }),
+    )
+  }
+
+  /** Whether this process waits for the end of a rebalance. */
+  isJoining(process: Env): boolean {
+    return this.open.some(({ env, rebalances }) => env === process && rebalances > 0)
+  }
+
   /** Connections of processes that run. Those of a process that has died do not tell that they are closed. */
   private get open(): readonly BrokerConnection[] {
     return [...this.connections].filter(({ env }) => env.isAlive)

@@ -51,6 +51,15 @@ describe('the story of a service', () => {
     ])
   })
 
+  it('does not blame the shutdown at the end of the trial', () => {
+    const run = new ServiceTrace()
+      .write(900_000, 'client-1', 'orders', 4, ORDER)
+      .read(1_000_000, 'client-3', 4)
+      .commit(1_100_000, 'client-3', 5, 'billing.js:20')
+      .observe(9_000_000, 'client-3', { kind: 'process-stopped', how: 'shutdown', reason: 'shutdown' })
+    expect(told(run, 'Record 1000017 of topic orders was never handled.').join()).not.toContain('shuts down before')
+  })
+
   it('is told although the service has the name of a checker that ships', () => {
     const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
     const { story } = runOf(run, 'Record 1000017 of topic orders was never handled.', 'exactly-once')

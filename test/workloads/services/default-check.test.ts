@@ -37,6 +37,11 @@ describe('the default check of services', () => {
     expect(anomalies([bill('1000000')])).toEqual(['never-handled 1000001'])
   })
 
+  it('does not call records lost that still wait for a service that is stuck', () => {
+    expect(anomalies([], { stuckAt: new Map([['orders-0', 1]]) })).toEqual(['never-handled 1000000'])
+    expect(anomalies([], { stuckAt: new Map() })).toEqual([])
+  })
+
   it('finds a record that is twice in one place, but not one that is twice in one row', () => {
     expect(anomalies([bill('1000000 {"id":1000000}'), bill('1000001'), bill('1000001')])).toEqual([
       'handled-twice 1000001',

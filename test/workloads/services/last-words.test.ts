@@ -10,3 +10,14 @@ it.each(['{"level":"ERROR","message":"no table"}', '[Nest] 4242 ERROR no table']
     expect(activity.lastWords).toBe(`billing ran, and logged last: ${line}`)
   },
 )
+
+it('tells what a service logged after its latest restart, beside the error that had ended it', () => {
+  const activity = new ServiceActivity()
+  activity.starts('client-3', 'billing', 0)
+  activity.ends('client-3', { reason: 'exit code 1, Error: reset', time: 1, isMissed: true })
+  activity.starts('client-3', 'billing', 2)
+  activity.writes('client-3', 'no table')
+  expect(activity.lastWords).toBe(
+    'billing ended with exit code 1: Error: reset; started again, it logged last: no table',
+  )
+})
