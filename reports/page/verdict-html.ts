@@ -41,9 +41,11 @@ function promiseHtml({ badge, anomaly, excuse, promise }: VerdictSection): strin
   if (isKnown !== '') return 'This is a known behaviour of Kafka 4.3; the trial counts as valid.'
   if (badge === 'VALID') return 'No promise was broken.'
   if (anomaly === 'client-error') return 'This is an error in your own code, not a broken promise of Kafka.'
-  return findAnomaly(anomaly) === undefined
-    ? 'This is your own rule, not a promise of Kafka.'
-    : 'Kafka documents no promise about this.'
+  const listed = findAnomaly(anomaly)
+  if (listed === undefined) return 'This is your own rule, not a promise of Kafka.'
+  if (listed.checker === 'defineService' && listed.promise !== undefined)
+    return `<b>Expected of your code:</b> ${escapeHtml(listed.promise)}`
+  return 'Kafka documents no promise about this.'
 }
 
 function storyItems(steps: readonly ReportStep[]): string[] {

@@ -106,7 +106,7 @@ const LATE_US = 300_000
 const isCommitTold = ({ kind, host, text }: TimelineEvent, { told, nameOf }: Wanted): boolean =>
   kind === 'committed-offset' &&
   told.some(step => {
-    const offset = /^(.*) commits (offset \d+ of \S+) /.exec(step.text)
+    const offset = /^(.*) commits (offset \d+ of [^\s:]+)[ :]/.exec(step.text)
     return offset !== null && offset[1] === nameOf(host) && `${text},`.replace(' for ', ', ').includes(`${offset[2]},`)
   })
 

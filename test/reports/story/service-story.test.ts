@@ -51,6 +51,26 @@ describe('the story of a service', () => {
     ])
   })
 
+  it('tells a commit and its confirmation in one step', () => {
+    const offsets = [{ topic: 'orders', partition: 0, offset: 5 }]
+    const run = new ServiceTrace()
+      .write(900_000, 'client-1', 'orders', 4, ORDER)
+      .read(1_000_000, 'client-3', 4)
+      .commit(1_100_000, 'client-3', 5, 'billing.js:20')
+      .observe(1_102_000, 'client-3', {
+        kind: 'client-committed',
+        groupId: 'billing',
+        memberId: 'm',
+        generationId: 1,
+        offsets,
+      })
+      .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
+    const { story } = runOf(run, 'Record 1000017 of topic orders was never handled by billing.')
+    expect(story.map(({ text }) => text).filter(text => text.includes('commits'))).toEqual([
+      'client-3 (billing) commits offset 5 of orders-0: record 1000017 counts as done.',
+    ])
+  })
+
   it('does not blame the shutdown at the end of the trial', () => {
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)
