@@ -8,20 +8,24 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { IS_COMPILED, PACKAGE, programFile } from '../base/package-folder.ts'
 
-/** Folders with the code that decides the course of a trial. */
-const DECIDING_FOLDERS = ['src', 'checkers', 'workloads']
+/** With `reports`, because a run folder keeps its page as long as the build is the same. */
+const SOURCE_FOLDERS = ['src', 'checkers', 'workloads', 'reports']
+const SOURCE = /(?:(?<!\.d)\.ts|\.tsx|\.css)$/
+/** Commands that run in a clone write their results here. */
+const RUNS = join('reports', 'runs')
 
 function sourcesBelow(folder: string): string[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap(entry => {
     const path = join(folder, entry.name)
-    return entry.isDirectory() ? sourcesBelow(path) : path.endsWith('.ts') && !path.endsWith('.d.ts') ? [path] : []
+    if (entry.isDirectory()) return path.endsWith(RUNS) ? [] : sourcesBelow(path)
+    return SOURCE.test(path) ? [path] : []
   })
 }
 
 /** Hash of the sources below a project root, 16 hex digits. */
 export function hashSources(root: string): string {
   const hash = createHash('sha256')
-  for (const folder of DECIDING_FOLDERS) {
+  for (const folder of SOURCE_FOLDERS) {
     for (const path of sourcesBelow(join(root, folder)).sort()) {
       hash.update(path.slice(root.length).replaceAll('\\', '/'))
       hash.update(readFileSync(path))
