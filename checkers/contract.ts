@@ -136,8 +136,8 @@ export interface CheckContext {
   /** Also return an order that explains a valid history. */
   readonly isExplained?: boolean
   /**
-   * Without `isExplained`: a valid history of at most this many operations gets its order, too, if the outcome of one is
-   * unknown. Such a history often looks wrong, because that operation may take effect at any later time.
+   * Without `isExplained`: a valid history of at most this many operations gets its order, too, if the outcome of one
+   * is unknown. Such a history often looks wrong, because that operation may take effect at any later time.
    */
   readonly explainedUpTo?: number
   /** Limits of steps and time for a search. */

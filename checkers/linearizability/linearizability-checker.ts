@@ -27,12 +27,14 @@ export function linearizabilityChecker(model: Model, options: Omit<Linearizabili
       model,
     })
     let calls = 0
-    let hasUnknown = false
+    /** Calls that ended with `ok` or `fail`. The others have an unknown outcome, also those that never ended. */
+    let known = 0
     return {
       add(operation) {
-        if (operation.type === 'invoke') calls++
-        else if (operation.type === 'info' && operation.process !== 'nemesis') hasUnknown = true
         check.add(operation)
+        if (operation.process === 'nemesis') return
+        if (operation.type === 'invoke') calls++
+        else if (operation.type !== 'info') known++
       },
       finish() {
         const result = check.finish()
@@ -40,7 +42,7 @@ export function linearizabilityChecker(model: Model, options: Omit<Linearizabili
         for (const counterexample of result.counterexamples)
           found.add('nonlinearizable', () => bodyOf(counterexample, model))
         const checked = found.result(result.verdict === 'unknown' ? reasonOf(result) : undefined)
-        const isPuzzling = hasUnknown && explainedUpTo > 0 && calls <= explainedUpTo && result.verdict === 'valid'
+        const isPuzzling = known < calls && calls <= explainedUpTo && result.verdict === 'valid'
         return result.wrongPartitions === 0
           ? { ...checked, ...(isExplained === true || isPuzzling ? { orders: ordersOf(result) } : {}) }
           : {

@@ -430,6 +430,16 @@ describe('trial check', () => {
     expect(told.interrupted.doing).toMatch(/linearizable: judging 185 operations|explained/)
   })
 
+  it('keeps an order that nobody asked for out of standard output, also for a call that never ended', async () => {
+    const cwd = emptyFolder()
+    writeFileSync(join(cwd, 'open.edn'), KNOSSOS.replace('READ', '4'))
+    expect(await trial(cwd, 'check', 'open.edn', '--model', 'cas-register')).toMatchObject({
+      code: 0,
+      stdout: 'valid: 3 operations, model cas-register\n',
+      stderr: expect.stringContaining('An order that explains every answer:'),
+    })
+  })
+
   it('takes a million processes, in little memory', async () => {
     const cwd = emptyFolder()
     const lines: string[] = []

@@ -1,5 +1,5 @@
 /** Prints the result of `trial check`: the verdict first, then the findings as text; or everything as JSON. */
-import type { CheckResult } from '../../../checkers/contract.ts'
+import type { CheckResult, ExplanationStep } from '../../../checkers/contract.ts'
 import { elleName } from '../../../checkers/isolation/elle-names.ts'
 import { show } from '../../../checkers/show.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'
@@ -41,25 +41,23 @@ export function printCheck(request: CheckRequest, outcome: CheckOutcome, json: b
     )
   for (const note of notes) output.line(`  note: ${note}`)
   for (const result of results) printResult(result, output)
-  for (const result of results)
-    if (request.isExplained === true || result.orders !== undefined) printOrders(result, output)
+  if (request.isExplained === true) for (const line of results.flatMap(orderLines)) output.line(line)
+  // Scripts read standard output, so an order that nobody has asked for stays out of it.
+  else for (const line of results.filter(({ orders }) => orders !== undefined).flatMap(orderLines)) output.warn(line)
 }
 
-function printOrders({ checker, verdict, orders }: CheckResult, output: Output): void {
-  if (verdict !== 'valid') return
-  if (orders === undefined) output.line(`\n${checker}: no order is printed, because this checker looks for none.`)
-  for (const { key, steps } of orders ?? []) {
+function orderLines({ checker, verdict, orders }: CheckResult): readonly string[] {
+  if (verdict !== 'valid') return []
+  if (orders === undefined) return [`\n${checker}: no order is printed, because this checker looks for none.`]
+  return orders.flatMap(({ key, steps }) => {
     const where = key === null ? '' : ` of key ${show(key)}`
-    if (steps === null) {
-      output.line(`\nNo order${where} was found within the budget; it exists all the same.`)
-      continue
-    }
-    output.line(`\nAn order${where} that explains every answer:`)
-    steps.forEach(({ text, operation }, index) =>
-      output.line(`  ${index + 1}. ${text}${operation === undefined ? '' : ` (operation ${operation})`}`),
-    )
-  }
+    if (steps === null) return [`\nNo order${where} was found within the budget; it exists all the same.`]
+    return [`\nAn order${where} that explains every answer:`, ...steps.map(stepLine)]
+  })
 }
+
+const stepLine = ({ text, operation }: ExplanationStep, index: number): string =>
+  `  ${index + 1}. ${text}${operation === undefined ? '' : ` (operation ${operation})`}`
 
 function printResult(result: CheckResult, output: Output): void {
   if (result.reason !== undefined) output.line(`  undecided: ${result.reason}`)
@@ -72,11 +70,7 @@ function printResult(result: CheckResult, output: Output): void {
   }
   for (const finding of result.findings.filter(({ status }) => status === 'bad')) {
     output.line(`\n${finding.anomaly}: ${finding.title}`)
-    finding.steps.forEach((step, index) =>
-      output.line(
-        `  ${index + 1}. ${step.text}${step.operation === undefined ? '' : ` (operation ${step.operation})`}`,
-      ),
-    )
+    for (const line of finding.steps.map(stepLine)) output.line(line)
     output.line(`  ${finding.contradiction}`)
   }
 }
