@@ -62,19 +62,21 @@ export function deathSteps({ writes }: UserFacts, { timeline, trace, nameOf }: I
   const deaths = factsOf('process-stopped', 'stopped', timeline, trace).filter(
     ({ event: { host }, data }) => host.startsWith('client') && !isHarness(host) && data.how.endsWith('crash'),
   )
-  // Only for the scripts of users, which have names, are all writes of rows known.
-  const ofScripts = deaths.filter(({ event: { host } }) => nameOf(host) !== host)
-  if (ofScripts.length > MOST_DEATHS) return []
-  return ofScripts.flatMap(({ index, event }) => {
+  // Only the scripts and services of users have names.
+  const ofUsers = deaths.filter(({ event: { host } }) => nameOf(host) !== host)
+  if (ofUsers.length > MOST_DEATHS) return []
+  // The rows of a service are not among these facts, and a script may have no database.
+  const hasRows = writes.length > 0
+  return ofUsers.flatMap(({ index, event }) => {
     const own = writes.filter(write => write.event.host === event.host)
     const last = own.findLast(write => write.index < index)
     const done = last === undefined ? 'before it has written any row' : `after it has written ${last.key}`
-    const steps = [stepAt(`${nameOf(event.host)} crashes, ${done}.`, index, event)]
+    const steps = [stepAt(`${nameOf(event.host)} crashes${hasRows ? `, ${done}` : ''}.`, index, event)]
     const start = timeline.events.findIndex(
       ({ host, kind }, at) => at > index && host === event.host && kind === 'started',
     )
     if (start < 0) return steps
-    const later = own.some(write => write.index > start) ? '' : ', and writes no row from then on'
+    const later = !hasRows || own.some(write => write.index > start) ? '' : ', and writes no row from then on'
     const text = `${nameOf(event.host)} starts again from the beginning of its code${later}.`
     return [...steps, stepAt(text, start, timeline.events[start]!)]
   })

@@ -94,6 +94,18 @@ it('tells what a crashed script had written, where the finding names no record',
   ])
 })
 
+it('says nothing about rows where the trace has none, as for a service', () => {
+  const plan = { ...SMALL, operations: [{ id: 0, at: 0, f: 'run', client: 'client-1', script: 'billing' }] } as Plan
+  const events: Events = [
+    [2, 'client-1', CRASH],
+    [3, 'client-1', { kind: 'process-started', wiped: false }],
+  ]
+  expect(told(events, { title: 'The services never read all records.' }, plan).split('\n')).toEqual([
+    'client-1 (billing) crashes.',
+    'client-1 (billing) starts again from the beginning of its code.',
+  ])
+})
+
 /** Why record 17 was missed, which was written at offset 4 after 2 ms. */
 function missed(events: Events, partition: Partial<PartitionTimeline>, hosts: Timeline['hosts'] = []): string {
   const { trace, timeline: plain } = runOf(events)
