@@ -24,6 +24,9 @@ export function routeOf(
     brokers,
   }: { readonly node: string; readonly programs: HostNames; readonly brokers: readonly string[] },
 ): Address | undefined {
+  // Compose files often give their containers these names, too, but other ports.
+  if (name === POSTGRES.host && isPostgresPort(port)) return POSTGRES
+  if (brokers.includes(name) && isKafkaPort(port)) return { host: name, port: BROKER_PORT }
   if (HOSTS.test(name)) return { host: name, port }
   const program = programs.find(name)
   if (program !== undefined) return { host: program, port }

@@ -8,3 +8,10 @@ it('leads the usual ports of PostgreSQL to the database, and leaves other ports 
     expect(routeOf('localhost', port, places)).toEqual({ host: 'postgres', port: 5432 })
   expect(routeOf('localhost', 3000, places)).toEqual({ host: 'client-3', port: 3000 })
 })
+
+it('takes the usual ports also at hosts that have the names of those of the trial', () => {
+  const places = { node: 'client-3', programs: new HostNames([]), brokers: ['broker-1', 'broker-2'] }
+  expect(routeOf('postgres', 6432, places)).toEqual({ host: 'postgres', port: 5432 })
+  expect(routeOf('broker-2', 29_092, places)).toEqual({ host: 'broker-2', port: 9092 })
+  expect(routeOf('client-4', 5433, places)).toEqual({ host: 'client-4', port: 5433 })
+})
