@@ -79,17 +79,19 @@ function isScript(
   return name !== undefined && Object.hasOwn(scripts, name) ? name : undefined
 }
 
+const COMPILERS = /^(?:ts-node|tsx|tsconfig-paths|jiti|@swc|@babel|esbuild|source-map)/
+const AGENTS = /instrument|telemetry|trac(?:e|ing)|sentry|newrelic|(?<![a-z])(?:otel|apm)/
+
 /** A trial runs TypeScript by itself, and has no use for agents that observe a process. */
-const NOT_PRELOADED =
-  /^(?:ts-node|tsx|tsconfig-paths|jiti|@swc|@babel|esbuild|source-map)|instrument|trac(?:e|ing)|telemetry|otel|sentry|newrelic|apm/
+const isPreloaded = (module: string): boolean => !COMPILERS.test(module) && !AGENTS.test(module)
 
 function programIn(words: string[]): Omit<StartedFile, 'variables'> {
   const preload: string[] = []
   while (words.length > 0) {
     const word = words.shift()!
-    const [, isFirst, attached] = /^(-r|--require|--import)(?:=(.*))?$/.exec(word) ?? []
+    const [, preloadFlag, attached] = /^(-r|--require|--import)(?:=(.*))?$/.exec(word) ?? []
     const value = attached ?? (WITH_VALUE.test(word) ? words.shift() : undefined)
-    if (isFirst !== undefined && value !== undefined && !NOT_PRELOADED.test(value)) preload.push(value)
+    if (preloadFlag !== undefined && value !== undefined && isPreloaded(value)) preload.push(value)
     if (!word.startsWith('-') && !/^(?:watch|run|start)$/.test(word)) return { path: word, args: words, preload }
   }
   return { path: '.', args: [], preload }

@@ -123,6 +123,12 @@ it('follows aliases of modules, and loads first what the start command loads fir
   expect(config).toContain("BILLS_DATABASE_URL: '{postgres}'")
 })
 
+it('leaves out only those preloaded modules that observe a process', () => {
+  const start = 'node -r ./hotel.js -r ./otel.js -r dd-trace/init -r @opentelemetry/register src/main.ts'
+  const { config } = written({ 'package.json': JSON.stringify({ scripts: { start } }), 'src/main.ts': main('', '') })
+  expect(config).toContain("preload: ['./hotel.js']")
+})
+
 it("sets the variables of a login and of Sequelize's settings, and takes no constant for a variable", () => {
   const before = `
     const Sequelize = require('sequelize')
@@ -153,9 +159,12 @@ describe('a record', () => {
   it('passes the rules of Zod, also those of an extended schema', () => {
     const schema = `
       const Base = z.object({ at: z.iso.datetime() })
-      const Order = Base.extend({ id: z.string().min(9), cents: z.number().min(100), to: z.email(), zip: z.string().length(5) })`
+      const Order = Base.extend({
+        id: z.string().min(9), cents: z.number().min(100), to: z.email(), zip: z.string().length(5),
+      })`
     expect(written({ 'src/main.ts': main('Order.parse(JSON.parse(message.value))', schema) }).config).toContain(
-      "at: '2026-01-01T00:00:00.000Z', id: String(id).padEnd(9, 'x'), cents: 100, to: 'someone@example.com', zip: 'zipxx'",
+      "at: '2026-01-01T00:00:00.000Z', id: String(id).padEnd(9, 'x'), cents: 100, " +
+        "to: 'someone@example.com', zip: 'zipxx'",
     )
   })
 
