@@ -38,7 +38,8 @@ function billing({ name, own = [], commit, leastNode }) {
  * `folder`: below the root of this repository; the files of `overlays` are copied over it. `mend`: a change that the
  * program needs to be right; a person's first steps are tried on such programs. `definition`: what a user would write
  * for `defineService`. `twin`: the file with the fault, what the fault replaces there, and the anomaly that it causes.
- * `floors`: other counts than the usual ones that 100 trials must reach. `leastNode`: the version that the program needs.
+ * `floors`: other counts than the usual ones that 100 trials must reach. `leastNode`: the version that the program
+ * needs.
  */
 export const SERVICES = [
   {

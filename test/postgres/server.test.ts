@@ -122,7 +122,8 @@ describe('a commit', () => {
   it('is none when its transaction has neither found nor changed a row', async () => {
     const poll = (least: number): string => `
       const client = await pool.connect()
-      for (const sql of ['begin', 'select * from accounts where id > ${least} for update', 'commit']) await client.query(sql)
+      for (const sql of ['begin', 'select * from accounts where id > ${least} for update', 'commit'])
+        await client.query(sql)
       client.release()`
     expect(await commitsOf(poll(1_000))).toEqual([])
     expect(await commitsOf(poll(0))).toEqual(['begun', 'durable'])

@@ -83,8 +83,8 @@ const LIBRARIES: Readonly<Record<string, Library>> = {
       {
         sight: 'join timed out',
         text:
-          'gives up a JoinGroup after `requestTimeout`, by default 30 s, while the group may wait longer for a member ' +
-          'that has crashed; a `requestTimeout` above `rebalanceTimeout` prevents that',
+          'gives up a JoinGroup after `requestTimeout`, by default 30 s, while the group may wait longer for a ' +
+          'member that has crashed; a `requestTimeout` above `rebalanceTimeout` prevents that',
         link: `${PLATFORMATIC}/blob/v1.35.0/src/network/connection.ts`,
         mayCause: ['no-progress'],
       },
@@ -126,7 +126,7 @@ function readInstalled(path: string, entry: string): string | undefined {
   }
 }
 
-/** Java's producers and brokers write snappy in the frames of xerial, on which older versions fail (their issue 282). */
+/** Java's producers and brokers write snappy in the frames of xerial, on which older versions fail (issue 282). */
 function codecsOfPlatformatic(entry: string): readonly CompressionType[] {
   if (versionOf('@platformatic/wasm-utils', entry) === undefined) return ['none', 'gzip']
   const source = readInstalled('@platformatic/kafka/dist/protocol/compression.js', entry) ?? ''

@@ -42,7 +42,7 @@ export interface MigrationCommand {
 export interface PostgresDefinition {
   /**
    * Creates the tables, once for all trials: SQL, or files with SQL or programs for Node, relative to the file of the
-   * definition. A folder stands for its files, by name. Programs get `env` and `cwd` of the service.
+   * definition. A folder stands for its files, by name. Programs get `env`, `cwd` and `preload` of the service.
    */
   readonly migrations?: string | MigrationCommand | readonly (string | MigrationCommand)[]
   /** Extensions that programs create, such as `uuid-ossp`. Those in files with SQL need not be named. */

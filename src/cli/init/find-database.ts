@@ -17,8 +17,18 @@ export interface FoundDatabase extends FoundMigrations {
 }
 
 /** Packages that speak PostgreSQL's protocol over a socket of Node, or that load one that does. */
-const CLIENTS =
-  /^(?:pg|postgres|pg-promise|pg-native|slonik|@databases\/pg|postgres-pool|pg-pool|@prisma\/adapter-pg|@mikro-orm\/postgresql)$/
+const CLIENTS = [
+  'pg',
+  'postgres',
+  'pg-promise',
+  'pg-native',
+  'slonik',
+  '@databases/pg',
+  'postgres-pool',
+  'pg-pool',
+  '@prisma/adapter-pg',
+  '@mikro-orm/postgresql',
+]
 const LAYERS =
   /^(?:knex|drizzle-orm|kysely|typeorm|sequelize|@nestjs\/(?:typeorm|sequelize)|@prisma\/client|objection)(?:\/|$)/
 
@@ -28,11 +38,11 @@ export function findDatabase(sources: Sources, files: readonly string[], folder:
   const hasClient = project.files
     .filter(file => file.endsWith('package.json'))
     .flatMap(file => Object.keys((readJson(project, file)?.['dependencies'] ?? {}) as object))
-    .some(name => CLIENTS.test(name))
+    .some(name => CLIENTS.includes(name))
   // Migrations and entities are loaded by patterns, so no import leads to them.
   const near = project.files.filter(file => folder === '' || file.startsWith(`${folder}/`))
   for (const file of files) {
-    const client = sources.importsOf(file).find(name => CLIENTS.test(name) || (hasClient && LAYERS.test(name)))
+    const client = sources.importsOf(file).find(name => CLIENTS.includes(name) || (hasClient && LAYERS.test(name)))
     if (client === undefined) continue
     const line = lineOf(project.text(file) ?? '', new RegExp(`['"]${client}['"]`))
     const found = findMigrations(sources, files, folder)

@@ -80,7 +80,8 @@ export function doubtsOf(service: FoundService, others: readonly FoundService[])
       .filter(({ isKnown }) => !isKnown)
       .map(
         ({ system, address, place }) =>
-          `${address} (${placeText(place)}) leads nowhere in a trial: take the address from a variable, or use port ${system === 'kafka' ? 9092 : 5432}`,
+          `${address} (${placeText(place)}) leads nowhere in a trial: take the address from a variable, ` +
+          `or use port ${system === 'kafka' ? 9092 : 5432}`,
       ),
     ...(CLIENTS[client.name] === 'native'
       ? [`${client.name} is a native add-on, which a trial cannot run: test this service with \`trial serve\``]

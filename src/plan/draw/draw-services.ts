@@ -8,7 +8,7 @@
  * its answer.
  *
  * Services keep the time-outs of their clients, which are far longer than the usual phase with faults. Some plans
- * therefore get a longer phase, in which a service stands still in the middle of its work until its session has expired.
+ * therefore get a longer phase, in which a service stands still in the middle of its work until its session expires.
  *
  * A service needs seconds to join its group again, so a busy schedule of faults would keep it from working at all. Most
  * plans therefore keep only a few of the other faults.

@@ -4,11 +4,6 @@ import { label, shown, shownWithin, type WordsFor } from './phrases.ts'
 
 const LONGEST_SQL = 160
 
-function localCommit(phase: 'written' | 'committed') {
-  const text = phase === 'written' ? 'has written to SQLite, and not yet committed' : 'has committed to SQLite'
-  return { kind: 'database', weight: 0, text, label: phase === 'written' ? 'has written' : 'has committed' } as const
-}
-
 export const POSTGRES_WORDS: WordsFor<PostgresObservation> = {
   'database-statement': ({ client, sql, result }) => ({
     kind: 'database',
@@ -17,17 +12,18 @@ export const POSTGRES_WORDS: WordsFor<PostgresObservation> = {
     label: label(`${client}: ${shown(sql)}`, 'runs a statement'),
     about: [client],
   }),
-  'database-commit': ({ client, phase }) =>
-    phase === 'written' || phase === 'committed'
-      ? localCommit(phase)
-      : {
-          kind: 'database',
-          weight: 0,
-          text:
-            phase === 'begun'
-              ? `begins to commit for ${client}`
-              : `has committed for ${client}, and is about to say so`,
-          label: phase === 'begun' ? 'begins to commit' : 'has committed',
-          about: [client],
-        },
+  'database-commit': ({ client, phase }) => ({ kind: 'database', weight: 0, ...commitWords(phase, client) }),
+}
+
+function commitWords(phase: 'begun' | 'durable' | 'written' | 'committed', client: string) {
+  switch (phase) {
+    case 'begun':
+      return { text: `begins to commit for ${client}`, label: 'begins to commit', about: [client] }
+    case 'durable':
+      return { text: `has committed for ${client}, and is about to say so`, label: 'has committed', about: [client] }
+    case 'written':
+      return { text: 'has written to SQLite, and not yet committed', label: 'has written' }
+    case 'committed':
+      return { text: 'has committed to SQLite', label: 'has committed' }
+  }
 }

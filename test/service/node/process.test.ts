@@ -252,7 +252,8 @@ it('finds a package from another folder, as resolve-from does for the command of
   const lines = await output(`
     const Module = require('module')
     const paths = Module._nodeModulePaths(__dirname)
-    print(paths[0] === __dirname + '/node_modules', Module._resolveFilename('pg', { filename: __filename, paths }) === require.resolve('pg'))`)
+    const file = Module._resolveFilename('pg', { filename: __filename, paths })
+    print(paths[0] === __dirname + '/node_modules', file === require.resolve('pg'))`)
   expect(lines).toEqual(['true true'])
 })
 
