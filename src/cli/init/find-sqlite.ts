@@ -20,7 +20,7 @@ const LAYERS = /^(?:knex|typeorm|sequelize|@nestjs\/(?:typeorm|sequelize)|object
 const DIALECT = /\b(?:client|dialect|type)\s*:\s*['"](?:better-)?sqlite3?['"]|['"]sqlite:/
 const OPENS = /^(?:Database|DatabaseSync|SQLite|Sqlite|BetterSqlite3|drizzle)$/
 const SETTINGS = /^(?:filename|storage|database)$/
-const CREATES_TABLES = /\bcreate\s+table\b|\.sql['"`]|\.migrate\(|\.sync\(|synchronize:\s*true/i
+const CREATES_TABLES = /\bcreate\s+table\b|\.sql['"`]|\.migrate\(|\.sync\(\s*[){]|synchronize:\s*true/i
 
 /** @param folder of the package of the service */
 export function findSqlite(

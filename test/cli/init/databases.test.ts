@@ -38,6 +38,11 @@ describe('SQLite', () => {
     expect(written({ 'src/main.ts': using(code), 'db/1.sql': '' }).config).toContain("sqlite: { file: '/data/a.db' },")
   })
 
+  it('does not take the making of a folder for the making of tables', () => {
+    const { config } = written({ 'src/main.ts': better("'data/a.db'") + "; mkdirp.sync('data')", 'db/1.sql': '' })
+    expect(config).toContain("migrations: './db'")
+  })
+
   it('gets records with the fields that its statements name', () => {
     const code = `import Database from 'better-sqlite3'
       const db = new Database('a.db')
