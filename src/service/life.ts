@@ -69,7 +69,7 @@ export interface Surroundings {
   /** Follows the bytes of a connection to any other host of the simulation, for traces. */
   followBytes?(address: Address): ByteTap | undefined
   /** Follows a connection to SQLite. */
-  followSqlite?(database: OpenedDatabase): ConnectionObserver
+  followSqlite?(database: OpenedDatabase): ConnectionObserver | undefined
   /** A line that the service has written. */
   wrote(line: string): void
   /** The process has ended by itself, for this reason. */

@@ -1,9 +1,10 @@
 /** Observes the statements of one connection of a service to SQLite, and their results. */
+import { isUtf8 } from 'node:buffer'
 import type { Env } from '../../src/env/env.ts'
-import type { StatementEnd } from '../../src/service/sqlite/connection.ts'
+import type { Connection, StatementEnd } from '../../src/service/sqlite/connection.ts'
 import { nameOf, SqliteFailure } from '../../src/service/sqlite/result-codes.ts'
 import type { Statement } from '../../src/service/sqlite/statement.ts'
-import { literalOf, rowOf } from '../../src/service/sqlite/values.ts'
+import { literalOf, rowOf, type Value } from '../../src/service/sqlite/values.ts'
 import { shownValue } from './sqlite-databases.ts'
 
 const LONGEST = 400
@@ -13,16 +14,30 @@ export function observeSqlite(env: Env, line: () => string | null, number: () =>
   const connection = number()
   return (statement: Statement): ((end: StatementEnd) => void) => {
     const [id, source] = [number(), line()]
-    const text = statement.expanded(value => (typeof value === 'number' ? String(value) : literalOf(value)))
+    const text = statement.expanded(parameterText)
     const sql = text.replace(/\s+/g, ' ').trim().slice(0, LONGEST)
     env.observe({ kind: 'service-queried', id, connection, sql, source })
     return end => {
       const error = end.error === undefined ? null : errorText(end.error.thrown)
       const isOpen = statement.connection.isInTransaction
       const result = error === null ? resultText(statement, end) : ''
-      env.observe({ kind: 'service-query-ended', id, result, error, isOpen, source })
+      env.observe({ kind: 'service-query-ended', id, result, error, isOpen, source, ...writesOf(statement.connection) })
     }
   }
+}
+
+/** Stories look for the id of a record in the statement, so a blob with text shows this text. */
+function parameterText(value: Value): string {
+  if (value instanceof Uint8Array && isUtf8(value) && value.every(byte => byte >= 9))
+    return `CAST(${literalOf(Buffer.from(value).toString())} AS BLOB)`
+  return typeof value === 'number' ? String(value) : literalOf(value)
+}
+
+function writesOf({ engine, path }: Connection) {
+  if (path === undefined) return {}
+  const file = engine.hasLog(path) ? `${path}-wal` : path
+  // Paths on simulated disks have no slash in front.
+  return { writes: { path: file.replace(/^\/+/, ''), count: engine.takeWrites(file) } }
 }
 
 const errorText = (thrown: unknown): string =>

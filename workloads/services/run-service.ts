@@ -58,15 +58,17 @@ export function* runService(context: ClientContext, program: ServiceProgram): Ta
       followBytes: address => observed.followBytes(address),
       followSqlite({ path, storage }) {
         const { name, folder } = program
-        if (path !== undefined)
+        const opened = (file: string): void =>
           SqliteDatabases.of(outside).add({
             program: name,
             host: env.node,
-            file: pathBelow(folder, path),
-            path,
+            file: pathBelow(folder, file),
+            path: file,
             storage,
           })
+        if (path !== undefined) opened(path)
         return {
+          attached: opened,
           ...(env.isTraced ? { runs: observed.followSqlite() } : {}),
           wrote(phase) {
             traffic.works()

@@ -28,6 +28,8 @@ interface OpenedFile extends Omit<SqliteDatabase, 'sql'> {
 const SQLITE = 'sqlite-databases'
 const TABLES = `SELECT name FROM pragma_table_list
   WHERE schema = 'main' AND type IN ('table', 'virtual') AND name NOT GLOB 'sqlite_*' ORDER BY name`
+/** Without those that are computed when they are read: they may need functions of the service. */
+const STORED_COLUMNS = 'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden IN (0, 3)'
 
 export class SqliteDatabases {
   private readonly opened = new Map<string, OpenedFile>()
@@ -85,8 +87,10 @@ export class SqliteDatabases {
   }
 
   private tracesOf(opened: OpenedFile, table: string, database: string): readonly Trace[] {
-    const keys = this.readable(opened, 'SELECT name FROM pragma_table_info(?) WHERE pk > 0 ORDER BY pk', [table])
-    return this.readable(opened, `SELECT * FROM ${quotedName(table)}`).map(row => {
+    const columns = this.readable(opened, STORED_COLUMNS, [table])
+    const keys = columns.filter(({ pk }) => pk !== 0).sort((a, b) => Number(a['pk']) - Number(b['pk']))
+    const names = columns.map(({ name }) => quotedName(String(name))).join(', ')
+    return this.readable(opened, `SELECT ${names} FROM ${quotedName(table)}`).map(row => {
       const key = keys.map(({ name }) => `${name} ${row[name!]}`).join(', ')
       return {
         place: `table ${table} in ${database}`,

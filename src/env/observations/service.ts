@@ -61,6 +61,11 @@ export type ServiceObservation =
       readonly error: string | null
       /** A transaction is open: what the statement changed does not count yet. */
       readonly isOpen: boolean
+      /**
+       * Only of SQLite: the file that takes its commits, and the number of operations on it since the end of the
+       * previous statement. They show which commits a `machine-crash-loss` takes.
+       */
+      readonly writes?: { readonly path: string; readonly count: number }
     })
   /** It asks to commit offsets. `transactionalId`: they count once this transaction is committed; null: at once. */
   | (OfLine & {

@@ -5,7 +5,7 @@
  * repeated. The faults therefore wait for a request with which a service writes, commits or joins its group, and stop
  * the service, or hold the request or its response. In a chain, the next fault waits for such a request after the
  * previous fault: mostly the first steps of a process that has just restarted. A database crashes between a COMMIT and
- * its answer.
+ * its answer; a service with SQLite is killed or loses power around its commits.
  *
  * Services keep the time-outs of their clients, which are far longer than the usual phase with faults. Some plans
  * therefore get a longer phase, in which a service stands still in the middle of its work until its session expires.

@@ -110,7 +110,7 @@ export class BetterStatement {
     const statement = this.#statement
     this.#requireIdle()
     this.#state.requireWritable()
-    this.#execute(given, () => statement.first())
+    this.#execute(given, () => statement.run())
     const lastInsertRowid = shownValue(statement.connection.lastRowId, this.#hasSafeIntegers)
     return { changes: statement.changes, lastInsertRowid }
   }
@@ -139,7 +139,7 @@ export class BetterStatement {
         isOver = true
         this.#isIterated = false
         state.iterators--
-        state.use(() => statement.reset())
+        state.use(() => statement.resetUnchecked())
       }
       return { value: undefined, done: true }
     }

@@ -46,7 +46,7 @@ class BetterDatabase {
     const [file, name, isInMemory, isReadOnly, mustExist, timeoutMs, log, content] = opening
     const flags = isReadOnly ? OPEN_READONLY : OPEN_READWRITE | (mustExist ? 0 : OPEN_CREATE)
     const connection = translating(errorOf, () =>
-      host.connect(content ?? file, { flags, timeoutMs, syncsLogLess: true }),
+      host.connect(content ?? file, { flags, timeoutMs, skipsLogSyncs: true }),
     )
     this.name = name
     this.memory = isInMemory

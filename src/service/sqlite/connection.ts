@@ -1,5 +1,5 @@
 /** A connection of SQLite, as its C interface has it. The three modules that services know are built on it. */
-import { type Engine, OPEN_CREATE, OPEN_READWRITE } from './engine.ts'
+import { type Engine, LOG_MARK, OPEN_CREATE, OPEN_READWRITE } from './engine.ts'
 import { UserFunctions } from './functions.ts'
 import { OK, SqliteFailure } from './result-codes.ts'
 import { Statement } from './statement.ts'
@@ -19,6 +19,8 @@ export interface ConnectionObserver {
   runs?(statement: Statement): (end: StatementEnd) => void
   /** A transaction has changed its first row of a file, and is still open; or it has committed its rows. */
   wrote(phase: 'written' | 'committed'): void
+  /** `ATTACH` has opened this file. */
+  attached(path: string): void
 }
 
 export interface ConnectionOptions {
@@ -28,7 +30,7 @@ export interface ConnectionOptions {
   /** Text in double quotes that names no column is a string. */
   readonly takesDoubleQuotes?: boolean
   /** With a write-ahead log, `synchronous` is NORMAL unless it is set: commits are not synced. */
-  readonly syncsLogLess?: boolean
+  readonly skipsLogSyncs?: boolean
   /** @param path undefined for a database in memory */
   readonly observe?: ((path: string | undefined) => ConnectionObserver | undefined) | undefined
 }
@@ -38,8 +40,6 @@ const EXTENDED_CODES = 0x0200_0000
 const FLAGS = 32
 const DOUBLE_QUOTES = 0x6000_0000
 const SETS_SYNCHRONOUS = /\bpragma\s+(?:\w+\.)?synchronous\s*[=(]/i
-/** Bytes of the header that are 2 in a database with a write-ahead log. */
-const FORMAT = [18, 20] as const
 
 export class Connection {
   readonly engine: Engine
@@ -49,7 +49,8 @@ export class Connection {
   readonly statements = new Set<Statement>()
   readonly functions: UserFunctions
   private observer: ConnectionObserver | undefined = undefined
-  private syncsLogLess = false
+  /** What `skipsLogSyncs` has made of `synchronous`; undefined: the option is off, or the user has set a level. */
+  private defaultSync: 'NORMAL' | 'FULL' | undefined = undefined
   /** Rows are changed, and not committed yet. */
   private hasWritten = false
 
@@ -72,7 +73,7 @@ export class Connection {
     if (options.takesDoubleQuotes) wasm.setInt(this.handle + FLAGS, wasm.int(this.handle + FLAGS) | DOUBLE_QUOTES)
     this.exec(`PRAGMA busy_timeout = ${timeoutMs}; PRAGMA foreign_keys = ${hasForeignKeys}`)
     this.path = typeof source === 'string' ? this.pathOf('main') : undefined
-    this.syncsLogLess = options.syncsLogLess ?? false
+    if (options.skipsLogSyncs && this.path !== undefined) this.defaultSync = 'FULL'
     this.observer = options.observe?.(this.path)
   }
 
@@ -91,15 +92,15 @@ export class Connection {
 
   /** The file of the main database, or of an attached one. */
   pathOf(database: string): string | undefined {
-    const found = this.unobserved(() => this.all('PRAGMA database_list')).find(({ name }) => name === database)
-    return (found?.['file'] as string | undefined) || undefined
+    return this.files().get(database)
   }
 
   /** Prepares the first statement of the text; undefined: there is none. */
   prepare(sql: string): { readonly statement: Statement | undefined; readonly rest: string } {
     const { wasm, results, machine } = this.engine
     machine.requireAlive()
-    if (this.syncsLogLess) this.syncLess(sql)
+    if (SETS_SYNCHRONOUS.test(sql)) this.defaultSync = undefined
+    this.followJournalMode()
     return wasm.lend(sql, (text, length) => {
       this.check(wasm.call('prepare_v2', this.handle, text, length + 1, results, results + 4))
       const [handle, end] = [wasm.int(results), wasm.int(results + 4)]
@@ -157,7 +158,8 @@ export class Connection {
     this.unobserved(() => this.all(`VACUUM ${quotedName(database)} INTO ?`, [name]))
     const file = scratch.open(name, true)!
     scratch.remove(name)
-    return file.read(0, file.size).fill(1, ...FORMAT)
+    const [position, length] = LOG_MARK
+    return file.read(0, file.size).fill(1, position, position + length)
   }
 
   /** Replaces the database in a file by a copy of this one. @returns the number of pages */
@@ -200,12 +202,13 @@ export class Connection {
 
   /** Called by a statement before its first step. */
   begins(statement: Statement): ((end: StatementEnd) => void) | undefined {
-    if (this.syncsLogLess) this.syncLess('')
+    this.followJournalMode()
     return this.observer?.runs?.(statement)
   }
 
   /** Called by a statement at its end. */
   ends({ changes, verb }: Statement, hasSucceeded: boolean): void {
+    if (verb === 'ATTACH' && hasSucceeded) for (const path of this.files().values()) this.observer?.attached(path)
     if (this.path === undefined) return
     const hadWritten = this.hasWritten
     const isWritten = hadWritten || changes > 0
@@ -214,12 +217,25 @@ export class Connection {
     if (isWritten && !this.hasWritten && hasSucceeded && verb !== 'ROLLBACK') this.observer?.wrote('committed')
   }
 
-  /** @param next the statement that is about to be prepared */
-  private syncLess(next: string): void {
-    if (SETS_SYNCHRONOUS.test(next)) this.syncsLogLess = false
-    else if (this.path !== undefined && !this.isInTransaction && this.engine.hasLog(this.path)) {
-      this.syncsLogLess = false
-      this.unobserved(() => this.exec('PRAGMA synchronous = NORMAL'))
+  /** Paths by the names of the databases; those in memory are left out. */
+  private files(): ReadonlyMap<string, string> {
+    const databases = this.unobserved(() => this.all('PRAGMA database_list'))
+    return new Map(databases.flatMap(({ name, file }) => (file ? [[String(name), String(file)]] : [])))
+  }
+
+  /** Does what the compile option SQLITE_DEFAULT_WAL_SYNCHRONOUS=1 would do, which this build lacks. */
+  private followJournalMode(): void {
+    const before = this.defaultSync
+    if (before === undefined || this.isInTransaction) return
+    const level = this.engine.hasLog(this.path!) ? 'NORMAL' : 'FULL'
+    if (level === before) return
+    try {
+      this.unobserved(() => this.exec(`PRAGMA synchronous = ${level}`))
+      this.defaultSync = level
+    } catch (error) {
+      // The file is locked or damaged. The user's statement finds that out by itself, if it needs the file.
+      if (!(error instanceof SqliteFailure)) throw error
+      this.defaultSync = before
     }
   }
 }

@@ -41,6 +41,7 @@ export class DatabaseCopy {
     const engine = new Engine({
       storage,
       now: () => NOW_MS,
+      zoneOffsetMs: () => 0,
       draw: () => draw32(1, 'sqlite', ++draws),
       requireAlive() {},
     })

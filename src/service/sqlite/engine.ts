@@ -12,6 +12,8 @@ export interface Machine {
   readonly storage: Storage
   /** Milliseconds since 1970. */
   now(): number
+  /** How far its local time is ahead of UTC at that moment. */
+  zoneOffsetMs(timeMs: number): number
   /** 32 random bits. */
   draw(): number
   /** Throws when the process has ended. */
@@ -33,6 +35,8 @@ const METHODS = { characteristics: 48, index: 52, size: 68 }
 const FILE_NUMBER = 4
 const POWERSAFE_OVERWRITE = 0x1000
 const LONGEST_PATH = 4_096
+/** Position and length of the bytes of the header that are 2 in a database with a write-ahead log, and else 1. */
+export const LOG_MARK = [18, 2] as const
 /** Files whose names begin so are in memory. */
 const SCRATCH = '/dev/sqlite/'
 
@@ -54,6 +58,8 @@ export class Engine {
   private readonly files = new Map<number, OpenFile>()
   /** By the file and not by its path: a new file of the same name has other locks. */
   private readonly locks = new WeakMap<StoredFile, FileLocks>()
+  /** By path; see `takeWrites`. */
+  private readonly writes = new Map<string, number>()
   private numbers = 0
 
   constructor(machine: Machine) {
@@ -67,9 +73,24 @@ export class Engine {
     return `${SCRATCH}${++this.numbers}`
   }
 
-  /** True while connections use the database with a write-ahead log. */
+  /** True if the header of the database says that it has a write-ahead log. */
   hasLog(path: string): boolean {
-    return [...this.files.values()].some(open => open.path === path && open.locks.readers.size > 0)
+    return (
+      this.attempt(
+        READ,
+        () =>
+          this.storageOf(path)
+            .open(path, false)
+            ?.read(...LOG_MARK)[0],
+      ) === 2
+    )
+  }
+
+  /** @returns how often the file was written to or truncated since the last call */
+  takeWrites(path: string): number {
+    const count = this.writes.get(path) ?? 0
+    this.writes.delete(path)
+    return count
   }
 
   private storageOf(path: string): Storage {
@@ -78,6 +99,25 @@ export class Engine {
 
   private opened(handle: number): OpenFile {
     return this.files.get(this.wasm.int(handle + FILE_NUMBER))!
+  }
+
+  private write({ path, file }: OpenFile, position: number, bytes: Uint8Array): void {
+    file.write(position, bytes)
+    this.countWrite(path)
+  }
+
+  /** Cuts the file, or fills it up with zeros. */
+  private resize(open: OpenFile, size: number): void {
+    const { path, file } = open
+    if (size > file.size) this.write(open, file.size, new Uint8Array(size - file.size))
+    else if (size < file.size) {
+      file.truncate(size)
+      this.countWrite(path)
+    }
+  }
+
+  private countWrite(path: string): void {
+    this.writes.set(path, (this.writes.get(path) ?? 0) + 1)
   }
 
   /** Errors must not pass through SQLite, which would be left in the middle of its work. */
@@ -95,10 +135,10 @@ export class Engine {
       emscripten_date_now: () => this.machine.now(),
       tzset_js() {},
       localtime_js: (seconds: bigint, fields: number) => {
-        // The thread has the time zone of the process that runs.
-        const date = new Date(Number(seconds) * 1_000)
-        const time = [date.getSeconds(), date.getMinutes(), date.getHours()]
-        const day = [date.getDate(), date.getMonth(), date.getFullYear() - 1_900, date.getDay()]
+        const timeMs = Number(seconds) * 1_000
+        const date = new Date(timeMs + this.machine.zoneOffsetMs(timeMs))
+        const time = [date.getUTCSeconds(), date.getUTCMinutes(), date.getUTCHours()]
+        const day = [date.getUTCDate(), date.getUTCMonth(), date.getUTCFullYear() - 1_900, date.getUTCDay()]
         for (const [index, value] of [...time, ...day].entries()) this.wasm.setInt(fields + 4 * index, value)
         return OK
       },
@@ -151,16 +191,12 @@ export class Engine {
         }),
       nodejsWrite: (handle: number, source: number, length: number, position: bigint) =>
         this.attempt(WRITE, () => {
-          const { file } = this.opened(handle)
-          extend(file, Number(position))
-          file.write(Number(position), new Uint8Array(this.wasm.heap.subarray(source, source + length)))
+          const open = this.opened(handle)
+          if (position > open.file.size) this.resize(open, Number(position))
+          this.write(open, Number(position), new Uint8Array(this.wasm.heap.subarray(source, source + length)))
         }),
       nodejsTruncate: (handle: number, size: bigint) =>
-        this.attempt(TRUNCATE, () => {
-          const { file } = this.opened(handle)
-          if (size < file.size) file.truncate(Number(size))
-          else extend(file, Number(size))
-        }),
+        this.attempt(TRUNCATE, () => this.resize(this.opened(handle), Number(size))),
       nodejsSync: (handle: number) => {
         const { path } = this.opened(handle)
         return this.attempt(FSYNC, () => this.storageOf(path).sync(path))
@@ -235,8 +271,4 @@ export class Engine {
     for (const [index, pointer] of added.entries()) wasm.setInt(methods + METHODS.index + 4 * index, pointer)
     return methods
   }
-}
-
-function extend(file: StoredFile, size: number): void {
-  if (size > file.size) file.write(file.size, new Uint8Array(size - file.size))
 }

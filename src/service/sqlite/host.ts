@@ -30,6 +30,8 @@ export class SqliteHost {
     const engine = (this.engine ??= new Engine({
       storage: machineStorage(new Overlay(life, this.folder)),
       now: () => life.env.wallClock(),
+      // The thread has the time zone of the process that runs.
+      zoneOffsetMs: timeMs => -60_000 * new Date(timeMs).getTimezoneOffset(),
       draw: () => life.draw(),
       requireAlive: () => life.requireAlive(),
     }))

@@ -57,7 +57,7 @@ export class StatementSync {
   }
 
   run(...given: unknown[]): { changes: number | bigint; lastInsertRowid: number | bigint } {
-    nodeErrors(() => this.#bound(given).first())
+    nodeErrors(() => this.#bound(given).run())
     const { changes, lastRowId } = this.#statement.connection
     const shown = this.#reading.readBigInts ? BigInt : Number
     return { changes: shown(changes), lastInsertRowid: shown(lastRowId) }
@@ -114,7 +114,7 @@ export class StatementSync {
         yield this.#shown(row, this.#statement.names)
       }
     } finally {
-      nodeErrors(() => this.#statement.reset())
+      this.#statement.resetUnchecked()
     }
   }
 

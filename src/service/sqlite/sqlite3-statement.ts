@@ -63,7 +63,7 @@ export class Sqlite3Statement {
 
   run(...given: unknown[]): this {
     return this.#call(given, statement => {
-      this.#begin(statement).first()
+      this.#begin(statement).run()
       this.lastID = Number(statement.connection.lastRowId)
       this.changes = statement.connection.changes
       return [null]
@@ -106,7 +106,7 @@ export class Sqlite3Statement {
   }
 
   #rewind(statement: Statement): void {
-    statement.reset()
+    statement.resetUnchecked()
     this.#isDone = false
   }
 

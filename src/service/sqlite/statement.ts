@@ -1,6 +1,6 @@
 /** A prepared statement of SQLite, as its C interface has it. */
 import type { Connection, StatementEnd } from './connection.ts'
-import { DONE, OK, ROW } from './result-codes.ts'
+import { DONE, OK, ROW, SqliteFailure } from './result-codes.ts'
 import { verbOf, withParameters } from './sql-tokens.ts'
 import { literalOf, readValue, type Value, writeValue } from './values.ts'
 import type { Wasm } from './wasm.ts'
@@ -117,9 +117,15 @@ export class Statement {
   }
 
   /** Runs it up to the first row, and ends it. */
+  run(): void {
+    this.step()
+    this.reset()
+  }
+
+  /** As `run`, but it returns the row, even if its commit fails. */
   first(): Value[] | undefined {
     const row = this.step()
-    this.reset()
+    this.resetUnchecked()
     return row
   }
 
@@ -128,13 +134,19 @@ export class Statement {
     if (this.running !== undefined) this.end(this.wasm.call('reset', this.handle))
   }
 
-  finalize(): void {
-    if (!this.connection.statements.delete(this)) return
+  /** As `reset`, where the native modules ignore its result: a commit that fails goes unnoticed. */
+  resetUnchecked(): void {
     try {
       this.reset()
-    } finally {
-      this.wasm.call('finalize', this.handle)
+    } catch (error) {
+      if (!(error instanceof SqliteFailure)) throw error
     }
+  }
+
+  finalize(): void {
+    if (!this.connection.statements.delete(this)) return
+    this.resetUnchecked()
+    this.wasm.call('finalize', this.handle)
   }
 
   private end(code: number): void {

@@ -3,9 +3,11 @@ import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
+import type { Env } from '../../../src/env/env.ts'
 import { objectFrameCodec } from '../../../src/protocol/frame-codec.ts'
 import type { OutsideAnswer, OutsideCall } from '../../../src/service/life.ts'
 import { startService } from '../../../src/service/service-process.ts'
+import type { ConnectionObserver } from '../../../src/service/sqlite/connection.ts'
 import type { SimulationOptions } from '../../../src/sim/options.ts'
 import type { Simulation } from '../../../src/sim/simulation.ts'
 import { world } from '../../sim/world.ts'
@@ -35,6 +37,7 @@ export interface TrialOptions {
   readonly answer?: (call: OutsideCall) => OutsideAnswer
   readonly environment?: Readonly<Record<string, string>>
   readonly simulation?: Partial<SimulationOptions>
+  readonly followSqlite?: (env: Env) => ConnectionObserver
 }
 
 let programs = 0
@@ -76,6 +79,7 @@ export function trial(sources: Readonly<Record<string, string>>, options: TrialO
                 ? { host, port }
                 : undefined,
           followBroker: () => undefined,
+          followSqlite: () => options.followSqlite?.(env),
           wrote: line => void lines[host]!.push(line),
           called(call) {
             calls.push(call)

@@ -2,7 +2,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { Connection } from '../../../src/service/sqlite/connection.ts'
 import { DatabaseCopy } from '../../../src/service/sqlite/database-copy.ts'
+import { Engine } from '../../../src/service/sqlite/engine.ts'
+import { MemoryStorage } from '../../../src/service/sqlite/storage.ts'
 import { folder, output, trial, type TrialOptions } from '../node/programs.ts'
 import { required } from './packages.ts'
 
@@ -73,6 +76,14 @@ it('takes time and chance from the simulation', async () => {
   expect(first[1]).toBe('true')
   expect(await output(source, keyed(1))).toEqual(first)
   expect(await output(source, keyed(2))).not.toEqual(first)
+})
+
+it('takes the time zone from its machine, which is UTC for migrations and checks', () => {
+  const sql = "SELECT time(0, 'unixepoch', 'localtime') AS time"
+  const machine = { storage: new MemoryStorage(), now: () => 0, draw: () => 0, requireAlive() {} }
+  const engine = new Engine({ ...machine, zoneOffsetMs: () => 9 * 3_600_000 })
+  expect(new Connection(engine, ':memory:').all(sql)).toEqual([{ time: '09:00:00' }])
+  expect(new DatabaseCopy(new Map()).connection.all(sql)).toEqual([{ time: '00:00:00' }])
 })
 
 it('begins each trial with the file of the project, and never changes it', async () => {

@@ -45,7 +45,15 @@ it('tells of a row that was rolled back, with its line', async () => {
   const text = await outcome({ env: { DROPS: '2' } })
   expect(text).toContain('never-handled')
   expect(text).toMatch(/but rolls it back: INSERT INTO books \(id, note\) VALUES \(100000\d, random\(\)\)/)
-  expect(text).toContain('booker.cjs:15')
+  expect(text).toContain('booker.cjs:16')
+})
+
+it('finds rows in an attached file, in a table that needs a function of the service, and ids in blobs', async () => {
+  const BEFORE = `ATTACH 'data/more.db' AS more;
+    CREATE TABLE IF NOT EXISTS more.kept (value BLOB, size AS (doubled(length(value))))`
+  const text = await outcome({ env: { BEFORE, KEEPS: 'INSERT INTO kept VALUES (?)', DROPS: '2' } })
+  expect(text).toContain('3 of 4 records (table kept in data/more.db)')
+  expect(text).toMatch(/rolls it back: INSERT INTO kept VALUES \(CAST\('{"id":100000\d/)
 })
 
 it('finds work that two machines have both done', async () => {

@@ -72,10 +72,33 @@ function locks(Database, file, mode) {
   show('closed', () => count(a.close()))
 }
 
+function syncLevels(Database, folder) {
+  const level = (name, sql) => {
+    const db = new Database(`${folder}/${name}.db`).exec(sql)
+    show(sql, () => db.prepare('PRAGMA synchronous').get())
+    db.close()
+  }
+  level('alone', 'PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; CREATE TABLE t (a)')
+  level('alone', 'BEGIN; INSERT INTO t VALUES (1)')
+  level('alone', 'PRAGMA journal_mode = DELETE; INSERT INTO t VALUES (1)')
+}
+
+function failingCommits(db) {
+  db.exec('CREATE TABLE late (up REFERENCES t DEFERRABLE INITIALLY DEFERRED)')
+  const insert = db.prepare('INSERT INTO late VALUES (999) RETURNING up')
+  show('run with a commit that fails', () => insert.run())
+  show('get with a commit that fails', () => insert.get())
+  show('iterate with a commit that fails', () => {
+    const [row] = insert.iterate()
+    return row
+  })
+}
+
 module.exports = (Database, folder) => {
   const db = new Database(':memory:')
   db.exec('CREATE TABLE t (id INTEGER PRIMARY KEY, name TEXT NOT NULL UNIQUE, n CHECK (n > 0), up REFERENCES t)')
-  for (const part of [values, statements, functions]) part(db)
+  for (const part of [values, statements, functions, failingCommits]) part(db)
+  syncLevels(Database, folder)
   for (const mode of ['DELETE', 'WAL']) locks(Database, `${folder}/${mode}.db`, mode)
   show('missing', () => new Database(`${folder}/none.db`, { fileMustExist: true }))
   require('node:fs').writeFileSync(`${folder}/text.db`, 'no database '.repeat(20))

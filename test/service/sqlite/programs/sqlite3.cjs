@@ -31,6 +31,13 @@ module.exports = async ({ Database, Statement, OPEN_READONLY }, folder) => {
     calls.push(call(db, 'get', 'SELECT count(*) FROM u'))
   })
   await Promise.all(calls)
+  await call(
+    db,
+    'exec',
+    'PRAGMA foreign_keys = ON; CREATE TABLE v (a UNIQUE, up REFERENCES v (a) DEFERRABLE INITIALLY DEFERRED)',
+  )
+  await call(db, 'get', 'INSERT INTO v VALUES (1, 2) RETURNING a')
+  await call(db, 'all', 'SELECT * FROM v')
   const other = new Database(`${folder}/callbacks.db`)
   await call(db, 'exec', 'BEGIN IMMEDIATE')
   setTimeout(() => db.exec('COMMIT'), 100)

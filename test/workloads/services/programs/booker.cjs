@@ -12,11 +12,14 @@ async function main() {
   let count = 0
   async function eachMessage({ message }) {
     db.exec('BEGIN')
-    db.prepare('INSERT INTO books (id, note) VALUES (?, random())').run(JSON.parse(message.value).id)
+    if (process.env.KEEPS) db.prepare(process.env.KEEPS).run(message.value)
+    else db.prepare('INSERT INTO books (id, note) VALUES (?, random())').run(JSON.parse(message.value).id)
     db.exec(++count === Number(process.env.DROPS) ? 'ROLLBACK' : 'COMMIT')
   }
   await consumer.run({ eachMessage })
 }
 
+db.function('doubled', { deterministic: true }, id => 2 * id)
+if (process.env.BEFORE) db.exec(process.env.BEFORE)
 if (process.argv[2] === 'migrate') db.exec('ALTER TABLE books ADD note')
 else main()
