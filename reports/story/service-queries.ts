@@ -10,6 +10,8 @@ interface Query extends Fact<'service-queried'> {
   readonly end: Fact<'service-query-ended'> | undefined
 }
 
+type Loss = Fact<'machine-crash-loss'>
+
 export interface Queries {
   readonly writes: readonly ServiceWrite[]
   readonly reads: readonly ServiceWrite[]
@@ -20,6 +22,8 @@ const READS = /^\s*(?:select|with)\b/i
 /** Parameters in the text of a statement. */
 const VALUES = /'(?:[^']|'')*'|\b\d[\w.]*/g
 const CHANGED_NONE = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b|^0 rows changed/
+/** Groups: the verb, and the name of the savepoint. */
+const OF_SAVEPOINT = /^(savepoint|release|rollback(?: transaction| work)? to)(?: savepoint)? ([^;]+);?$/
 
 export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace): Queries {
   const nameOf = (one: Fact<'service-queried'> | Fact<'service-query-ended'>): string =>
@@ -34,22 +38,26 @@ export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace)
     ...query,
     end: ends.get(nameOf(query)),
   }))
+  const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
   const ofRecord = all.filter(({ data, end }) => hasName(data.sql, id) || hasName(end?.data.result ?? '', id))
   return {
-    writes: ofRecord.filter(({ data }) => CHANGES.test(data.sql)).map(query => writeOf(query, all)),
+    writes: ofRecord.filter(({ data }) => CHANGES.test(data.sql)).map(query => writeOf(query, all, losses)),
     reads: ofRecord.filter(({ data }) => READS.test(data.sql) && !CHANGES.test(data.sql)).map(readOf),
   }
 }
 
-function writeOf(query: Query, all: readonly Query[]): ServiceWrite {
+function writeOf(query: Query, all: readonly Query[], losses: readonly Loss[]): ServiceWrite {
   const { index, event, data, end } = query
-  const outcome = outcomeOf(query, all)
+  const transaction = restOfTransaction(query, all)
+  const outcome = outcomeOf(query, transaction)
+  const loss = outcome === undefined ? lossOf(transaction.at(-1)!.end!, all, losses) : undefined
   return {
     index,
     event,
     work: data.sql.replace(VALUES, '?'),
     text: (name, again) => `writes ${name}${again} to its database${outcome ?? ''}: ${resultText(data.sql, end)}`,
-    isDone: outcome === undefined,
+    isDone: outcome === undefined && loss === undefined,
+    loss,
   }
 }
 
@@ -64,24 +72,59 @@ const readOf = ({ index, event, data, end }: Query): ServiceWrite => ({
 const resultText = (sql: string, end: Query['end']): string =>
   end === undefined || end.data.error !== null ? sql : `${sql} → ${end.data.result}`
 
+/** The statement, and those that follow on its connection up to the end of its transaction. */
+function restOfTransaction(query: Query, all: readonly Query[]): readonly Query[] {
+  const rest = all.filter(
+    one =>
+      one.index >= query.index && processOf(one) === processOf(query) && one.data.connection === query.data.connection,
+  )
+  const last = rest.findIndex(({ end }) => end === undefined || !end.data.isOpen)
+  return last < 0 ? rest : rest.slice(0, last + 1)
+}
+
 /** Why the statement had no effect; undefined: it had one. */
-function outcomeOf(query: Query, all: readonly Query[]): string | undefined {
-  const { index, data, end } = query
+function outcomeOf({ end }: Query, transaction: readonly Query[]): string | undefined {
   if (end === undefined) return ', but gets no answer'
   if (end.data.error !== null) return `, but gets the error ${end.data.error}`
   if (CHANGED_NONE.test(end.data.result)) return ', but changes no row'
   if (!end.data.isOpen) return undefined
+  if (returnsToEarlierSavepoint(transaction)) return ', but rolls it back to a savepoint'
   // The statement counts when its transaction is committed.
-  const last = all.find(
-    one =>
-      one.index > index &&
-      processOf(one) === processOf(query) &&
-      one.data.connection === data.connection &&
-      (one.end === undefined || !one.end.data.isOpen),
-  )
-  if (last === undefined) return ', but never commits it'
+  const last = transaction.at(-1)!
   if (last.end === undefined) return ', but gets no answer to its COMMIT'
+  if (last.end.data.isOpen) return ', but never commits it'
   return /^commit|^end|^release/i.test(last.data.sql) && last.end.data.result.startsWith('COMMIT')
     ? undefined
     : ', but rolls it back'
+}
+
+/** True if one of the statements rolls back to a savepoint from before the first of them. */
+function returnsToEarlierSavepoint(queries: readonly Query[]): boolean {
+  // Those that were set since, oldest first. better-sqlite3 gives all the same name.
+  const later: string[] = []
+  for (const { data, end } of queries) {
+    const [, verb, name] = OF_SAVEPOINT.exec(data.sql.trim().toLowerCase()) ?? []
+    if (name === undefined || end?.data.error !== null) continue
+    const at = later.lastIndexOf(name)
+    if (verb === 'savepoint') later.push(name)
+    else if (verb === 'release') later.length = Math.max(0, at)
+    else if (at < 0) return true
+    else later.length = at + 1
+  }
+  return false
+}
+
+/** A power failure drops the last operations on a file. It takes a commit if it drops more than came after it. */
+function lossOf(commit: Fact<'service-query-ended'>, all: readonly Query[], losses: readonly Loss[]): Loss | undefined {
+  const { host } = commit.event
+  const path = commit.data.writes?.path
+  const loss = losses.find(
+    ({ index, event, data }) => index > commit.index && event.host === host && data.path === path,
+  )
+  if (loss === undefined) return undefined
+  let later = 0
+  for (const { end } of all)
+    if (end?.event.host === host && end.index > commit.index && end.index < loss.index)
+      later += end.data.writes?.path === path ? end.data.writes!.count : 0
+  return loss.data.operationsDropped > later ? loss : undefined
 }

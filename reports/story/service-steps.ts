@@ -2,6 +2,7 @@
  * Tells what an unmodified service did with a record: which process read it, what each wrote for it, and which process
  * ended in between. What a service writes belongs to the record if it carries its id.
  */
+import { posix } from 'node:path'
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
@@ -54,6 +55,7 @@ export function serviceSteps(
   const told: Case = { name, id, record, reads, writes }
   return [
     ...writeSteps(told, run),
+    ...lossSteps(told, run),
     // What a process found explains why it wrote again.
     ...(writes.length > 1 ? queries.reads.slice(0, MOST_READS) : []).map(read => ({
       step: stepAt(`${run.nameOf(read.event.host)} ${read.text(name, '')}.`, read),
@@ -73,6 +75,16 @@ function writeSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[
       step: stepAt(`${nameOf(write.event.host)} ${write.text(name, isRepeated ? ' again' : '')}.`, write),
       worth: writes.length > 1 || !write.isDone ? 10 : 6,
     }
+  })
+}
+
+/** Power failures that took what SQLite had committed. */
+function lossSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[] {
+  return [...new Set(writes.flatMap(({ loss }) => loss ?? []))].map(loss => {
+    const text =
+      `${nameOf(loss.event.host)} loses power, and with it what it wrote for ${name}: SQLite had committed it to ` +
+      `${posix.basename(loss.data.path)} without a sync. With \`PRAGMA synchronous = FULL\` it syncs every commit.`
+    return { step: { ...stepAt(text, loss), source: null }, worth: 10 }
   })
 }
 

@@ -16,6 +16,8 @@ export interface ServiceWrite {
   readonly text: (name: string, again: string) => string
   /** False: it had no effect. */
   readonly isDone: boolean
+  /** The power failure that took it after its commit. */
+  readonly loss?: Fact<'machine-crash-loss'> | undefined
 }
 
 interface Send extends Fact<'service-sent'> {

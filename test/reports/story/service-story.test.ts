@@ -161,6 +161,38 @@ describe('the story of a service', () => {
     )
   })
 
+  it.each([
+    ['savepoint a; INSERT; rollback to a; release a', true],
+    ['savepoint a; INSERT; savepoint a; release a; ROLLBACK TO SAVEPOINT a', true],
+    ['savepoint a; INSERT; savepoint a; rollback to a; release a', false],
+    ['savepoint a; INSERT; release a; savepoint a; rollback to a', false],
+  ])('knows whether a savepoint undoes the row: %s', (statements, isUndone) => {
+    const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
+    for (const [nth, sql] of statements.replace('INSERT', 'insert into bills values (1000017)').split('; ').entries())
+      run.query(1_100_000 + 10_000 * nth, 'client-3', sql, 'done', true)
+    const story = told(run.query(1_200_000, 'client-3', 'commit', 'COMMIT'), 'Record 1000017 was never handled.')
+    expect(story.join()).toContain(`to its database${isUndone ? ', but rolls it back to a savepoint' : ''}: insert`)
+  })
+
+  it.each([
+    ['data/a.db-wal', 5, true],
+    ['data/a.db-wal', 4, false],
+    ['data/app.log', 5, false],
+  ])('knows whether a power failure took a commit of SQLite: %s loses %d writes', (path, operationsDropped, isLost) => {
+    const run = new ServiceTrace()
+      .write(900_000, 'client-1', 'orders', 4, ORDER)
+      .read(1_000_000, 'client-3', 4)
+      .committed(1_100_000, 'client-3', 'insert into bills values (1000017)', 2)
+      .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
+      .committed(1_300_000, 'client-3', 'insert into bills values (1000018)', 4)
+      .observe(1_400_000, 'client-3', { kind: 'process-stopped', how: 'machine-crash', reason: 'power cut' })
+      .observe(1_400_000, 'client-3', { kind: 'machine-crash-loss', path, bytesDropped: 9, operationsDropped })
+    const step =
+      'client-3 (billing) loses power, and with it what it wrote for record 1000017: SQLite had committed it to ' +
+      'a.db-wal without a sync. With `PRAGMA synchronous = FULL` it syncs every commit.'
+    expect(told(run, 'Record 1000017 was never handled.').includes(step)).toBe(isLost)
+  })
+
   it('does not give a killed process the answers of its successor', () => {
     const insert = 'insert into bills values (1000017)'
     const run = new ServiceTrace()

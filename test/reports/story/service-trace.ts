@@ -108,6 +108,14 @@ export class ServiceTrace {
     return this.observe(time + 1_000, host, end)
   }
 
+  /** A statement that SQLite commits with so many writes to its log. */
+  committed(time: number, host: string, sql: string, count: number): this {
+    this.query(time, host, sql, null)
+    const writes = { path: 'data/a.db-wal', count }
+    const end = { id: this.process(host).next - 1, result: '1 row changed', error: null, isOpen: false, writes }
+    return this.observe(time, host, { kind: 'service-query-ended', ...end, source: null })
+  }
+
   /** `source` null: the client commits automatically. */
   commit(
     time: number,

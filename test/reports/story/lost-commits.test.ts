@@ -1,0 +1,45 @@
+/** Stories call exactly those commits of SQLite lost that a process does not find after a power failure. */
+import { expect, it } from 'vitest'
+import { queriesFor } from '../../../reports/story/service-queries.ts'
+import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
+import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
+import { observeSqlite } from '../../../workloads/services/observed-sqlite.ts'
+import { trial } from '../../service/node/programs.ts'
+
+const IDS = [1_000_001, 1_000_002, 1_000_003, 1_000_004, 1_000_005, 1_000_006]
+
+/** After the checkpoint, SQLite writes its log from the beginning again. */
+const WRITER = `const db = new (require('node:sqlite').DatabaseSync)('/data/a.db')
+  db.exec('PRAGMA journal_mode = WAL; CREATE TABLE IF NOT EXISTS t (id); PRAGMA synchronous = NORMAL')
+  const found = db.prepare('SELECT id FROM t').all().map(({ id }) => id)
+  print(found)
+  for (const id of found.length > 0 ? [] : ${JSON.stringify(IDS)}) {
+    db.exec(id % 2 ? 'INSERT INTO t VALUES (' + id + ')' : 'BEGIN; INSERT INTO t VALUES (' + id + '); COMMIT')
+    if (id === ${IDS[0]}) db.exec('PRAGMA wal_checkpoint')
+  }
+  setInterval(() => {}, 1000)`
+
+it('tells which rows are lost, wherever the log is cut', async () => {
+  const counts = new Set<number>()
+  for (let rootKey = 0; rootKey < 8; rootKey++) {
+    const trace = new ColumnarTrace()
+    let numbers = 0
+    const number = (): number => ++numbers
+    const { simulation, lines, run, start } = trial(
+      { alone: WRITER },
+      {
+        simulation: { rootKey, trace, choices: { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 0.5 } },
+        followSqlite: env => ({ runs: observeSqlite(env, () => null, number), wrote() {}, attached() {} }),
+      },
+    )
+    await run(1)
+    simulation.machine('alone').crashMachine()
+    start('alone')
+    await run(1)
+    const timeline = buildTimeline(trace, { servers: [], faults: [] })
+    const kept = IDS.filter(id => queriesFor(String(id), timeline, trace).writes[0]!.loss === undefined)
+    expect(kept).toEqual(JSON.parse(lines['alone']![1]!))
+    counts.add(kept.length)
+  }
+  expect(counts.size).toBeGreaterThan(2)
+})
