@@ -9,13 +9,13 @@ import { join, resolve } from 'node:path'
 import { Command } from 'commander'
 import { firstSteps } from './services/first-steps.mjs'
 import { install, installNode } from './services/install.mjs'
-import { SERVICES } from './services/services.mjs'
-import { agrees, fails, passes } from './services/trials.mjs'
+import { SERVICES, WITH_CLIENT_FAULT } from './services/services.mjs'
+import { agrees, blamesClient, fails, passes } from './services/trials.mjs'
 
 const OWN_NODE = Number(process.versions.node.split('.')[0])
 const NODES = [20, 22, 24]
 const NAMES = SERVICES.map(({ name }) => name)
-const PARTS = ['trials', 'twin', 'digests', 'first-steps']
+const PARTS = ['trials', 'twin', 'digests', 'first-steps', 'client-fault']
 
 const options = new Command('check-services')
   .description('do services of users pass, and do their twins with a fault fail?')
@@ -72,6 +72,7 @@ async function nodesFor({ leastNode = 0 }) {
 
 async function checkService(service) {
   const { name, twin, floors, mend } = service
+  if (parts.every(part => part === 'client-fault')) return
   const nodes = await nodesFor(service)
   const place = { path: join(folder, name), node: [...nodes.values()][0], seed: options.seed, jobs: options.jobs }
   if (!(await check(`${name}, installed`, () => install(service, place.path).then(() => 'ready')))) return
@@ -83,9 +84,16 @@ async function checkService(service) {
     await check(`${name}, first steps`, () => firstSteps(place, service, Number(options.baseSeeds)))
 }
 
+async function checkClientFault() {
+  const place = { path: join(folder, WITH_CLIENT_FAULT.name), node: process.execPath, seed: options.seed, jobs: '1' }
+  await install(WITH_CLIENT_FAULT, place.path)
+  return blamesClient(place, WITH_CLIENT_FAULT)
+}
+
 mkdirSync(folder, { recursive: true })
 try {
   for (const service of SERVICES) if (wanted.includes(service.name)) await checkService(service)
+  if (parts.includes('client-fault')) await check('a fault of a client', checkClientFault)
 } finally {
   if (failed === 0 && options.folder === undefined) rmSync(folder, { recursive: true, force: true })
   else console.log(`the services and reports are in ${folder}`)

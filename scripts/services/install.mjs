@@ -54,8 +54,8 @@ function copyProgram(from, to) {
 }
 
 const configOf = name => `import { defineConfig, defineService } from 'kafka-trial'
-import { SERVICES } from ${JSON.stringify(LIST)}
-const { name, definition } = SERVICES.find(service => service.name === '${name}')
+import { SERVICES, WITH_CLIENT_FAULT } from ${JSON.stringify(LIST)}
+const { name, definition } = [...SERVICES, WITH_CLIENT_FAULT].find(service => service.name === '${name}')
 export default defineConfig({ workloads: [defineService({ name, ...definition })] })
 `
 

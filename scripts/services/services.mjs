@@ -207,3 +207,28 @@ export const SERVICES = [
     },
   },
 ]
+
+/**
+ * A right service that meets a fault of its client without any fault of the cluster. Its trials must be `known`, and
+ * name the `client`. In the twin the service itself repeats a record, which the client's fault must not excuse.
+ */
+export const WITH_CLIENT_FAULT = {
+  name: 'aborted',
+  folder: 'scripts/services/aborted',
+  client: '@platformatic/kafka 1.35.0',
+  definition: {
+    entry: 'mailer.js',
+    instances: 1,
+    services: { checker: { entry: 'checker.js', instances: 1 } },
+    feeds: [{ name: 'orders', partitions: 1 }],
+    writes: [{ name: 'checked', partitions: 1 }],
+    records: [8, 8],
+  },
+  twin: {
+    fault: 'sends the first mail twice',
+    file: 'mailer.js',
+    from: 'await mail(message)',
+    to: 'await mail(message)\n  if (message.offset === 0n) await mail(message)',
+    anomaly: 'handled-twice',
+  },
+}

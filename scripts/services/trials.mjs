@@ -81,6 +81,17 @@ export async function fails(place, { anomaly }) {
   return `${anomaly} found after ${trials} trials`
 }
 
+/** A fault of the client is called that, and excuses no fault of the service. */
+export async function blamesClient(place, { client, twin }) {
+  const flags = ['--no-shrink', '--seeds', '1', '--faults', 'none']
+  const { known, knownBehaviours, failures } = await campaign(place, flags)
+  if (known !== 1 || knownBehaviours[0].mend !== client)
+    throw new Error(`${client} was not named: ${JSON.stringify({ knownBehaviours, failures })}`)
+  const ofTwin = await campaign({ ...place, path: `${place.path}-twin` }, flags)
+  if (ofTwin.failures[0]?.anomaly !== twin.anomaly) throw new Error(`the twin, which ${twin.fault}, was excused`)
+  return `${knownBehaviours[0].anomaly} is known of ${client}; the twin, which ${twin.fault}, fails`
+}
+
 async function digests(place) {
   const file = join(place.path, 'digests.jsonl')
   const output = ['--report', 'never', '--add-reporter', `jsonl=${file}`]

@@ -92,6 +92,8 @@ export class Link implements Arrivals {
     const { idleUs = IDLE_US } = end
     const probesUs = end.idleUs === undefined ? PROBES_US : SHORT_PROBES_US
     this.kernel.schedule(idleUs, () => {
+      // Linux probes only while all data is confirmed. Servers that ask for probes also set TCP_USER_TIMEOUT.
+      if (!mayReturn && end === this.client && this.forward.isRepeating) return
       if (mayReturn && path.to.isPowered && !path.isBlocked) close(end, 'reset')
       else this.kernel.schedule(probesUs, () => close(end, 'timed-out'))
     })

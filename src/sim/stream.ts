@@ -113,6 +113,11 @@ export class Stream {
     this.path = path
   }
 
+  /** Whether the sender's machine sends a packet again and again. */
+  get isRepeating(): boolean {
+    return this.unconfirmed !== undefined
+  }
+
   send(frame: Frame): void {
     const { kernel, path } = this
     const { body, size, hash } = kernel.options.codec.transfer(frame)

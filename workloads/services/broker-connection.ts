@@ -17,6 +17,7 @@ import { producerIdOf } from '../../src/protocol/records/record-batch.ts'
 import { ZERO_UUID } from '../../src/protocol/uuid.ts'
 import { type FetchOffsets, FetchSessions } from '../../src/wire/tap/fetch-sessions.ts'
 import type { ConnectionTap } from '../../src/wire/tap/tap.ts'
+import { abortedIds, type AbortedTransaction } from './aborted-records.ts'
 import type { ServiceTraffic } from './service-traffic.ts'
 
 const REBALANCES: ReadonlySet<number> = new Set([ApiKey.JoinGroup, ApiKey.SyncGroup])
@@ -39,6 +40,9 @@ export class BrokerConnection implements ConnectionTap {
   /** Since when a response to a write is missing. */
   waitsSince: Micros | undefined = undefined
 
+  /** When each request was sent that should have its response soon, by correlation id. */
+  private readonly unanswered = new Map<number, Micros>()
+
   constructor(traffic: ServiceTraffic, program: string, env: Env, broker: string) {
     this.traffic = traffic
     this.program = program
@@ -47,7 +51,14 @@ export class BrokerConnection implements ConnectionTap {
     this.sessions = new FetchSessions(traffic.names)
   }
 
+  /** When the oldest request without a response was sent. Those of a rebalance may wait, and do not count. */
+  get silentSince(): Micros | undefined {
+    return this.unanswered.values().next().value
+  }
+
   request({ apiKey, correlationId, body }: Frame): void {
+    const expectsResponse = apiKey !== ApiKey.Produce || (body as ProduceRequest).acks !== 0
+    if (expectsResponse && !REBALANCES.has(apiKey)) this.unanswered.set(correlationId, this.traffic.now())
     if (apiKey === ApiKey.Fetch) {
       this.offsets = this.sessions.offsetsOf(this.broker, body as FetchRequest)
       this.fetching.set(correlationId, this.offsets)
@@ -59,6 +70,7 @@ export class BrokerConnection implements ConnectionTap {
   }
 
   response({ apiKey, correlationId, body }: Frame): void {
+    this.unanswered.delete(correlationId)
     if (apiKey === ApiKey.Fetch) this.fetched(correlationId, body as FetchResponse)
     else if (COMMITS.has(apiKey)) this.committed(correlationId, body as OffsetCommitResponse)
     else if (apiKey === ApiKey.Produce) {
@@ -105,13 +117,14 @@ export class BrokerConnection implements ConnectionTap {
     const hasRecords = responses.some(({ partitions }) => partitions.some(({ records }) => (records?.length ?? 0) > 0))
     if (hasRecords) this.traffic.gotRecords()
     for (const { partitions } of responses)
-      for (const { abortedTransactions } of partitions) this.sees(abortedTransactions)
+      for (const { abortedTransactions, records } of partitions) this.sees(abortedTransactions, records)
   }
 
-  private sees(aborted: readonly { readonly producerId: number }[] | null): void {
-    if (aborted === null || aborted.length < 2) return
-    if (new Set(aborted.map(({ producerId }) => producerId)).size < aborted.length)
-      this.traffic.saw(this.program, 'two aborted transactions')
+  private sees(aborted: readonly AbortedTransaction[] | null, records: Uint8Array | null): void {
+    if (aborted === null || records === null) return
+    if (new Set(aborted.map(({ producerId }) => producerId)).size === aborted.length) return
+    this.traffic.saw(this.program, 'two aborted transactions')
+    for (const id of abortedIds(records, aborted)) this.traffic.abortedIds.add(id)
   }
 
   private committed(correlationId: number, response: OffsetCommitResponse): void {

@@ -72,7 +72,7 @@ const LIBRARIES: Readonly<Record<string, Library>> = {
         sight: 'two aborted transactions',
         text: 'returns records of an aborted transaction when one fetch holds two of them by the same producer',
         link: `${PLATFORMATIC}/blob/v1.35.0/src/clients/consumer/consumer.ts`,
-        explains: 'handled-uncommitted',
+        explains: 'handled-twice',
       },
       {
         sight: 'abort marker',

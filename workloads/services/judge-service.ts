@@ -2,7 +2,7 @@
 import type { CheckContext, CheckResult } from '../../checkers/contract.ts'
 import type { History } from '../../src/history/operation.ts'
 import { judgeByUser, type UserCheck, type UserFinding } from '../scripts/finished-trial.ts'
-import { excuseClients } from './client-libraries.ts'
+import { excuseClients, type Sight } from './client-libraries.ts'
 import { findUnhandled, type LeftTraces, sentIds, undeclaredNote } from './default-check.ts'
 import type { ServiceDefinition } from './definition.ts'
 import { ServiceActivity } from './service-activity.ts'
@@ -40,12 +40,16 @@ export function judgeService(
   const stuck = stalls.length === 0 ? {} : { stuckAt: traffic.committedOffsets }
   const check =
     definition.check ?? defaultCheck(definition, { traces, undeclared, beginnings: traffic.beginnings, ...stuck })
+  let hasOwnRepetition = false
   const result = judgeByUser(
     {
       name,
       check: function* (trial) {
         yield* stalls
-        yield* check(trial)
+        for (const finding of check(trial)) {
+          hasOwnRepetition ||= isOwnRepetition(finding, traffic)
+          yield finding
+        }
       },
       requires,
     },
@@ -53,10 +57,19 @@ export function judgeService(
     context,
     outside,
   ).result
-  return excuseClients(
-    result,
-    new Map([...traffic.sights].map(([program, sights]) => [entries.get(program) ?? '', sights])),
+  // Aborted records excuse only their own copies.
+  const counts = (sight: Sight): boolean => !hasOwnRepetition || sight !== 'two aborted transactions'
+  const seen = [...traffic.sights].map(
+    ([program, sights]) => [entries.get(program) ?? '', new Set([...sights].filter(counts))] as const,
   )
+  return excuseClients(result, new Map(seen))
+}
+
+/** Whether the finding is of a record that was handled twice, although no aborted copy of it reached a service. */
+function isOwnRepetition(finding: UserFinding | null, { abortedIds }: ServiceTraffic): boolean {
+  // What a user's check yields has not been looked at yet.
+  if (finding?.anomaly !== 'handled-twice') return false
+  return !abortedIds.has((finding.evidence as { readonly id?: number } | undefined)?.id ?? -1)
 }
 
 /**

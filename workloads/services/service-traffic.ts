@@ -20,7 +20,7 @@ import { KeylessRetries } from './keyless-retries.ts'
 const QUIET_US = msToUs(8_000)
 /** The same while something that was read is not committed: its handler may wait for a time-out of 30 s. */
 const UNCOMMITTED_QUIET_US = msToUs(32_000)
-/** Brokers answer a write within the 30 s that clients allow by default. */
+/** Brokers answer a request within the 30 s that clients allow by default. */
 const SILENT_US = msToUs(35_000)
 /** A service that goes on writing for so long after the last record does so by itself. */
 const OWN_WORK_US = msToUs(45_000)
@@ -42,6 +42,8 @@ export class ServiceTraffic {
   readonly now: () => Micros
   /** What points to known faults of the clients, by program. */
   readonly sights = new Map<string, Set<Sight>>()
+  /** Ids in aborted records of the fetches that held two aborted transactions of one producer. */
+  readonly abortedIds = new Set<number>()
   readonly retries = new KeylessRetries(program => this.saw(program, 'retry to another partition'))
   private readonly connections = new Set<BrokerConnection>()
   /** By program and log, the largest offset from which it has fetched. */
@@ -175,8 +177,10 @@ export class ServiceTraffic {
   concludes(topics: ReadonlySet<string>): void {
     if (this.neverRead !== undefined) return
     this.neverRead = this.hasFinished ? [] : this.unread(topics, this.reached)
-    for (const { program, waitsSince } of this.open)
-      if (waitsSince !== undefined && this.now() - waitsSince >= SILENT_US) this.saw(program, 'silent connection')
+    for (const { program, silentSince, rebalances } of this.open)
+      // A broker answers the requests of a connection in order, so all wait behind a JoinGroup.
+      if (silentSince !== undefined && rebalances === 0 && this.now() - silentSince >= SILENT_US)
+        this.saw(program, 'silent connection')
   }
 
   /** The topics that services have read. */

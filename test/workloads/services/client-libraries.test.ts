@@ -77,9 +77,8 @@ describe('a finding that a fault of a client explains', () => {
   })
 
   it('stays a failure when that client has no such fault, or when it cannot have caused the anomaly', () => {
-    expect(judged('handled-uncommitted', withPlatformatic, 'two aborted transactions').verdict).toBe('valid')
-    expect(judged('handled-uncommitted', withKafkajs, 'two aborted transactions').verdict).toBe('invalid')
-    expect(judged('handled-twice', withPlatformatic, 'two aborted transactions').verdict).toBe('invalid')
+    expect(judged('handled-twice', withPlatformatic, 'two aborted transactions').verdict).toBe('valid')
+    expect(judged('handled-twice', withKafkajs, 'two aborted transactions').verdict).toBe('invalid')
     expect(judged('never-handled', withKafkajs, 'silent connection').verdict).toBe('invalid')
     expect(judged('never-handled', withPlatformatic, 'two aborted transactions').verdict).toBe('invalid')
     expect(judged('never-handled', withPlatformatic).verdict).toBe('invalid')
