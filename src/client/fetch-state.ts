@@ -52,6 +52,8 @@ export class FetchState {
   isPaused = false
   /** The partition will be revoked: polls return no more of its records (KAFKA-14196). */
   isPendingRevocation = false
+  /** The application has subscribed to other topics, and the group has yet to revoke the partition (KAFKA-19356). */
+  isUnsubscribed = false
   /** The group's committed offset is still to be fetched; it decides the first position. */
   awaitsCommitted: boolean
   /** Earliest time of the next ListOffsets or OffsetForLeaderEpoch request. */
@@ -73,7 +75,12 @@ export class FetchState {
   }
 
   get isFetchable(): boolean {
-    return !this.isPaused && !this.isPendingRevocation && this.hasValidPosition
+    return !this.isPaused && !this.isPendingRevocation && !this.isUnsubscribed && this.hasValidPosition
+  }
+
+  /** A partition that is being revoked needs no first position (KAFKA-19781). */
+  get shouldInitialize(): boolean {
+    return this.phase === 'initializing' && !this.isPendingRevocation
   }
 
   awaitReset(reset: PendingReset): void {

@@ -63,7 +63,7 @@ export class PositionResolver {
     let resets: Map<BrokerNode, FetchState[]> | undefined
     let validations: Map<BrokerNode, FetchState[]> | undefined
     for (const state of states.values()) {
-      if (state.phase === 'initializing' && !state.awaitsCommitted) this.initialize(state)
+      if (state.shouldInitialize && !state.awaitsCommitted) this.initialize(state)
       // With the defect, the consumer takes every position for valid.
       if (this.env.defects.has('KAFKA-7747')) state.completeValidation()
       if (state.phase !== 'await-reset' && state.phase !== 'await-validation') continue

@@ -26,8 +26,8 @@ export interface MemberListener {
 export class GroupMember {
   readonly consumer: Consumer
   /**
-   * True after a poll has returned the error CORRUPT_MESSAGE. The consumer keeps the batch that fails its CRC, so every
-   * further poll returns the same error. An application that must not skip records has to restart.
+   * True after an error that only a restart overcomes. After CORRUPT_MESSAGE the consumer keeps the batch that fails
+   * its CRC, so every further poll returns the same error. After UNRELEASED_INSTANCE_ID it never joins again.
    */
   isStuck = false
   private readonly env: Env
@@ -92,7 +92,7 @@ export class GroupMember {
     if (error === undefined) invoked.ok([['poll', found]])
     else invoked.fail(error)
     if (error === 'FENCED_INSTANCE_ID') this.recordInstance('fenced')
-    if (error === 'CORRUPT_MESSAGE') {
+    if (error === 'CORRUPT_MESSAGE' || error === 'UNRELEASED_INSTANCE_ID') {
       this.isStuck = true
       yield* this.env.sleep(timeoutMs * US_PER_MS).wait()
     }

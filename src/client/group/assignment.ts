@@ -11,6 +11,7 @@ export class Assignment {
   readonly states = new Map<string, FetchState>()
   private readonly onChange: () => void
   private readonly awaitsCommitted: boolean
+  private subscribed: readonly string[] | undefined = undefined
 
   /**
    * `awaitsCommitted`: new partitions begin at the group's committed offset. `onChange`: runs after each new
@@ -35,7 +36,14 @@ export class Assignment {
         before.get(key) ?? new FetchState(partition.topic, partition.partition, this.awaitsCommitted),
       )
     }
+    this.restrictTo(this.subscribed)
     this.onChange()
+  }
+
+  /** Polls return records of these topics only, whatever is assigned; undefined: of all topics. */
+  restrictTo(topics: readonly string[] | undefined): void {
+    this.subscribed = topics
+    for (const state of this.states.values()) state.isUnsubscribed = topics?.includes(state.topic) === false
   }
 
   /** The partitions stay assigned, but polls return no more of their records. */

@@ -3,10 +3,15 @@
  * #fetchCommittedOffsets): the first positions of new partitions, and the results of `committed`. As in the Java
  * client, requests set requireStable: while a transaction with offsets is undecided, the coordinator returns a
  * retriable error (KIP-447).
+ *
+ * While the coordinator does not know a topic, the KIP-848 consumer retries. At its deadline it takes the offsets that
+ * it got, and the partitions of that topic count as having none (KAFKA-20165).
  */
 import { partitionName } from '../../base/partition-name.ts'
+import { msToUs } from '../../base/time.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Task } from '../../base/task.ts'
+import type { ConsumerConfig } from '../../config/client.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
@@ -24,6 +29,7 @@ import { byTopic, nameOf } from '../topic-partition.ts'
 import type { TopicPartition } from '../topic-partition.ts'
 import type { Wakeup } from '../wakeup.ts'
 import type { GroupCoordinator } from './group-coordinator.ts'
+import { offsetsVersion } from './offset-commits.ts'
 
 export interface CommittedOffset {
   readonly offset: number
@@ -33,15 +39,20 @@ export interface CommittedOffset {
 }
 
 /** By partition name; null where nothing is committed. */
-type FetchedOffsets =
-  | { readonly ok: true; readonly offsets: ReadonlyMap<string, CommittedOffset | null> }
-  | { readonly ok: false; readonly errorCode: number }
+type Offsets = ReadonlyMap<string, CommittedOffset | null>
 
-/** Newest version of the request with topic names; later versions have topic ids only. */
-const NAMES_VERSION = 9
+interface FailedFetch {
+  readonly ok: false
+  readonly errorCode: number
+  /** Set if the only errors were unknown topics; their partitions are null. */
+  readonly partial?: Offsets
+}
+
+type FetchedOffsets = { readonly ok: true; readonly offsets: Offsets } | FailedFetch
 
 export class CommittedOffsets {
   private readonly env: Env
+  private readonly config: ConsumerConfig
   private readonly coordinator: GroupCoordinator
   private readonly metadata: ClusterMetadata
   private readonly client: PollingClient
@@ -52,6 +63,8 @@ export class CommittedOffsets {
   private isInFlight = false
   private failures = 0
   private nextFetchAt: Micros = 0
+  /** The partitions whose first positions are being fetched, and the deadline of the retries for them. */
+  private pending: { readonly key: string; readonly deadline: Micros } | undefined = undefined
 
   /** `member`: identity that a KIP-848 member sends with the request; null and -1 for all other consumers. */
   constructor(
@@ -60,6 +73,7 @@ export class CommittedOffsets {
     member: () => { readonly memberId: string | null; readonly memberEpoch: number },
   ) {
     this.env = env
+    this.config = config
     this.coordinator = coordinator
     this.metadata = metadata
     this.client = client
@@ -71,42 +85,60 @@ export class CommittedOffsets {
 
   /** Sets the positions of new partitions to their committed offsets. Returns when to call it again at the latest. */
   initialize(states: ReadonlyMap<string, FetchState>): Micros {
-    const initializing = [...states.values()].filter(state => state.phase === 'initializing' && state.awaitsCommitted)
+    const initializing = [...states.values()].filter(state => state.shouldInitialize && state.awaitsCommitted)
     if (initializing.length === 0 || this.isInFlight) return Infinity
     if (this.coordinator.node === undefined) return this.coordinator.find()
     if (this.env.now() < this.nextFetchAt) return this.nextFetchAt
+    const key = initializing.map(state => state.key).join()
+    if (this.pending?.key !== key)
+      this.pending = { key, deadline: this.env.now() + msToUs(this.config.defaultApiTimeoutMs) }
+    const { deadline } = this.pending
     this.isInFlight = true
     this.fetch(initializing, fetched => {
       this.isInFlight = false
-      if (!fetched.ok) {
-        this.nextFetchAt = this.env.now() + this.backoff.delay(this.failures++, 'initialize')
-        if (!isRetriable(fetched.errorCode)) this.onError(errorName(fetched.errorCode))
-        return
-      }
+      const offsets = fetched.ok ? fetched.offsets : this.retryInitializing(fetched, deadline)
+      if (offsets === undefined) return
       this.failures = 0
-      for (const state of initializing) {
-        if (states.get(state.key) !== state || state.phase !== 'initializing') continue
-        const committed = fetched.offsets.get(state.key)
-        state.awaitsCommitted = false
-        // Without a committed offset, auto.offset.reset decides (PositionResolver).
-        if (committed === undefined || committed === null) continue
-        if (committed.leaderEpoch >= 0)
-          this.metadata.observeLeaderEpoch(state.topic, state.partition, committed.leaderEpoch)
-        state.seekUnvalidated({
-          offset: committed.offset,
-          offsetEpoch: committed.leaderEpoch,
-          leader: this.metadata.currentLeader(state.topic, state.partition),
-        })
-      }
+      this.pending = undefined
+      for (const state of initializing)
+        if (states.get(state.key) === state && state.shouldInitialize) this.startAt(state, offsets.get(state.key))
     })
     return Infinity
   }
 
+  /** Schedules the next attempt, or returns the partial result if there is no time for one. */
+  private retryInitializing(failed: FailedFetch, deadline: Micros): Offsets | undefined {
+    const retryAt = this.env.now() + this.backoff.delay(this.failures++, 'initialize')
+    if (!this.mayRetry(failed)) this.onError(errorName(failed.errorCode))
+    else if (retryAt >= deadline) {
+      if (failed.partial !== undefined) return failed.partial
+      this.pending = undefined
+    }
+    this.nextFetchAt = retryAt
+    return undefined
+  }
+
+  private startAt(state: FetchState, committed: CommittedOffset | null | undefined): void {
+    state.awaitsCommitted = false
+    // Without a committed offset, auto.offset.reset decides (PositionResolver).
+    if (committed === undefined || committed === null) return
+    if (committed.leaderEpoch >= 0)
+      this.metadata.observeLeaderEpoch(state.topic, state.partition, committed.leaderEpoch)
+    state.seekUnvalidated({
+      offset: committed.offset,
+      offsetEpoch: committed.leaderEpoch,
+      leader: this.metadata.currentLeader(state.topic, state.partition),
+    })
+  }
+
+  /** After STALE_MEMBER_EPOCH a heartbeat will bring the new epoch, unless the membership has ended. */
+  private mayRetry({ errorCode, partial }: FailedFetch): boolean {
+    if (partial !== undefined) return this.config.groupProtocol === 'consumer'
+    return isRetriable(errorCode) || (errorCode === ErrorCode.STALE_MEMBER_EPOCH && this.member().memberEpoch > 0)
+  }
+
   /** @throws ApiError REQUEST_TIMED_OUT at `deadline`, or the coordinator's error if it is not retriable */
-  *committed(
-    partitions: readonly TopicPartition[],
-    deadline: Micros,
-  ): Task<ReadonlyMap<string, CommittedOffset | null>> {
+  *committed(partitions: readonly TopicPartition[], deadline: Micros): Task<Offsets> {
     for (let failures = 0; ; failures++) {
       let fetched: FetchedOffsets | undefined
       let isSent = false
@@ -125,8 +157,9 @@ export class CommittedOffsets {
       }
       const outcome: FetchedOffsets = fetched
       if (outcome.ok) return outcome.offsets
-      if (!isRetriable(outcome.errorCode)) throw new ApiError(outcome.errorCode)
+      if (!this.mayRetry(outcome)) throw new ApiError(outcome.errorCode)
       const delay = Math.min(this.backoff.delay(failures, 'committed'), deadline - this.env.now())
+      if (outcome.partial !== undefined && this.env.now() + delay >= deadline) return outcome.partial
       if (delay <= 0) throw new ApiError(ErrorCode.REQUEST_TIMED_OUT)
       yield* this.env.sleep(delay).wait()
     }
@@ -142,7 +175,6 @@ export class CommittedOffsets {
     }))
     const names = new Map(topics.map(({ name, topicId }) => [topicId, name]))
     const request = { groupId, requireStable: true, topics, groups: [{ groupId, ...this.member(), topics }] }
-    const options = names.has(ZERO_UUID) ? { version: NAMES_VERSION } : undefined
     this.client.sendToCoordinator(
       node,
       ApiKey.OffsetFetch,
@@ -161,7 +193,7 @@ export class CommittedOffsets {
           return onFetched({ ok: false, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR })
         onFetched(fetched)
       },
-      options,
+      offsetsVersion(this.config, topics),
     )
   }
 }
@@ -177,18 +209,22 @@ function fetchedOffsetsOf(result: RpcResult, names: ReadonlyMap<string, string>)
   if (group.errorCode !== ErrorCode.NONE) return { ok: false, errorCode: group.errorCode }
   const offsets = new Map<string, CommittedOffset | null>()
   let unstable = false
+  let unknownTopic: number | undefined
   for (const topic of group.topics) {
     const name = topic.name === '' ? (names.get(topic.topicId) ?? '') : topic.name
     for (const { partitionIndex, committedOffset, committedLeaderEpoch, metadata, errorCode } of topic.partitions) {
       if (errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT) unstable = true
+      else if (errorCode === ErrorCode.UNKNOWN_TOPIC_ID || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        unknownTopic = errorCode
       else if (errorCode !== ErrorCode.NONE) return { ok: false, errorCode }
       offsets.set(
         partitionName(name, partitionIndex),
-        committedOffset < 0
+        committedOffset < 0 || errorCode !== ErrorCode.NONE
           ? null
           : { offset: committedOffset, leaderEpoch: committedLeaderEpoch, metadata: metadata ?? '' },
       )
     }
   }
-  return unstable ? { ok: false, errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT } : { ok: true, offsets }
+  if (unstable) return { ok: false, errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT }
+  return unknownTopic === undefined ? { ok: true, offsets } : { ok: false, errorCode: unknownTopic, partial: offsets }
 }

@@ -144,7 +144,8 @@ export class ConsumerHeartbeat {
     const wanted = member.wanted
     const topics = [...wanted.topics].sort((a, b) => (a < b ? -1 : 1))
     const regex = wanted.pattern === undefined ? undefined : wanted.pattern.source
-    const owned = member.owned
+    const { owned } = member
+    const ownedKey = `${owned.localEpoch} ${owned.key}`
     const timeout = String(config.maxPollIntervalMs)
     const isLeaving = member.memberEpoch < 0
     const changed = (key: keyof SentFields, value: string | undefined): boolean =>
@@ -159,9 +160,9 @@ export class ConsumerHeartbeat {
       subscribedTopicNames: changed('topics', topics.join()) ? topics : null,
       subscribedTopicRegex: changed('regex', regex) ? (regex ?? '') : null,
       serverAssignor: all ? config.groupRemoteAssignor : null,
-      topicPartitions: changed('owned', owned.key) ? owned.topics : null,
+      topicPartitions: changed('owned', ownedKey) ? owned.topics : null,
     }
-    if (!isLeaving) this.sent = { topics: topics.join(), regex, owned: owned.key, timeout }
+    if (!isLeaving) this.sent = { topics: topics.join(), regex, owned: ownedKey, timeout }
     this.client.sendToCoordinator(node, ApiKey.ConsumerGroupHeartbeat, request, handle)
   }
 
@@ -192,8 +193,8 @@ export class ConsumerHeartbeat {
         member.becomeFenced()
         return wakeup.wake()
       default:
-        // UNRELEASED_INSTANCE_ID: another member still holds this group.instance.id, so the join is retried.
-        if (isRetriable(errorCode) || errorCode === ErrorCode.UNRELEASED_INSTANCE_ID) return
+        if (isRetriable(errorCode)) return
+        // UNRELEASED_INSTANCE_ID, too: a static member that restarts within the session of its predecessor fails.
         member.fail(errorName(errorCode))
         return wakeup.wake()
     }

@@ -11,34 +11,30 @@
  * (auto-commit), revokes them, and then takes over the new partitions. A newer assignment waits until this one is
  * reconciled. A member that is fenced or leaves meanwhile takes over nothing.
  *
- * Unlike Kafka, reconciliation waits until the metadata knows the names of all assigned topics.
+ * Topics whose names the metadata lacks are left out until it has them. Unlike Kafka, the member acknowledges the rest
+ * only once; Kafka's member repeats that heartbeat without a pause.
  */
 import { msToUs } from '../../base/time.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Task } from '../../base/task.ts'
-import { ErrorCode } from '../../protocol/errors.ts'
+import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import type { ConsumerGroupHeartbeatResponse } from '../../protocol/generated/types.ts'
 import type { Env } from '../../env/env.ts'
 import { uuidFromDraws } from '../../protocol/uuid.ts'
-import { sortedPartitions, without } from '../topic-partition.ts'
+import { without } from '../topic-partition.ts'
 import type { TopicPartition } from '../topic-partition.ts'
 import { ConsumerHeartbeat } from './consumer-heartbeat.ts'
 import type { GroupContext } from './group-context.ts'
 import type { GroupMembership } from './group-membership.ts'
 import type { GroupMetadata } from './group-metadata.ts'
+import { AssignedTopicNames, isSameAssignment, nextAssignment, NO_ASSIGNMENT } from './local-assignment.ts'
+import type { LocalAssignment, ResolvedAssignment } from './local-assignment.ts'
 import type { CommitOutcome } from './offset-commits.ts'
 import { completeCallback } from './subscription.ts'
 import type { Subscription } from './subscription.ts'
 
 type State = 'joining' | 'stable' | 'reconciling' | 'acknowledging' | 'fenced' | 'stale' | 'leaving' | 'fatal'
 
-/** Partitions by topic id; `key` is equal for equal sets. */
-interface IdAssignment {
-  readonly topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[]
-  readonly key: string
-}
-
-const NOTHING: IdAssignment = { topics: [], key: '' }
 /** Member epochs that announce a departure; a static member (LEAVE_STATIC) may return to its partitions. */
 const LEAVE = -1
 const LEAVE_STATIC = -2
@@ -55,17 +51,19 @@ export class ConsumerMember implements GroupMembership {
   joins = 0
   wanted: Subscription = { topics: [], pattern: undefined, listener: {} }
   /** The member's partitions: acknowledged to the coordinator, or part of the next heartbeat. */
-  owned: IdAssignment = NOTHING
+  owned = NO_ASSIGNMENT
 
   private state: State = 'joining'
   /** The newest assignment from the coordinator. */
-  private target: IdAssignment = NOTHING
+  private target: LocalAssignment = NO_ASSIGNMENT
   /** The assignment being reconciled, even if a newer one has arrived. */
-  private begun: IdAssignment | undefined = undefined
+  private begun: ResolvedAssignment | undefined = undefined
   private readonly heartbeat: ConsumerHeartbeat
-  private hasNewSubscription = false
-  /** The commit before partitions are revoked, and the member epoch under which it was sent. */
-  private commitBefore: { outcome: CommitOutcome | undefined; readonly epoch: number } | undefined = undefined
+  private readonly names: AssignedTopicNames
+  /** The last member epoch that the coordinator gave; it outlasts the membership. -1: none yet. */
+  private lastEpoch = -1
+  /** The commit before partitions are revoked. */
+  private commitBefore: { outcome?: CommitOutcome } | undefined = undefined
   /** Deadline of this commit and its retries. */
   private reconcileUntil: Micros | undefined = undefined
   private retryAt: Micros = 0
@@ -81,6 +79,7 @@ export class ConsumerMember implements GroupMembership {
     const draw = (part: number): number =>
       env.draw('member-id', `${groupId} ${env.incarnation} ${env.now()} ${count}`, part)
     this.memberId = uuidFromDraws(draw(0), draw(1), draw(2), draw(3))
+    this.names = new AssignedTopicNames(context.metadata)
     this.heartbeat = new ConsumerHeartbeat(this)
   }
 
@@ -89,7 +88,8 @@ export class ConsumerMember implements GroupMembership {
       config,
       coordinator: { groupId },
     } = this.context
-    return { groupId, generationId: this.memberEpoch, memberId: this.memberId, groupInstanceId: config.groupInstanceId }
+    const memberId = this.lastEpoch < 0 ? '' : this.memberId
+    return { groupId, generationId: this.lastEpoch, memberId, groupInstanceId: config.groupInstanceId }
   }
 
   /** True while the member takes part in the group and must keep its session. */
@@ -104,12 +104,11 @@ export class ConsumerMember implements GroupMembership {
 
   /** True when the next heartbeat must not wait for the interval. */
   get hasNews(): boolean {
-    return this.state === 'joining' || this.state === 'acknowledging' || this.hasNewSubscription
+    return this.state === 'joining' || this.state === 'acknowledging'
   }
 
   subscribe(subscription: Subscription): void {
     this.wanted = subscription
-    this.hasNewSubscription = true
     if (subscription.pattern !== undefined) this.context.metadata.addAll()
     for (const topic of subscription.topics) this.context.metadata.add(topic)
     this.heartbeat.polled()
@@ -121,23 +120,17 @@ export class ConsumerMember implements GroupMembership {
   }
 
   commitRejected(errorCode: number): string {
-    return errorCode === ErrorCode.REBALANCE_IN_PROGRESS ? 'REBALANCE_IN_PROGRESS' : 'COMMIT_FAILED'
+    const keepsName = errorCode === ErrorCode.REBALANCE_IN_PROGRESS || errorCode === ErrorCode.STALE_MEMBER_EPOCH
+    return keepsName ? errorName(errorCode) : 'COMMIT_FAILED'
   }
 
   *poll(): Task<Micros> {
-    const { assignment, coordinator } = this.context
+    const { fatalError } = this.context.coordinator
     this.heartbeat.polled()
-    if (this.state === 'fatal') return Infinity
-    if (coordinator.fatalError !== undefined) {
-      this.fail(coordinator.fatalError)
-      return Infinity
-    }
-    if (this.state === 'fenced' || this.state === 'stale') {
-      const lost = assignment.partitions
-      if (lost.length > 0) yield* this.notifyListener('lost', lost)
-      this.owned = NOTHING
-      this.target = NOTHING
-      assignment.replace([])
+    if (fatalError !== undefined && this.state !== 'fatal') this.fail(fatalError)
+    if (this.state === 'fenced' || this.state === 'stale' || this.state === 'fatal') {
+      yield* this.releaseLost()
+      if (this.state === 'fatal') return Infinity
       this.join()
     }
     this.heartbeat.wake()
@@ -167,19 +160,18 @@ export class ConsumerMember implements GroupMembership {
     this.heartbeat.close()
   }
 
-  /** The heartbeat just sent included all news. */
+  /** The heartbeat just sent included the acknowledgement, if one was due. */
   heartbeatSent(): void {
-    this.hasNewSubscription = false
-    if (this.state === 'acknowledging') this.state = this.target.key === this.owned.key ? 'stable' : 'reconciling'
+    if (this.state === 'acknowledging') this.compareWithTarget()
   }
 
   heartbeatSucceeded({ memberEpoch, assignment }: ConsumerGroupHeartbeatResponse): void {
     if (!this.heartbeats) return
     this.memberEpoch = memberEpoch
-    if (assignment !== null) this.target = idAssignment(assignment.topicPartitions)
+    this.lastEpoch = memberEpoch
+    if (assignment !== null) this.target = nextAssignment(this.target, assignment.topicPartitions)
     // The acknowledgement is still to be sent; `heartbeatSent` then decides the next state.
-    if (this.state === 'acknowledging') return
-    this.state = this.target.key === this.owned.key ? 'stable' : 'reconciling'
+    if (this.state !== 'acknowledging') this.compareWithTarget()
   }
 
   becomeFenced(): void {
@@ -202,6 +194,46 @@ export class ConsumerMember implements GroupMembership {
     this.memberEpoch = 0
     this.joins++
     this.endReconciliation()
+    // A poll that is under way must not return records of lost partitions (KAFKA-20321).
+    const { assignment } = this.context
+    assignment.markPendingRevocation(assignment.partitions)
+  }
+
+  private *releaseLost(): Task<void> {
+    const { assignment } = this.context
+    const lost = assignment.partitions
+    if (lost.length > 0) yield* this.notifyListener('lost', lost)
+    this.owned = NO_ASSIGNMENT
+    this.target = NO_ASSIGNMENT
+    this.names.retain([])
+    assignment.replace([])
+  }
+
+  private compareWithTarget(): void {
+    this.state = isSameAssignment(this.target, this.owned) ? 'stable' : 'reconciling'
+    if (this.state === 'reconciling') this.beginReconciliation(false)
+  }
+
+  /**
+   * Chooses the assignment to reconcile (AbstractMembershipManager#maybeReconcile). If it changes no partition, it is
+   * acknowledged at once. Outside a poll the application may be working on records, so a reconciliation begins there
+   * only if it neither commits nor revokes.
+   */
+  private beginReconciliation(isInPoll: boolean): void {
+    if (this.begun !== undefined) return
+    const { assignment, autoCommit } = this.context
+    const resolved = this.names.resolve(this.target)
+    if (isSameAssignment(resolved, this.owned)) return
+    if (this.owned !== NO_ASSIGNMENT && resolved.key === this.owned.key) return this.acknowledge(resolved)
+    if (isInPoll || (!autoCommit.isEnabled && without(assignment.partitions, resolved.partitions).length === 0))
+      this.begun = resolved
+  }
+
+  private acknowledge(reconciled: LocalAssignment): void {
+    this.endReconciliation()
+    this.owned = reconciled
+    this.state = 'acknowledging'
+    this.heartbeat.wake()
   }
 
   private endReconciliation(): void {
@@ -216,21 +248,12 @@ export class ConsumerMember implements GroupMembership {
   }
 
   private *reconcile(): Task<Micros> {
-    const { assignment, env, metadata } = this.context
-    const { joins } = this
-    const target = (this.begun ??= this.target)
+    const { assignment, env } = this.context
+    this.beginReconciliation(true)
+    const { joins, begun } = this
+    if (begun === undefined) return Infinity
     if (env.now() < this.retryAt) return this.retryAt
-    const named: TopicPartition[] = []
-    for (const { topicId, partitions } of target.topics) {
-      const topic = metadata.topicName(topicId)
-      if (topic === undefined) {
-        this.begun = undefined
-        metadata.requestUpdate()
-        return Infinity
-      }
-      for (const partition of partitions) named.push({ topic, partition })
-    }
-    const assigned = sortedPartitions(named)
+    const assigned = begun.partitions
     const before = assignment.partitions
     const revoked = without(before, assigned)
     assignment.markPendingRevocation(revoked)
@@ -240,40 +263,34 @@ export class ConsumerMember implements GroupMembership {
     // The member was fenced or left while the listener ran.
     if (this.state !== 'reconciling' || this.joins !== joins) return env.now()
     assignment.replace(assigned)
+    this.names.retain(assigned)
     this.context.autoCommit.restart()
     this.observe('assigned', assigned)
     yield* completeCallback(this.wanted.listener.onPartitionsAssigned?.(without(assigned, before)))
     if (this.state !== 'reconciling' || this.joins !== joins) return env.now()
-    this.endReconciliation()
-    this.owned = target
-    this.state = 'acknowledging'
-    this.heartbeat.wake()
+    this.acknowledge(begun)
     return Infinity
   }
 
   /**
-   * Commits the positions before partitions are revoked. A failed commit is repeated if its error is retriable, or if
-   * the member epoch has changed since it was sent. Returns undefined when committed or given up, otherwise when to
-   * call this method again.
+   * Commits the positions before partitions are revoked. A failed commit is repeated if `isWorthRepeating`. Returns
+   * undefined when committed or given up, otherwise when to call this method again.
    */
   private commitOwned(): Micros | undefined {
-    const { autoCommit, config, env } = this.context
+    const { assignment, autoCommit, commits, config, env } = this.context
     if (!autoCommit.isEnabled || this.memberEpoch <= 0) return undefined
     this.reconcileUntil ??= env.now() + msToUs(config.maxPollIntervalMs)
     if (this.commitBefore === undefined) {
-      const commit: { outcome: CommitOutcome | undefined; readonly epoch: number } = {
-        outcome: undefined,
-        epoch: this.memberEpoch,
-      }
+      const commit: { outcome?: CommitOutcome } = {}
       this.commitBefore = commit
-      autoCommit.begin(outcome => {
+      commits.commitAsync(assignment.allConsumed(), outcome => {
         commit.outcome = outcome
       })
     }
     if (env.now() >= this.reconcileUntil) return undefined
-    const { outcome, epoch } = this.commitBefore
+    const { outcome } = this.commitBefore
     if (outcome === undefined) return this.reconcileUntil
-    if (outcome.ok || (!outcome.isRetriable && epoch === this.memberEpoch)) return undefined
+    if (!isWorthRepeating(outcome)) return undefined
     this.commitBefore = undefined
     this.retryAt = env.now() + msToUs(config.retryBackoffMs)
     return this.retryAt
@@ -305,12 +322,11 @@ export class ConsumerMember implements GroupMembership {
   }
 }
 
-function idAssignment(
-  topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[],
-): IdAssignment {
-  const sorted = topics
-    .filter(({ partitions }) => partitions.length > 0)
-    .map(({ topicId, partitions }) => ({ topicId, partitions: [...partitions].sort((a, b) => a - b) }))
-    .sort((a, b) => (a.topicId < b.topicId ? -1 : 1))
-  return { topics: sorted, key: sorted.map(({ topicId, partitions }) => `${topicId}:${partitions.join('.')}`).join() }
+/**
+ * After STALE_MEMBER_EPOCH a heartbeat will bring the new epoch. A deleted topic would hold up the rebalance
+ * (CommitRequestManager#autoCommitSyncBeforeRebalanceWithRetries).
+ */
+function isWorthRepeating(outcome: CommitOutcome): boolean {
+  if (outcome.ok || outcome.error === 'UNKNOWN_TOPIC_OR_PARTITION') return false
+  return outcome.isRetriable || outcome.error === 'STALE_MEMBER_EPOCH'
 }

@@ -50,6 +50,7 @@ export class GroupConsumer {
         ? new ConsumerMember(this.context)
         : new ClassicMember(this.context)
     this.membership.subscribe(subscription)
+    this.context.assignment.restrictTo(subscription.pattern === undefined ? subscription.topics : undefined)
   }
 
   *unsubscribe(deadline: Micros): Task<void> {
@@ -58,6 +59,7 @@ export class GroupConsumer {
     yield* membership.leave('unsubscribed from all topics', deadline)
     membership.close()
     this.membership = undefined
+    this.context.assignment.restrictTo(undefined)
   }
 
   /** The group's part of one poll iteration. Returns when to call it again at the latest. */

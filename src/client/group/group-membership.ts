@@ -5,7 +5,7 @@ import type { GroupMetadata } from './group-metadata.ts'
 import type { Subscription } from './subscription.ts'
 
 export interface GroupMembership {
-  /** Identity for offsets in transactions; under the classic protocol, the identity at the last assignment. */
+  /** Identity for offsets in transactions; that of the last assignment (classic) or member epoch (KIP-848). */
   readonly groupMetadata: GroupMetadata
   /** The identity for a commit now, or the error that prevents it. */
   commitIdentity(): GroupMetadata | { readonly error: string }

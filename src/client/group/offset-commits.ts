@@ -1,11 +1,12 @@
 /**
  * Commits of a consumer (ConsumerCoordinator#sendOffsetCommitRequest, CommitRequestManager): commitAsync tries once,
- * commitSync retries. Requests use topic ids when all are known (KIP-848's OffsetCommit 10).
+ * commitSync retries. The KIP-848 consumer uses topic ids when all are known (OffsetCommit 10), the classic one names.
  *
  * Unlike Kafka, a commit that waits for the coordinator keeps waiting when a lookup fails.
  */
 import type { Micros } from '../../base/time.ts'
 import type { Task } from '../../base/task.ts'
+import type { ConsumerConfig } from '../../config/client.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
@@ -39,11 +40,24 @@ export function noMember(groupId: string): GroupMetadata {
   return { groupId, generationId: -1, memberId: '', groupInstanceId: null }
 }
 
-/** Newest version of the request with topic names; later versions have topic ids only. */
+/** Newest version of OffsetCommit and OffsetFetch with topic names; later versions have topic ids only. */
 const NAMES_VERSION = 9
+
+/**
+ * Chooses between topic names and ids for OffsetCommit and OffsetFetch. The classic consumer always uses names, so its
+ * offsets of a deleted topic may count for a new topic of that name.
+ */
+export function offsetsVersion(
+  { groupProtocol }: ConsumerConfig,
+  topics: readonly { readonly topicId: string }[],
+): { readonly version: number } | undefined {
+  const usesNames = groupProtocol === 'classic' || topics.some(({ topicId }) => topicId === ZERO_UUID)
+  return usesNames ? { version: NAMES_VERSION } : undefined
+}
 
 export class OffsetCommits {
   private readonly env: Env
+  private readonly config: ConsumerConfig
   private readonly coordinator: GroupCoordinator
   private readonly metadata: ClusterMetadata
   private readonly client: PollingClient
@@ -63,6 +77,7 @@ export class OffsetCommits {
     membership: () => GroupMembership | undefined,
   ) {
     this.env = env
+    this.config = config
     this.coordinator = coordinator
     this.metadata = metadata
     this.client = client
@@ -113,7 +128,10 @@ export class OffsetCommits {
       }
       if (outcome.ok) return outcome
       if (!outcome.definite) mayHaveHappened = true
-      if (!outcome.isRetriable) return { ...outcome, definite: !mayHaveHappened }
+      if (!outcome.isRetriable) {
+        const error = outcome.error === 'STALE_MEMBER_EPOCH' ? 'COMMIT_FAILED' : outcome.error
+        return { ...outcome, error, definite: !mayHaveHappened }
+      }
       const delay = Math.min(this.backoff.delay(failures, 'sync'), deadline - this.env.now())
       if (delay <= 0) return { ...outcome, error: 'TIMEOUT', definite: !mayHaveHappened }
       yield* this.env.sleep(delay).wait()
@@ -133,7 +151,6 @@ export class OffsetCommits {
     })).map(([name, partitions]) => ({ name, topicId: this.metadata.topicId(name), partitions }))
     const { groupId, generationId, memberId, groupInstanceId } = sender
     const request = { groupId, generationIdOrMemberEpoch: generationId, memberId, groupInstanceId, topics }
-    const options = topics.some(({ topicId }) => topicId === ZERO_UUID) ? { version: NAMES_VERSION } : undefined
     this.inFlight++
     this.client.sendToCoordinator(
       node,
@@ -143,7 +160,7 @@ export class OffsetCommits {
         this.inFlight--
         onDone(this.outcomeOf(node, membership, sender, offsets, result))
       },
-      options,
+      offsetsVersion(this.config, topics),
     )
   }
 

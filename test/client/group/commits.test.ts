@@ -167,3 +167,18 @@ describe('a consumer that assigns itself', () => {
     expect(() => bench.consumer.groupMetadata()).toThrow('needs a consumer with a group.id')
   })
 })
+
+it.each([
+  ['classic', 9],
+  ['consumer', 10],
+] as const)(
+  'the %s consumer commits and fetches offsets with version %i (topic ids from 10)',
+  (groupProtocol, used) => {
+    const bench = new GroupBench({ groupProtocol })
+    bench.target = [0, 1]
+    bench.join()
+    bench.env.await(bench.consumer.commitSync())
+    const requests = [...bench.of(ApiKey.OffsetFetch), ...bench.of(ApiKey.OffsetCommit)]
+    expect(requests.map(({ version }) => version)).toEqual([used, used])
+  },
+)

@@ -156,3 +156,139 @@ it('reports what makes membership impossible, and stops', () => {
   bench.env.run(10_000)
   expect(bench.seen).toHaveLength(before)
 })
+
+it.each([true, false])(
+  'acknowledges an assignment that returns while it is busy (auto-commit %s)',
+  enableAutoCommit => {
+    const bench = joined({ enableAutoCommit })
+    bench.target = [1]
+    bench.env.run(1_000)
+    bench.target = [0, 1]
+    bench.env.run(1_000)
+    expect(beats(bench)).toEqual(['1', '2', '3 owns 0,1'])
+    bench.polls(2)
+    expect(bench.told).toEqual([])
+  },
+)
+
+it('finishes a revocation that is withdrawn meanwhile, and then takes the partition back', () => {
+  const bench = joined({ enableAutoCommit: true })
+  bench.target = [1]
+  bench.held.add(ApiKey.OffsetCommit)
+  bench.polls(10)
+  bench.target = [0, 1]
+  bench.polls(10)
+  bench.release()
+  bench.logEnd = 11
+  expect(bench.polls(6)).toContain('0:10')
+  expect(bench.told).toEqual(['revoked orders-0', 'assigned', 'assigned orders-0'])
+  expect(beats(bench).slice(-2)).toEqual(['3 owns 1', '3 owns 0,1'])
+})
+
+it('tells its listener of a first assignment that is empty', () => {
+  const bench = start()
+  bench.target = []
+  bench.consumer.subscribe(['orders'], bench.listener)
+  bench.polls(3)
+  expect(bench.told).toEqual(['assigned'])
+})
+
+it('takes over the topics whose names it knows, and acknowledges them once', () => {
+  const bench = start()
+  bench.target = [0]
+  bench.unnamed = [{ topicId: 'AAAAAAAAAAAAAAAAAAAAZw', partitions: [7] }]
+  bench.consumer.subscribe(['orders', 'payments'], bench.listener)
+  expect(bench.polls(6)).toHaveLength(10)
+  expect(beats(bench)).toEqual(['0 wants orders,payments owns', '1 owns 0'])
+})
+
+it('returns no records of a topic that it no longer subscribes to, though it is still assigned', () => {
+  const bench = joined()
+  bench.consumer.subscribe(['payments'], bench.listener)
+  bench.logEnd = 11
+  expect(bench.polls(3)).toEqual([])
+  expect(bench.consumer.assignment).toHaveLength(2)
+  bench.consumer.subscribe(['orders'], bench.listener)
+  expect(bench.polls(3)).toEqual(['0:10', '1:10'])
+})
+
+it('gives up when its group.instance.id is not released, and loses its partitions', () => {
+  const bench = joined({ groupInstanceId: 'i-1' })
+  bench.fail(ApiKey.ConsumerGroupHeartbeat, ErrorCode.UNRELEASED_INSTANCE_ID)
+  bench.env.run(1_000)
+  bench.logEnd = 11
+  expect(bench.poll().error).toBe('UNRELEASED_INSTANCE_ID')
+  expect(bench.polls(20)).toEqual([])
+  expect(bench.told).toEqual(['lost orders-0 orders-1'])
+  expect(beats(bench)).toEqual(['1'])
+})
+
+it('returns no records of partitions that it lost during a callback', () => {
+  const bench = joined({ maxPollRecords: 1 })
+  bench.listener.onPartitionsRevoked = function* () {
+    bench.fail(ApiKey.ConsumerGroupHeartbeat, ErrorCode.FENCED_MEMBER_EPOCH)
+    yield* bench.env.sleep(1_500_000).wait()
+  }
+  bench.target = [1]
+  bench.env.run(1_100)
+  expect(bench.polls(2)).toEqual([])
+  expect(bench.told).toEqual(['lost orders-0 orders-1'])
+})
+
+it('keeps its last epoch for transactions after it has left', () => {
+  const bench = joined({ maxPollIntervalMs: 2_000 })
+  bench.env.run(2_500)
+  expect(beats(bench).at(-1)).toBe('-1')
+  expect(bench.consumer.groupMetadata().generationId).toBe(1)
+})
+
+it.each([
+  ['STALE_MEMBER_EPOCH', 2],
+  ['UNKNOWN_TOPIC_ID', 2],
+  ['UNKNOWN_TOPIC_OR_PARTITION', 1],
+  ['UNKNOWN_MEMBER_ID', 1],
+] as const)('after %s, has sent the commit before a revocation %i times', (error, times) => {
+  const bench = joined({ enableAutoCommit: true })
+  let commits = 0
+  bench.listener.onPartitionsRevoked = () => void (commits = bench.of(ApiKey.OffsetCommit).length)
+  bench.target = [1]
+  bench.fail(ApiKey.OffsetCommit, ErrorCode[error])
+  bench.polls(14)
+  expect(commits).toBe(times)
+})
+
+it('asks for committed offsets again after STALE_MEMBER_EPOCH', () => {
+  const bench = start()
+  bench.target = [0]
+  bench.committed.set('orders-0', 9)
+  bench.fail(ApiKey.OffsetFetch, ErrorCode.STALE_MEMBER_EPOCH, ErrorCode.NONE, ErrorCode.STALE_MEMBER_EPOCH)
+  bench.consumer.subscribe(['orders'])
+  const polls = Array.from({ length: 5 }, () => bench.poll())
+  expect(polls.flatMap(({ error, records }) => error ?? records.map(({ offset }) => offset))).toEqual([9])
+  const committed = bench.env.await(bench.consumer.committed([{ topic: 'orders', partition: 0 }]))
+  expect(committed.get('orders-0')?.offset).toBe(9)
+})
+
+it('asks for the offsets of an unknown topic until its deadline, and then takes it to have none', () => {
+  const bench = start({ defaultApiTimeoutMs: 1_000 })
+  bench.target = [0]
+  bench.fail(ApiKey.OffsetFetch, ...Array.from({ length: 50 }, () => ErrorCode.UNKNOWN_TOPIC_ID))
+  bench.consumer.subscribe(['orders'])
+  expect(bench.polls(4)).toEqual([])
+  expect(bench.polls(10)).toHaveLength(10)
+  const committed = bench.env.await(bench.consumer.committed([{ topic: 'orders', partition: 0 }]))
+  expect([...committed]).toEqual([['orders-0', null]])
+})
+
+it('looks for no position of a partition that is being revoked', () => {
+  const bench = start({ enableAutoCommit: true, autoOffsetReset: 'none' })
+  bench.target = [0, 1]
+  bench.committed.set('orders-1', 10)
+  bench.join()
+  expect(bench.poll().error).toBe('NO_OFFSET_FOR_PARTITION')
+  bench.target = [1]
+  bench.held.add(ApiKey.OffsetCommit)
+  bench.env.run(1_100)
+  expect(bench.poll().error).toBeUndefined()
+  expect(bench.consumer.assignment).toHaveLength(2)
+})

@@ -43,6 +43,8 @@ export class GroupBench {
   assigned: TopicPartition[] | undefined = undefined
   /** KIP-848: the assignment in the next heartbeat responses; undefined: unchanged. */
   target: number[] | undefined = undefined
+  /** KIP-848: further topics in each assignment, which the metadata does not have. */
+  unnamed: { topicId: string; partitions: number[] }[] = []
   /** The last assignment that the consumer made as group leader. */
   shares = new Map<string, string[]>()
   listener: RebalanceListener
@@ -199,7 +201,9 @@ export class GroupBench {
     if (apiKey === ApiKey.ConsumerGroupHeartbeat) {
       if (this.target !== undefined && errorCode === ErrorCode.NONE && body.memberEpoch >= 0) this.generation++
       const assignment =
-        this.target === undefined ? null : { topicPartitions: [{ topicId: TOPIC_ID, partitions: this.target }] }
+        this.target === undefined
+          ? null
+          : { topicPartitions: [{ topicId: TOPIC_ID, partitions: this.target }, ...this.unnamed] }
       if (body.memberEpoch >= 0) this.target = undefined
       return request.respond({
         errorCode,
@@ -209,7 +213,7 @@ export class GroupBench {
         assignment: errorCode === ErrorCode.NONE ? assignment : null,
       })
     }
-    const topic = { name: '', topicId: TOPIC_ID }
+    const topic = { name: 'orders', topicId: TOPIC_ID }
     if (apiKey === ApiKey.OffsetFetch) {
       const partitions = body.groups[0].topics[0].partitionIndexes.map((partitionIndex: number) => ({
         partitionIndex,
