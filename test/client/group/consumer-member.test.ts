@@ -264,7 +264,9 @@ it('asks for committed offsets again after STALE_MEMBER_EPOCH', () => {
   bench.fail(ApiKey.OffsetFetch, ErrorCode.STALE_MEMBER_EPOCH, ErrorCode.NONE, ErrorCode.STALE_MEMBER_EPOCH)
   bench.consumer.subscribe(['orders'])
   const polls = Array.from({ length: 5 }, () => bench.poll())
-  expect(polls.flatMap(({ error, records }) => error ?? records.map(({ offset }) => offset))).toEqual([9])
+  expect(polls.flatMap<string | number>(({ error, records }) => error ?? records.map(({ offset }) => offset))).toEqual([
+    9,
+  ])
   const committed = bench.env.await(bench.consumer.committed([{ topic: 'orders', partition: 0 }]))
   expect(committed.get('orders-0')?.offset).toBe(9)
 })
