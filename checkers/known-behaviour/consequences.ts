@@ -96,6 +96,9 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   ]),
   'unrecorded-join': new Set(['fenced-living-member']),
   'static-member-reverted': new Set(['fenced-living-member']),
+  // No checker judges which assignor a group uses, or whom a full group admits.
+  'KAFKA-20434': new Set(),
+  'KAFKA-20601': new Set(),
   'late-join-fences': new Set(['fenced-living-member']),
   'late-commit-wins': new Set(['commit-regression', 'duplicate-output', 'missing-output']),
   'abort-index-hides-next': new Set([

@@ -125,6 +125,20 @@ const mends = [
     link: 'https://github.com/apache/kafka/blob/4.3/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupMetadataManager.java',
   },
   {
+    id: 'KAFKA-20434',
+    mechanism:
+      'Static members of a KIP-848 group restart with another group.remote.assignor. The coordinator computes no new ' +
+      'assignment, so that of the old assignor stays until members, subscriptions or topics change.',
+    link: 'https://issues.apache.org/jira/browse/KAFKA-20434',
+  },
+  {
+    id: 'KAFKA-20601',
+    mechanism:
+      'A KIP-848 group that has reached group.consumer.max.size refuses a static member that restarts, although the ' +
+      'member would only replace its former self. Its partitions have no reader until the old session expires.',
+    link: 'https://issues.apache.org/jira/browse/KAFKA-20601',
+  },
+  {
     id: 'late-join-fences',
     mechanism:
       'A static member that joins without a member id replaces the current member with the same group.instance.id. ' +

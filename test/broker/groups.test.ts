@@ -2,11 +2,12 @@
  * Tests groups in a whole cluster with raw requests: members join and crash, coordinators crash, and outdated members
  * are fenced.
  */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { partitionForId } from '../../src/base/java-hash.ts'
 import type { Task } from '../../src/base/task.ts'
 import { msToUs } from '../../src/base/time.ts'
 import { brokersOf } from '../../src/config/cluster.ts'
+import { OffsetStore } from '../../src/coordinator/group/offsets/offset-store.ts'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../src/protocol/errors.ts'
 import type {
@@ -490,6 +491,20 @@ test('a commit that too few replicas have is not acknowledged, and counts once t
     }
   })
   expect(offset).toBe(2)
+})
+
+test('an offset that is committed by name is stored with the id of its topic', () => {
+  const put = vi.spyOn(OffsetStore.prototype, 'put')
+  const world = new World({ server: SERVER })
+  const { topicId } = world.client(function* (client) {
+    yield* setUp(client)
+    const body = { groupId: 'g', topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 4 }] }] }
+    const codeOf = ({ topics }: OffsetCommitResponse) => topics[0]?.partitions[0]?.errorCode
+    yield* ask<OffsetCommitResponse>(client, ApiKey.OffsetCommit, body, codeOf, 9)
+    return yield* client.leaderOf('orders')
+  })
+  expect(put.mock.lastCall?.[3]).toMatchObject({ offset: 4, topicId })
+  put.mockRestore()
 })
 
 test('the same requests do the same things twice', () => {

@@ -2,7 +2,7 @@
  * Tests the runtime of coordinators: decisions use all appended records, reads see only committed records, and requests
  * that wait fail when the broker loses leadership.
  */
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import type { Future } from '../../src/base/task.ts'
 import type { DefectId } from '../../src/config/defects.ts'
 import { GROUP_TOPIC } from '../../src/coordinator/internal-topics.ts'
@@ -245,6 +245,28 @@ describe('leadership', () => {
     expect(outcome(write('g', 3))).toBe('waiting')
     env.run(1)
     expect(runtime.read(0, shard => shard.committed().byGroup.get('g'))).toBe(3)
+  })
+
+  test('a partition that failed to load answers NOT_COORDINATOR until the next election', () => {
+    const { env, logs, runtime, write } = setUp()
+    runtime.onElection(0, 1)
+    env.run(1)
+    write('g', 1)
+    env.run(1)
+    const leading = logs.leading.bind(logs)
+    const unreadable = vi.spyOn(logs, 'leading').mockImplementation((topic, partition) => ({
+      ...leading(topic, partition)!,
+      read: () => {
+        throw new ApiError(ErrorCode.KAFKA_STORAGE_ERROR)
+      },
+    }))
+    runtime.onElection(0, logs.lead(0))
+    env.run(1)
+    expect(outcome(write('g', 2))).toBe('NOT_COORDINATOR')
+    unreadable.mockRestore()
+    runtime.onElection(0, logs.lead(0))
+    env.run(1)
+    expect(runtime.read(0, shard => shard.state.byGroup.get('g'))).toBe(1)
   })
 
   test('news of an older epoch is no news', () => {

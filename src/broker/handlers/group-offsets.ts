@@ -58,7 +58,12 @@ interface Divided<T> {
 
 export function* handleOffsetCommit(context: BrokerContext, request: RpcRequest): Task<void> {
   const body = request.body as OffsetCommitRequest
-  const { existing, rejected } = divide(context, body.topics, request.apiVersion)
+  // The offset is stored with the id that the name has now, even if the client read an earlier topic of this name.
+  const topics =
+    request.apiVersion >= TOPIC_IDS_VERSION
+      ? body.topics
+      : body.topics.map(topic => ({ ...topic, topicId: context.image.topicIds.get(topic.name) ?? ZERO_UUID }))
+  const { existing, rejected } = divide(context, topics, request.apiVersion)
   if (existing.length === 0 && body.topics.length > 0) return request.respond({ topics: rejected })
   const written = context.groups.write(body.groupId, 'commit-offset', scope =>
     commitOffsets(scope, senderOf(request), { ...body, topics: existing }),
@@ -267,13 +272,7 @@ function fetchGroup(
               fetchOffsets(scope.shard.committed(), { ...group, topics }, false),
             )
           : yield* stable.wait()
-      const named = isById
-        ? response.topics.map(topic => ({
-            ...topic,
-            topicId:
-              topic.topicId === ZERO_UUID ? (context.image.topicIds.get(topic.name) ?? ZERO_UUID) : topic.topicId,
-          }))
-        : response.topics
+      const named = isById ? withTopicIds(context, response.topics) : response.topics
       return { ...response, topics: [...named, ...rejected] }
     } catch (error) {
       if (!(error instanceof ApiError)) throw error
@@ -286,6 +285,17 @@ function fetchGroup(
       }
     }
   }
+}
+
+/** Leaves out topics that no longer exist: the response could not name them. */
+function withTopicIds<T extends { readonly name: string; readonly topicId: string }>(
+  { image }: BrokerContext,
+  topics: readonly T[],
+): T[] {
+  return topics.flatMap(topic => {
+    const topicId = topic.topicId === ZERO_UUID ? image.topicIds.get(topic.name) : topic.topicId
+    return topicId === undefined ? [] : [{ ...topic, topicId }]
+  })
 }
 
 /**

@@ -109,17 +109,17 @@ export class GroupCoordinator implements ElectedCoordinator {
 
   onMetadata(image: MetadataImage, delta: MetadataDelta): void {
     this.runtime.onMetadata(image, delta)
-    const deleted = new Set([...delta.deletedTopics.values()].map(({ name }) => name))
-    const changed = new Set(deleted)
+    const deleted = [...delta.deletedTopics].map(([id, { name }]) => ({ id, name }))
+    const changed = new Set(deleted.map(({ name }) => name))
     for (const topicId of delta.changedTopics.keys()) changed.add(image.topics.get(topicId)!.name)
     if (changed.size > 0 || delta.changedBrokers.size > 0) this.topicHashes.clear()
     if (changed.size === 0) return
     const hasNew = delta.createdTopics.size > 0
     for (const scope of this.scopes.values()) {
       if (hasNew) scope.newestTopicOffset = image.offset
-      requestRefreshes(scope, changed, hasNew || deleted.size > 0)
+      requestRefreshes(scope, changed)
     }
-    if (deleted.size === 0) return
+    if (deleted.length === 0) return
     for (const { partition } of this.runtime.activeShards()) {
       const forgotten = this.runtime.write(partition, 'forget-topics', shard => ({
         records: forgetTopics(this.scope(shard), deleted),
@@ -351,15 +351,11 @@ export function errorCodeOf(future: Future<unknown>): number {
   }
 }
 
-/**
- * Makes groups that subscribe to a changed topic check the metadata. `namesChanged`: topics were created or deleted, so
- * patterns may match other topics.
- */
-function requestRefreshes(scope: GroupScope, changed: ReadonlySet<string>, namesChanged: boolean): void {
+/** Makes groups that subscribe to a changed topic check the metadata. */
+function requestRefreshes(scope: GroupScope, changed: ReadonlySet<string>): void {
   for (const group of scope.state.groups.values()) {
     if (group.kind === 'classic') continue
     const topics = group.subscribedTopics()
-    const usesRegex = namesChanged && group.kind === 'consumer' && group.subscriptions.with().patterns.size > 0
-    if (usesRegex || [...changed].some(name => topics.has(name))) scope.refreshes.request(group.groupId)
+    if ([...changed].some(name => topics.has(name))) scope.refreshes.request(group.groupId)
   }
 }

@@ -44,8 +44,8 @@ export class GroupScope {
   readonly requestOrder: RequestOrder
   readonly classic: ClassicGroups
   readonly refreshes = new MetadataRefreshes()
-  /** Metadata offset at which a topic was last created; -1: none was since this shard was loaded. */
-  newestTopicOffset = -1
+  /** Metadata offset at which a topic was last created, or at which this shard was loaded: it missed earlier ones. */
+  newestTopicOffset: number
   /** The shard was loaded with existing records, and no offset has been committed since. Only to count such cases. */
   isInherited = false
   /** Keys of the share-partitions that the share coordinator is still initializing. */
@@ -64,6 +64,7 @@ export class GroupScope {
     this.settings = isComplete(settings) ? settings : { ...GROUP_DEFAULTS, ...settings }
     this.share = shareSettings(settings)
     this.image = image
+    this.newestTopicOffset = image.offset
     this.topicHashes = topicHashes
     this.requestOrder = requestOrder
     this.classic = new ClassicGroups(shard.state, groupId => ({

@@ -27,9 +27,8 @@ export class CoordinatorContext<S extends CoordinatorState> {
 
   /** @throws ApiError when the partition cannot run operations now */
   checkActive(): void {
-    if (this.phase === 'unloaded') throw new ApiError(ErrorCode.NOT_COORDINATOR)
+    if (this.phase === 'unloaded' || this.phase === 'failed') throw new ApiError(ErrorCode.NOT_COORDINATOR)
     if (this.phase === 'loading') throw new ApiError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
-    if (this.phase === 'failed') throw new ApiError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
   }
 
   /**

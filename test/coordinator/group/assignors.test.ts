@@ -125,6 +125,23 @@ describe('uniform', () => {
     )
   })
 
+  test('leaves a balanced assignment as it is, whoever has the extra partition (KAFKA-18688)', () => {
+    const owning = (partitions: number[]) => assignmentOf([{ topicId: 't', partitions }])
+    const members = [member('a', ['t'], owning([0])), member('b', ['t'], owning([1, 2]))]
+    expect(plain(uniformAssignor.assign(members, new Map([['t', 3]])))).toEqual({ a: { t: [0] }, b: { t: [1, 2] } })
+  })
+
+  // The result is that of UniformHeterogeneousAssignmentBuilder in Kafka 4.3.1.
+  test('with different subscriptions balances the topic with the most partitions per subscriber first', () => {
+    const current = assignmentOf([
+      { topicId: 's', partitions: [0, 1] },
+      { topicId: 't', partitions: [0] },
+    ])
+    const members = [member('a', ['s', 't'], current), member('b', ['s', 't']), member('c', ['t'])]
+    const counts = new Map(Object.entries({ s: 3, t: 1 }))
+    expect(plain(uniformAssignor.assign(members, counts))).toEqual({ a: { s: [0] }, b: { s: [1, 2] }, c: { t: [0] } })
+  })
+
   test('drops partitions of topics that have gone and takes up those that came', () => {
     const current = assignmentOf([
       { topicId: 'gone', partitions: [0, 1] },

@@ -24,7 +24,7 @@ import type {
   TxnOffsetCommitRequest,
 } from '../../../src/protocol/generated/types.ts'
 import { metadataRecord } from '../../../src/protocol/metadata-records.ts'
-import { uuidFromDraws } from '../../../src/protocol/uuid.ts'
+import { uuidFromDraws, ZERO_UUID } from '../../../src/protocol/uuid.ts'
 import type { JoinResponse } from '../../../src/coordinator/group/classic/messages.ts'
 import { FakeEnv } from '../../client/fake-env.ts'
 import { MemoryStateLogs } from '../memory-state-logs.ts'
@@ -170,13 +170,20 @@ export class Coordinator {
     return answer
   }
 
-  commit(offset: number, by: Partial<OffsetCommitRequest> = {}, topic = 'orders', apiVersion = 9): string {
-    const full = projectMessage<OffsetCommitRequest>('OffsetCommitRequest', 9, {
+  /** `by.topicId`: the id that the broker has found for the topic. */
+  commit(
+    offset: number,
+    { topicId: id = ZERO_UUID, ...by }: Partial<OffsetCommitRequest> & { topicId?: string } = {},
+    topic = 'orders',
+    apiVersion = 9,
+  ): string {
+    const named = projectMessage<OffsetCommitRequest>('OffsetCommitRequest', 9, {
       groupId: 'g',
       generationIdOrMemberEpoch: -1,
       ...by,
       topics: [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset: offset, committedMetadata: '' }] }],
     })
+    const full = { ...named, topics: named.topics.map(one => ({ ...one, topicId: id })) }
     const answer = this.groups.write(full.groupId, 'commit', scope =>
       commitOffsets(
         scope,
@@ -225,13 +232,20 @@ export class Coordinator {
 
   /** Returns the offset, or the name of the error. */
   fetch(
-    o: { groupId?: string; requireStable?: boolean; memberId?: string; memberEpoch?: number; topic?: string } = {},
+    o: {
+      groupId?: string
+      requireStable?: boolean
+      memberId?: string
+      memberEpoch?: number
+      topic?: string
+      topicId?: string
+    } = {},
   ): number | string {
     const group = {
       groupId: o.groupId ?? 'g',
       memberId: o.memberId ?? null,
       memberEpoch: o.memberEpoch ?? -1,
-      topics: [{ name: o.topic ?? 'orders', topicId: topicId(0), partitionIndexes: [0] }],
+      topics: [{ name: o.topic ?? 'orders', topicId: o.topicId ?? ZERO_UUID, partitionIndexes: [0] }],
     }
     try {
       const answer = this.groups.readScope('g', scope =>

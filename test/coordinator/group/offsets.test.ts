@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { deleteGroups, deleteOffsets } from '../../../src/coordinator/group/offsets/remove.ts'
 import type { MendId } from '../../../src/config/mends.ts'
 import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
-import { Coordinator, form, joinNew, settled } from './group-fixture.ts'
+import { Coordinator, form, joinNew, settled, topicId } from './group-fixture.ts'
 
 function setUp(o: ConstructorParameters<typeof Coordinator>[0] = {}): Coordinator {
   const coordinator = new Coordinator(o)
@@ -234,6 +234,14 @@ describe('offsets go', () => {
     expect([coordinator.fetch(), coordinator.fetch({ topic: 'other' })]).toEqual([-1, 2])
   })
 
+  test('when their topic is deleted, but not when an earlier one of the same name is', () => {
+    const coordinator = setUp()
+    coordinator.commit(1, { topicId: topicId(99) })
+    coordinator.commit(2, { groupId: 'h', topicId: coordinator.topic('orders', 1) })
+    coordinator.deleteTopic('orders')
+    expect([coordinator.fetch(), coordinator.fetch({ groupId: 'h' })]).toEqual([1, -1])
+  })
+
   test('when they or their group are deleted, unless it has members', () => {
     const coordinator = setUp()
     coordinator.commit(1)
@@ -256,4 +264,14 @@ describe('offsets go', () => {
     form(coordinator, 1)
     expect(deleted()).toEqual(['NON_EMPTY_GROUP', 'GROUP_ID_NOT_FOUND'])
   })
+})
+
+test('an offset of another topic id counts as none, if commit and request both have an id (KAFKA-19154)', () => {
+  const coordinator = setUp()
+  const fetched = () => [{ topicId: topicId(1) }, { topicId: topicId(2) }, {}].map(o => coordinator.fetch(o))
+  coordinator.commit(5, { topicId: topicId(1) })
+  expect(fetched()).toEqual([5, -1, 5])
+  coordinator.txnCommit(6, 7)
+  coordinator.endTransaction(7, true)
+  expect(fetched()).toEqual([6, 6, 6])
 })

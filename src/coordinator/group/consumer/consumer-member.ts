@@ -117,10 +117,13 @@ export function sameMetadata(a: ConsumerMember, b: ConsumerMember): boolean {
     a.rebalanceTimeoutMs === b.rebalanceTimeoutMs &&
     a.clientId === b.clientId &&
     a.clientHost === b.clientHost &&
-    a.subscribedTopicRegex === b.subscribedTopicRegex &&
     a.serverAssignor === b.serverAssignor &&
-    sameNames(a.subscribedTopicNames, b.subscribedTopicNames)
+    sameSubscription(a, b)
   )
+}
+
+export function sameSubscription(a: ConsumerMember, b: ConsumerMember): boolean {
+  return a.subscribedTopicRegex === b.subscribedTopicRegex && sameNames(a.subscribedTopicNames, b.subscribedTopicNames)
 }
 
 export function sameCurrentAssignment(a: ConsumerMember, b: ConsumerMember): boolean {

@@ -24,11 +24,11 @@ import { assignmentOfOwned, sameAssignment, topicPartitionsOf } from './assignme
 import { ConsumerGroup, withResolved } from './consumer-group.ts'
 import type { ResolvedRegex } from './consumer-group.ts'
 import {
-  isReconciledTo,
   newMember,
   sameCurrentAssignment,
   sameMetadata,
   sameNames,
+  sameSubscription,
   sortedNames,
   STATIC_LEAVE_EPOCH,
 } from './consumer-member.ts'
@@ -40,18 +40,18 @@ import {
   memberTombstones,
   targetRecord,
 } from './consumer-records.ts'
-import { reconcile } from './current-assignment.ts'
+import { leftTemporarily, reconcile } from './current-assignment.ts'
 import type { Target } from './current-assignment.ts'
 import { observeAssignment, observeMember } from './observe-member.ts'
-import { hasStaleRegex, resolveRegexes } from './regular-expressions.ts'
+import { isResolutionDue, resolveRegexes } from './regular-expressions.ts'
 import { cancelRevocation, removeMember, scheduleRevocation, scheduleSession } from './sessions.ts'
-import { computeTarget } from './target-assignment.ts'
+import { changesAssignor, computeTarget } from './target-assignment.ts'
 import { isLeaving, validateHeartbeat, validateMemberEpoch } from './validate-heartbeat.ts'
 
 export type HeartbeatResponse = Partial<ConsumerGroupHeartbeatResponse>
 
 /** How often a group checks the metadata when no topic change triggers it. */
-const METADATA_REFRESH_INTERVAL_MS = 300_000
+const METADATA_REFRESH_INTERVAL_MS = 2_147_483_647
 
 /**
  * @throws ApiError GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, FENCED_INSTANCE_ID,
@@ -68,8 +68,7 @@ export function consumerGroupHeartbeat(
   const isJoining = request.memberEpoch === 0
   const group = groupFor(scope, request.groupId, isJoining, records)
   const { groupId } = group
-  if (group.members.size >= scope.settings.groupConsumerMaxSize && !group.members.has(request.memberId))
-    throw new ApiError(ErrorCode.GROUP_MAX_SIZE_REACHED)
+  if (!hasRoomFor(scope, group, request)) throw new ApiError(ErrorCode.GROUP_MAX_SIZE_REACHED)
   const memberId = request.memberId === '' ? scope.drawMemberId() : request.memberId
   const { member, former } = memberFor(scope, group, { ...request, memberId }, records)
   const wanted = withRequest(member, sender, request)
@@ -79,11 +78,13 @@ export function consumerGroupHeartbeat(
   const { groupEpoch, regexes } = nextGroupEpoch(scope, group, { member, wanted, former }, records)
   const target = nextTarget(scope, group, { wanted, former, groupEpoch, regexes }, records)
 
-  // -1: the partition has no owner.
-  const isFree = (topicId: string, partition: number): boolean => group.partitionEpoch(topicId, partition) === -1
-  const reconciled = isReconciledTo(wanted, target.epoch)
-    ? wanted
-    : reconcile(wanted, target, request.topicPartitions, isFree)
+  const reconciled = reconcile(wanted, {
+    target,
+    owned: request.topicPartitions,
+    hasSubscriptionChanged: !sameSubscription(wanted, member),
+    isSubscribed: topicId => topicsOf(wanted, regexes).includes(scope.image.topics.get(topicId)?.name ?? ''),
+    isFree: (topicId, partition) => group.partitionEpoch(topicId, partition) === -1,
+  })
   if (
     !sameCurrentAssignment(reconciled, wanted) ||
     (isJoining && !group.members.has(memberId) && former === undefined)
@@ -131,6 +132,12 @@ function groupFor(scope: GroupScope, groupId: string, isJoining: boolean, record
 }
 
 type HeartbeatRequest = ConsumerGroupHeartbeatRequest
+
+/** Kafka refuses even a static member that returns under a new member id (known behaviour KAFKA-20601). */
+function hasRoomFor(scope: GroupScope, group: ConsumerGroup, { memberId, instanceId }: HeartbeatRequest): boolean {
+  if (group.members.size < scope.settings.groupConsumerMaxSize || group.members.has(memberId)) return true
+  return scope.shard.env.mends.has('KAFKA-20601') && instanceId !== null && group.staticMembers.has(instanceId)
+}
 
 /** `former`: id of the static member that this member replaces. */
 function memberFor(
@@ -222,17 +229,21 @@ function nextGroupEpoch(
   records: CoordinatorRecord[],
 ): { groupEpoch: number; regexes: ReadonlyMap<string, ResolvedRegex> } {
   const nowMs = scope.nowMs()
+  // In Kafka, another assignor takes effect only when something else changes (known behaviour KAFKA-20434).
   const hasChanged =
-    !sameNames(wanted.subscribedTopicNames, member.subscribedTopicNames) ||
-    wanted.subscribedTopicRegex !== member.subscribedTopicRegex
-  const isRefreshing = scope.refreshes.isDue(group.groupId, group.groupEpoch, nowMs) || hasStaleRegex(scope, group)
-  if (!hasChanged && !isRefreshing) return { groupEpoch: group.groupEpoch, regexes: group.regexes }
+    needsNewTarget(group, member, wanted) ||
+    (scope.shard.env.mends.has('KAFKA-20434') && changesAssignor(group, former ?? wanted.memberId, wanted))
+  const isRefreshing = scope.refreshes.isDue(group.groupId, group.groupEpoch, nowMs) || isResolutionDue(scope, group)
+  if (!hasChanged && !isRefreshing && sameSubscription(wanted, member))
+    return { groupEpoch: group.groupEpoch, regexes: group.regexes }
   const { names, patterns } = group.subscriptions.with({
     gone: group.members.get(former ?? wanted.memberId),
     come: wanted,
   })
   const resolved = resolveRegexes(scope, group, patterns)
   records.push(...resolved.records)
+  if (!hasChanged && !isRefreshing && !resolved.isFresh)
+    return { groupEpoch: group.groupEpoch, regexes: resolved.regexes }
   const hash = scope.topicHashes.of(withResolved(names, patterns, resolved.regexes))
   const isBump = hasChanged || resolved.changed || hash !== group.metadataHash
   const groupEpoch = group.groupEpoch + (isBump ? 1 : 0)
@@ -242,6 +253,17 @@ function nextGroupEpoch(
   }
   scope.refreshes.done(group.groupId, groupEpoch, nowMs + METADATA_REFRESH_INTERVAL_MS)
   return { groupEpoch, regexes: resolved.regexes }
+}
+
+/** A pattern that is not resolved yet needs none: the group epoch increases when its topics are known. */
+function needsNewTarget(group: ConsumerGroup, member: ConsumerMember, wanted: ConsumerMember): boolean {
+  const regex = wanted.subscribedTopicRegex
+  return (
+    // The first member needs an epoch above 0, even if its pattern matches nothing.
+    group.groupEpoch === 0 ||
+    !sameNames(wanted.subscribedTopicNames, member.subscribedTopicNames) ||
+    (regex !== member.subscribedTopicRegex && (regex === '' || group.regexes.has(regex)))
+  )
 }
 
 function topicsOf(member: ConsumerMember, regexes: ReadonlyMap<string, ResolvedRegex>): readonly string[] {
@@ -270,7 +292,7 @@ function nextTarget(
   // If the wall clock was set back, do not wait for it to catch up.
   const isDue = sinceMs < 0 || sinceMs >= scope.settingsOf(group.groupId).groupConsumerAssignmentIntervalMs
   if (groupEpoch <= group.assignmentEpoch || !isDue) return { epoch: group.assignmentEpoch, assignment: present }
-  // Keep the order of joining, whichever member sent the request: assignors give the first members more partitions.
+  // Keep the order of joining, whichever member sent the request: the result of an assignor depends on it.
   const members = [...group.members.values()].map(one =>
     one.memberId === wanted.memberId || one.memberId === former ? wanted : one,
   )
@@ -303,11 +325,10 @@ function leave(
   if (member.memberId !== memberId) throw new ApiError(ErrorCode.FENCED_INSTANCE_ID)
   scope.mark('consumer-group-member-left')
   const response = { errorCode: ErrorCode.NONE, memberId, memberEpoch }
-  // The member keeps its partitions until its session expires, and may return under a new member id. Partitions that it
-  // had yet to revoke are free at once (GroupMetadataManager#consumerGroupStaticMemberGroupLeave).
+  // The member keeps its partitions until its session expires, and may return under a new member id.
   if (memberEpoch === STATIC_LEAVE_EPOCH) {
     return {
-      records: [currentAssignmentRecord(groupId, { ...member, memberEpoch, pendingRevocation: new Map() })],
+      records: [currentAssignmentRecord(groupId, leftTemporarily(member))],
       response,
       onAppended: () => observeMember(scope, groupId, memberId, member),
     }

@@ -1,7 +1,8 @@
 /**
  * Topic patterns (KIP-848). A group stores the topics that each pattern matched, so that a new coordinator computes the
- * same assignment. A new pattern is resolved at once. Known patterns are resolved again after topics were created or
- * after a refresh interval, but with a minimum interval in between. A pattern that no member uses is dropped.
+ * same assignment. All patterns of a group are resolved together: when one is new, when topics were created, and after
+ * a refresh interval, but only when the last resolution is more than 10 seconds old. Until then a new pattern matches
+ * nothing. A pattern that no member uses is dropped (GroupMetadataManager#maybeUpdateRegularExpressions).
  *
  * Unlike Kafka, which resolves patterns on a background thread and uses the syntax of RE2/J, this resolves them within
  * the heartbeat and uses JavaScript's syntax.
@@ -22,47 +23,47 @@ const REFRESH_INTERVAL_MS = 600_000
 export interface ResolvedRegexes {
   readonly regexes: ReadonlyMap<string, ResolvedRegex>
   readonly records: readonly CoordinatorRecord[]
-  /** The set of topics that the group consumes may have changed. */
+  /** The patterns were resolved just now. */
+  readonly isFresh: boolean
+  /** A pattern matches other topics than before. */
   readonly changed: boolean
 }
 
-/** @throws ApiError INVALID_REGULAR_EXPRESSION */
+/**
+ * `used`: the group's patterns after the request.
+ * @throws ApiError INVALID_REGULAR_EXPRESSION
+ */
 export function resolveRegexes(scope: GroupScope, group: ConsumerGroup, used: ReadonlySet<string>): ResolvedRegexes {
-  const regexes = new Map<string, ResolvedRegex>()
-  const records: CoordinatorRecord[] = []
+  const unresolved = [...used].filter(regex => !group.regexes.has(regex))
+  // An invalid pattern is refused at once, even if it has to wait for its resolution.
+  for (const regex of unresolved) compile(regex)
+  const regexes = new Map([...group.regexes].filter(([regex]) => used.has(regex)))
+  const records = [...group.regexes.keys()]
+    .filter(regex => !used.has(regex))
+    .map(regex => regexTombstone(group.groupId, regex))
+  const isFresh = used.size > 0 && isDue(scope, group, unresolved.length > 0)
   let changed = false
-  for (const regex of used) {
-    const previous = group.regexes.get(regex)
-    if (previous !== undefined && !isStale(scope, previous)) {
-      regexes.set(regex, previous)
-      continue
-    }
-    const resolved: ResolvedRegex = {
-      topics: matching(scope, regex),
-      version: scope.image.offset,
-      timestampMs: scope.nowMs(),
-    }
+  for (const regex of isFresh ? used : []) {
+    const resolved = { topics: matching(scope, regex), version: scope.image.offset, timestampMs: scope.nowMs() }
+    if (!sameNames(regexes.get(regex)?.topics ?? [], resolved.topics)) changed = true
     regexes.set(regex, resolved)
     records.push(regexRecord(group.groupId, regex, resolved))
-    if (previous === undefined || !sameNames(previous.topics, resolved.topics)) changed = true
   }
-  for (const regex of group.regexes.keys()) {
-    if (used.has(regex)) continue
-    records.push(regexTombstone(group.groupId, regex))
-    changed = true
-  }
-  return { regexes, records, changed }
+  return { regexes, records, isFresh, changed }
 }
 
-/** Whether a pattern must be resolved again, by the rules at the start of this file. */
-export function hasStaleRegex(scope: GroupScope, group: ConsumerGroup): boolean {
-  for (const resolved of group.regexes.values()) if (isStale(scope, resolved)) return true
-  return false
+/** Whether the group's present patterns must be resolved now, by the rules at the start of this file. */
+export function isResolutionDue(scope: GroupScope, group: ConsumerGroup): boolean {
+  const { patternCount } = group.subscriptions
+  return patternCount > 0 && isDue(scope, group, patternCount !== group.regexes.size)
 }
 
-function isStale(scope: GroupScope, { version, timestampMs }: ResolvedRegex): boolean {
-  const age = scope.nowMs() - timestampMs
-  return age >= REFRESH_INTERVAL_MS || (scope.newestTopicOffset > version && age >= MIN_REFRESH_INTERVAL_MS)
+function isDue(scope: GroupScope, group: ConsumerGroup, hasUnresolved: boolean): boolean {
+  const [last] = group.regexes.values()
+  if (last === undefined) return true
+  const ageMs = scope.nowMs() - last.timestampMs
+  if (ageMs <= MIN_REFRESH_INTERVAL_MS) return false
+  return hasUnresolved || last.version < scope.newestTopicOffset || ageMs > REFRESH_INTERVAL_MS
 }
 
 function matching(scope: GroupScope, regex: string): string[] {

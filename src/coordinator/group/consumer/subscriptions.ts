@@ -16,6 +16,10 @@ export class Subscriptions {
   private readonly names = new Map<string, number>()
   private readonly patterns = new Map<string, number>()
 
+  get patternCount(): number {
+    return this.patterns.size
+  }
+
   add(member: Subscriber): void {
     this.count(member, 1)
   }

@@ -59,8 +59,17 @@ export function computeTarget(
   return { targets, records }
 }
 
+/** Whether the group prefers another assignor once `wanted` has taken the place of member `replaced`. */
+export function changesAssignor(group: ConsumerGroup, replaced: string, wanted: AssignorVote): boolean {
+  const before = [...group.members.values()]
+  const after = [...before.filter(({ memberId }) => memberId !== replaced), wanted]
+  return preferredAssignor(after) !== preferredAssignor(before)
+}
+
+type AssignorVote = Pick<TargetMember, 'serverAssignor'>
+
 /** The assignor that most members request. In a tie the first in ASSIGNORS wins. */
-function preferredAssignor(members: readonly TargetMember[]): Assignor {
+function preferredAssignor(members: readonly AssignorVote[]): Assignor {
   const votes = ASSIGNORS.map(({ name }) => members.filter(({ serverAssignor }) => serverAssignor === name).length)
   return ASSIGNORS[votes.indexOf(Math.max(...votes))]!
 }

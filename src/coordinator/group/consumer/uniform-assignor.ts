@@ -4,11 +4,11 @@
  *
  * If all members subscribe to the same topics, reduce each member to its quota, then assign the free partitions
  * (UniformHomogeneousAssignmentBuilder). Otherwise give each free partition to its least loaded subscriber, beginning
- * with the topics that have the most partitions per subscriber. Then move single partitions to less loaded subscribers
- * while that improves the balance (UniformHeterogeneousAssignmentBuilder).
+ * with the topics that have the most partitions per subscriber. Then balance topic after topic, in several rounds
+ * (UniformHeterogeneousAssignmentBuilder).
  *
- * Unlike Kafka, the second case moves one partition at a time. The result is equally balanced, but the owners may
- * differ.
+ * Unlike Kafka, where hash tables decide the order of members and topics, members are in order of joining and topics
+ * in order of their ids.
  */
 import { invariant } from '../../../base/assert.ts'
 import { assignmentOf } from './assignment.ts'
@@ -17,6 +17,9 @@ import { isHomogeneous } from './assignor.ts'
 import type { AssignedMember, Assignor } from './assignor.ts'
 
 type TopicPartition = readonly [topicId: string, partition: number]
+
+/** Kafka stops balancing unequal subscriptions after so many rounds over all topics. */
+const MAX_ROUNDS = 16
 
 export const uniformAssignor: Assignor = {
   name: 'uniform',
@@ -74,10 +77,12 @@ function homogeneous(
   const quota = Math.floor(total / members.length)
   let extras = total % members.length
   const unfilled: [own: TopicPartition[], missing: number][] = []
-  for (const { memberId } of members) {
+  for (const [index, { memberId }] of members.entries()) {
     const own = kept.get(memberId)!
     let most = quota
-    if (extras > 0) {
+    // A member gets an extra partition if it has one already, or if too few members are left to take them all. So a
+    // balanced assignment stays as it is (KAFKA-18688).
+    if (extras > 0 && (own.length > quota || members.length - index <= extras)) {
       most++
       extras--
     }
@@ -110,22 +115,44 @@ function heterogeneous(
   )
   const freeOf = new Map<string, TopicPartition[]>(topics.map(topicId => [topicId, []]))
   for (const partition of free) freeOf.get(partition[0])!.push(partition)
-  for (const topicId of topics)
-    for (const partition of freeOf.get(topicId)!) least(subscribers.get(topicId)!).push(partition)
-  // Each move takes a partition from a member that has at least two more than the receiver. The sum of the squared
-  // loads falls, so the loop ends.
-  for (let moved = true; moved;) {
-    moved = false
-    for (const own of kept.values()) {
-      for (let i = own.length - 1; i >= 0; i--) {
-        const to = least(subscribers.get(own[i]![0])!)
-        if (to === own || own.length - to.length < 2) continue
-        to.push(...own.splice(i, 1))
-        moved = true
-      }
-    }
+  for (const topicId of topics) {
+    const receivers = byLoad(subscribers.get(topicId)!)
+    for (const partition of freeOf.get(topicId)!) least(receivers).push(partition)
+  }
+  for (let round = 0, moves = 1; round < MAX_ROUNDS && moves > 0; round++) {
+    moves = 0
+    for (const topicId of topics) moves += balance(topicId, subscribers.get(topicId)!)
   }
   return kept
+}
+
+/**
+ * Moves the highest partitions of one topic from its most loaded owners to its least loaded subscribers, until their
+ * loads differ by one at most. Returns the number of moves.
+ */
+function balance(topicId: string, shares: readonly TopicPartition[][]): number {
+  const receivers = byLoad(shares)
+  const givers = [...receivers]
+  let moves = 0
+  while (givers.length > 0) {
+    const from = givers.reduce((most, share) => (share.length >= most.length ? share : most))
+    const to = least(receivers)
+    if (from.length - to.length <= 1) break
+    const [highest] = from.filter(([id]) => id === topicId).sort((a, b) => b[1] - a[1])
+    if (highest === undefined) {
+      // The last giver takes the place of this one, as in Kafka: the order decides between equal loads.
+      givers[givers.indexOf(from)] = givers.at(-1)!
+      givers.pop()
+      continue
+    }
+    to.push(...from.splice(from.indexOf(highest), 1))
+    moves++
+  }
+  return moves
+}
+
+function byLoad(shares: readonly TopicPartition[][]): TopicPartition[][] {
+  return [...shares].sort((a, b) => a.length - b.length)
 }
 
 function least(shares: readonly TopicPartition[][]): TopicPartition[] {

@@ -19,10 +19,9 @@ import type { Sender } from '../classic/messages.ts'
 import type { GroupScope } from '../group-shard.ts'
 import { validateCommit } from './validate-commit.ts'
 
-/** Versions of OffsetCommitValue: only version 1 contains an expiry time; version 4 adds the topic id. */
+/** Versions of OffsetCommitValue: only version 1 contains an expiry time; it lacks leader epoch and topic id. */
 const EXPIRING_VALUE_VERSION = 1
-const VALUE_VERSION = 3
-const TOPIC_ID_VALUE_VERSION = 4
+const VALUE_VERSION = 4
 const DEFAULT_RETENTION = -1
 
 interface Committed {
@@ -130,12 +129,7 @@ function offsetRecord(
   nowMs: number,
   retentionMs: number,
 ): CoordinatorRecord {
-  const version =
-    retentionMs !== DEFAULT_RETENTION
-      ? EXPIRING_VALUE_VERSION
-      : topicId === ZERO_UUID
-        ? VALUE_VERSION
-        : TOPIC_ID_VALUE_VERSION
+  const version = retentionMs === DEFAULT_RETENTION ? VALUE_VERSION : EXPIRING_VALUE_VERSION
   const value = {
     offset: partition.committedOffset,
     metadata: partition.committedMetadata ?? '',
@@ -148,8 +142,7 @@ function offsetRecord(
       ...value,
       ...(version === EXPIRING_VALUE_VERSION
         ? { expireTimestamp: nowMs + retentionMs }
-        : { leaderEpoch: partition.committedLeaderEpoch }),
-      ...(version === TOPIC_ID_VALUE_VERSION ? { topicId } : {}),
+        : { leaderEpoch: partition.committedLeaderEpoch, topicId }),
     },
     version,
   )

@@ -1,7 +1,8 @@
 /**
  * OffsetFetch of one group (OffsetMetadataManager#fetchOffsets, #fetchAllOffsets). Normally it returns committed
  * offsets. With `requireStable` (KIP-447) it uses the latest state and returns an error for partitions with an open
- * transaction.
+ * transaction. An offset that was committed for an earlier topic of the same name counts as none, provided that the
+ * request and the commit both have a topic id (KAFKA-19154).
  */
 import { ApiError } from '../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -12,6 +13,7 @@ import type {
 } from '../../../protocol/generated/types.ts'
 import { ZERO_UUID } from '../../../protocol/uuid.ts'
 import type { GroupState } from '../group-state.ts'
+import { isOfOtherTopic } from './offset-store.ts'
 
 type Group = OffsetFetchRequestOffsetFetchRequestGroup
 type GroupResponse = OffsetFetchResponseOffsetFetchResponseGroup
@@ -25,12 +27,12 @@ export function fetchOffsets(state: GroupState, group: Group, requireStable: boo
   const { groupId } = group
   validate(state, group)
   const offsets = state.groups.has(groupId) ? state.offsets.ofGroup(groupId) : undefined
-  const find = (topic: string, partitionIndex: number): Partition => {
+  const find = (topic: string, topicId: string, partitionIndex: number): Partition => {
     const none = { partitionIndex, committedOffset: -1, committedLeaderEpoch: -1, metadata: '' }
     if (requireStable && state.offsets.hasPending(groupId, topic, partitionIndex))
       return { ...none, errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT }
     const committed = offsets?.get(topic)?.get(partitionIndex)
-    if (committed === undefined) return { ...none, errorCode: ErrorCode.NONE }
+    if (committed === undefined || isOfOtherTopic(committed, topicId)) return { ...none, errorCode: ErrorCode.NONE }
     return {
       partitionIndex,
       committedOffset: committed.offset,
@@ -52,7 +54,7 @@ export function fetchOffsets(state: GroupState, group: Group, requireStable: boo
     topics: requested.map(({ name, topicId, partitionIndexes }) => ({
       name,
       topicId,
-      partitions: partitionIndexes.map(index => find(name, index)),
+      partitions: partitionIndexes.map(index => find(name, topicId, index)),
     })),
   }
 }

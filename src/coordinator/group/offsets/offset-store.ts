@@ -7,6 +7,7 @@
  * drops its pending offsets.
  */
 import type { OffsetCommitValue } from '../../../protocol/generated/types.ts'
+import { ZERO_UUID } from '../../../protocol/uuid.ts'
 
 export interface CommittedOffset {
   readonly offset: number
@@ -15,9 +16,15 @@ export interface CommittedOffset {
   readonly commitTimestampMs: number
   /** -1: the coordinator's retention applies. */
   readonly expireTimestampMs: number
+  /** ZERO_UUID: unknown, as for all offsets of transactions. */
   readonly topicId: string
   /** Offset of the commit's record in the log; -1: no record. */
   readonly recordOffset: number
+}
+
+/** Whether the offset belongs to another topic of the same name. Without both ids, the name decides. */
+export function isOfOtherTopic(offset: CommittedOffset, topicId: string): boolean {
+  return offset.topicId !== ZERO_UUID && topicId !== ZERO_UUID && offset.topicId !== topicId
 }
 
 export type TopicOffsets = Map<string, Map<number, CommittedOffset>>
@@ -60,13 +67,14 @@ export class OffsetStore {
     return [...seen.values()]
   }
 
-  /** All partitions of these topics for which a group has a committed or pending offset. */
-  holdersOf(topics: ReadonlySet<string>): [groupId: string, topic: string, partition: number][] {
-    return [...this.groupsWithOffsets()].flatMap(groupId =>
-      this.partitionsOf(groupId)
-        .filter(([topic]) => topics.has(topic))
-        .map(([topic, partition]): [string, string, number] => [groupId, topic, partition]),
-    )
+  /** All partitions of this topic for which a group has a committed or pending offset, without duplicates. */
+  holdersOf(topic: string, topicId: string): [groupId: string, partition: number][] {
+    const seen = new Map<string, [string, number]>()
+    for (const groups of [this.committed, ...this.pending.values()])
+      for (const [groupId, topics] of groups)
+        for (const [partition, offset] of topics.get(topic) ?? [])
+          if (!isOfOtherTopic(offset, topicId)) seen.set(`${groupId}-${partition}`, [groupId, partition])
+    return [...seen.values()]
   }
 
   // ---- replay of records ----

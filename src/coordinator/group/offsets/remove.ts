@@ -71,11 +71,14 @@ function deletionProblem(scope: GroupScope, groupId: string): number {
   return isEmpty(scope, groupId) ? ErrorCode.NONE : ErrorCode.NON_EMPTY_GROUP
 }
 
-/** Tombstones for the offsets of deleted topics. */
-export function forgetTopics(scope: GroupScope, topics: ReadonlySet<string>): CoordinatorRecord[] {
-  return scope.state.offsets
-    .holdersOf(topics)
-    .map(([groupId, topic, partition]) => offsetTombstone(groupId, topic, partition))
+/** Tombstones for the offsets of deleted topics. Offsets of a new topic with the same name stay. */
+export function forgetTopics(
+  { state: { offsets } }: GroupScope,
+  topics: readonly { readonly id: string; readonly name: string }[],
+): CoordinatorRecord[] {
+  return topics.flatMap(({ id, name }) =>
+    offsets.holdersOf(name, id).map(([groupId, partition]) => offsetTombstone(groupId, name, partition)),
+  )
 }
 
 /** Tombstones for all offsets and groups that expire now. */

@@ -8,7 +8,8 @@
  * | classic | generation below 0, empty group | accepted                               | the same |
  * | classic | no member, instance, generation | UNKNOWN_MEMBER_ID                      | accepted (before KIP-447) |
  * | classic | member, instance or generation  | all must match, not in CompletingRebalance | all must match |
- * | KIP-848 | epoch below 0                   | only while the group has no members    | the same |
+ * | KIP-848 | epoch below 0, empty group      | accepted                               | the same |
+ * | KIP-848 | no member, instance, epoch      | UNKNOWN_MEMBER_ID                      | accepted (KAFKA-18060) |
  * | KIP-848 | a member, current epoch         | accepted                               | the same |
  * | KIP-848 | a member, older epoch           | only partitions owned since that epoch | the same |
  *
@@ -81,10 +82,11 @@ function validateClassic(
 
 function validateConsumer(
   group: ConsumerGroup,
-  { memberId, generationId: epoch, isTransactional, apiVersion }: Committer,
+  { memberId, groupInstanceId, generationId: epoch, isTransactional, apiVersion }: Committer,
   partitions: readonly CommittedPartition[],
 ): void {
   if (epoch < 0 && group.isEmpty) return
+  if (isTransactional && epoch === -1 && memberId === UNKNOWN_MEMBER && groupInstanceId === null) return
   const member = group.members.get(memberId)
   if (member === undefined) throw new ApiError(ErrorCode.UNKNOWN_MEMBER_ID)
   if (!isTransactional && apiVersion < CONSUMER_PROTOCOL_VERSION) throw new ApiError(ErrorCode.UNSUPPORTED_VERSION)
