@@ -14,7 +14,7 @@ import type { RpcRequest } from '../rpc/rpc-server.ts'
 import type { LeaderReplication } from './leader-replication.ts'
 import { LeaderProgress } from './leader-progress.ts'
 import { type Quorum, TOPIC_NAME } from './quorum.ts'
-import { type Candidate, isMajority, type Prospective } from './roles.ts'
+import { type Candidate, isLost, isMajority, type Prospective } from './roles.ts'
 import type { ReplicaKey, Voter } from './voter-set.ts'
 
 export class Elections {
@@ -26,9 +26,8 @@ export class Elections {
     this.replication = replication
   }
 
-  /** Starts a pre-vote, which changes neither the epoch nor the vote of this node. */
-  *becomeProspective(): Task<void> {
-    const { votedFor } = this.quorum
+  /** Starts a pre-vote, which does not change the epoch. `votedFor`: the vote of this node in that epoch. */
+  *becomeProspective(votedFor = this.quorum.votedFor): Task<void> {
     const leaderId = this.quorum.role.kind === 'follower' ? this.quorum.role.leaderId : -1
     const role: Prospective = {
       kind: 'prospective',
@@ -162,7 +161,7 @@ export class Elections {
   }
 
   /**
-   * Ends the election as soon as it is decided. Only a candidate that a majority refuses keeps its role until the
+   * Ends the election as soon as it is decided. Only a candidate that has lost keeps its role until the
    * election timeout.
    */
   private *countVotes(role: Prospective | Candidate): Task<void> {
@@ -171,7 +170,7 @@ export class Elections {
     if (isMajority(role.granted.size, length)) {
       if (role.kind === 'prospective') yield* this.becomeCandidate(this.quorum.epoch + 1)
       else yield* this.becomeLeader(role)
-    } else if (role.kind === 'prospective' && isMajority(role.refused.size, length)) yield* this.afterLostPreVote(role)
+    } else if (role.kind === 'prospective' && isLost(role, length)) yield* this.afterLostPreVote(role)
   }
 
   *handleVote(request: RpcRequest): Task<void> {
@@ -218,17 +217,21 @@ export class Elections {
       partitionRequest.lastOffsetEpoch > this.quorum.log.lastEpoch ||
       (partitionRequest.lastOffsetEpoch === this.quorum.log.lastEpoch &&
         partitionRequest.lastOffset >= this.quorum.log.endOffset)
-    const granted = partitionRequest.preVote
-      ? this.grantsPreVote(upToDate)
-      : this.grantsVote({ id: partitionRequest.replicaId, directoryId: partitionRequest.replicaDirectoryId }, upToDate)
-    const { role } = this.quorum
-    if (granted && !partitionRequest.preVote && (role.kind === 'unattached' || role.kind === 'prospective')) {
-      yield* this.quorum.enter(this.quorum.epoch, {
-        ...role,
-        votedFor: { id: partitionRequest.replicaId, directoryId: partitionRequest.replicaDirectoryId },
-      })
-    }
+    const candidate = { id: partitionRequest.replicaId, directoryId: partitionRequest.replicaDirectoryId }
+    const granted = partitionRequest.preVote ? this.grantsPreVote(upToDate) : this.grantsVote(candidate, upToDate)
+    if (granted && !partitionRequest.preVote && this.quorum.votedFor === undefined) yield* this.voteFor(candidate)
     respond(ErrorCode.NONE, granted)
+  }
+
+  /**
+   * Stores the vote and restarts the election timeout, which gives the candidate time to win. A prospective node begins
+   * its pre-vote anew (QuorumState#unattachedAddVotedState, #prospectiveAddVotedState).
+   */
+  private *voteFor(candidate: ReplicaKey): Task<void> {
+    const { role, epoch, env } = this.quorum
+    if (role.kind !== 'unattached') return yield* this.becomeProspective(candidate)
+    const deadline = env.now() + this.quorum.timeoutAfterVoteUs()
+    yield* this.quorum.enter(epoch, { ...role, votedFor: candidate, deadline })
   }
 
   /**

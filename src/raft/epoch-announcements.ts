@@ -2,7 +2,6 @@
  * Start and end of a leader's epoch: the leader sends BeginQuorumEpoch to voters that do not fetch from it, and
  * EndQuorumEpoch when it resigns.
  */
-import { unit } from '../base/random.ts'
 import type { Future, Task } from '../base/task.ts'
 import { type Micros, msToUs } from '../base/time.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
@@ -81,10 +80,9 @@ export class EpochAnnouncements {
           : this.quorum.isForMe(body.voterId, partitionRequest.voterDirectoryId)
             ? ErrorCode.NONE
             : ErrorCode.INVALID_VOTER_KEY
-    if (partitionRequest !== undefined && errorCode === ErrorCode.NONE) {
-      if (partitionRequest.leaderId !== this.quorum.options.nodeId)
-        yield* this.quorum.learn(partitionRequest.leaderEpoch, partitionRequest.leaderId)
-    }
+    // A request that is meant for an earlier disk of this voter is refused, but it names the leader all the same.
+    if (partitionRequest !== undefined && partitionRequest.leaderId !== this.quorum.options.nodeId)
+      yield* this.quorum.learn(partitionRequest.leaderEpoch, partitionRequest.leaderId)
     request.respond({
       topics: [
         {
@@ -181,17 +179,14 @@ export class EpochAnnouncements {
   }
 
   /**
-   * The first preferred successor starts its election at once. Voters further down the list wait longer, and a voter
-   * that is not in the list (position -1) waits longest.
+   * The first preferred successor starts its election at once. From the second on, each waits twice as long as the one
+   * before, and a voter that is not in the list (position -1) waits longest
+   * (KafkaRaftClient#strictExponentialElectionBackoffMs).
    */
   private successionBackoff(position: number, count: number): Micros {
-    if (position === 0) return 0
-    const most = msToUs(this.quorum.options.config.quorumElectionBackoffMaxMs)
-    const step = Math.floor(most / Math.max(1, count))
-    return (
-      Math.min(most, step * (position < 0 ? count : position)) +
-      Math.floor(step * unit(this.quorum.env.draw('succession-backoff', this.quorum.epoch, position)))
-    )
+    if (position === 0 || count === 0) return 0
+    const mostMs = this.quorum.options.config.quorumElectionBackoffMaxMs
+    return msToUs(position < 0 ? mostMs : (mostMs >> (count - 1)) << (position - 1))
   }
 
   /**

@@ -175,7 +175,8 @@ export class FollowerFetching {
     if (partition.records !== null && partition.records.length > 0) {
       this.quorum.log.appendFetched(partition.records, this.quorum.epoch)
       // The next fetch offset of a voter counts toward the high watermark, so its records must be durable first.
-      if (this.quorum.isVoter) yield* this.quorum.log.flush()
+      // An observing controller flushes, too: its last fetch counts as soon as it is added to the voters.
+      if (this.quorum.options.isVoter) yield* this.quorum.log.flush()
       if (this.quorum.role !== role) return
     }
     // The last argument is false, because this node is not the leader.

@@ -13,20 +13,29 @@ import type { ReplicaKey, VoterSet } from './voter-set.ts'
 export interface ReplicaProgress {
   readonly directoryId: string
   /**
-   * The replica has stored the log up to this offset: the highest offset from which it has fetched, or for the leader
-   * itself the end of its log. -1: no fetch in this epoch.
+   * The replica has stored the log up to this offset: the offset of its last fetch, even if an earlier one was higher,
+   * or for the leader itself the end of its log. -1: no fetch in this epoch.
    */
   endOffset: number
   /** Time of the last fetch of the log or a snapshot; -1: none in this epoch. */
   lastFetch: Micros
-  /** Time of the last fetch at the leader's log end offset; -1: none in this epoch. */
+  /** The leader's log end offset at the last fetch of the log. */
+  leaderEndAtLastFetch: number
+  /** The last time at which the leader had no more than the replica has now; -1: never in this epoch. */
   lastCaughtUp: Micros
   /** Time of the last BeginQuorumEpoch sent to this voter; -1: none in this epoch. */
   lastBegin: Micros
 }
 
 function startingAt(key: ReplicaKey): ReplicaProgress {
-  return { directoryId: key.directoryId, endOffset: -1, lastFetch: -1, lastCaughtUp: -1, lastBegin: -1 }
+  return {
+    directoryId: key.directoryId,
+    endOffset: -1,
+    lastFetch: -1,
+    leaderEndAtLastFetch: -1,
+    lastCaughtUp: -1,
+    lastBegin: -1,
+  }
 }
 
 export class LeaderProgress {
@@ -63,8 +72,8 @@ export class LeaderProgress {
   }
 
   /**
-   * False for a leader that is being removed from the voters: it keeps leading, without a vote, until its removal is
-   * committed (KIP-853).
+   * False for a leader that is being removed from the voters: it keeps leading, without a vote, at least until its
+   * removal is committed (KIP-853).
    */
   get isSelfVoter(): boolean {
     return this.current.isVoter(this.self)
@@ -138,9 +147,13 @@ export class LeaderProgress {
   }
 
   private follow(replica: ReplicaProgress, endOffset: number, now: Micros): void {
-    replica.endOffset = Math.max(replica.endOffset, endOffset)
-    replica.lastFetch = now
+    // Under steady writes a replica never reaches the end, but it does reach what was the end at its previous fetch.
     if (endOffset >= this.ownEnd) replica.lastCaughtUp = now
+    else if (replica.leaderEndAtLastFetch > 0 && endOffset >= replica.leaderEndAtLastFetch)
+      replica.lastCaughtUp = Math.max(replica.lastCaughtUp, replica.lastFetch)
+    replica.leaderEndAtLastFetch = this.ownEnd
+    replica.endOffset = endOffset
+    replica.lastFetch = now
   }
 
   private updateHighWatermark(): boolean {

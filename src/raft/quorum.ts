@@ -17,7 +17,7 @@ import { CommitListeners } from './commit-listeners.ts'
 import { METADATA_DIRECTORY } from './metadata-directory.ts'
 import { MetadataLog } from './metadata-log.ts'
 import { QuorumStateStore } from './quorum-state-store.ts'
-import type { Role } from './roles.ts'
+import { isLost, type Role } from './roles.ts'
 import { type ReplicaKey, type Voter, VoterSet } from './voter-set.ts'
 
 export const TOPIC_NAME = '__cluster_metadata'
@@ -160,8 +160,17 @@ export class Quorum {
    * `--defect KAFKA-18345` always two.
    */
   electionTimeoutUs(): Micros {
+    return this.randomTimeoutUs(this.env.draw('election-timeout', this.epoch, this.elections++))
+  }
+
+  /** The election timeout that begins with this node's vote, of which an epoch has one. */
+  timeoutAfterVoteUs(): Micros {
+    return this.randomTimeoutUs(this.env.draw('timeout-after-vote', this.epoch, 0))
+  }
+
+  private randomTimeoutUs(draw: number): Micros {
     const base = msToUs(this.options.config.quorumElectionTimeoutMs)
-    const jitter = unit(this.env.draw('election-timeout', this.epoch, this.elections++))
+    const jitter = unit(draw)
     return base + (this.env.defects.has('KAFKA-18345') ? base : Math.floor(base * jitter))
   }
 
@@ -230,12 +239,19 @@ export class Quorum {
 
   /** `leaderId`: -1 when unknown. `votedFor`: the vote that this node has already given in `epoch`. */
   *becomeUnattached(epoch: number, leaderId: number, votedFor: ReplicaKey | undefined): Task<void> {
-    yield* this.enter(epoch, {
-      kind: 'unattached',
-      votedFor,
-      leaderId,
-      deadline: this.env.now() + this.electionTimeoutUs(),
-    })
+    const restarted = this.env.now() + this.electionTimeoutUs()
+    const deadline = this.runningElectionDeadline() ?? restarted
+    yield* this.enter(epoch, { kind: 'unattached', votedFor, leaderId, deadline })
+  }
+
+  /**
+   * The election timeout that goes on when this voter becomes unattached (QuorumState#transitionToUnattached). If every
+   * new epoch restarted it, a candidate that cannot win could keep the others from ever starting an election.
+   */
+  private runningElectionDeadline(): Micros | undefined {
+    const { role } = this
+    if (role === undefined || !this.isVoter || role.kind === 'leader' || role.kind === 'follower') return undefined
+    return role.kind === 'prospective' && isLost(role, this.voters.size) ? undefined : role.deadline
   }
 
   /** `votedFor`: the vote that this node has already given in `epoch`. */

@@ -284,14 +284,14 @@ export class RaftClient {
         next = role.deadline
         break
       case 'leader':
-        // A single voter is its own majority and never resigns for this reason.
-        if (this.quorum.otherVoters.length > 0 && now >= role.progress.checkQuorumDeadline) {
+        // With a single voter the leader never resigns for this reason (LeaderState#timeUntilCheckQuorumExpires).
+        if (this.quorum.voters.size > 1 && now >= role.progress.checkQuorumDeadline) {
           this.quorum.env.observe({ kind: 'mark', name: 'raft-check-quorum-resign' })
           yield* this.announcements.becomeResigned()
           return yield* this.poll()
         }
         next = Math.min(
-          this.quorum.otherVoters.length > 0 ? role.progress.checkQuorumDeadline : next,
+          this.quorum.voters.size > 1 ? role.progress.checkQuorumDeadline : next,
           this.announcements.sendBeginQuorumEpochs(role, now),
           this.replication.expireParked(now),
           this.changes.expire(now),

@@ -9,11 +9,11 @@
  *   prospective          first learns the leader of its epoch      follower, same epoch
  *   candidate            the leader of its epoch is reported       follower, same epoch
  *   prospective          majority of pre-votes                     candidate, epoch + 1, vote for self
- *   prospective          majority refuses, or time-out             follower if the leader is known, else unattached
+ *   prospective          no majority is left, or time-out          follower if the leader is known, else unattached
  *   candidate            majority of votes                         leader
  *   candidate            election time-out                         prospective, same epoch
  *   leader               majority of voters stopped fetching       resigned
- *   leader               shutdown, or its removal is committed     resigned
+ *   leader               shutdown, or its removal commits in time  resigned
  *   leader               its controller steps down after an error  resigned
  *   resigned             election time-out                         unattached, epoch + 1
  *   any                  a higher epoch is seen                    unattached or follower, in that epoch
@@ -82,4 +82,9 @@ export type Role = Unattached | Follower | Prospective | Candidate | Leader | Re
 /** More than half of the voters. */
 export function isMajority(count: number, voters: number): boolean {
   return count >= Math.floor(voters / 2) + 1
+}
+
+/** True if so many have refused that the others are no majority. With an even number of voters, half is enough. */
+export function isLost({ refused }: Ballot, voters: number): boolean {
+  return !isMajority(voters - refused.size, voters)
 }

@@ -7,7 +7,8 @@
  * 3. The new set of voters is appended and applies at once.
  * 4. The response is sent when a majority of the *new* set has the record (for an added voter optionally at once).
  *    UpdateRaftVoter does not wait for that majority.
- * 5. A leader that removes itself keeps leading without a vote until the change is committed, then resigns.
+ * 5. A leader that removes itself keeps leading without a vote until the change is committed, then resigns. If the
+ *    request has timed out by then, it goes on leading (RemoveVoterHandler#highWatermarkUpdated).
  *
  * Rule 1 ensures that majorities overlap: two sets that differ by two voters could elect two leaders.
  */
@@ -38,6 +39,8 @@ interface Pending {
   /** The leader role in which the request arrived. The change fails when the role ends. */
   readonly role: Leader
   readonly expiresAt: Micros
+  /** True for a removal after which the leader is no voter. */
+  readonly resigns: boolean
   /** Offset of the voters record; undefined while the new voter has not responded to ApiVersions. */
   offset: number | undefined
 }
@@ -68,6 +71,7 @@ export class VoterChanges {
     const pending: Pending = {
       request,
       role,
+      resigns: false,
       expiresAt: this.quorum.env.now() + msToUs(this.quorum.options.config.quorumRequestTimeoutMs),
       offset: undefined,
     }
@@ -91,6 +95,7 @@ export class VoterChanges {
     this.pending = {
       request,
       role,
+      resigns: !voters.isVoter(this.quorum.self),
       expiresAt: this.quorum.env.now() + msToUs(this.quorum.options.config.quorumRequestTimeoutMs),
       offset: undefined,
     }
@@ -133,28 +138,23 @@ export class VoterChanges {
     respond(ErrorCode.NONE)
   }
 
-  /** True if a voter change, or the resignation of a removed leader, depends on the high watermark. */
+  /** True if a voter change waits for the high watermark. */
   get isAwaited(): boolean {
-    const { role } = this.quorum
-    return this.pending?.offset !== undefined || (role.kind === 'leader' && !role.progress.isSelfVoter)
+    return this.pending?.offset !== undefined
   }
 
   /**
-   * Called after the high watermark advanced: completes the committed voter change, and lets a removed leader resign.
+   * Called after the high watermark advanced: completes the committed voter change, and lets a leader resign that this
+   * change removes.
    */
   committed(): Task<void> | undefined {
     const { pending } = this
-    const { role } = this.quorum
-    if (role.kind !== 'leader') return undefined
-    if (pending?.offset !== undefined && this.quorum.log.highWatermark > pending.offset) {
-      this.pending = undefined
-      pending.request.respond({ errorCode: ErrorCode.NONE, errorMessage: null })
-    }
-    if (!role.progress.isSelfVoter && this.quorum.log.highWatermark > this.quorum.log.voters.currentOffset) {
-      this.quorum.env.observe({ kind: 'mark', name: 'raft-removed-leader-resigns' })
-      return this.announcements.becomeResigned()
-    }
-    return undefined
+    if (pending?.offset === undefined || this.quorum.log.highWatermark <= pending.offset) return undefined
+    this.pending = undefined
+    pending.request.respond({ errorCode: ErrorCode.NONE, errorMessage: null })
+    if (!pending.resigns) return undefined
+    this.quorum.env.observe({ kind: 'mark', name: 'raft-removed-leader-resigns' })
+    return this.announcements.becomeResigned()
   }
 
   /** Rejects the pending change, because this node is no longer the leader. */

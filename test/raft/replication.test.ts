@@ -229,12 +229,12 @@ describe('what a leader knows of the others', () => {
     expect(leader.highWatermark).toBeUndefined()
     expect(leader.updateReplica(key(3), 11, 3, 900)).toBe(true)
     expect(leader.highWatermark).toBe(11)
-    // Three of five voters have offset 15. A later request with a lower offset does not reduce a replica's end offset.
+    // Three of five voters have offset 15. A later request with a lower offset does not lower the high watermark.
     expect([leader.updateReplica(key(4), 15, 4, 900), leader.highWatermark]).toEqual([true, 15])
     expect([leader.updateReplica(key(4), 3, 5, 900), leader.highWatermark, leader.voters.get(4)!.endOffset]).toEqual([
       false,
       15,
-      15,
+      3,
     ])
     const early = progress(['KAFKA-12619'])
     early.updateSelf(20)

@@ -46,6 +46,21 @@ describe('a dynamic quorum', () => {
     expect(quorum.node(leader).raft.highWatermark).toBe(next)
   })
 
+  it('has the records of an observing controller on disk before it votes', () => {
+    const quorum = new Quorum({ voters: [1, 2, 3, 4], initial: [1, 2, 3] })
+    const leader = quorum.settled()
+    for (let i = 0; i < 10; i++) {
+      quorum.append(leader, `topic-${i}`)
+      quorum.settled()
+    }
+    const { logEndOffset } = quorum.node(4).raft
+    quorum.cut(4)
+    quorum.simulation.machine(hostOf(4)).crashMachine()
+    quorum.start(4)
+    quorum.run(50)
+    expect(quorum.node(4).raft.logEndOffset).toBe(logEndOffset)
+  })
+
   it('refuses who is in, who is not there, who has not caught up, and what is no voter', () => {
     const quorum = dynamic()
     const leader = quorum.settled()
@@ -92,6 +107,19 @@ describe('a dynamic quorum', () => {
 })
 
 describe('a leader that is removed', () => {
+  it('goes on leading without a vote when that is committed after the request has timed out', () => {
+    const quorum = new Quorum({ initial: [1, 2, 3], config: { quorumFetchTimeoutMs: 3_000 } })
+    const leader = quorum.settled()
+    const slow = quorum.others(leader)[0]!
+    quorum.cut(slow)
+    expect(quorum.change(leader, 'remove', leader)).toBe(ErrorCode.REQUEST_TIMED_OUT)
+    quorum.join(slow)
+    quorum.append(leader, 'later')
+    quorum.run(6_000)
+    expect(quorum.node(slow).committed).toEqual(['later'])
+    expect(quorum.node(leader).raft.leaderProgress?.isSelfVoter).toBe(false)
+  })
+
   it('leads until that is committed by the others, resigns, and observes', () => {
     const quorum = dynamic()
     const leader = quorum.settled()
