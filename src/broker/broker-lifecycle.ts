@@ -24,7 +24,10 @@ import { ErrorCode } from '../protocol/errors.ts'
 import type { BrokerHeartbeatResponse, BrokerRegistrationResponse } from '../protocol/generated/types.ts'
 import { uuidFromDraws } from '../protocol/uuid.ts'
 
-/** Delay after a failed request, like Kafka's ExponentialBackoff(100, 2, broker.session.timeout.ms, 0.02). */
+/**
+ * Delay after a failed request; it doubles up to broker.session.timeout.ms. Unlike Kafka since KAFKA-19294, where both
+ * this delay and the timeout of a request are broker.heartbeat.interval.ms.
+ */
 const FIRST_BACKOFF_MS = 100
 const BACKOFF_JITTER = 0.02
 /**

@@ -3,6 +3,10 @@
  * ReplicationControlManager#alterPartitionReassignment, #listPartitionReassignments). At the start, `replicas` becomes
  * the target replicas and those to remove. The reassignment completes at once if the ISR allows it, otherwise with a
  * later change of the ISR (see `completeReassignment`). Null replicas cancel a reassignment.
+ *
+ * A reassignment on top of one in progress replaces the lists of replicas to add and to remove only where it has some
+ * of its own. So a request for the original replicas leaves the new ones in both lists, and cannot complete
+ * (KAFKA-19975).
  */
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
@@ -36,6 +40,8 @@ export function alterPartitionReassignments(
         : reassignment(state, located.partition, replicas, allowReplicationFactorChange)
     const change = changePartition(state, context, located, target)
     if (change !== undefined) draft.addPartitionChange(located, change)
+    for (const name of marksOf(located.partition, replicas === null ? undefined : target))
+      draft.observations.push({ kind: 'mark', name })
   }
   const responses = request.topics.map(({ name, partitions }) => ({
     name,
@@ -77,8 +83,7 @@ export function listPartitionReassignments(
   for (const { name, partitionIndexes } of requested) {
     const partitions = partitionIndexes.flatMap(partitionIndex => {
       const partition = state.image.topicByName(name)?.partitions.get(partitionIndex)
-      if (partition === undefined || (partition.addingReplicas.length === 0 && partition.removingReplicas.length === 0))
-        return []
+      if (partition === undefined || !isReassigning(partition)) return []
       return [
         {
           partitionIndex,
@@ -91,6 +96,18 @@ export function listPartitionReassignments(
     if (partitions.length > 0) topics.push({ name, partitions })
   }
   return { records: [], response: { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: null, topics } }
+}
+
+function isReassigning({ addingReplicas, removingReplicas }: PartitionImage): boolean {
+  return addingReplicas.length > 0 || removingReplicas.length > 0
+}
+
+/** The coverage marks of an accepted request. `target` is undefined for a cancellation. */
+function marksOf(partition: PartitionImage, target: PartitionTarget | undefined): string[] {
+  if (target === undefined) return ['reassignment-cancelled']
+  if (!isReassigning(partition)) return []
+  const isStuck = target.adding?.some(replica => target.removing?.includes(replica)) === true
+  return isStuck ? ['reassignment-on-top', 'reassignment-adds-and-removes'] : ['reassignment-on-top']
 }
 
 /** @throws ApiError UNKNOWN_TOPIC_OR_PARTITION */
@@ -108,17 +125,23 @@ function reassignment(
   replicas: readonly number[],
   allowReplicationFactorChange: boolean,
 ): PartitionTarget {
-  // `undefined`: any number of replicas. It is checked below, against the original replicas.
+  // `undefined`: any number of replicas. It is checked below, against the replicas that the partition is to keep.
   checkManualAssignment(state, replicas, undefined)
-  const original = partition.replicas.filter(replica => !partition.addingReplicas.includes(replica))
-  if (!allowReplicationFactorChange && replicas.length !== original.length) {
+  const kept = partition.replicas.filter(replica => !partition.removingReplicas.includes(replica))
+  if (!allowReplicationFactorChange && replicas.length !== kept.length) {
     throw new ApiError(
       ErrorCode.INVALID_REPLICATION_FACTOR,
-      'The replication factor is changed, which was not allowed.',
+      `The replication factor would change from ${kept.length} to ${replicas.length}, which was not allowed.`,
     )
   }
-  // As in Kafka, no unclean election, whatever the topic allows.
-  return { ...planReassignment(partition.replicas, replicas), election: 'online' }
+  const planned = planReassignment(partition.replicas, replicas)
+  return {
+    replicas: planned.replicas,
+    adding: planned.adding.length > 0 ? planned.adding : partition.addingReplicas,
+    removing: planned.removing.length > 0 ? planned.removing : partition.removingReplicas,
+    // As in Kafka, no unclean election, whatever the topic allows.
+    election: 'online',
+  }
 }
 
 /** Restores the replicas from before the reassignment (PartitionReassignmentRevert). */
@@ -127,10 +150,8 @@ function cancellation(
   context: ControllerContext,
   { topic, partition }: LocatedPartition,
 ): PartitionTarget {
-  const { addingReplicas, removingReplicas } = partition
-  if (addingReplicas.length === 0 && removingReplicas.length === 0)
-    throw new ApiError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
-  const stays = (replica: number): boolean => !addingReplicas.includes(replica)
+  if (!isReassigning(partition)) throw new ApiError(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS)
+  const stays = (replica: number): boolean => !partition.addingReplicas.includes(replica)
   const isr = partition.isr.filter(stays)
   const replicas = partition.replicas.filter(stays)
   if (isr.length > 0) return { isr, replicas, adding: [], removing: [] }

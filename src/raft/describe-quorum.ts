@@ -14,6 +14,8 @@ import { type Quorum, TOPIC_NAME } from './quorum.ts'
 import { LISTENER_NAME } from './voter-set.ts'
 
 const NEVER = -1
+/** An observer that has not fetched for this long is left out (LeaderState#OBSERVER_SESSION_TIMEOUT_MS). */
+const OBSERVER_SESSION_US = 300_000_000
 
 export function describeQuorum(
   quorum: Quorum,
@@ -22,7 +24,9 @@ export function describeQuorum(
 ): Draft<DescribeQuorumResponse> {
   const { role, leaderId, epoch: leaderEpoch } = quorum
   if (role.kind !== 'leader') return answer({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, leaderId, leaderEpoch })
-  const { voters, observers } = role.progress
+  const { voters } = role.progress
+  const silentSince = quorum.env.now() - OBSERVER_SESSION_US
+  const observers = new Map([...role.progress.observers].filter(([, { lastFetch }]) => lastFetch > silentSince))
   const isExact = quorum.options.config.exactResponses === true
   if (!isExact) {
     const ends = (replicas: LeaderProgress['voters']): Draft<ReplicaState>[] =>

@@ -22,6 +22,7 @@ import type {
   RemoveRaftVoterRequest,
   UpdateRaftVoterRequest,
 } from '../protocol/generated/types.ts'
+import { ZERO_UUID } from '../protocol/uuid.ts'
 import type { RpcResult } from '../rpc/rpc-client.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import type { EpochAnnouncements } from './epoch-announcements.ts'
@@ -60,7 +61,7 @@ export class VoterChanges {
   handleAdd(request: RpcRequest): Task<void> | undefined {
     const body = request.body as AddRaftVoterRequest
     const role = this.leading(request, body.clusterId)
-    if (role === undefined) return undefined
+    if (role === undefined || !namesVoter(request, body)) return undefined
     const endpoint = body.listeners.find(({ name }) => name === LISTENER_NAME)
     if (endpoint === undefined)
       return refuse(request, ErrorCode.INVALID_REQUEST, `the default listener ${LISTENER_NAME} is missing`)
@@ -88,7 +89,7 @@ export class VoterChanges {
   handleRemove(request: RpcRequest): Task<void> | undefined {
     const body = request.body as RemoveRaftVoterRequest
     const role = this.leading(request, body.clusterId)
-    if (role === undefined || !this.mayChange(request, role)) return undefined
+    if (role === undefined || !namesVoter(request, body) || !this.mayChange(request, role)) return undefined
     const voters = this.quorum.voters.without({ id: body.voterId, directoryId: body.voterDirectoryId })
     if (voters === undefined || voters.size === 0)
       return refuse(request, ErrorCode.VOTER_NOT_FOUND, `cannot remove voter ${body.voterId} from the set of voters`)
@@ -262,6 +263,12 @@ export class VoterChanges {
       this.quorum.raiseHighWatermark(role.progress.highWatermark!, true)
     yield* this.replication.afterAppend()
   }
+}
+
+/** Returns false, and rejects the request, if it lacks the directory id: a voter is one disk of a server. */
+function namesVoter(request: RpcRequest, { voterDirectoryId }: { readonly voterDirectoryId: string }): boolean {
+  if (voterDirectoryId === ZERO_UUID) refuse(request, ErrorCode.INVALID_REQUEST, 'the voter has no directory id')
+  return voterDirectoryId !== ZERO_UUID
 }
 
 function named({ voters }: VoterSet): string[] {

@@ -1,10 +1,10 @@
 /**
- * Tests UpdateFeatures: a level can only rise, and only when all brokers and controllers support it. Either all changes
+ * Tests UpdateFeatures: a level changes only when all brokers and controllers support the new one. Either all changes
  * of a request are applied or none.
  */
 import { describe, expect, it } from 'vitest'
 import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
-import { ControllerState } from '../../src/controller/controller-state.ts'
+import { ControllerState, ELR_FEATURE } from '../../src/controller/controller-state.ts'
 import type { ControllerContext } from '../../src/controller/decision.ts'
 import { bootstrapRecords } from '../../src/controller/features.ts'
 import { updateFeatures } from '../../src/controller/update-features.ts'
@@ -94,7 +94,8 @@ describe('UpdateFeatures', () => {
     ],
     ['an unknown feature', () => update(stateOf(30), { feature: 'made.up', level: 1 })],
     ['a downgrade that does not say so', () => update(stateOf(30), { level: 25 })],
-    ['a downgrade of the metadata version at all', () => update(stateOf(30), { level: 25, type: 3 })],
+    ['a downgrade past a change of the format', () => update(stateOf(30), { level: 22, type: 3 })],
+    ['an unknown feature at level 0', () => update(stateOf(30), { feature: 'made.up', level: 0 })],
     ['an upgrade that claims to be a downgrade', () => update(stateOf(30), { level: 30, type: 2 })],
     ['a negative level', () => update(stateOf(30), { level: -1 })],
     ['an upgrade type that does not exist', () => update(stateOf(30), { level: 30, type: 0 })],
@@ -111,10 +112,47 @@ describe('UpdateFeatures', () => {
     )
   })
 
+  it('lowers the metadata version where the format is the same, and names the feature in its results', () => {
+    expect(update(stateOf(30), { level: 23, type: 2 })).toMatchObject({
+      records: [{ data: { featureLevel: 23 } }],
+      response: { results: [{ feature: 'metadata.version', errorCode: ErrorCode.NONE }] },
+    })
+  })
+
   it('writes nothing when it only validates', () => {
     expect(update(stateOf(30), { level: 30, validateOnly: true })).toMatchObject({
       records: [],
       response: { errorCode: ErrorCode.NONE },
     })
+  })
+})
+
+describe('turning ELR on', () => {
+  const minIsr = (resourceName: string, value: string | null): MetadataRecord =>
+    metadataRecord('ConfigRecord', { resourceType: 4, resourceName, name: 'min.insync.replicas', value })
+  const level = (name: string, featureLevel: number): MetadataRecord =>
+    metadataRecord('FeatureLevelRecord', { name, featureLevel })
+  const turnOn = (...before: MetadataRecord[]) =>
+    update(stateWith([level(ELR_FEATURE, 0), ...before], []), {
+      feature: ELR_FEATURE,
+      level: 1,
+      context: { configuredVoters: [], server: { ...server, minInsyncReplicas: 3 } },
+    })
+
+  it('gives the cluster the configured min.insync.replicas, and takes a broker its own', () => {
+    expect(turnOn(minIsr('', null), minIsr('2', '1')).records).toEqual([
+      minIsr('', '3'),
+      minIsr('2', null),
+      level(ELR_FEATURE, 1),
+    ])
+  })
+
+  it('keeps the value that the cluster has', () => {
+    expect(turnOn(minIsr('', '2')).records).toEqual([level(ELR_FEATURE, 1)])
+  })
+
+  it('needs metadata.version 4.0-IV1', () => {
+    expect(turnOn(level('metadata.version', 22)).response.errorCode).toBe(ErrorCode.INVALID_UPDATE_VERSION)
+    expect(turnOn(level('metadata.version', 23)).response.errorCode).toBe(ErrorCode.NONE)
   })
 })

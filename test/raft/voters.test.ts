@@ -3,7 +3,9 @@
  * directory. A removed leader leads until its removal is committed. A voter with a new disk counts as a new voter.
  */
 import { describe, expect, it } from 'vitest'
+import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
+import type { DescribeQuorumResponse } from '../../src/protocol/generated/types.ts'
 import { CONFIG, Quorum, hostOf } from './quorum.ts'
 
 const dynamic = (o: ConstructorParameters<typeof Quorum>[0] = {}): Quorum =>
@@ -75,6 +77,25 @@ describe('a dynamic quorum', () => {
     expect(quorum.seen('raft-voters')).toEqual([])
     const fixed = new Quorum()
     expect(fixed.change(fixed.settled(), 'remove', 1)).toBe(ErrorCode.UNSUPPORTED_VERSION)
+  })
+
+  it.each(['add', 'remove'] as const)('refuses to %s a voter without a directory id', how => {
+    const quorum = new Quorum({ voters: [1, 2, 3, 4], initial: [1, 2, 3] })
+    const id = how === 'add' ? 4 : 1
+    expect(quorum.change(quorum.settled(), how, id, 'AAAAAAAAAAAAAAAAAAAAAA')).toBe(ErrorCode.INVALID_REQUEST)
+  })
+
+  it('describes an observer until it has been silent for five minutes', () => {
+    const quorum = new Quorum({ voters: [1], initial: [1], observer: true })
+    quorum.settled()
+    quorum.simulation.machine(hostOf(9)).crashMachine()
+    const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
+    const observersAfter = (ms: number): number => {
+      quorum.run(ms)
+      const response = quorum.ask<DescribeQuorumResponse>(1, ApiKey.DescribeQuorum, { topics })
+      return response.topics[0]!.partitions[0]!.observers.length
+    }
+    expect([observersAfter(299_000), observersAfter(2_000)]).toEqual([1, 0])
   })
 
   it('changes one voter at a time', () => {

@@ -21,6 +21,7 @@ import { drawMoves } from './draw-moves.ts'
 import { drawOverdue } from './draw-overdue.ts'
 import { drawQuorum } from './draw-quorum.ts'
 import { drawQuotas } from './draw-quotas.ts'
+import { drawRepeatedReassignments } from './draw-reassignments.ts'
 import { drawRecovery } from './draw-recovery.ts'
 import { drawRolling } from './draw-rolling.ts'
 import { maxOutageUs, type Schedule, spareReplicas } from './draw-schedule.ts'
@@ -60,7 +61,10 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
   added.add('overdue', drawOverdue)
   added.addUnlimited('takeover', drawTakeover)
   const { clients } = added.add('hasty', drawHasty)
-  const { operations } = added.add('failing-work', drawFailingWork)
+  const failing = added.add('failing-work', drawFailingWork)
+  const { operations } = added.add('reassignments', (bounds, random) =>
+    drawRepeatedReassignments({ ...bounds, operations: failing.operations }, random),
+  )
   const { others, faults: aimed = [], longerUs = 0 } = added.addUnlimited('services', drawServices)
   const faults = [...others, ...aimed]
   return { faults, words: added.describe(faults), server: added.server, clients, operations, settleMs, longerUs }
