@@ -172,13 +172,14 @@ interface Worker {
   readonly config: Partial<ShareConsumerConfig> & { readonly groupId: string }
   readonly limit: number
   readonly workUs: number
+  readonly lockMs: number
   /** `partition@offset` of all records delivered to any worker. */
   readonly delivered: Set<string>
 }
 
 /** Processes jobs until `isDone`, which gets the number of records of the last poll. */
 function* work(
-  { env, recorder, name, config, limit, workUs, delivered }: Worker,
+  { env, recorder, name, config, limit, workUs, lockMs, delivered }: Worker,
   isDone: (polled: number) => boolean,
 ): Task<void> {
   const acknowledged = new RecordedAcknowledgements(recorder, { group: config.groupId, member: name, limit })
@@ -223,6 +224,7 @@ function* work(
       })
     }
     if (records.length === 0) continue
+    if (workUs >= lockMs * US_PER_MS) env.observe({ kind: 'mark', name: 'share-worker-slower-than-lock' })
     if (workUs > 0) yield* env.sleep(workUs).wait()
     const decided = records.map(
       record => [record, config.shareAcknowledgementMode === 'implicit' ? 'accept' : fateOf(record)] as const,
@@ -231,6 +233,8 @@ function* work(
     if (config.shareAcknowledgementMode !== 'implicit')
       for (const [record, type] of decided) consumer.acknowledge(record, type)
   }
+  // Closing alone would release the jobs of the last poll.
+  if (config.shareAcknowledgementMode === 'implicit') yield* consumer.commitSync(CLOSE_MS)
   yield* consumer.shutDown(CLOSE_MS)
   acknowledged.abandon()
 }
@@ -273,6 +277,7 @@ function* runWorker({ env, spec, recorder, operations, stop, outside }: ClientCo
       config: spec.config,
       limit: spec.deliveryLimit,
       workUs: run.workUs ?? 0,
+      lockMs: spec.lockMs,
       delivered: deliveredTo(outside),
     },
     () => stop.isSettled || env.now() >= end,
@@ -301,6 +306,7 @@ function* drain(context: DrainContext): Task<DrainResult> {
         config: { ...spec.config, bootstrapServers },
         limit: spec.deliveryLimit,
         workUs: 0,
+        lockMs: spec.lockMs,
         delivered,
       },
       polled => {

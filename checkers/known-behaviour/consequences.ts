@@ -131,6 +131,8 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   ]),
   'deposed-leader-delivers': new Set(['redelivered-record']),
   'lost-deliveries-count': new Set(['undelivered-record', 'redelivered-record']),
+  'late-initialization-resets': new Set(['redelivered-record', 'decided-record-acquired']),
+  'KAFKA-20742': new Set(['undelivered-record']),
   'cleaned-before-copied': new Set([
     'aborted-read',
     'G1a',

@@ -53,5 +53,16 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
         `gives up offset ${event.offset} for share group ${event.groupId}, because it counts deliveries to which no ` +
         'client has responded,',
     }),
+    'share-state-emptied': event => ({
+      mend: 'late-initialization-resets',
+      // The findings of `single-holder` name no partition.
+      keys: [keyOf(event), NO_PARTITION],
+      text: `initializes the state of share group ${event.groupId} a second time`,
+    }),
+    'share-partition-added': event => ({
+      mend: 'KAFKA-20742',
+      keys: [keyOf(event)],
+      text: `lets share group ${event.groupId} begin by share.auto.offset.reset in a topic that it reads already,`,
+    }),
   }
 }

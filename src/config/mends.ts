@@ -348,6 +348,20 @@ const mends = [
       'coordinator: it rejects producers as unknown, and decides transactions again that ended long ago.',
     link: 'https://github.com/apache/kafka/blob/4.3/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',
   },
+  {
+    id: 'late-initialization-resets',
+    mechanism:
+      'A share coordinator accepts InitializeShareGroupState again with the same state epoch, and writes an empty ' +
+      'state. After a late copy of this request, the next leader delivers records again that were acknowledged.',
+    link: 'https://github.com/apache/kafka/blob/4.3/share-coordinator/src/main/java/org/apache/kafka/coordinator/share/ShareCoordinatorShard.java',
+  },
+  {
+    id: 'KAFKA-20742',
+    mechanism:
+      'A partition that is added to a topic which a share group reads already begins by share.auto.offset.reset. ' +
+      'With the default, latest, the group skips the records that were written before its first fetch there.',
+    link: 'https://issues.apache.org/jira/browse/KAFKA-20742',
+  },
 ] as const satisfies readonly Mend[]
 
 export type MendId = (typeof mends)[number]['id']

@@ -19,6 +19,7 @@ export interface SharedRecord extends ConsumedRecord {
 }
 
 const RUN_POLL_MS = 100
+const CLOSE_MS = 30_000
 
 /** Concurrent calls run one after another, in the order of the calls. */
 export class AsyncShareConsumer {
@@ -102,11 +103,13 @@ export class AsyncShareConsumer {
       for (const message of await this.poll(RUN_POLL_MS))
         await eachMessage({ topic: message.topic, partition: message.partition, message })
     }
+    // The handler has finished the records of the last poll, which `shutDown` alone would release.
+    await this.inTurn({ name: 'commit' }, this.consumer.commitSync(CLOSE_MS))
     await this.shutDown()
   }
 
-  /** Sends the acknowledgements, releases the other records and leaves the group. */
-  async shutDown(timeoutMs = 30_000): Promise<void> {
+  /** Sends the acknowledgements and leaves the group. Other records are released, also those of the last poll. */
+  async shutDown(timeoutMs = CLOSE_MS): Promise<void> {
     this.watch.closes()
     await this.inTurn({ name: 'shutDown' }, this.consumer.shutDown(timeoutMs))
   }

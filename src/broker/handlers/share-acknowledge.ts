@@ -32,7 +32,7 @@ export function* handleShareAcknowledge(context: BrokerContext, request: RpcRequ
   }
   yield* context.env.pause('share-acknowledge')
   const acknowledged = acknowledgedIn(body)
-  const errorCodes = acknowledgeShares(context, groupId, memberId, acknowledged)
+  const errorCodes = acknowledgeShares(context, session, acknowledged, body.isRenewAck)
   const leaders: number[] = []
   const topics = new Map<string, object[]>()
   for (const { topicId, partition } of acknowledged) {

@@ -5,6 +5,7 @@
 import { partitionName } from '../../base/partition-name.ts'
 import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
+import { msToUs } from '../../base/time.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'
@@ -38,6 +39,9 @@ export function* handleShareFetch(context: BrokerContext, request: RpcRequest): 
   try {
     if (groupId === null || memberId === null || (body.shareSessionEpoch === OPENING_EPOCH && acknowledged.length > 0))
       throw new ApiError(ErrorCode.INVALID_REQUEST)
+    // A fetch that renews locks must not wait, or the locks could expire again before the response (KIP-1222).
+    if (body.isRenewAck && [body.maxBytes, body.minBytes, body.maxRecords, body.maxWaitMs].some(limit => limit !== 0))
+      throw new ApiError(ErrorCode.INVALID_REQUEST)
     session =
       body.shareSessionEpoch === OPENING_EPOCH
         ? context.shareSessions.open(groupId, memberId, request.connectionId)
@@ -45,25 +49,30 @@ export function* handleShareFetch(context: BrokerContext, request: RpcRequest): 
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     env.observe({ kind: 'mark', name: 'share-session-error' })
+    // The wait keeps a client that gets no session from asking again at once.
+    if (error.code === ErrorCode.SHARE_SESSION_LIMIT_REACHED)
+      yield* env.sleep(msToUs(Math.max(0, body.maxWaitMs))).wait()
     request.respond({ errorCode: error.code, responses: [] })
     return
   }
   yield* env.pause('share-fetch')
-  const acknowledgements = acknowledgeShares(context, groupId!, memberId!, acknowledged)
+  const acknowledgements = acknowledgeShares(context, session, acknowledged, body.isRenewAck)
   const isFinal = body.shareSessionEpoch === FINAL_EPOCH
   let targets: ShareTarget[] = []
   let results: readonly ShareFetchResult[] = []
   if (!isFinal) {
     updateSession(session, body)
     const maxBytes = Math.min(body.maxBytes, MAX_BYTES, context.fetchQuotas.mostBytes(request.clientId))
-    targets = yield* openShares(context, session)
+    if (body.maxRecords > 0 && maxBytes > 0) targets = openShares(context, session, body.shareSessionEpoch)
     results = yield* acquired(
       context,
       {
         memberId: memberId!,
         maxWaitMs: body.maxWaitMs,
+        minBytes: body.minBytes,
         maxBytes,
         maxRecords: body.maxRecords,
+        batchSize: body.batchSize,
         isStrict: body.shareAcquireMode === RECORD_LIMIT_MODE,
       },
       groupId!,
@@ -77,19 +86,21 @@ export function* handleShareFetch(context: BrokerContext, request: RpcRequest): 
 }
 
 function updateSession({ partitions }: ShareSession, { topics, forgottenTopicsData }: ShareFetchRequest): void {
-  for (const { topicId, partitions: indexes } of forgottenTopicsData)
-    for (const partition of indexes) partitions.delete(partitionName(topicId, partition))
   for (const { topicId, partitions: requested } of topics)
     for (const { partitionIndex } of requested)
       partitions.set(partitionName(topicId, partitionIndex), { topicId, partition: partitionIndex })
+  // Last, because a request may name a partition for its final acknowledgements and also forget it.
+  for (const { topicId, partitions: indexes } of forgottenTopicsData)
+    for (const partition of indexes) partitions.delete(partitionName(topicId, partition))
 }
 
-/** Creates share-partitions at their first fetch, and loads their state from the share coordinator. */
-function* openShares(
+/** Creates share-partitions at their first fetch, and begins to load their state from the share coordinator. */
+function openShares(
   { image, sharePartitions }: BrokerContext,
-  { groupId, partitions, epoch }: ShareSession,
-): Task<ShareTarget[]> {
-  const opened = [...partitions.values()].map(({ topicId, partition }) => {
+  { groupId, partitions }: ShareSession,
+  epoch: number,
+): ShareTarget[] {
+  const targets = [...partitions.values()].map(({ topicId, partition }) => {
     try {
       if (!image.topics.has(topicId)) throw new ApiError(ErrorCode.UNKNOWN_TOPIC_ID)
       return { topicId, partition, share: sharePartitions.open(groupId, topicId, partition) }
@@ -98,11 +109,6 @@ function* openShares(
       return { topicId, partition, share: error.code }
     }
   })
-  const targets: ShareTarget[] = []
-  for (const { topicId, partition, share } of opened) {
-    const errorCode = typeof share === 'number' ? share : yield* share.initialized.wait()
-    targets.push({ topicId, partition, share: errorCode === ErrorCode.NONE ? share : errorCode })
-  }
   // Each request starts with a different partition, so that all partitions get records (PartitionRotateStrategy).
   const first = targets.length === 0 ? 0 : epoch % targets.length
   return [...targets.slice(first), ...targets.slice(0, first)]
@@ -118,7 +124,7 @@ function* acquired(
   groupId: string,
   targets: readonly ShareTarget[],
 ): Task<readonly ShareFetchResult[]> {
-  if (params.maxRecords <= 0 || targets.length === 0) return targets.map(() => NOTHING)
+  if (targets.length === 0) return []
   yield* context.env.pause('share-fetch-read')
   const results = new Future<readonly ShareFetchResult[]>()
   const keys = targets.flatMap(({ topicId, partition }) => [
@@ -126,7 +132,7 @@ function* acquired(
     watchKey(groupId, topicId, partition),
   ])
   context.delayedFetch.completeElseWatch(
-    new DelayedShareFetch(targets, () => results.complete(acquireTargets(params, targets))),
+    new DelayedShareFetch(params, targets, () => results.complete(acquireTargets(params, targets))),
     keys,
     params.maxWaitMs,
   )

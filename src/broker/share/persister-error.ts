@@ -6,12 +6,10 @@ export function fetchPersisterError(errorCode: number): number {
     case ErrorCode.NOT_COORDINATOR:
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
-    case ErrorCode.NETWORK_EXCEPTION:
       return ErrorCode.COORDINATOR_NOT_AVAILABLE
     case ErrorCode.GROUP_ID_NOT_FOUND:
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
-    case ErrorCode.INVALID_REQUEST:
-      return ErrorCode.INVALID_REQUEST
+      return errorCode
     case ErrorCode.FENCED_LEADER_EPOCH:
     case ErrorCode.FENCED_STATE_EPOCH:
       return ErrorCode.NOT_LEADER_OR_FOLLOWER

@@ -1,17 +1,22 @@
 /**
  * Sends requests to share coordinators (Kafka: DefaultStatePersister, PersisterStateManager). A request goes to the
  * leader of the state partition according to the metadata. If the coordinator has moved, is loading or does not
- * respond, the request is sent again with a backoff, at most `MAX_ATTEMPTS` times in all.
+ * respond, the request is sent again with a backoff, at most `MAX_ATTEMPTS` times in all. Searches that find no
+ * coordinator are counted separately.
+ *
+ * Kafka's backoffs are fixed, and add up to 30 s: enough for a failover with the default broker.session.timeout.ms.
+ * Plans shorten that time-out, so here the backoffs keep their proportion to it.
  *
  * Requests for one share-partition are sent in order, one at a time. Kafka instead batches the requests to one
  * coordinator and may send a retry after a later write; its PersisterStateBatchCombiner then corrects the order (see
  * state-batches.ts).
  */
 import { partitionForId } from '../../base/java-hash.ts'
+import { unit } from '../../base/random.ts'
 import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
-import type { ServerConfig } from '../../config/cluster.ts'
+import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
 import { shareSettings } from '../../config/share.ts'
 import type { MetadataImage } from '../../controller/metadata-image.ts'
 import { SHARE_GROUP_TOPIC } from '../../coordinator/internal-topics.ts'
@@ -27,12 +32,18 @@ import { RpcClient } from '../../rpc/rpc-client.ts'
 import type { TopicCreation } from '../topic-creation.ts'
 
 const RECONNECT_BACKOFF_MS = 50
-const FIRST_BACKOFF_MS = 50
-const MAX_ATTEMPTS = 6
+const FIRST_BACKOFF_MS = 2_000
+const JITTER = 0.2
+const MAX_ATTEMPTS = 5
 
 interface PartitionResponse {
   readonly partition: number
   readonly errorCode: number
+}
+
+interface Address {
+  readonly host: string
+  readonly port: number
 }
 
 interface QueuedRequest {
@@ -47,6 +58,8 @@ export class RemoteSharePersister implements SharePersister {
   private readonly partitions: number
   private readonly topics: Pick<TopicCreation, 'create'>
   private readonly client: RpcClient
+  private readonly firstBackoffMs: number
+  private retries = 0
   /** Waiting requests by share-partition; the first request of each queue is in flight. */
   private readonly queues = new Map<string, QueuedRequest[]>()
 
@@ -63,6 +76,8 @@ export class RemoteSharePersister implements SharePersister {
     this.image = o.image
     this.partitions = shareSettings(o.server).shareCoordinatorStateTopicNumPartitions
     this.topics = o.topics
+    this.firstBackoffMs =
+      (FIRST_BACKOFF_MS * o.server.brokerSessionTimeoutMs) / DEFAULT_SERVER_CONFIG.brokerSessionTimeoutMs
     this.client = new RpcClient(env, {
       clientId: `${env.node}-share-persister`,
       requestTimeoutMs: o.server.replicaSocketTimeoutMs,
@@ -160,18 +175,33 @@ export class RemoteSharePersister implements SharePersister {
 
   private *sendWithRetries(key: string, partition: number, { apiKey, body }: QueuedRequest): Task<PartitionResponse> {
     for (let attempt = 1; ; attempt++) {
-      const response = yield* this.sendOnce(key, partition, apiKey, body)
-      if (!isMovedOrBusy(response.errorCode) || attempt === MAX_ATTEMPTS) return response
-      this.env.observe({ kind: 'mark', name: 'share-persister-retry' })
-      yield* this.env.sleep(msToUs(FIRST_BACKOFF_MS * 2 ** (attempt - 1))).wait()
+      const broker = yield* this.findCoordinator(key)
+      if (broker === undefined) return { partition, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE }
+      const response = yield* this.sendOnce(broker, partition, apiKey, body)
+      if (!isRetriable(response.errorCode) || attempt === MAX_ATTEMPTS) return response
+      yield* this.backOff(key, attempt)
     }
   }
 
-  private *sendOnce(key: string, partition: number, apiKey: number, body: object): Task<PartitionResponse> {
-    const topic = this.image.topicByName(SHARE_GROUP_TOPIC)
-    if (topic === undefined) this.topics.create(SHARE_GROUP_TOPIC)
-    const broker = this.image.brokers.get(topic?.partitions.get(partitionForId(key, this.partitions))?.leader ?? -1)
-    if (broker === undefined || broker.fenced) return { partition, errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE }
+  private *findCoordinator(key: string): Task<Address | undefined> {
+    for (let attempt = 1; ; attempt++) {
+      const topic = this.image.topicByName(SHARE_GROUP_TOPIC)
+      if (topic === undefined) this.topics.create(SHARE_GROUP_TOPIC)
+      const broker = this.image.brokers.get(topic?.partitions.get(partitionForId(key, this.partitions))?.leader ?? -1)
+      if (broker !== undefined && !broker.fenced) return broker
+      if (attempt === MAX_ATTEMPTS) return undefined
+      yield* this.backOff(key, attempt)
+    }
+  }
+
+  private *backOff(key: string, attempt: number): Task<void> {
+    const { env } = this
+    env.observe({ kind: 'mark', name: 'share-persister-retry' })
+    const factor = 1 - JITTER + 2 * JITTER * unit(env.draw('share-persister-backoff', key, this.retries++))
+    yield* env.sleep(msToUs(Math.ceil(this.firstBackoffMs * 2 ** (attempt - 1) * factor))).wait()
+  }
+
+  private *sendOnce(broker: Address, partition: number, apiKey: number, body: object): Task<PartitionResponse> {
     const result = yield* this.client.send(broker.host, broker.port, apiKey, body).wait()
     if (!result.ok) return { partition, errorCode: ErrorCode.NETWORK_EXCEPTION }
     const { results } = result.body as {
@@ -186,12 +216,14 @@ export class RemoteSharePersister implements SharePersister {
   }
 }
 
-function isMovedOrBusy(errorCode: number): boolean {
+function isRetriable(errorCode: number): boolean {
   switch (errorCode) {
     case ErrorCode.NOT_COORDINATOR:
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:
     case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
     case ErrorCode.NETWORK_EXCEPTION:
+    // The coordinator's metadata may not have the topic yet.
+    case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
       return true
     default:
       return false

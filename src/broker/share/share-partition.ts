@@ -22,23 +22,26 @@ import type { SharePersister } from '../../coordinator/share/share-persister.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { batchPositions, baseOffsetOf, lastOffsetOf } from '../../protocol/records/record-batch.ts'
 import type { ReplicaLog } from '../replication/partition-host.ts'
 import { NO_RECORDS } from '../replication/partition-reads.ts'
 import type { Partition } from '../replication/partition.ts'
 import { abortedRanges } from './aborted-ranges.ts'
 import { AcknowledgeType, type AcknowledgementBatch, type Decision, decisionsOf } from './acknowledgements.ts'
+import { type Acquired, cutRange, offsetsOfBatches, sliceToRanges } from './acquired-records.ts'
 import { fetchPersisterError } from './persister-error.ts'
 import { firstOffset } from './first-offset.ts'
 import { mergeBatches } from './merge-batches.ts'
 import { ShareObserver } from './share-observer.ts'
 import type { ShareChange } from './share-observer.ts'
-import { ShareWindow } from './share-window.ts'
+import { ShareWindow, throttleThreshold } from './share-window.ts'
 import type { AcquiredRange, AcquisitionLock } from './share-window.ts'
 
 export interface SharePartitionHost {
   readonly env: Env
+  /** The group's settings now: an administrator may change them. */
   readonly settings: ShareSettings
+  /** share.renew.acknowledge.enable */
+  readonly isRenewEnabled: boolean
   readonly persister: SharePersister
   /** Called when records have become available. */
   onAvailable(share: SharePartition): void
@@ -47,14 +50,12 @@ export interface SharePartitionHost {
 export interface AcquireRequest {
   readonly memberId: string
   readonly maxBytes: number
+  /** True: the first batch is read even if it is larger than `maxBytes`. */
+  readonly minOneBatch: boolean
   readonly maxRecords: number
+  readonly batchSize: number
   /** True: at most `maxRecords` records (KIP-1206). False: whole batches. */
   readonly isStrict: boolean
-}
-
-export interface Acquired {
-  readonly records: Uint8Array
-  readonly ranges: readonly AcquiredRange[]
 }
 
 const NOTHING: Acquired = { records: NO_RECORDS, ranges: [] }
@@ -127,6 +128,7 @@ export class SharePartition {
         0,
       )
       this.initialized.complete(ErrorCode.NONE)
+      this.host.onAvailable(this)
     })
   }
 
@@ -137,34 +139,41 @@ export class SharePartition {
 
   // ---- acquiring ----
 
-  /** True if there are records to acquire. Call only while active. */
-  hasAvailable(): boolean {
+  /** True unless the limit of records in flight is reached. Released records are in flight already. */
+  canAcquire(): boolean {
+    if (!this.isActive) return false
     this.followLogStart()
     const { nextFetchOffset, nextOffset, inFlight } = this.window
-    // Released records are already in flight, so the limit applies only to new records.
-    const isRoom = nextFetchOffset < nextOffset || inFlight < this.host.settings.groupSharePartitionMaxRecordLocks
-    return isRoom && nextFetchOffset < this.readEnd()
+    return nextFetchOffset < nextOffset || inFlight < this.host.settings.groupSharePartitionMaxRecordLocks
+  }
+
+  /** The size of the records from the next fetch offset on, at most `most`. @throws ApiError like `acquire` */
+  readableBytes(most: number): number {
+    const [from, end] = [this.window.nextFetchOffset, this.readEnd()]
+    if (from >= end) return 0
+    // Any record has a byte, so the log need not be read.
+    if (most <= 1) return most
+    const records = this.log.read(from, most, end, true)
+    // A read stops early at `most` bytes or at the end of a segment. Kafka does not wait in an older segment, either.
+    return (offsetsOfBatches(records).at(-1)?.lastOffset ?? end) + 1 < end ? most : Math.min(records.length, most)
   }
 
   /** Reads records and acquires them for a member. @throws ApiError when the log cannot be read */
-  acquire({ memberId, maxBytes, maxRecords, isStrict }: AcquireRequest): Acquired {
+  acquire({ memberId, maxBytes, minOneBatch, maxRecords, batchSize, isStrict }: AcquireRequest): Acquired {
     const { env, settings } = this.host
     this.followLogStart()
     const fetchOffset = this.window.nextFetchOffset
     const end = this.readEnd()
     if (fetchOffset >= end || maxRecords <= 0) return NOTHING
-    // `true`: at least one batch, even if it is larger than `maxBytes`.
-    const records = this.log.read(fetchOffset, maxBytes, end, true)
-    const batches = batchPositions(records).map(at => ({
-      firstOffset: baseOffsetOf(records, at),
-      lastOffset: lastOffsetOf(records, at),
-    }))
+    const records = this.log.read(fetchOffset, maxBytes, end, minOneBatch)
     const lock: AcquisitionLock = { memberId, isExpired: false }
     const startBefore = this.window.startOffset
     const all = this.window.acquire({
-      batches,
+      batches: offsetsOfBatches(records),
       fetchOffset,
       maxRecords,
+      batchSize,
+      deliveryLimit: settings.groupShareDeliveryCountLimit,
       isStrict,
       maxInFlight: settings.groupSharePartitionMaxRecordLocks,
       lock,
@@ -178,7 +187,9 @@ export class SharePartition {
     if (ranges.length === 0) return NOTHING
     for (const range of ranges) this.observer.changed('acquired', memberId, range, range.deliveryCount)
     this.startLock(lock)
-    return { records, ranges }
+    if (ranges.some(({ deliveryCount }) => deliveryCount > throttleThreshold(settings.groupShareDeliveryCountLimit)))
+      env.observe({ kind: 'mark', name: 'share-delivery-throttled' })
+    return sliceToRanges(records, ranges)
   }
 
   private withoutAborted(
@@ -189,7 +200,7 @@ export class SharePartition {
     let left = acquired
     for (const aborted of abortedRanges(records, this.log.abortedTransactions(acquired[0]?.firstOffset ?? end, end))) {
       this.window.archive(aborted)
-      left = left.flatMap(range => cut(range, aborted.firstOffset, aborted.lastOffset))
+      left = left.flatMap(range => cutRange(range, aborted))
     }
     return left
   }
@@ -233,10 +244,9 @@ export class SharePartition {
         return Future.completed(ErrorCode.INVALID_RECORD_STATE)
       }
     }
-    this.renew(
-      memberId,
-      decisions.filter(({ type }) => type === AcknowledgeType.RENEW),
-    )
+    const renewed = decisions.filter(({ type }) => type === AcknowledgeType.RENEW)
+    if (renewed.length > 0 && !this.host.isRenewEnabled) return Future.completed(ErrorCode.INVALID_RECORD_STATE)
+    this.renew(memberId, renewed)
     return this.decide(
       memberId,
       decisions.filter(({ type }) => type !== AcknowledgeType.RENEW),
@@ -375,12 +385,4 @@ const CHANGES: readonly (readonly [number, ShareChange])[] = [
 function stateOf(type: number): DeliveryState {
   if (type === AcknowledgeType.ACCEPT) return DeliveryState.ACKNOWLEDGED
   return type === AcknowledgeType.RELEASE ? DeliveryState.AVAILABLE : DeliveryState.ARCHIVED
-}
-
-function cut(range: AcquiredRange, first: number, last: number): AcquiredRange[] {
-  if (last < range.firstOffset || first > range.lastOffset) return [range]
-  return [
-    { ...range, lastOffset: first - 1 },
-    { ...range, firstOffset: last + 1 },
-  ].filter(({ firstOffset, lastOffset }) => firstOffset <= lastOffset)
 }

@@ -21,7 +21,7 @@ export class SharePartitions {
   private readonly settings: ShareSettings
   private readonly image: MetadataImage
   private readonly replicas: Pick<Replicas, 'require'>
-  private readonly host: SharePartitionHost
+  private readonly host: Omit<SharePartitionHost, 'settings' | 'isRenewEnabled'>
   private readonly shares = new Map<string, SharePartition>()
 
   constructor(o: {
@@ -37,7 +37,6 @@ export class SharePartitions {
     this.replicas = o.replicas
     this.host = {
       env: o.env,
-      settings: o.settings,
       persister: o.persister,
       onAvailable: ({ id }) => void o.delayedFetch.checkAndComplete(watchKey(id.groupId, id.topicId, id.partition)),
     }
@@ -60,7 +59,7 @@ export class SharePartitions {
     const existing = this.shares.get(key)
     if (existing?.isCurrent === true) return existing
     existing?.fence()
-    const share = new SharePartition({ ...this.host, settings: this.settingsOf(groupId) }, groupId, led)
+    const share = new SharePartition(this.hostOf(groupId), groupId, led)
     this.shares.set(key, share)
     share.initialize()
     return share
@@ -88,6 +87,20 @@ export class SharePartitions {
     if (existing === undefined) throw new ApiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     if (!existing.isActive) throw new ApiError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     return existing
+  }
+
+  private hostOf(groupId: string): SharePartitionHost {
+    const { image } = this
+    const settingsNow = (): ShareSettings => this.settingsOf(groupId)
+    return {
+      ...this.host,
+      get settings() {
+        return settingsNow()
+      },
+      get isRenewEnabled() {
+        return image.groupConfig(groupId)?.get('share.renew.acknowledge.enable')?.trim().toLowerCase() !== 'false'
+      },
+    }
   }
 }
 

@@ -11,7 +11,7 @@
  * gets it, and it may be rolled back.
  *
  * Unlike Kafka, which stores batches of offsets and splits a batch when its records get different states, each offset
- * has its own entry here. The rules for acquiring records are the same.
+ * has its own entry here, which names its in-flight batch. The rules for acquiring records are the same.
  */
 import { invariant } from '../../base/assert.ts'
 import { DeliveryState, isTerminal } from '../../coordinator/share/state-batches.ts'
@@ -23,7 +23,14 @@ export interface AcquisitionLock {
   isExpired: boolean
 }
 
+/** Offsets that were first acquired together, or loaded as one state batch. Compared by identity. */
+interface InFlightBatch {
+  size: number
+}
+
 interface InFlightRecord {
+  /** undefined: no member has acquired the record, or one near it, yet. */
+  batch: InFlightBatch | undefined
   state: DeliveryState
   deliveryCount: number
   lock: AcquisitionLock | undefined
@@ -49,10 +56,28 @@ export interface AcquireOptions {
   /** Whole batches are acquired, so the number may be larger, unless `isStrict`. */
   readonly maxRecords: number
   readonly isStrict: boolean
+  /** New records form in-flight batches of at least this size, unless `isStrict`. */
+  readonly batchSize: number
+  /** The last batch is acquired whole, so more records may be in flight. */
   readonly maxInFlight: number
+  readonly deliveryLimit: number
   readonly lock: AcquisitionLock
   /** `--defect KAFKA-19954`: after an initialization, the first batch is acquired from its first offset. */
   readonly takesWholeFirstBatch: boolean
+}
+
+/** One call of `acquire`, and what it has acquired so far. */
+interface Acquisition extends AcquireOptions {
+  readonly ranges: AcquiredRange[]
+  /** No record behind this offset is acquired. */
+  readonly lastOffset: number
+  /** How many more records may be acquired. */
+  left: number
+}
+
+/** After this many deliveries, a record is delivered with fewer others (KAFKA-17541). */
+export function throttleThreshold(deliveryLimit: number): number {
+  return Math.max(2, Math.ceil(deliveryLimit / 2))
 }
 
 export class ShareWindow {
@@ -65,8 +90,9 @@ export class ShareWindow {
     this.start = startOffset
     for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {
       this.extendTo(firstOffset)
+      const batch = { size: lastOffset - firstOffset + 1 }
       for (let offset = firstOffset; offset <= lastOffset; offset++)
-        this.records.push({ state: deliveryState as DeliveryState, deliveryCount, lock: undefined, isPending: false })
+        this.records.push({ ...available(), batch, state: deliveryState as DeliveryState, deliveryCount })
     }
     this.advance()
   }
@@ -86,7 +112,7 @@ export class ShareWindow {
 
   /** The offset of the next read: released records first. */
   get nextFetchOffset(): number {
-    const index = this.records.findIndex(({ state, isPending }) => state === DeliveryState.AVAILABLE && !isPending)
+    const index = this.records.findIndex(isAvailable)
     return index === -1 ? this.nextOffset : this.start + index
   }
 
@@ -101,44 +127,32 @@ export class ShareWindow {
   }
 
   /** Acquires the records in these batches that are available, or that no member has acquired yet. */
-  acquire({
-    batches,
-    fetchOffset,
-    maxRecords,
-    isStrict,
-    maxInFlight,
-    lock,
-    takesWholeFirstBatch,
-  }: AcquireOptions): AcquiredRange[] {
+  acquire(options: AcquireOptions): AcquiredRange[] {
+    const { batches, fetchOffset, maxRecords, maxInFlight, takesWholeFirstBatch } = options
     const first = batches[0]
     if (first === undefined || maxRecords <= 0) return []
-    // The start offset may lie in the middle of a batch (KAFKA-19954).
-    const isWhole = takesWholeFirstBatch && this.isFresh && first.firstOffset < this.start
-    if (isWhole) this.moveBack(first.firstOffset)
-    const acquired: AcquiredRange[] = []
-    let count = 0
-    let read = fetchOffset
-    acquiring: for (const { firstOffset, lastOffset } of batches) {
-      if (count >= maxRecords) break
-      this.archiveHole(read, firstOffset)
-      read = lastOffset + 1
-      for (let offset = Math.max(firstOffset, this.start); offset <= lastOffset; offset++) {
-        if (isStrict && count >= maxRecords) break acquiring
-        if (offset === this.nextOffset) {
-          if (this.records.length >= maxInFlight) break acquiring
-          this.records.push(available())
-        }
-        const record = this.at(offset)
-        if (record.state !== DeliveryState.AVAILABLE || record.isPending) continue
-        record.state = DeliveryState.ACQUIRED
-        record.deliveryCount++
-        record.lock = lock
-        count++
-        append(acquired, offset, record.deliveryCount)
-      }
+    const room = maxInFlight - this.inFlight
+    const lastRead = batches.at(-1)!.lastOffset
+    // A full window only gives out its own records again.
+    const acquisition: Acquisition = {
+      ...options,
+      ranges: [],
+      lastOffset: room > 0 ? lastRead : Math.min(lastRead, this.nextOffset - 1),
+      left: Math.min(maxRecords, room > 0 ? room : this.nextOffset - fetchOffset),
     }
-    if (count > 0) this.isFresh = false
-    return acquired
+    // The start offset may lie in the middle of a batch (KAFKA-19954).
+    if (takesWholeFirstBatch && this.isFresh && first.firstOffset < this.start) this.moveBack(first.firstOffset)
+    let read = fetchOffset
+    for (const { firstOffset, lastOffset } of batches) {
+      this.archiveHole(read, Math.min(firstOffset, this.nextOffset))
+      read = lastOffset + 1
+    }
+    let offset = Math.max(first.firstOffset, this.start)
+    this.archiveHole(fetchOffset, offset)
+    while (offset <= acquisition.lastOffset && acquisition.left > 0)
+      offset = this.isNew(offset) ? this.acquireNew(acquisition, offset) : this.acquireAgain(acquisition, offset)
+    if (acquisition.ranges.length > 0) this.isFresh = false
+    return acquisition.ranges
   }
 
   /** The lock under which this offset is acquired; undefined if it is not acquired. */
@@ -221,6 +235,74 @@ export class ShareWindow {
     this.start = logStartOffset
   }
 
+  private isNew(offset: number): boolean {
+    const record = this.find(offset)
+    return record === undefined || (record.batch === undefined && record.state === DeliveryState.AVAILABLE)
+  }
+
+  /**
+   * Takes new records into flight, up to the end of a batch of the log (SharePartition#acquireNewBatchRecords). Under a
+   * strict limit the rest of that batch stays available. Returns the offset behind them.
+   */
+  private acquireNew(acquisition: Acquisition, from: number): number {
+    const { batches, batchSize, isStrict } = acquisition
+    let batch: InFlightBatch = { size: 0 }
+    let offset = from
+    for (const { firstOffset, lastOffset } of batches) {
+      if (lastOffset < offset) continue
+      if (acquisition.left <= 0) break
+      this.archiveHole(offset, Math.min(firstOffset, acquisition.lastOffset + 1))
+      if (!isStrict && batch.size >= batchSize) batch = { size: 0 }
+      for (offset = Math.max(offset, firstOffset); offset <= lastOffset; offset++) {
+        if (offset > acquisition.lastOffset || !this.isNew(offset)) return offset
+        this.extendTo(offset + 1)
+        this.at(offset).batch = batch
+        batch.size++
+        if (!isStrict || acquisition.left > 0) this.lock(acquisition, offset)
+      }
+    }
+    return offset
+  }
+
+  /**
+   * Acquires the available records of one in-flight batch (SharePartition#acquireSubsetBatchRecords), and returns the
+   * offset behind it. One bad record must not use up the deliveries of its neighbours. So a batch with a record that
+   * was delivered often gets a response of its own, which halves with each delivery, and a last delivery comes alone.
+   */
+  private acquireAgain(acquisition: Acquisition, from: number): number {
+    const { deliveryLimit, isStrict, ranges } = acquisition
+    const { batch } = this.at(from)
+    // Archived without a delivery, because the log has no record there.
+    if (batch === undefined) return from + 1
+    const offsets: number[] = []
+    let end = from
+    for (; end <= acquisition.lastOffset && this.find(end)?.batch === batch; end++)
+      if (isAvailable(this.at(end))) offsets.push(end)
+    const threshold = throttleThreshold(deliveryLimit)
+    const isThrottled = offsets.some(offset => this.at(offset).deliveryCount >= threshold)
+    let most = isThrottled && ranges.length > 0 ? 0 : Infinity
+    for (const [taken, offset] of offsets.entries()) {
+      const { deliveryCount } = this.at(offset)
+      const isLast = deliveryLimit > 2 && deliveryCount === deliveryLimit - 1
+      if (taken === most || (isStrict && acquisition.left <= 0) || (isLast && taken > 0)) break
+      if (deliveryCount >= threshold && most === Infinity)
+        most = Math.max(1, Math.floor(batch.size / 2 ** (deliveryCount - threshold + 1)))
+      this.lock(acquisition, offset)
+      if (isLast) break
+    }
+    if (isThrottled) acquisition.left = 0
+    return end
+  }
+
+  private lock(acquisition: Acquisition, offset: number): void {
+    const record = this.at(offset)
+    record.state = DeliveryState.ACQUIRED
+    record.deliveryCount++
+    record.lock = acquisition.lock
+    acquisition.left--
+    append(acquisition.ranges, offset, record.deliveryCount)
+  }
+
   private find(offset: number): InFlightRecord | undefined {
     return offset < this.start ? undefined : this.records[offset - this.start]
   }
@@ -245,13 +327,17 @@ export class ShareWindow {
     for (let offset = Math.max(from, this.start); offset < to; offset++) {
       if (offset === this.nextOffset) this.records.push(available())
       const record = this.at(offset)
-      if (record.state === DeliveryState.AVAILABLE && !record.isPending) record.state = DeliveryState.ARCHIVED
+      if (isAvailable(record)) record.state = DeliveryState.ARCHIVED
     }
   }
 }
 
 function available(): InFlightRecord {
-  return { state: DeliveryState.AVAILABLE, deliveryCount: 0, lock: undefined, isPending: false }
+  return { batch: undefined, state: DeliveryState.AVAILABLE, deliveryCount: 0, lock: undefined, isPending: false }
+}
+
+function isAvailable({ state, isPending }: InFlightRecord): boolean {
+  return state === DeliveryState.AVAILABLE && !isPending
 }
 
 function append(ranges: AcquiredRange[], offset: number, deliveryCount: number): void {

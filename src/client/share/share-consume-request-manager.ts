@@ -1,6 +1,9 @@
 /**
- * Requests of a share consumer to the leaders of its partitions, and the acquired records that no poll has returned
- * yet (ShareConsumeRequestManager, ShareFetchBuffer). Each broker has at most one request in flight.
+ * Requests of a share consumer to the leaders of its partitions (ShareConsumeRequestManager). Each broker has at most
+ * one request in flight. After `fetch`, it fetches until it has acquired records, also between two polls.
+ *
+ * Acknowledgements go with the next fetch, and are not repeated. After `commit` they go in a ShareAcknowledge request,
+ * and are repeated while the leader cannot reach the share coordinator.
  *
  * Acquired offsets without a record are acknowledged as gaps; unreadable records are released.
  */
@@ -16,17 +19,21 @@ import type {
   ShareFetchResponsePartitionData,
 } from '../../protocol/generated/types.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
+import { Backoff } from '../backoff.ts'
 import type { PollingClient } from '../polling-client.ts'
 import type { BrokerRpc } from '../broker-rpc.ts'
 import type { BrokerNode, ClusterMetadata } from '../cluster-metadata.ts'
-import { outcomesOf, recordsOf } from './share-fetched.ts'
+import type { ShareFetchBuffer } from './share-fetch-buffer.ts'
+import { batchEnds, outcomesOf, recordsOf } from './share-fetched.ts'
 import type { AssignedTopic } from './share-member.ts'
-import type { AcknowledgeOutcome, ShareRecord, UnreadableRange } from './share-record.ts'
+import type { AcknowledgeOutcome } from './share-record.ts'
 import { ShareSession } from './share-session.ts'
 import type { SentAcknowledgements, SessionRequest, SharedPartition } from './share-session.ts'
 
 /** share.acquire.mode=record_limit in requests (KIP-1206). */
 const RECORD_LIMIT_MODE = 1
+/** The limits of a fetch that only acknowledges records or changes the session. */
+const NO_RECORDS_WANTED = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0, batchSize: 0 }
 
 /** What the requests need of their consumer. */
 export interface ShareRequestContext {
@@ -35,15 +42,9 @@ export interface ShareRequestContext {
   readonly rpc: BrokerRpc
   readonly metadata: ClusterMetadata
   readonly client: PollingClient
+  readonly buffer: ShareFetchBuffer
   readonly memberId: string
   readonly onAcknowledged: (outcome: AcknowledgeOutcome) => void
-}
-
-/** An acquired record, and the session in which it must be acknowledged. */
-export interface AcquiredRecord {
-  readonly record: ShareRecord
-  readonly of: SharedPartition
-  readonly session: ShareSession
 }
 
 interface Node {
@@ -51,11 +52,16 @@ interface Node {
   readonly session: ShareSession
 }
 
+interface Led {
+  readonly broker: BrokerNode
+  readonly partitions: SharedPartition[]
+}
+
 interface SentFetch {
   readonly node: Node
   readonly partitions: readonly SharedPartition[]
   readonly sent: readonly SentAcknowledgements[]
-  /** Number of the poll that sent the request. */
+  /** Number of the last poll that had begun when the request was sent. */
   readonly askedInPoll: number
 }
 
@@ -68,83 +74,103 @@ interface AcknowledgeResult {
 export class ShareConsumeRequestManager {
   private readonly context: ShareRequestContext
   private readonly nodes = new Map<number, Node>()
-  private buffer: AcquiredRecord[] = []
-  private unreadable: UnreadableRange[] = []
+  private readonly backoff: Backoff
   private retryAt: Micros = 0
+  private state: 'idle' | 'fetching' | 'closing' = 'idle'
+  /** With share.acquire.mode=record_limit: the one broker that is being asked for records, and how many were. */
+  private fetchingFrom: Node | undefined = undefined
+  private turn = 0
 
   constructor(context: ShareRequestContext) {
+    const { env, config } = context
     this.context = context
+    this.backoff = new Backoff(env, 'share-acknowledge-backoff', config.retryBackoffMs, config.retryBackoffMaxMs)
   }
 
-  /** True when `take` returns anything. */
-  get hasFetched(): boolean {
-    return this.buffer.length > 0 || this.unreadable.length > 0
+  /** True while a session is open or a request is in flight. */
+  get hasSessions(): boolean {
+    return [...this.nodes.values()].some(({ session }) => session.isOpen || session.inFlight !== undefined)
   }
 
-  get hasInFlight(): boolean {
-    return [...this.nodes.values()].some(({ session }) => session.isInFlight)
+  /** True while committed acknowledgements wait, or any are in flight. */
+  get isAcknowledging(): boolean {
+    return [...this.nodes.values()].some(
+      ({ session }) => session.commit !== undefined || (session.inFlight?.length ?? 0) > 0,
+    )
   }
 
-  /** True while acknowledgements wait, or a request that may contain some is in flight. */
-  get isBusy(): boolean {
-    return [...this.nodes.values()].some(({ session }) => session.isInFlight || session.hasPending)
+  /** Begins to fetch. Returns false if it was fetching already. */
+  fetch(): boolean {
+    if (this.state !== 'idle') return false
+    this.state = 'fetching'
+    return true
   }
 
-  /** Removes at most `maxRecords` records and all unreadable ranges from the buffer. */
-  take(maxRecords: number): { readonly acquired: AcquiredRecord[]; readonly unreadable: UnreadableRange[] } {
-    const acquired = this.buffer.slice(0, maxRecords)
-    this.buffer = this.buffer.slice(acquired.length)
-    const { unreadable } = this
-    this.unreadable = []
-    return { acquired, unreadable }
+  /** The pending acknowledgements no longer wait for a fetch, and are repeated until `deadline`. */
+  commit(deadline: Micros): void {
+    for (const { session } of this.nodes.values())
+      if (session.hasPending) session.commit ??= { at: 0, deadline, failures: 0 }
   }
 
-  /**
-   * Fetches from all leaders without a request in flight. `poll`: number of the current poll. Returns when to
-   * call it again at the latest.
-   */
-  sendFetches(assigned: readonly AssignedTopic[], poll: number): Micros {
-    const { env, rpc } = this.context
-    const now = env.now()
-    if (now < this.retryAt) return this.retryAt
-    const wanted = this.partitionsByLeader(assigned)
-    let next = Infinity
-    for (const { broker, partitions } of wanted.values()) {
-      const node = this.node(broker)
-      if (node.session.isInFlight) continue
-      if (!rpc.canSend(broker.host, broker.port)) {
-        next = Math.min(next, now + Math.max(rpc.backoffLeft(broker.host, broker.port), msToUs(1)))
-        continue
-      }
-      // When the session ended, the broker released its records. `true`: their acknowledgements definitely fail.
-      if (!node.session.isOpen) this.failAcknowledgements(node.session.lose(), 'SHARE_SESSION_NOT_FOUND', true)
-      this.sendFetch(node, partitions, poll)
-    }
-    // Brokers that lead no assigned partition any more may still have to get acknowledgements.
-    for (const [id, node] of this.nodes)
-      if (!wanted.has(id) && !node.session.isInFlight && node.session.hasPending) this.sendAcknowledge(node, false)
-    return next
-  }
-
-  /** Sends the pending acknowledgements to all brokers without a request in flight. */
-  sendAcknowledgements(): void {
-    for (const node of this.nodes.values())
-      if (!node.session.isInFlight && node.session.hasPending) this.sendAcknowledge(node, false)
-  }
-
-  /** Ends all sessions without a request in flight; brokers release the records that are not acknowledged. */
+  /** Ends all sessions, with the pending acknowledgements. Brokers release the other records. */
   closeSessions(): void {
-    for (const node of this.nodes.values())
-      if (node.session.isOpen && !node.session.isInFlight) this.sendAcknowledge(node, true)
+    this.state = 'closing'
+  }
+
+  /** Sends what is due. `poll`: number of the last poll. Returns when to call it again at the latest. */
+  sendRequests(assigned: readonly AssignedTopic[], poll: number): Micros {
+    let next = Infinity
+    for (const node of this.nodes.values()) {
+      const { commit, inFlight, isOpen, hasPending } = node.session
+      if (inFlight !== undefined) continue
+      if (this.state === 'closing') {
+        if (isOpen || hasPending) this.sendAcknowledge(node, true)
+      } else if (commit === undefined) continue
+      else if (commit.at <= this.context.env.now()) this.sendAcknowledge(node, false)
+      else next = Math.min(next, commit.at)
+    }
+    return this.state === 'fetching' ? Math.min(next, this.sendFetches(assigned, poll)) : next
   }
 
   // ---- fetching ----
 
-  private partitionsByLeader(
-    assigned: readonly AssignedTopic[],
-  ): Map<number, { readonly broker: BrokerNode; readonly partitions: SharedPartition[] }> {
+  private sendFetches(assigned: readonly AssignedTopic[], poll: number): Micros {
+    const { config, env, rpc } = this.context
+    const now = env.now()
+    if (now < this.retryAt) return this.retryAt
+    const wanted = this.partitionsByLeader(assigned)
+    let next = Infinity
+    const ready = [...wanted.values()].filter(({ broker }) => {
+      const { inFlight, commit } = this.node(broker).session
+      if (inFlight !== undefined || commit !== undefined) return false
+      if (rpc.canSend(broker.host, broker.port)) return true
+      next = Math.min(next, now + Math.max(rpc.backoffLeft(broker.host, broker.port), msToUs(1)))
+      return false
+    })
+    const isLimited = config.shareAcquireMode === 'record_limit'
+    // Several brokers together would acquire more than max.poll.records, so they take turns.
+    if (isLimited && ready.length > 0) this.fetchingFrom ??= this.node(ready[this.turn++ % ready.length]!.broker)
+    for (const { broker, partitions } of ready) {
+      const node = this.node(broker)
+      const { session } = node
+      // When the session ended, the broker released its records. `true`: their acknowledgements definitely fail.
+      if (!session.isOpen) this.failAcknowledgements(session.lose(), 'SHARE_SESSION_NOT_FOUND', true)
+      const wantsRecords = !isLimited || node === this.fetchingFrom
+      if (wantsRecords || session.hasPending || !session.has(partitions))
+        this.sendFetch(node, partitions, poll, wantsRecords)
+    }
+    // Brokers that lead no assigned partition any more may still have to get acknowledgements.
+    for (const [id, node] of this.nodes) {
+      const { inFlight, commit, hasPending } = node.session
+      if (!wanted.has(id) && inFlight === undefined && commit === undefined && hasPending)
+        this.sendAcknowledge(node, false)
+    }
+    return next
+  }
+
+  private partitionsByLeader(assigned: readonly AssignedTopic[]): Map<number, Led> {
     const { metadata } = this.context
-    const byLeader = new Map<number, { readonly broker: BrokerNode; readonly partitions: SharedPartition[] }>()
+    const byLeader = new Map<number, Led>()
     for (const { topicId, partitions } of assigned) {
       const topic = metadata.topicName(topicId)
       if (topic === undefined) {
@@ -174,10 +200,10 @@ export class ShareConsumeRequestManager {
     return node
   }
 
-  private sendFetch(node: Node, partitions: readonly SharedPartition[], poll: number): void {
+  private sendFetch(node: Node, partitions: readonly SharedPartition[], poll: number, wantsRecords: boolean): void {
     const { client, config, memberId } = this.context
     const { sent, ...request } = node.session.request(partitions)
-    node.session.isInFlight = true
+    node.session.inFlight = sent
     const body = {
       groupId: config.groupId,
       memberId,
@@ -186,11 +212,13 @@ export class ShareConsumeRequestManager {
       maxBytes: config.fetchMaxBytes,
       maxRecords: config.maxPollRecords,
       batchSize: config.maxPollRecords,
+      ...(wantsRecords ? {} : NO_RECORDS_WANTED),
       shareAcquireMode: config.shareAcquireMode === 'record_limit' ? RECORD_LIMIT_MODE : 0,
       ...request,
     }
     client.send(node.broker, ApiKey.ShareFetch, body, result => {
-      node.session.isInFlight = false
+      node.session.inFlight = undefined
+      if (node === this.fetchingFrom) this.fetchingFrom = undefined
       const response = this.checkSession<ShareFetchResponse>(node, result, sent)
       if (response !== undefined) this.handleFetch({ node, partitions, sent, askedInPoll: poll }, response)
     })
@@ -221,13 +249,15 @@ export class ShareConsumeRequestManager {
     of: SharedPartition,
     data: ShareFetchResponsePartitionData,
   ): void {
-    const { config, env } = this.context
+    const { buffer, config, env } = this.context
     const { records, gaps, unreadable } = recordsOf(of, data, broker.id, { checkCrcs: config.checkCrcs, askedInPoll })
-    for (const record of records) this.buffer.push({ record, of, session })
+    if (this.state === 'fetching') this.state = 'idle'
+    const ends = batchEnds(data.records!, records)
+    for (const record of records) buffer.records.push({ record, of, session, endsBatch: ends.has(record.offset) })
     for (const offset of gaps) session.acknowledge(of, offset, 'gap')
     for (const range of unreadable) {
       env.observe({ kind: 'mark', name: 'corrupt-batch-refused-by-consumer' })
-      this.unreadable.push({ topic: of.topic, partition: of.partition, ...range })
+      buffer.unreadable.push({ topic: of.topic, partition: of.partition, ...range })
       for (let offset = range.firstOffset; offset <= range.lastOffset; offset++)
         session.acknowledge(of, offset, 'release')
     }
@@ -253,22 +283,42 @@ export class ShareConsumeRequestManager {
   private sendAcknowledge(node: Node, isFinal: boolean): void {
     const { client, config, memberId } = this.context
     const { session } = node
+    const commit = isFinal ? undefined : session.commit
     if (!session.isOpen) return this.failAcknowledgements(session.lose(), 'SHARE_SESSION_NOT_FOUND', true)
     // `undefined`: the session keeps its partitions, because ShareAcknowledge cannot change them.
     const { sent, forgottenTopicsData: _, ...request } = session.request(undefined, isFinal) satisfies SessionRequest
-    session.isInFlight = true
+    session.inFlight = sent
     client.send(node.broker, ApiKey.ShareAcknowledge, { groupId: config.groupId, memberId, ...request }, result => {
-      session.isInFlight = false
+      session.inFlight = undefined
       const response = this.checkSession<ShareAcknowledgeResponse>(node, result, sent)
       if (response === undefined) return
       if (isFinal) session.lose()
+      const results = response.responses.flatMap(({ topicId, partitions }) =>
+        partitions.map(({ partitionIndex, errorCode }) => ({ topicId, partitionIndex, errorCode })),
+      )
       this.reportAcknowledgements(
-        sent,
-        response.responses.flatMap(({ topicId, partitions }) =>
-          partitions.map(({ partitionIndex, errorCode }) => ({ topicId, partitionIndex, errorCode })),
-        ),
+        commit === undefined ? sent : this.repeatRetriable(node, commit, sent, results),
+        results,
       )
     })
+  }
+
+  /** Schedules the acknowledgements again that the leader could not persist, and returns the others. */
+  private repeatRetriable(
+    { broker, session }: Node,
+    { deadline, failures }: NonNullable<ShareSession['commit']>,
+    sent: readonly SentAcknowledgements[],
+    results: readonly AcknowledgeResult[],
+  ): readonly SentAcknowledgements[] {
+    const { env } = this.context
+    const failed = sent.filter(({ of }) => errorCodeOf(of, results) === ErrorCode.COORDINATOR_NOT_AVAILABLE)
+    if (failed.length === 0) return sent
+    const at = env.now() + this.backoff.delay(failures, broker.host)
+    if (at >= deadline) return sent
+    env.observe({ kind: 'mark', name: 'share-acknowledgement-repeated' })
+    for (const one of failed) session.repeat(one)
+    session.commit = { at, deadline, failures: failures + 1 }
+    return sent.filter(one => !failed.includes(one))
   }
 
   /** The response, if the session continues; otherwise reports the acknowledgements as failed. */
@@ -301,10 +351,7 @@ export class ShareConsumeRequestManager {
 
   private reportAcknowledgements(sent: readonly SentAcknowledgements[], results: readonly AcknowledgeResult[]): void {
     for (const one of sent) {
-      const result = results.find(
-        ({ topicId, partitionIndex }) => topicId === one.of.topicId && partitionIndex === one.of.partition,
-      )
-      const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
+      const errorCode = errorCodeOf(one.of, results)
       if (errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) this.context.metadata.requestUpdate()
       for (const outcome of outcomesOf(one, errorCode)) this.context.onAcknowledged(outcome)
     }
@@ -314,6 +361,13 @@ export class ShareConsumeRequestManager {
     // `outcomesOf` needs an error code; `error` and `definite` then replace what it derives from the code.
     for (const one of failed)
       for (const outcome of outcomesOf(one, ErrorCode.UNKNOWN_SERVER_ERROR))
-        this.context.onAcknowledged({ ...outcome, error, definite })
+        this.context.onAcknowledged({ ...outcome, error, definite: definite && one.isRepeated !== true })
   }
+}
+
+function errorCodeOf(of: SharedPartition, results: readonly AcknowledgeResult[]): number {
+  const result = results.find(
+    ({ topicId, partitionIndex }) => topicId === of.topicId && partitionIndex === of.partition,
+  )
+  return result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
 }

@@ -3,13 +3,14 @@
  * records until it acknowledges them or their acquisition lock expires.
  *
  * A poll first accepts the records of the previous poll (implicit mode), or sends the application's acknowledgements
- * (explicit mode). When no record is buffered, it fetches from every leader of assigned partitions.
+ * (explicit mode). When no record is buffered, it begins to fetch. A background task sends the requests and
+ * handles the responses, like Kafka's network thread.
  *
  * Unlike Kafka, which rejects a batch that fails its CRC, this consumer releases it: another replica may lead at the
  * next delivery.
  */
 import { msToUs } from '../../base/time.ts'
-import type { Millis } from '../../base/time.ts'
+import type { Micros, Millis } from '../../base/time.ts'
 import type { Task } from '../../base/task.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ShareConsumerConfig } from '../../config/client.ts'
@@ -20,7 +21,7 @@ import { ClusterMetadata } from '../cluster-metadata.ts'
 import { connectBrokers } from '../connect.ts'
 import { Wakeup } from '../wakeup.ts'
 import { ShareConsumeRequestManager } from './share-consume-request-manager.ts'
-import type { AcquiredRecord } from './share-consume-request-manager.ts'
+import { type AcquiredRecord, recordKey, ShareFetchBuffer } from './share-fetch-buffer.ts'
 import { ShareMember } from './share-member.ts'
 import type { AcknowledgeOutcome, Acknowledgement, SharePollResult, ShareRecord } from './share-record.ts'
 
@@ -33,12 +34,21 @@ export class ShareConsumer {
   /** Separate connections, so that a broker that throttles the fetches does not delay the heartbeats. */
   private readonly coordinatorRpc: BrokerRpc
   private readonly metadata: ClusterMetadata
+  /** Wakes the application's call. */
   private readonly wakeup: Wakeup
+  private readonly networkWakeup: Wakeup
   private readonly client: PollingClient
   private readonly member: ShareMember
   private readonly requests: ShareConsumeRequestManager
   /** Records that a poll has returned and the application has not acknowledged yet. */
-  private readonly handedOut = new Map<string, AcquiredRecord>()
+  private handedOut = new Map<string, AcquiredRecord>()
+  /** The application's acknowledgements since its last poll or commit. */
+  private readonly decided: (readonly [AcquiredRecord, Acknowledgement])[] = []
+  private readonly buffer = new ShareFetchBuffer()
+  /** Results that `onAcknowledged` has not got yet. */
+  private readonly outcomes: AcknowledgeOutcome[] = []
+  private readonly onAcknowledged: (outcome: AcknowledgeOutcome) => void
+  private isClosed = false
   private polls = 0
   private error: string | undefined = undefined
 
@@ -55,9 +65,11 @@ export class ShareConsumer {
     this.coordinatorRpc = rpc ?? connectBrokers(env, config, MAX_IN_FLIGHT)
     this.metadata = new ClusterMetadata(env, this.rpc, config)
     this.wakeup = new Wakeup(env)
-    this.client = new PollingClient(this.rpc, this.wakeup)
+    this.networkWakeup = new Wakeup(env)
+    this.onAcknowledged = onAcknowledged
+    this.client = new PollingClient(this.rpc, this.networkWakeup)
     this.member = new ShareMember(env, config, { rpc: this.rpc, coordinatorRpc: this.coordinatorRpc }, this.metadata, {
-      onChange: () => this.wakeup.wake(),
+      onChange: () => this.networkWakeup.wake(),
       onError: error => {
         this.error ??= error
         this.wakeup.wake()
@@ -69,11 +81,13 @@ export class ShareConsumer {
       rpc: this.rpc,
       metadata: this.metadata,
       client: this.client,
+      buffer: this.buffer,
       memberId: this.member.memberId,
-      onAcknowledged,
+      onAcknowledged: outcome => void this.outcomes.push(outcome),
     })
-    this.metadata.onUpdate(() => this.wakeup.wake())
+    this.metadata.onUpdate(() => this.networkWakeup.wake())
     this.metadata.start()
+    env.spawn('share-network', this.runNetwork())
   }
 
   get memberId(): string {
@@ -87,12 +101,12 @@ export class ShareConsumer {
 
   /** Acknowledges a record that a poll returned. @throws TrialError for a record that is not held */
   acknowledge(record: ShareRecord, type: Acknowledgement): void {
-    const key = keyOf(record)
+    const key = recordKey(record)
     const held = this.handedOut.get(key)
     if (held === undefined)
       throw new TrialError('usage', `The record at offset ${record.offset} is not held by this consumer.`)
     this.handedOut.delete(key)
-    held.session.acknowledge(held.of, record.offset, type)
+    this.decided.push([held, type])
   }
 
   /** Polls so far. */
@@ -107,21 +121,23 @@ export class ShareConsumer {
   *poll(timeoutMs: Millis): Task<SharePollResult> {
     const deadline = this.env.now() + msToUs(timeoutMs)
     this.polls++
-    if (this.config.shareAcknowledgementMode === 'implicit')
-      for (const { record } of this.handedOut.values()) this.acknowledge(record, 'accept')
-    else if (this.handedOut.size > 0)
+    this.acceptIfImplicit()
+    if (this.handedOut.size > 0)
       throw new TrialError('usage', 'All records of a poll must be acknowledged before the next one.')
+    this.passOnDecided()
+    // No fetch follows that could carry the acknowledgements, and their locks run out while the buffer is worked off.
+    if (!this.buffer.isEmpty) this.requests.commit(this.env.now() + msToUs(this.config.defaultApiTimeoutMs))
     for (;;) {
-      this.client.poll()
-      if (this.requests.hasFetched) return this.handOut()
+      this.reportOutcomes()
+      if (!this.buffer.isEmpty) return this.handOut()
       const { error } = this
       if (error !== undefined) {
         this.error = undefined
         return { records: [], unreadable: [], error }
       }
-      const next = this.requests.sendFetches(this.member.assigned, this.polls)
+      if (this.requests.fetch()) this.networkWakeup.wake()
       if (this.env.now() >= deadline) return { records: [], unreadable: [] }
-      yield* this.wakeup.waitUntil(Math.min(deadline, next))
+      yield* this.wakeup.waitUntil(deadline)
     }
   }
 
@@ -130,15 +146,11 @@ export class ShareConsumer {
    * results.
    */
   *commitSync(timeoutMs: Millis = this.config.defaultApiTimeoutMs): Task<void> {
-    if (this.config.shareAcknowledgementMode === 'implicit')
-      for (const { record } of this.handedOut.values()) this.acknowledge(record, 'accept')
     const deadline = this.env.now() + msToUs(timeoutMs)
-    for (;;) {
-      this.client.poll()
-      this.requests.sendAcknowledgements()
-      if (!this.requests.isBusy || this.env.now() >= deadline) return
-      yield* this.wakeup.waitUntil(deadline)
-    }
+    this.acceptIfImplicit()
+    this.passOnDecided()
+    this.requests.commit(deadline)
+    yield* this.waitWhile(() => this.requests.isAcknowledging, deadline)
   }
 
   /**
@@ -146,40 +158,60 @@ export class ShareConsumer {
    * end.
    */
   close(): void {
+    this.isClosed = true
+    this.networkWakeup.wake()
     this.member.close()
     this.metadata.close()
     this.rpc.close()
     this.coordinatorRpc.close()
   }
 
-  /** Sends the acknowledgements, releases the other records, leaves the group and closes; waits at most `timeoutMs`. */
+  /**
+   * Sends the acknowledgements, releases the other records, leaves the group and closes; waits at most `timeoutMs`. In
+   * implicit mode the records of the last poll are released, too: only a poll or a commit accepts them.
+   */
   *shutDown(timeoutMs: Millis): Task<void> {
     const deadline = this.env.now() + msToUs(timeoutMs)
-    yield* this.commitSync(timeoutMs)
     this.requests.closeSessions()
-    while (this.requests.hasInFlight && this.env.now() < deadline) {
-      yield* this.wakeup.waitUntil(deadline)
-      this.client.poll()
-    }
+    this.passOnDecided()
+    this.requests.commit(deadline)
+    yield* this.waitWhile(() => this.requests.hasSessions || this.requests.isAcknowledging, deadline)
     yield* this.member.leave(deadline)
     this.close()
   }
 
-  private handOut(): SharePollResult {
-    const { acquired, unreadable } = this.requests.take(this.config.maxPollRecords)
-    for (const held of acquired) this.handedOut.set(keyOf(held.record), held)
-    return { records: acquired.map(({ record }) => record), unreadable }
+  private *runNetwork(): Task<void> {
+    while (!this.isClosed) {
+      this.client.poll()
+      const next = this.requests.sendRequests(this.member.assigned, this.polls)
+      this.wakeup.wake()
+      yield* this.networkWakeup.waitUntil(next)
+    }
   }
-}
 
-function keyOf({
-  topic,
-  partition,
-  offset,
-}: {
-  readonly topic: string
-  readonly partition: number
-  readonly offset: number
-}): string {
-  return `${topic}-${partition}@${offset}`
+  private *waitWhile(isWaiting: () => boolean, deadline: Micros): Task<void> {
+    while (isWaiting() && this.env.now() < deadline) yield* this.wakeup.waitUntil(deadline)
+    this.reportOutcomes()
+  }
+
+  private acceptIfImplicit(): void {
+    if (this.config.shareAcknowledgementMode === 'implicit')
+      for (const { record } of this.handedOut.values()) this.acknowledge(record, 'accept')
+  }
+
+  /** Gives the application's acknowledgements to the background task. */
+  private passOnDecided(): void {
+    for (const [{ session, of, record }, type] of this.decided.splice(0)) session.acknowledge(of, record.offset, type)
+    this.networkWakeup.wake()
+  }
+
+  private reportOutcomes(): void {
+    for (const outcome of this.outcomes.splice(0)) this.onAcknowledged(outcome)
+  }
+
+  private handOut(): SharePollResult {
+    const { acquired, unreadable } = this.buffer.take(this.config.maxPollRecords)
+    this.handedOut = acquired
+    return { records: [...acquired.values()].map(({ record }) => record), unreadable }
+  }
 }

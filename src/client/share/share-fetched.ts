@@ -4,6 +4,7 @@
 import { partitionName } from '../../base/partition-name.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import type { FetchResponsePartitionData, ShareFetchResponsePartitionData } from '../../protocol/generated/types.ts'
+import { batchPositions, lastOffsetOf } from '../../protocol/records/record-batch.ts'
 import { CompletedFetch, CorruptBatchError } from '../completed-fetch.ts'
 import type { ConsumerRecord } from '../completed-fetch.ts'
 import type { Acknowledgement, AcknowledgeOutcome, ShareRecord } from './share-record.ts'
@@ -67,9 +68,20 @@ export function recordsOf(
   return { records, gaps, unreadable }
 }
 
+/** The offsets of those `records` that are the last of them in a batch of `batches`. */
+export function batchEnds(batches: Uint8Array, records: readonly ShareRecord[]): Set<number> {
+  const ends = new Set<number>()
+  let next = 0
+  for (const at of batchPositions(batches)) {
+    while (next < records.length && records[next]!.offset <= lastOffsetOf(batches, at)) next++
+    if (next > 0) ends.add(records[next - 1]!.offset)
+  }
+  return ends
+}
+
 /** Outcomes for the application, without gaps; empty when only gaps were acknowledged. */
 export function outcomesOf(
-  { of: { topic, partition }, types }: SentAcknowledgements,
+  { of: { topic, partition }, types, isRepeated }: SentAcknowledgements,
   errorCode: number,
 ): AcknowledgeOutcome[] {
   const acknowledged = [...types].filter((one): one is [number, Acknowledgement] => one[1] !== 'gap')
@@ -81,7 +93,9 @@ export function outcomesOf(
       acknowledged,
       error: errorCode === ErrorCode.NONE ? undefined : errorName(errorCode),
       // With these errors the leader has rejected the acknowledgement without any effect.
-      definite: errorCode === ErrorCode.INVALID_RECORD_STATE || errorCode === ErrorCode.INVALID_REQUEST,
+      definite:
+        isRepeated !== true &&
+        (errorCode === ErrorCode.INVALID_RECORD_STATE || errorCode === ErrorCode.INVALID_REQUEST),
     },
   ]
 }

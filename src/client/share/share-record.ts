@@ -7,7 +7,7 @@ export type Acknowledgement = 'accept' | 'release' | 'reject'
 export interface ShareRecord extends ConsumerRecord {
   /** 1 at the first delivery. */
   readonly deliveryCount: number
-  /** Number of the poll, from 1 on, that sent the fetch; a later poll may return the record. */
+  /** Number of the last poll, from 1 on, that began before the fetch was sent; a later poll may return the record. */
   readonly askedInPoll: number
 }
 

@@ -6,6 +6,7 @@
  * Records acquired in a session are released when it ends, so a new session cannot acknowledge them.
  */
 import { partitionName } from '../../base/partition-name.ts'
+import type { Micros } from '../../base/time.ts'
 import { ACKNOWLEDGE_TYPE } from './share-record.ts'
 import type { Acknowledgement } from './share-record.ts'
 
@@ -21,6 +22,8 @@ export type PendingAcknowledgements = Map<number, Acknowledgement | 'gap'>
 export interface SentAcknowledgements {
   readonly of: SharedPartition
   readonly types: PendingAcknowledgements
+  /** An earlier attempt has failed, but may have taken effect. */
+  isRepeated?: boolean
 }
 
 interface PartitionInRequest {
@@ -45,7 +48,10 @@ const FINAL_EPOCH = -1
 const LAST_EPOCH = 0x7fffffff
 
 export class ShareSession {
-  isInFlight = false
+  /** The acknowledgements in the request in flight; undefined: no request is in flight. */
+  inFlight: readonly SentAcknowledgements[] | undefined = undefined
+  /** Set while the pending acknowledgements must not wait for a fetch: when to send them, and when to give up. */
+  commit: { readonly at: Micros; readonly deadline: Micros; readonly failures: number } | undefined = undefined
   private epoch = 0
   /** Partitions in the broker's session. */
   private known = new Map<string, SharedPartition>()
@@ -66,13 +72,26 @@ export class ShareSession {
     else known.types.set(offset, type)
   }
 
+  /** Makes acknowledgements pending again after a retriable error. */
+  repeat({ of, types }: SentAcknowledgements): void {
+    for (const [offset, type] of types) this.acknowledge(of, offset, type)
+    this.pending.get(partitionName(of.topicId, of.partition))!.isRepeated = true
+  }
+
+  /** True if the broker's session has exactly these partitions. */
+  has(partitions: readonly SharedPartition[]): boolean {
+    return (
+      partitions.length === this.known.size &&
+      partitions.every(({ topicId, partition }) => this.known.has(partitionName(topicId, partition)))
+    )
+  }
+
   /**
    * Builds the next request, with all pending acknowledgements. `wanted`: partitions to read; undefined: no change.
    * `isFinal`: the request ends the session.
    */
   request(wanted: readonly SharedPartition[] | undefined, isFinal = false): SessionRequest {
-    const sent = [...this.pending.values()]
-    this.pending.clear()
+    const sent = this.takePending()
     const byTopic = new Map<string, PartitionInRequest[]>()
     const put = (topicId: string, one: PartitionInRequest): void => {
       const partitions = byTopic.get(topicId)
@@ -89,6 +108,8 @@ export class ShareSession {
       for (const [key, one] of next)
         if (!this.known.has(key) && !acknowledged.has(key))
           put(one.topicId, { partitionIndex: one.partition, acknowledgementBatches: [] })
+      // The broker adds a partition with acknowledgements to the session, unless the request also forgets it.
+      for (const { of } of sent) this.known.set(partitionName(of.topicId, of.partition), of)
       for (const [key, one] of this.known) if (!next.has(key)) forgotten.push(one)
       this.known = next
     }
@@ -110,9 +131,14 @@ export class ShareSession {
   lose(): SentAcknowledgements[] {
     this.epoch = 0
     this.known = new Map()
-    const lost = [...this.pending.values()]
+    return this.takePending()
+  }
+
+  private takePending(): SentAcknowledgements[] {
+    const taken = [...this.pending.values()]
     this.pending.clear()
-    return lost
+    this.commit = undefined
+    return taken
   }
 }
 

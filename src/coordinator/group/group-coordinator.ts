@@ -46,6 +46,7 @@ import { RequestOrder } from './request-order.ts'
 import { observeRemovals } from './offsets/observe-removals.ts'
 import { expire, forgetTopics } from './offsets/remove.ts'
 import { scheduleShareSession, shareGroupHeartbeat, sharesInitialized } from './share/heartbeat.ts'
+import { initialStartOffset } from './share/initial-start-offset.ts'
 import type { ShareHeartbeatResponse } from './share/heartbeat.ts'
 import { closeClassicGroups, openClassicGroups } from './classic/leadership.ts'
 
@@ -238,8 +239,10 @@ export class GroupCoordinator implements ElectedCoordinator {
         const id = { groupId, topicId, partition }
         if (scope.isInitializing(groupId, topicId, partition)) continue
         scope.beginInitializing(id)
-        // -1: the leader of the partition determines the start offset later.
-        initializations.push({ id, errorCode: this.persister.initialize(id, stateEpoch, -1) })
+        initializations.push({
+          id,
+          errorCode: this.persister.initialize(id, stateEpoch, initialStartOffset(scope, id)),
+        })
       }
     }
     if (initializations.length > 0)

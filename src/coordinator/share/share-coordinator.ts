@@ -20,7 +20,14 @@ import { SHARE_GROUP_TOPIC } from '../internal-topics.ts'
 import { CoordinatorRuntime } from '../runtime/coordinator-runtime.ts'
 import type { Shard } from '../runtime/shard.ts'
 import type { StateLogs } from '../state-logs.ts'
-import { deleteState, initializeState, readState, summarize, writeState } from './share-operations.ts'
+import {
+  deleteState,
+  initializeState,
+  isLateInitialization,
+  readState,
+  summarize,
+  writeState,
+} from './share-operations.ts'
 import type { Decided, ReadState, ShareContext, StateToWrite } from './share-operations.ts'
 import { sharePartitionKey } from './share-partition-key.ts'
 import type { SharePartitionId } from './share-partition-key.ts'
@@ -29,12 +36,14 @@ import { ShareState } from './share-state.ts'
 export class ShareCoordinator implements ElectedCoordinator {
   readonly topic = SHARE_GROUP_TOPIC
   readonly runtime: CoordinatorRuntime<ShareState>
+  private readonly env: Env
   private readonly image: MetadataImage
   private readonly partitions: number
   private readonly updatesPerSnapshot: number
 
   constructor(env: Env, o: { readonly server: ServerConfig; readonly image: MetadataImage; readonly logs: StateLogs }) {
     const settings = shareSettings(o.server)
+    this.env = env
     this.image = o.image
     this.partitions = settings.shareCoordinatorStateTopicNumPartitions
     this.updatesPerSnapshot = settings.shareCoordinatorSnapshotUpdateRecordsPerSnapshot
@@ -69,8 +78,19 @@ export class ShareCoordinator implements ElectedCoordinator {
     this.runtime.onMetadata(image, delta)
   }
 
+  /**
+   * Known behaviour late-initialization-resets: a late copy of the request empties the state again.
+   * `--mend late-initialization-resets` ignores the copy.
+   */
   initialize(id: SharePartitionId, stateEpoch: number, startOffset: number): Future<undefined> {
-    return this.write(id, 'share-initialize', context => initializeState(context, id, stateEpoch, startOffset))
+    const { env, image } = this
+    return this.write(id, 'share-initialize', context => {
+      if (isLateInitialization(context.state, id, stateEpoch, startOffset)) {
+        if (env.mends.has('late-initialization-resets')) return { records: [], response: undefined }
+        env.observe({ kind: 'share-state-emptied', ...id, topic: image.topics.get(id.topicId)?.name ?? id.topicId })
+      }
+      return initializeState(context, id, stateEpoch, startOffset)
+    })
   }
 
   /**

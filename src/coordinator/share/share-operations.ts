@@ -59,26 +59,38 @@ export function initializeState(
   startOffset: number,
 ): Decided<undefined> {
   const current = state.partitions.get(sharePartitionKey(id))
-  if (current !== undefined && stateEpoch < current.stateEpoch) throw new ApiError(ErrorCode.FENCED_STATE_EPOCH)
-  // The group coordinator has missed the response and repeats the request. Keep what was written since. Only an
-  // administrator's request contains a start offset.
-  if (current !== undefined && stateEpoch === current.stateEpoch && startOffset === -1)
-    return { records: [], response: undefined }
+  if (current !== undefined && stateEpoch !== -1 && stateEpoch < current.stateEpoch)
+    throw new ApiError(ErrorCode.FENCED_STATE_EPOCH)
   const next = {
     snapshotEpoch: nextSnapshot(current),
     stateEpoch,
     leaderEpoch: current?.leaderEpoch ?? -1,
     startOffset,
-    deliveryCompleteCount: -1,
+    // With a start offset, the lag is known from now on.
+    deliveryCompleteCount: startOffset === -1 ? -1 : 0,
     batches: [],
   }
   return { records: [snapshotRecord(id, next, nowMs)], response: undefined }
 }
 
+/**
+ * True for a second copy of the group coordinator's request, after a leader has written to the state. Only an
+ * administrator's request contains a start offset.
+ */
+export function isLateInitialization(
+  state: ShareState,
+  id: SharePartitionId,
+  stateEpoch: number,
+  startOffset: number,
+): boolean {
+  const current = state.partitions.get(sharePartitionKey(id))
+  return current?.stateEpoch === stateEpoch && startOffset === -1 && current.startOffset !== -1
+}
+
 /** @throws ApiError FENCED_LEADER_EPOCH, INVALID_REQUEST */
 export function readState({ state }: ShareContext, id: SharePartitionId, leaderEpoch: number): Decided<ReadState> {
   const current = initialized(state, id)
-  if (leaderEpoch < current.leaderEpoch) throw new ApiError(ErrorCode.FENCED_LEADER_EPOCH)
+  if (leaderEpoch !== -1 && leaderEpoch < current.leaderEpoch) throw new ApiError(ErrorCode.FENCED_LEADER_EPOCH)
   const { snapshotEpoch, stateEpoch, startOffset, deliveryCompleteCount, batches } = current
   const records =
     leaderEpoch > current.leaderEpoch
@@ -98,7 +110,8 @@ export function writeState(
     throw new ApiError(ErrorCode.FENCED_LEADER_EPOCH)
   if (write.stateEpoch !== -1 && write.stateEpoch < current.stateEpoch) throw new ApiError(ErrorCode.FENCED_STATE_EPOCH)
   const { startOffset, deliveryCompleteCount } = write
-  const leaderEpoch = Math.max(current.leaderEpoch, write.leaderEpoch)
+  // Only a read raises the leader epoch, and only an initialization sets the state epoch (KAFKA-19456).
+  const { leaderEpoch, stateEpoch } = current
   if (current.updates < updatesPerSnapshot) {
     return {
       records: [
@@ -116,7 +129,7 @@ export function writeState(
   const start = startOffset === -1 ? current.startOffset : startOffset
   const next = {
     snapshotEpoch: nextSnapshot(current),
-    stateEpoch: Math.max(current.stateEpoch, write.stateEpoch),
+    stateEpoch,
     leaderEpoch,
     startOffset: start,
     deliveryCompleteCount,

@@ -124,3 +124,7 @@ export type BrokerObservation =
    * Known behaviour lost-deliveries-count: a record is archived because of deliveries that no client has responded to.
    */
   | (Replica & { readonly kind: 'share-record-given-up'; readonly groupId: string; readonly offset: number })
+  /** Known behaviour late-initialization-resets: a share coordinator empties a state that is in use. */
+  | (Replica & { readonly kind: 'share-state-emptied'; readonly groupId: string })
+  /** Known behaviour KAFKA-20742: a new partition of a share group's topic does not begin at its first record. */
+  | (Replica & { readonly kind: 'share-partition-added'; readonly groupId: string })

@@ -156,6 +156,20 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
       'count as failed, although no client has responded to them',
     label: label(`gives up offset ${event.offset}`, 'gives up a record'),
   }),
+  'share-state-emptied': event => ({
+    kind: 'group',
+    weight: 2,
+    text:
+      `forgets what share group ${shown(event.groupId)} has acknowledged in ${placeOf(event)}, because a late copy ` +
+      'of a request initializes the state again',
+    label: 'empties a share state',
+  }),
+  'share-partition-added': event => ({
+    kind: 'group',
+    weight: 2,
+    text: `lets share group ${shown(event.groupId)} begin the new partition ${placeOf(event)} by share.auto.offset.reset`,
+    label: 'adds a share-partition',
+  }),
 }
 
 function highWatermark(event: Of<'high-watermark'>): Described {

@@ -11,67 +11,18 @@ import type {
   DeleteShareGroupOffsetsResponse,
   DeleteShareGroupStateResponse,
   DescribeShareGroupOffsetsResponse,
-  FindCoordinatorResponse,
   InitializeShareGroupStateResponse,
-  MetadataResponse,
   ReadShareGroupStateResponse,
   ReadShareGroupStateSummaryResponse,
   ShareAcknowledgeResponse,
   ShareFetchResponse,
   ShareGroupDescribeResponse,
-  ShareGroupHeartbeatResponse,
   WriteShareGroupStateResponse,
 } from '../../../src/protocol/generated/types.ts'
-import { RpcClient } from '../../../src/rpc/rpc-client.ts'
 import { ShareCluster, TOPIC } from '../../client/share/share-cluster.ts'
+import { Asker, GROUP, join, MEMBER } from './asker.ts'
 
-const GROUP = 'workers'
-const MEMBER = 'member-1'
 const SHARE_COORDINATOR = 2
-
-class Asker {
-  private readonly env: Env
-  private readonly rpc: RpcClient
-
-  constructor(env: Env) {
-    this.env = env
-    this.rpc = new RpcClient(env, {
-      clientId: 'asker',
-      requestTimeoutMs: 5_000,
-      connectionSetupTimeoutMs: 1_000,
-      maxInFlight: 5,
-      reconnectBackoffMs: 20,
-      reconnectBackoffMaxMs: 20,
-    })
-  }
-
-  *ask<T>(host: string, apiKey: number, body: object): Task<T> {
-    const result = yield* this.rpc.send(host, 9092, apiKey, body).wait()
-    if (!result.ok) throw new Error(result.reason)
-    return result.body as T
-  }
-
-  /** Finds the host of the coordinator, and waits until it is available. */
-  *coordinator(keyType: number, key: string): Task<string> {
-    for (;;) {
-      const {
-        coordinators: [found],
-      } = yield* this.ask<FindCoordinatorResponse>('broker-1', ApiKey.FindCoordinator, {
-        keyType,
-        coordinatorKeys: [key],
-      })
-      if (found!.errorCode === ErrorCode.NONE) return found!.host
-      yield* this.env.sleep(msToUs(50)).wait()
-    }
-  }
-
-  *topicId(): Task<string> {
-    const {
-      topics: [topic],
-    } = yield* this.ask<MetadataResponse>('broker-1', ApiKey.Metadata, { topics: [{ name: TOPIC }] })
-    return topic!.topicId
-  }
-}
 
 it('keeps, fences, sums up and deletes the state of a share-partition', () => {
   const cluster = new ShareCluster()
@@ -122,21 +73,6 @@ it('keeps, fences, sums up and deletes the state of a share-partition', () => {
     return undefined
   })
 })
-
-/** Joins, and waits until the partition is assigned. By then the share coordinator stores its state. */
-function* join(env: Env, asker: Asker, coordinator: string): Task<void> {
-  for (let memberEpoch = 0; ;) {
-    const beat = yield* asker.ask<ShareGroupHeartbeatResponse>(coordinator, ApiKey.ShareGroupHeartbeat, {
-      groupId: GROUP,
-      memberId: MEMBER,
-      memberEpoch,
-      subscribedTopicNames: memberEpoch === 0 ? [TOPIC] : null,
-    })
-    if (beat.errorCode === ErrorCode.NONE) memberEpoch = beat.memberEpoch
-    if (beat.assignment?.topicPartitions.length === 1) return
-    yield* env.sleep(msToUs(50)).wait()
-  }
-}
 
 it('takes from a member nothing about a record that another one holds', () => {
   const cluster = new ShareCluster()
@@ -245,7 +181,7 @@ it('lets a member join, acquire, acknowledge and close, in sessions whose epochs
     })
     expect(yield* acknowledge(7, accepted(0, 0))).toMatchObject({ errorCode: ErrorCode.INVALID_SHARE_SESSION_EPOCH })
     expect((yield* acknowledge(1, accepted(0, 0))).responses[0]!.partitions[0]).toMatchObject({ errorCode: 0 })
-    expect((yield* acknowledge(2, accepted(2, 2))).responses[0]!.partitions[0]).toMatchObject({
+    expect((yield* acknowledge(2, accepted(3, 3))).responses[0]!.partitions[0]).toMatchObject({
       errorCode: ErrorCode.INVALID_REQUEST,
     })
     // A fetch may also acknowledge records. Its response reports errors of these acknowledgements together with the
@@ -368,7 +304,7 @@ it('tells, alters and deletes where a share group is, while it has no members', 
         },
         { topicName: 'none', partitions: [{ errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION }] },
       ])
-      expect((yield* describe()).topics[0]!.partitions[0]).toMatchObject({ startOffset, lag: -1 })
+      expect((yield* describe()).topics[0]!.partitions[0]).toMatchObject({ startOffset, lag: 5 - startOffset })
     }
     yield* readTwoAndLeave(env, cluster, asker, coordinator, topicId)
     expect((yield* describe()).topics[0]!.partitions[0]).toMatchObject({ startOffset: 1, lag: 2 })

@@ -18,7 +18,9 @@ function acquire(
     fetchOffset: window.nextFetchOffset,
     maxRecords: 100,
     isStrict: false,
+    batchSize: 100,
     maxInFlight: 100,
+    deliveryLimit: LIMIT,
     lock,
     takesWholeFirstBatch: false,
     ...o,
@@ -37,12 +39,45 @@ describe('a window', () => {
     expect(window.nextFetchOffset).toBe(5)
   })
 
-  it('holds no more than it may', () => {
+  it('acquires the batch that reaches the limit of records in flight whole, and no further one', () => {
     const window = new ShareWindow(0, [])
     expect(acquire(window, lockOf('a'), { batches: [range(0, 2), range(3, 5)], maxInFlight: 4 })).toEqual([
-      { ...range(0, 3), deliveryCount: 1 },
+      { ...range(0, 5), deliveryCount: 1 },
     ])
-    expect(acquire(window, lockOf('a'), { batches: [range(3, 5)], maxInFlight: 4 })).toEqual([])
+    expect(acquire(window, lockOf('a'), { batches: [range(6, 8)], maxInFlight: 4 })).toEqual([])
+  })
+
+  it('delivers fewer records after repeated deliveries, so that a poison record is archived alone (KAFKA-17541)', () => {
+    const window = new ShareWindow(0, [])
+    const deliveries: string[] = []
+    while (window.startOffset < 100) {
+      const lock = lockOf('a')
+      const ranges = acquire(window, lock, { batches: [range(0, 99)], deliveryLimit: 5 })
+      deliveries.push(ranges.map(one => `${one.firstOffset}-${one.lastOffset}x${one.deliveryCount}`).join())
+      // The worker fails on all records that come together with offset 1.
+      const held = window.acquired({ lock })
+      const state = held.includes(1) ? DeliveryState.AVAILABLE : DeliveryState.ACKNOWLEDGED
+      for (const offset of held) {
+        window.decide(offset, state, 5)
+        window.commit(offset)
+      }
+      window.advance()
+    }
+    expect(deliveries.slice(0, 6)).toEqual(['0-99x1', '0-99x2', '0-99x3', '0-49x4', '0-0x5', '1-1x5'])
+    expect(deliveries.slice(-2)).toEqual(['49-49x5', '50-99x4'])
+  })
+
+  it('delivers a throttled batch without other batches', () => {
+    const often = { deliveryState: DeliveryState.AVAILABLE, deliveryCount: 3 }
+    const window = new ShareWindow(0, [{ ...range(2, 5), ...often }])
+    const next = () =>
+      acquire(window, lockOf('a'), { batches: [range(0, 1), range(2, 5), range(6, 7)], deliveryLimit: 5 })
+    expect([next(), next(), next(), next()]).toEqual([
+      [{ ...range(0, 1), deliveryCount: 1 }],
+      [{ ...range(2, 3), deliveryCount: 4 }],
+      [{ ...range(4, 5), deliveryCount: 4 }],
+      [{ ...range(6, 7), deliveryCount: 1 }],
+    ])
   })
 
   it('has nothing in the holes that compaction has left', () => {

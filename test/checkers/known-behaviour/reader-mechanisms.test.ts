@@ -79,6 +79,15 @@ describe('a share group', () => {
     ).toEqual([])
   })
 
+  it.each([
+    ['share-state-emptied', 'redelivered-record', 'late-initialization-resets'],
+    ['share-partition-added', 'undelivered-record', 'KAFKA-20742'],
+  ] as const)('is excused by %s for a %s in that partition only', (kind, anomaly, mend) => {
+    const mendsAt = (partition: number) =>
+      new Recorded().see({ kind, groupId: 'g', ...WHERE, partition }).mends({ anomaly, evidence: {}, offset: 4 })
+    expect([mendsAt(WHERE.partition), mendsAt(WHERE.partition + 1)]).toEqual([[mend], []])
+  })
+
   it('is known to give up what nobody has seen', () => {
     expect(
       new Recorded()

@@ -7,7 +7,8 @@ import { msToUs } from '../../../src/base/time.ts'
 import { Admin } from '../../../src/client/admin.ts'
 import type { AcknowledgeOutcome } from '../../../src/client/share/share-record.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../../src/config/client.ts'
-import { pollFor, ShareCluster } from './share-cluster.ts'
+import type { Env } from '../../../src/env/env.ts'
+import { pollFor, ShareCluster, TOPIC } from './share-cluster.ts'
 
 const offsets = (records: readonly { readonly offset: number; readonly deliveryCount: number }[]) =>
   records.map(({ offset, deliveryCount }) => `${offset}x${deliveryCount}`)
@@ -19,6 +20,7 @@ it('hands every record to one member of the group, and never again what was acce
   const first = cluster.run(function* (env) {
     const consumer = cluster.consumer(env, {}, outcome => void outcomes.push(outcome))
     const records = yield* pollFor(env, consumer, 6)
+    yield* consumer.commitSync(1_000)
     yield* consumer.shutDown(1_000)
     return offsets(records)
   })
@@ -34,6 +36,107 @@ it('hands every record to one member of the group, and never again what was acce
     return offsets(records)
   })
   expect(second).toEqual(['6x1', '7x1'])
+})
+
+it('releases the records of the last poll when it closes in implicit mode', () => {
+  const cluster = new ShareCluster()
+  cluster.produce(2)
+  const take = () =>
+    cluster.run(function* (env) {
+      const consumer = cluster.consumer(env)
+      const records = yield* pollFor(env, consumer, 2)
+      yield* consumer.shutDown(1_000)
+      return offsets(records)
+    })
+  expect([take(), take()]).toEqual([
+    ['0x1', '1x1'],
+    ['0x2', '1x2'],
+  ])
+})
+
+it('returns whole batches, and goes on fetching between two polls', () => {
+  const cluster = new ShareCluster({ share: { groupShareRecordLockDurationMs: 30_000 } })
+  const member = cluster.begin(function* (env) {
+    const consumer = cluster.consumer(env, { maxPollRecords: 2 })
+    yield* consumer.poll(0)
+    yield* env.sleep(msToUs(3_000)).wait()
+    return offsets((yield* consumer.poll(0)).records)
+  })
+  cluster.sleep(1_500)
+  cluster.produce(3)
+  expect(cluster.join(member)).toEqual(['0x1', '1x1', '2x1'])
+})
+
+/** Leaves two batches in a consumer's buffer: released records are acquired again together, whatever the limit. */
+function* bufferTwoBatches(env: Env, cluster: ShareCluster) {
+  const first = cluster.consumer(env)
+  yield* pollFor(env, first, 2)
+  const consumer = cluster.consumer(env, { maxPollRecords: 1 })
+  yield* consumer.poll(700)
+  yield* first.shutDown(1_000)
+  return consumer
+}
+
+it('sends acknowledgements with the next poll, although more records are buffered', () => {
+  const cluster = new ShareCluster({ share: { groupShareRecordLockDurationMs: 30_000 } })
+  cluster.produce(1)
+  cluster.produce(1)
+  const polls = cluster.run(function* (env) {
+    const consumer = yield* bufferTwoBatches(env, cluster)
+    const records = [yield* pollFor(env, consumer, 1), (yield* consumer.poll(0)).records]
+    yield* env.sleep(msToUs(200)).wait()
+    return records.map(offsets)
+  })
+  expect(polls).toEqual([['0x2'], ['1x2']])
+  expect(cluster.observed.filter(one => one.kind === 'share-records' && one.change === 'acknowledged')).toMatchObject([
+    { firstOffset: 0, lastOffset: 0 },
+  ])
+})
+
+it('acquires from one broker at a time with record_limit', () => {
+  const cluster = new ShareCluster({ partitions: 3, share: { groupShareRecordLockDurationMs: 30_000 } })
+  for (const partition of [0, 1, 2]) cluster.produce(1, {}, partition)
+  const acquired = () =>
+    cluster.observed.filter(one => one.kind === 'share-records' && one.change === 'acquired').length
+  const counts = cluster.run(function* (env) {
+    const consumer = cluster.consumer(env, { shareAcquireMode: 'record_limit', maxPollRecords: 1 })
+    const seen: number[] = []
+    for (let n = 0; n < 3; n++) {
+      yield* pollFor(env, consumer, 1)
+      yield* env.sleep(msToUs(300)).wait()
+      seen.push(acquired())
+    }
+    return seen
+  })
+  expect(counts).toEqual([1, 2, 3])
+})
+
+it.each([
+  [[], ['1x1']],
+  [['KAFKA-20742'], ['0x1', '1x1']],
+] as const)('begins an added partition at its end, unless %j', (mends, expected) => {
+  const cluster = new ShareCluster({ mends, share: { shareAutoOffsetReset: 'latest' } })
+  const read = (ms: number) =>
+    cluster.begin(function* (env) {
+      const consumer = cluster.consumer(env)
+      const records = []
+      for (const until = env.now() + msToUs(ms); env.now() < until;)
+        records.push(...(yield* consumer.poll(100)).records)
+      yield* consumer.shutDown(1_000)
+      return offsets(records)
+    })
+  cluster.join(read(1_500))
+  cluster.run(function* (env) {
+    const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, bootstrapServers: ['broker-1'] })
+    yield* admin.createPartitions([{ topic: TOPIC, totalCount: 2 }])
+    yield* env.sleep(msToUs(300)).wait()
+  })
+  cluster.produce(1, {}, 1)
+  const member = read(2_000)
+  cluster.sleep(1_300)
+  cluster.produce(1, {}, 1)
+  expect(cluster.join(member)).toEqual(expected)
+  expect(cluster.observed.some(({ kind }) => kind === 'share-partition-added')).toBe(mends.length === 0)
 })
 
 it('gives back what is released, and archives what is rejected or was delivered too often', () => {

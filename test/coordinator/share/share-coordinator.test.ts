@@ -97,7 +97,6 @@ it('begins anew with a newer state epoch or an offset that is named, and fences 
   const { coordinator, ask, write } = build()
   ask(coordinator.initialize(id, 1, 0))
   write({ stateEpoch: 1, startOffset: 2 })
-  expect(ask(coordinator.initialize(id, 1, -1))).toBeUndefined()
   expect(ask(coordinator.readAndFence(id, 1))).toMatchObject({ startOffset: 2 })
   expect(ask(coordinator.initialize(id, 1, 1))).toBeUndefined()
   expect(ask(coordinator.readAndFence(id, 1))).toMatchObject({ startOffset: 1 })
@@ -105,6 +104,27 @@ it('begins anew with a newer state epoch or an offset that is named, and fences 
   ask(coordinator.initialize(id, 2, 9))
   expect(write({ stateEpoch: 1, startOffset: 4 })).toBe('FENCED_STATE_EPOCH')
   expect(ask(coordinator.readAndFence(id, 1))).toEqual({ stateEpoch: 2, startOffset: 9, batches: [] })
+})
+
+it('takes no epoch from a write (KAFKA-19456)', () => {
+  const { coordinator, ask, write } = build(1)
+  ask(coordinator.initialize(id, 1, 0))
+  ask(coordinator.readAndFence(id, 1))
+  // The first write becomes a snapshot, the second an update.
+  for (let n = 0; n < 2; n++) expect(write({ stateEpoch: 7, leaderEpoch: 7 })).toBeUndefined()
+  expect(coordinator.summary(id)).toMatchObject({ stateEpoch: 1, leaderEpoch: 1 })
+})
+
+it.each([
+  [[], -1],
+  [['late-initialization-resets'], 2],
+] as const)('empties the state at a late copy of its initialization, unless %j', (mends, startOffset) => {
+  const { env, coordinator, ask, write } = build()
+  Object.assign(env, { mends: new Set(mends) })
+  ask(coordinator.initialize(id, 1, -1))
+  write({ stateEpoch: 1, startOffset: 2 })
+  expect(ask(coordinator.initialize(id, 1, -1))).toBeUndefined()
+  expect(ask(coordinator.readAndFence(id, 1))).toMatchObject({ startOffset })
 })
 
 it('writes a snapshot after so many updates, and a successor reads the same from the log', () => {
