@@ -7,6 +7,7 @@
  */
 import { createRequire } from 'node:module'
 import type { Codec } from './compress.ts'
+import { concatenate } from './concatenate.ts'
 
 interface Lz4Js {
   compressBlock(source: Uint8Array, target: Uint8Array, start: number, length: number, hashTable: Uint32Array): number
@@ -21,6 +22,7 @@ const VERSION = 0x40
 const INDEPENDENT = 0x20
 const BLOCK_CHECKSUM = 0x10
 const CONTENT_SIZE = 0x08
+const CONTENT_CHECKSUM = 0x04
 const RESERVED = 0x03
 /** Code of the maximum block size: 4 to 7 mean 64 KiB, 256 KiB, 1 MiB and 4 MiB. */
 const BLOCK_64_KB = 4
@@ -129,8 +131,8 @@ export const lz4: Codec = {
       const mark = at + 4 <= bytes.length ? view.getUint32(at, true) : undefined
       if (mark === undefined) throw new Error('no end mark')
       at += 4
-      if (mark === 0) break
       const size = mark & ~STORED
+      if (size === 0) break
       const end = at + size
       if (size > maxBlock || end > bytes.length) throw new Error(`a block of ${size} bytes`)
       if (
@@ -149,13 +151,8 @@ export const lz4: Codec = {
       parts.push(part)
       at = end + ((flags & BLOCK_CHECKSUM) === 0 ? 0 : 4)
     }
-    // A checksum of the content may follow. Like Kafka, the decoder does not verify it.
-    const whole = new Uint8Array(total)
-    let out = 0
-    for (const part of parts) {
-      whole.set(part, out)
-      out += part.length
-    }
-    return whole
+    // Like Kafka, the decoder requires a checksum of the content that the header announces, but does not verify it.
+    if ((flags & CONTENT_CHECKSUM) !== 0 && at + 4 > bytes.length) throw new Error('no checksum of the content')
+    return concatenate(parts)
   },
 }

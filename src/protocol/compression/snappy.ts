@@ -8,6 +8,7 @@
  */
 import { createRequire } from 'node:module'
 import type { Codec } from './compress.ts'
+import { concatenate } from './concatenate.ts'
 
 interface SnappyJs {
   compress(bytes: Uint8Array): Uint8Array
@@ -23,18 +24,6 @@ const load = createRequire(import.meta.url)
 let loaded: SnappyJs | undefined
 
 const snappyjs = (): SnappyJs => (loaded ??= load('snappyjs') as SnappyJs)
-
-function concatenate(parts: readonly Uint8Array[]): Uint8Array {
-  let size = 0
-  for (const part of parts) size += part.length
-  const whole = new Uint8Array(size)
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
-  return whole
-}
 
 /** A little-endian number of `size` bytes. */
 function numberAt(bytes: Uint8Array, at: number, size: number): number {
@@ -100,7 +89,8 @@ export const snappy: Codec = {
       bytes.length >= HEADER.length && HEADER.subarray(0, MAGIC_SIZE).every((byte, index) => bytes[index] === byte)
     if (!isFramed) return uncompress(bytes, limit)
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    if (view.getInt32(12) > 1) throw new Error(`framing of version ${view.getInt32(8)}`)
+    // snappy-java checks only the version, and ignores the compatible version that follows it.
+    if (view.getInt32(8) < 1) throw new Error(`framing of version ${view.getInt32(8)}`)
     const parts: Uint8Array[] = []
     let left = limit
     for (let at = HEADER.length; at < bytes.length;) {

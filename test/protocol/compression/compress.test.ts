@@ -105,9 +105,6 @@ describe('the framings', () => {
     // Header and one block of 6 bytes: uncompressed length 4, a literal of 4 bytes.
     expect(hex(small)).toBe('82534e41505059000000000100000001' + '00000006' + '040c' + hex(text('abcd')))
     expect(expand(SNAPPY, fromHex('040c61626364'))).toEqual(text('abcd'))
-    expect(() => expand(SNAPPY, fromHex('82534e41505059000000000200000002 00000006 040c61626364'))).toThrow(
-      'framing of version 2',
-    )
   })
 
   it('lz4: version 1, independent blocks of 64 KiB, the header checksum; small input is stored', () => {
@@ -129,6 +126,30 @@ describe('the framings', () => {
     const frameOf = (blocks: number): string => `28b52ffd 00 50 ${'020010 00'.repeat(blocks)} 010000`
     expect(expand(ZSTD, fromHex(frameOf(10))).length).toBe(10 << 17)
     expect(() => expand(ZSTD, fromHex(frameOf(513)))).toThrow('more than')
+  })
+
+  it('zstd: windows up to 128 MiB, several frames, skippable frames, and many small blocks are read', () => {
+    const frameWith = (window: string): string => `28b52ffd 00 ${window} 090000 61`
+    expect(expand(ZSTD, fromHex(frameWith('88')))).toEqual(text('a'))
+    expect(() => expand(ZSTD, fromHex(frameWith('89')))).toThrow('window')
+    const frames = `${hex(compress('zstd', text('bc')))} 532a4d18 02000000 ffff ${frameWith('50')}`
+    expect(expand(ZSTD, fromHex(frames))).toEqual(text('bca'))
+    expect(() => expand(ZSTD, fromHex(`${frames} 00`))).toThrow('no frame')
+    // Each compressed block has one literal and no sequences.
+    expect(expand(ZSTD, fromHex(`28b52ffd 00 50 ${'1c0000 086100'.repeat(600)} 010000`))).toEqual(text('a'.repeat(600)))
+  })
+
+  it('snappy: the version must be at least 1, and the compatible version does not matter', () => {
+    const framed = (versions: string): Uint8Array => fromHex(`82534e4150505900 ${versions} 00000003 01 00 61`)
+    expect(expand(SNAPPY, framed('01000000 01000000'))).toEqual(text('a'))
+    expect(() => expand(SNAPPY, framed('00000000 00000001'))).toThrow('version 0')
+  })
+
+  it('lz4: an empty stored block ends the frame, and an announced checksum of the content must be there', () => {
+    expect(expand(LZ4, fromHex('04224d18 6040 82 01000080 61 00000080'))).toEqual(text('a'))
+    const frame = '04224d18 6440 a7 01000080 61 00000000'
+    expect(expand(LZ4, fromHex(`${frame} 00000000`))).toEqual(text('a'))
+    expect(() => expand(LZ4, fromHex(frame))).toThrow('checksum of the content')
   })
 
   it('there are no codecs 5 to 7', () => {
