@@ -1,5 +1,6 @@
 /** DeleteRecords (KafkaApis#handleDeleteRecordsRequest, ReplicaManager#deleteRecords). */
 import type { Task } from '../../base/task.ts'
+import { isInternalTopic } from '../../coordinator/internal-topics.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { DeleteRecordsRequest } from '../../protocol/generated/types.ts'
@@ -41,6 +42,7 @@ function deleteOne(context: BrokerContext, topic: string, index: number, offset:
   try {
     if (context.image.topicByName(topic)?.partitions.has(index) !== true)
       throw new ApiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    if (isInternalTopic(topic)) throw new ApiError(ErrorCode.INVALID_TOPIC_EXCEPTION)
     const partition = context.replicas.requireNamed(topic, index)
     const { topicId } = partition
     const requiredOffset = deleteRecordsOnLeader(partition, offset, context.topicConfig(topic).cleanupPolicy)

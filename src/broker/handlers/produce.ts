@@ -12,6 +12,7 @@ import type { Task } from '../../base/task.ts'
 import { COMPRESSION_TYPES } from '../../base/compression-type.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Millis } from '../../base/time.ts'
+import { isInternalTopic } from '../../coordinator/internal-topics.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'
@@ -48,6 +49,8 @@ const ZSTD_VERSION = 7
 const ABORTABLE_VERSION = 11
 /** Since this version (transaction.version 2) the leader adds the partition to the transaction. */
 const ADD_PARTITION_VERSION = 12
+/** The only client id that may write to internal topics. */
+const ADMIN_CLIENT_ID = '__admin_client'
 
 interface Outcome {
   readonly topicId: string
@@ -70,13 +73,7 @@ export function* handleProduce(context: BrokerContext, request: RpcRequest): Tas
   yield* env.pause('produce')
   const transaction = transactionOf(context, body, request.apiVersion)
   const verdicts = typeof transaction === 'object' ? yield* verifyForProduce(context, transaction) : NOTHING_TO_VERIFY
-  const outcomes = appendAll(
-    context,
-    body,
-    request.apiVersion,
-    typeof transaction === 'number' ? transaction : ErrorCode.NONE,
-    verdicts,
-  )
+  const outcomes = appendAll(context, request, typeof transaction === 'number' ? transaction : ErrorCode.NONE, verdicts)
   yield* env.pause('produce-appended')
   const appends: PendingAppend[] = []
   const keys: string[] = []
@@ -146,11 +143,12 @@ function operationOf(apiVersion: number): PartitionOperation {
 
 function appendAll(
   context: BrokerContext,
-  body: ProduceRequest,
-  apiVersion: number,
+  request: RpcRequest,
   transactionError: number,
   verdicts: Verdicts,
 ): Outcome[] {
+  const { apiVersion, clientId } = request
+  const body = request.body as ProduceRequest
   const outcomes: Outcome[] = []
   for (const topic of body.topicData) {
     const topicImage = namedTopic(context.image, topic.topicId, topic.name)
@@ -175,6 +173,8 @@ function appendAll(
         }
         if (verdict !== undefined && verdict.errorCode !== ErrorCode.NONE)
           throw new ApiError(produceError(verdict.errorCode, operationOf(apiVersion)))
+        if (isInternalTopic(name) && topicImage.partitions.has(index) && clientId !== ADMIN_CLIENT_ID)
+          throw new ApiError(ErrorCode.INVALID_TOPIC_EXCEPTION, `${name} is an internal topic`)
         outcomes.push(
           appendOne(
             context,
