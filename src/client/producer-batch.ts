@@ -10,6 +10,7 @@
  */
 import { ZERO_UUID } from '../protocol/uuid.ts'
 import { Future } from '../base/task.ts'
+import type { Task } from '../base/task.ts'
 import { msToUs } from '../base/time.ts'
 import type { Micros, Millis } from '../base/time.ts'
 import { HEADER_SIZE, buildBatch, recordSize } from '../protocol/records/record-batch.ts'
@@ -48,8 +49,8 @@ export class ProducerBatch {
   /** The result of each record, in the order of `records`. */
   readonly futures: Future<SendResult>[] = []
   readonly reservedBytes: number
-  /** Completes when every record has its result; `flush` waits for it. */
-  readonly done = new Future<void>()
+  /** Completes when every record has its result, or has moved to a part of a split. */
+  private readonly done = new Future<void>()
   isClosed = false
 
   attempts = 0
@@ -75,6 +76,7 @@ export class ProducerBatch {
   /** Size of the records, uncompressed. */
   private recordBytes = 0
   private bytes: Uint8Array | undefined = undefined
+  private parts: readonly ProducerBatch[] = []
   private leaderEpoch = -1
   private attemptsWhenLeaderChanged = 0
 
@@ -185,10 +187,10 @@ export class ProducerBatch {
   /**
    * Splits a batch that the broker rejected as too large. The parts keep the creation time and continue the sequence.
    *
-   * Unlike Kafka, a batch that already fits in `batchSize` is halved: the Java client would send the same batch again
-   * until it expires.
+   * Unlike Kafka, every split at least halves the batch. The Java client first splits into parts of `batchSize`, and
+   * halves only parts that are rejected again, down to the estimated size of their largest record.
    */
-  split(batchSize: number): ProducerBatch[] {
+  split(batchSize: number): readonly ProducerBatch[] {
     this.ratio.reset(this.topic, this.compressionRatio)
     const options: ProducerBatchOptions = {
       topic: this.topic,
@@ -216,8 +218,15 @@ export class ProducerBatch {
       if (this.hasSequence) each.setProducerState(this.producerId, this.producerEpoch, sequence)
       sequence += each.recordCount
     }
+    this.parts = parts
     this.done.complete()
-    return parts
+    return this.parts
+  }
+
+  /** Waits until every record has its result, also if the batch is split meanwhile (KAFKA-19479). */
+  *awaitResults(): Task<void> {
+    yield* this.done.wait()
+    for (const part of this.parts) yield* part.awaitResults()
   }
 
   /**

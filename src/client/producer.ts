@@ -190,7 +190,7 @@ export class Producer {
     this.accumulator.flushesInProgress++
     this.senderWakeup.wake()
     if (last !== undefined) yield* last.future.wait()
-    for (const batch of this.accumulator.incompleteBatches()) yield* batch.done.wait()
+    for (const batch of this.accumulator.incompleteBatches()) yield* batch.awaitResults()
     this.accumulator.flushesInProgress--
   }
 

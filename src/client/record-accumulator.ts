@@ -200,7 +200,7 @@ export class RecordAccumulator {
   /** Splits a batch that a broker rejected as too large and puts the parts back. */
   splitAndReenqueue(batch: ProducerBatch): void {
     const parts = batch.split(this.config.batchSize)
-    for (const part of parts.reverse()) {
+    for (const part of parts.toReversed()) {
       this.incomplete.add(part)
       if (part.hasSequence) this.sequences?.track(part)
       this.insert(part)

@@ -153,6 +153,22 @@ describe('retries', () => {
     expect(bench.written).toEqual(['a@-1:-1', 'b@-1:-1', 'a@-1:-1'])
   })
 
+  it('keep flush waiting until every part of a split batch has its result (KAFKA-19479)', () => {
+    const bench = new ProducerBench()
+    const results = ['a', 'b', 'c', 'd'].map(value => bench.send(value.padEnd(1_000)))
+    bench.cluster.handler = request => {
+      if (request.apiKey !== ApiKey.Produce) return false
+      const [batch] = batchesOf(request)
+      answer(request, batch!.values.length > 1 ? ErrorCode.MESSAGE_TOO_LARGE : ErrorCode.NONE, batch!.sequence)
+      return true
+    }
+    function* settledAtFlush() {
+      yield* bench.producer.flush()
+      return results.map(({ isSettled }) => isSettled)
+    }
+    expect(bench.env.await(settledAtFlush())).toEqual([true, true, true, true])
+  })
+
   it('split a batch that is too large, and fail a single record that is', () => {
     const bench = new ProducerBench()
     const results = ['a', 'b', 'c', 'd'].map(value => bench.send(value.padEnd(100)))
