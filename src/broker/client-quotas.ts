@@ -7,7 +7,7 @@
  * expire after an hour.
  */
 import type { Millis } from '../base/time.ts'
-import { ANONYMOUS, quotaFor } from '../controller/client-quota-image.ts'
+import { ANONYMOUS, quotaFor, unlimitedKeyFor } from '../controller/client-quota-image.ts'
 import type { AppliedQuota, ClientQuotas as QuotaImage } from '../controller/client-quota-image.ts'
 import type { MetadataImage } from '../controller/metadata-image.ts'
 import { Rate } from '../controller/rate.ts'
@@ -24,7 +24,7 @@ export class ClientQuotas {
   private readonly windows: RateWindows
   private readonly longestMs: Millis
   private readonly rates = new Map<string, Rate>()
-  /** Quota by client id; undefined: none applies. Valid while `appliedOf` is the current quota image. */
+  /** Quota by client id; undefined: not measured. Valid while `appliedOf` is the current quota image. */
   private applied = new Map<string, AppliedQuota | undefined>()
   private appliedOf: QuotaImage | undefined
 
@@ -49,7 +49,8 @@ export class ClientQuotas {
     return this.image.quotas.size > 0
   }
 
-  limits(clientId: string | null): boolean {
+  /** True once anybody has a quota of this kind: then clients without a quota are measured, too. */
+  measures(clientId: string | null): boolean {
     return this.quotaOf(clientId) !== undefined
   }
 
@@ -79,7 +80,7 @@ export class ClientQuotas {
    */
   mostBytes(clientId: string | null): number {
     const quota = this.quotaOf(clientId)
-    return quota === undefined
+    return quota === undefined || quota.limit === Infinity
       ? Number.MAX_SAFE_INTEGER
       : Math.floor((quota.limit * (this.windows.samples - 1) * this.windows.windowMs) / 1_000)
   }
@@ -94,8 +95,13 @@ export class ClientQuotas {
     }
     let quota = this.applied.get(id)
     if (quota === undefined && !this.applied.has(id))
-      this.applied.set(id, (quota = quotaFor(quotas, this.key, ANONYMOUS, id)))
+      this.applied.set(id, (quota = quotaFor(quotas, this.key, ANONYMOUS, id) ?? this.unlimited(id)))
     return quota
+  }
+
+  private unlimited(clientId: string): AppliedQuota | undefined {
+    const sharedBy = unlimitedKeyFor(this.image.quotas, this.key, ANONYMOUS, clientId)
+    return sharedBy === undefined ? undefined : { limit: Infinity, sharedBy }
   }
 
   private rateOf({ sharedBy }: AppliedQuota): Rate {

@@ -96,3 +96,18 @@ export function quotaFor(quotas: ClientQuotas, key: string, user: string, client
   }
   return undefined
 }
+
+/**
+ * The key under which a client without a quota is measured, so that a later quota counts its earlier traffic; undefined
+ * if nobody has a quota of this kind, and nothing is measured. The key names the same parts as the existing quotas if
+ * they all agree in that, and otherwise the client id (DefaultQuotaCallback#quotaMetricTags).
+ */
+export function unlimitedKeyFor(quotas: ClientQuotas, key: string, user: string, clientId: string): string | undefined {
+  const entities = [...quotas.values()].filter(({ values }) => values.has(key)).map(({ entity }) => entity)
+  if (entities.length === 0) return undefined
+  const naming = (type: string): number =>
+    entities.filter(entity => entity.some(({ entityType }) => entityType === type)).length
+  if (naming(CLIENT_ID) === 0) return JSON.stringify([user, ''])
+  const allNameBoth = naming(USER) === entities.length && naming(CLIENT_ID) === entities.length
+  return JSON.stringify([allNameBoth ? user : '', clientId])
+}

@@ -1,7 +1,10 @@
 import { describe, expect, test } from 'vitest'
+import { ClientQuotas as QuotaManager } from '../../src/broker/client-quotas.ts'
+import type { MetadataImage } from '../../src/controller/metadata-image.ts'
 import { Rate } from '../../src/controller/rate.ts'
 import { quotaFor, withQuotaRecord } from '../../src/controller/client-quota-image.ts'
 import type { ClientQuotas } from '../../src/controller/client-quota-image.ts'
+import { FakeEnv } from '../storage/fake-env.ts'
 
 describe('which quota applies', () => {
   const LEVELS: readonly Readonly<Record<string, string | null>>[] = [
@@ -73,4 +76,21 @@ describe('a rate', () => {
     expect(rate.measure(3_200)).toBeCloseTo(300 / 2.7)
     expect(rate.measure(4_600)).toBe(0)
   })
+})
+
+test.each([
+  ['counts earlier traffic if another client had a quota of this kind', 'producer_byte_rate', 10_000],
+  ['starts from nothing if there were only quotas of other kinds', 'consumer_byte_rate', 0],
+])('a new quota %s', (_, keyOfOther, throttleTimeMs) => {
+  const image = { quotas: new Map() as ClientQuotas }
+  const limit = (entityName: string, key: string): void => {
+    const entity = [{ entityType: 'client-id', entityName }]
+    image.quotas = withQuotaRecord(image.quotas, { entity, key, value: 100, remove: false })
+  }
+  const windows = { samples: 11, windowMs: 1_000 }
+  const manager = new QuotaManager(new FakeEnv(), { key: 'producer_byte_rate', image: image as MetadataImage, windows })
+  limit('other', keyOfOther)
+  expect(manager.throttleTimeMs('c', 2_000)).toBe(0)
+  limit('c', 'producer_byte_rate')
+  expect(manager.throttleTimeMs('c', 0)).toBe(throttleTimeMs)
 })
