@@ -2,18 +2,19 @@
  * One administrative request about several items, retried until every item has a result or default.api.timeout.ms is
  * over (KafkaAdminClient's Call).
  *
- * As in Kafka, disconnects, time-outs and NOT_CONTROLLER are retried. Any other error is the result of its item, unless
- * the call sets `retriesErrors`. After an attempt without a response, or with an error that a controller also returns
- * after it has written, a change is never reported as a definite failure: TOPIC_ALREADY_EXISTS on a retry may refer to
- * the topic that the first attempt created. Items that exceed the client's quota are sent again after a backoff and the
- * throttle time, without a limit of retries (KIP-599, retryOnQuotaViolation).
+ * As in Kafka, disconnects and time-outs are retried. An error code is the result of its item, unless the call `retries`
+ * it. After an attempt without a response, or with an error that a controller also returns after it has written, a
+ * change is never reported as a definite failure: TOPIC_ALREADY_EXISTS on a retry may refer to the topic that the first
+ * attempt created. Items that exceed the client's quota are sent again after a backoff and the throttle time, without a
+ * limit of retries (KIP-599, retryOnQuotaViolation).
  */
 import type { Task } from '../base/task.ts'
 import { msToUs, usToMs } from '../base/time.ts'
 import type { Micros, Millis } from '../base/time.ts'
 import type { AdminConfig } from '../config/client.ts'
 import type { Env } from '../env/env.ts'
-import { ErrorCode, errorName, isRetriable, refreshesMetadata } from '../protocol/errors.ts'
+import { ErrorCode, errorName, refreshesMetadata } from '../protocol/errors.ts'
+import type { RetryRule } from './admin-retries.ts'
 import { Backoff } from './backoff.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
 import type { BrokerNode, ClusterMetadata } from './cluster-metadata.ts'
@@ -48,8 +49,9 @@ export interface AdminCall<Item, Value> {
   locate?(items: readonly Item[], timeoutMs: Millis): Task<ReadonlyMap<string, number>>
   /** The broker is not responsible for this item, or did not respond. */
   mislocated?(item: Item): void
-  /** Retries every retriable error, as Kafka's AdminApiDriver does. */
-  readonly retriesErrors: boolean
+  /** For an item without a broker: the error in the metadata that ends the search, if there is one. */
+  lookupError?(item: Item): number | undefined
+  readonly retries: RetryRule
 }
 
 /** Errors after which a change may have happened, or may still happen. */
@@ -102,6 +104,7 @@ export class AdminCaller {
     }))
     // With a backoff of 0, endless retries could stop the virtual clock. `turns` lets some time pass between them.
     const turns = new Turns(this.env)
+    const { updateVersion } = this.metadata
     for (let round = 0; ; round++) {
       const open = all.filter(pending => pending.result === undefined)
       if (open.length === 0) break
@@ -126,7 +129,10 @@ export class AdminCaller {
         if (pending.result !== undefined) continue
         const node = call.node(pending.item)
         if (node === undefined) {
-          this.metadata.requestUpdate()
+          // Metadata from before the call may lack a topic that exists by now.
+          const errorCode = this.metadata.updateVersion > updateVersion ? call.lookupError?.(pending.item) : undefined
+          if (errorCode === undefined) this.metadata.requestUpdate()
+          else this.fail(pending, errorName(errorCode))
           continue
         }
         const group = groups.get(node.id)
@@ -210,8 +216,7 @@ export class AdminCaller {
     if (refreshesMetadata(errorCode) || errorCode === ErrorCode.NOT_CONTROLLER) this.metadata.requestUpdate()
     pending.lastError = errorName(errorCode)
     if (pending.lastError === QUOTA_EXCEEDED) return
-    const retry = errorCode === ErrorCode.NOT_CONTROLLER || (call.retriesErrors && isRetriable(errorCode))
-    if (!retry || pending.attempts > this.config.retries) this.fail(pending, pending.lastError)
+    if (!call.retries(errorCode) || pending.attempts > this.config.retries) this.fail(pending, pending.lastError)
   }
 
   private fail<Item, Value>(pending: Pending<Item, Value>, error: string): void {

@@ -66,6 +66,7 @@ import type {
   OffsetSpec,
   TopicConfigChange,
   TopicDescription,
+  UnknownTopics,
 } from './topic-calls.ts'
 
 /** Requests in flight on one connection, so that calls of several tasks do not wait for each other. */
@@ -140,9 +141,10 @@ export class Admin {
   *listOffsets(
     specs: readonly OffsetSpec[],
     isolationLevel: 'read_uncommitted' | 'read_committed' = 'read_uncommitted',
+    unknownTopics: UnknownTopics = 'fail',
   ): Task<AdminResult<ListedOffset>[]> {
     for (const { topic } of specs) this.metadata.add(topic)
-    const call = listOffsetsCall(this.metadata, isolationLevel)
+    const call = listOffsetsCall(this.metadata, isolationLevel, unknownTopics)
     // A request contains each partition only once, because the response does not contain the requested timestamp.
     const results: AdminResult<ListedOffset>[] = []
     let rest = specs.map((spec, index) => ({ spec, index }))

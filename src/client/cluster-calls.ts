@@ -6,6 +6,7 @@
  */
 import { partitionName } from '../base/partition-name.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
+import { ErrorCode, isRetriable } from '../protocol/errors.ts'
 import type {
   AlterConfigsResponse,
   AlterReplicaLogDirsResponse,
@@ -16,6 +17,7 @@ import type {
   UnregisterBrokerResponse,
 } from '../protocol/generated/types.ts'
 import type { AdminCall } from './admin-call.ts'
+import { CONTROLLER_MOVED, NO_RETRY, retryOn } from './admin-retries.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import type { PartitionReference } from './partition-calls.ts'
 
@@ -68,7 +70,7 @@ export function describeQuorumCall(metadata: ClusterMetadata): AdminCall<'quorum
   return {
     apiKey: ApiKey.DescribeQuorum,
     isChange: false,
-    retriesErrors: true,
+    retries: isRetriable,
     nameOf: name => name,
     node: () => metadata.leastLoadedNode(),
     request: () => ({ topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] }),
@@ -103,7 +105,7 @@ export function describeTopicPartitionsCall(metadata: ClusterMetadata): AdminCal
   return {
     apiKey: ApiKey.DescribeTopicPartitions,
     isChange: false,
-    retriesErrors: false,
+    retries: NO_RETRY,
     nameOf: topic => topic,
     node: () => metadata.leastLoadedNode(),
     request: items => ({
@@ -134,7 +136,7 @@ export function describeLogDirsCall(metadata: ClusterMetadata): AdminCall<number
   return {
     apiKey: ApiKey.DescribeLogDirs,
     isChange: false,
-    retriesErrors: true,
+    retries: NO_RETRY,
     // Every broker gets its own request, so a request has exactly one item.
     nameOf: brokerId => String(brokerId),
     node: brokerId => metadata.node(brokerId),
@@ -167,7 +169,7 @@ export function alterReplicaLogDirsCall(metadata: ClusterMetadata): AdminCall<Re
   return {
     apiKey: ApiKey.AlterReplicaLogDirs,
     isChange: true,
-    retriesErrors: false,
+    retries: NO_RETRY,
     nameOf: moveName,
     node: ({ brokerId }) => metadata.node(brokerId),
     request: items => ({
@@ -195,7 +197,7 @@ export function listConfigResourcesCall(metadata: ClusterMetadata): AdminCall<'r
   return {
     apiKey: ApiKey.ListConfigResources,
     isChange: false,
-    retriesErrors: true,
+    retries: NO_RETRY,
     nameOf: name => name,
     node: () => metadata.leastLoadedNode(),
     request: () => ({ resourceTypes: [] }),
@@ -213,7 +215,7 @@ export function unregisterBrokerCall(metadata: ClusterMetadata): AdminCall<numbe
   return {
     apiKey: ApiKey.UnregisterBroker,
     isChange: true,
-    retriesErrors: false,
+    retries: retryOn(ErrorCode.REQUEST_TIMED_OUT),
     nameOf: brokerId => String(brokerId),
     node: () => metadata.leastLoadedNode(),
     request: ([brokerId]) => ({ brokerId }),
@@ -227,7 +229,7 @@ export function alterConfigsCall(metadata: ClusterMetadata): AdminCall<TopicConf
   return {
     apiKey: ApiKey.AlterConfigs,
     isChange: true,
-    retriesErrors: false,
+    retries: CONTROLLER_MOVED,
     nameOf: ({ topic }) => topic,
     node: () => metadata.leastLoadedNode(),
     request: items => ({

@@ -6,6 +6,7 @@
 import { partitionName } from '../base/partition-name.ts'
 import type { Task } from '../base/task.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
+import { ErrorCode } from '../protocol/errors.ts'
 import type {
   ConsumerGroupDescribeResponse,
   DeleteGroupsResponse,
@@ -16,6 +17,7 @@ import type {
   OffsetFetchResponse,
 } from '../protocol/generated/types.ts'
 import type { AdminCall, AdminCaller, AdminResult } from './admin-call.ts'
+import { coordinatorNotReady, retryOn } from './admin-retries.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { CoordinatorLocations } from './coordinator-locations.ts'
@@ -68,7 +70,7 @@ export class GroupAdmin {
     const call: AdminCall<number, readonly ListedGroup[]> = {
       apiKey: ApiKey.ListGroups,
       isChange: false,
-      retriesErrors: true,
+      retries: retryOn(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE),
       // Every broker gets its own request, so a request has exactly one item.
       nameOf: String,
       node: id => this.metadata.node(id),
@@ -113,7 +115,7 @@ export class GroupAdmin {
       ),
       apiKey: ApiKey.ConsumerGroupDescribe,
       isChange: false,
-      retriesErrors: true,
+      retries: coordinatorNotReady(),
       request: ids => ({ groupIds: ids, includeAuthorizedOperations: false }),
       *itemResults({ groups }: ConsumerGroupDescribeResponse) {
         for (const { errorCode, groupId, groupState, assignorName, members } of groups) {
@@ -148,7 +150,7 @@ export class GroupAdmin {
       ),
       apiKey: ApiKey.DescribeGroups,
       isChange: false,
-      retriesErrors: true,
+      retries: coordinatorNotReady(),
       request: ids => ({ groups: ids, includeAuthorizedOperations: false }),
       *itemResults({ groups }: DescribeGroupsResponse) {
         for (const { errorCode, groupId, groupState, protocolData, members } of groups) {
@@ -182,7 +184,7 @@ export class GroupAdmin {
       ),
       apiKey: ApiKey.DeleteGroups,
       isChange: true,
-      retriesErrors: true,
+      retries: coordinatorNotReady(),
       request: ids => ({ groupsNames: ids }),
       *itemResults({ results }: DeleteGroupsResponse) {
         for (const { groupId, errorCode } of results) yield { name: groupId, errorCode, value: null }
@@ -191,7 +193,10 @@ export class GroupAdmin {
     return yield* this.caller.run(call, groupIds)
   }
 
-  /** Committed offsets by partition name; `requireStable` waits until pending transactions are decided. */
+  /**
+   * Committed offsets by partition name. Partitions with an error are left out, so with `requireStable` also those with
+   * an offset in an open transaction (ListConsumerGroupOffsetsHandler).
+   */
   *listOffsets(groupId: string, requireStable = false): Task<AdminResult<ReadonlyMap<string, CommittedOffset>>> {
     const call: AdminCall<string, ReadonlyMap<string, CommittedOffset>> = {
       ...this.coordinators.routing<string>(
@@ -201,7 +206,7 @@ export class GroupAdmin {
       apiKey: ApiKey.OffsetFetch,
       version: NAMES_VERSION,
       isChange: false,
-      retriesErrors: true,
+      retries: coordinatorNotReady(),
       request: () => ({
         groupId,
         requireStable,
@@ -211,11 +216,9 @@ export class GroupAdmin {
       *itemResults({ groups }: OffsetFetchResponse) {
         for (const group of groups) {
           const offsets = new Map<string, CommittedOffset>()
-          let errorCode = group.errorCode
           for (const { name, partitions } of group.topics) {
             for (const partition of partitions) {
-              if (partition.errorCode !== 0) errorCode = partition.errorCode
-              else if (partition.committedOffset >= 0) {
+              if (partition.errorCode === ErrorCode.NONE && partition.committedOffset >= 0) {
                 offsets.set(partitionName(name, partition.partitionIndex), {
                   offset: partition.committedOffset,
                   leaderEpoch: partition.committedLeaderEpoch,
@@ -224,7 +227,7 @@ export class GroupAdmin {
               }
             }
           }
-          yield { name: group.groupId, errorCode, value: offsets }
+          yield { name: group.groupId, errorCode: group.errorCode, value: offsets }
         }
       },
     }
@@ -238,7 +241,7 @@ export class GroupAdmin {
       apiKey: ApiKey.OffsetCommit,
       version: NAMES_VERSION,
       isChange: true,
-      retriesErrors: true,
+      retries: coordinatorNotReady(ErrorCode.REBALANCE_IN_PROGRESS),
       request: items => ({
         groupId,
         // The coordinator accepts a commit without a member only while the group is empty.
@@ -268,7 +271,7 @@ export class GroupAdmin {
       ...this.coordinators.routing<TopicPartition>(nameOf, () => groupId),
       apiKey: ApiKey.OffsetDelete,
       isChange: true,
-      retriesErrors: true,
+      retries: coordinatorNotReady(),
       request: items => ({
         groupId,
         topics: byTopic(items, ({ partition }) => ({ partitionIndex: partition })).map(([name, indexes]) => ({

@@ -4,6 +4,7 @@
  */
 import { partitionName } from '../base/partition-name.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
+import { isRetriable } from '../protocol/errors.ts'
 import type {
   AlterPartitionReassignmentsResponse,
   CreatePartitionsResponse,
@@ -12,6 +13,7 @@ import type {
   ListPartitionReassignmentsResponse,
 } from '../protocol/generated/types.ts'
 import type { AdminCall } from './admin-call.ts'
+import { CONTROLLER_MOVED, NO_RETRY } from './admin-retries.ts'
 import type { BrokerNode, ClusterMetadata } from './cluster-metadata.ts'
 import { byTopic } from './topic-partition.ts'
 
@@ -54,7 +56,7 @@ export function createPartitionsCall(metadata: ClusterMetadata): AdminCall<NewPa
   return {
     apiKey: ApiKey.CreatePartitions,
     isChange: true,
-    retriesErrors: false,
+    retries: CONTROLLER_MOVED,
     nameOf: ({ topic }) => topic,
     node: controllerOf(metadata),
     request: (items, timeoutMs) => ({
@@ -77,7 +79,7 @@ export function deleteRecordsCall(metadata: ClusterMetadata): AdminCall<RecordsT
   return {
     apiKey: ApiKey.DeleteRecords,
     isChange: true,
-    retriesErrors: true,
+    retries: isRetriable,
     nameOf,
     node: ({ topic, partition }) => metadata.leader(topic, partition).node,
     request: (items, timeoutMs) => ({
@@ -100,7 +102,7 @@ export function electLeadersCall(metadata: ClusterMetadata, type: ElectionType):
   return {
     apiKey: ApiKey.ElectLeaders,
     isChange: true,
-    retriesErrors: false,
+    retries: NO_RETRY,
     nameOf,
     node: controllerOf(metadata),
     request: (items, timeoutMs) => ({
@@ -125,7 +127,7 @@ export function reassignmentCall(metadata: ClusterMetadata): AdminCall<Reassignm
   return {
     apiKey: ApiKey.AlterPartitionReassignments,
     isChange: true,
-    retriesErrors: false,
+    retries: CONTROLLER_MOVED,
     nameOf,
     node: controllerOf(metadata),
     request: (items, timeoutMs) => ({
@@ -151,7 +153,7 @@ export function listReassignmentsCall(
   return {
     apiKey: ApiKey.ListPartitionReassignments,
     isChange: false,
-    retriesErrors: true,
+    retries: CONTROLLER_MOVED,
     nameOf: name => name,
     node: controllerOf(metadata),
     request: (_, timeoutMs) => ({ timeoutMs, topics: null }),

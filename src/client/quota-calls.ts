@@ -5,6 +5,7 @@
 import { ApiKey } from '../protocol/api-keys.ts'
 import type { AlterClientQuotasResponse, DescribeClientQuotasResponse } from '../protocol/generated/types.ts'
 import type { AdminCall } from './admin-call.ts'
+import { NO_RETRY } from './admin-retries.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 
 /**
@@ -49,7 +50,7 @@ export function alterClientQuotasCall(metadata: ClusterMetadata): AdminCall<Quot
   return {
     apiKey: ApiKey.AlterClientQuotas,
     isChange: true,
-    retriesErrors: false,
+    retries: NO_RETRY,
     nameOf: ({ entity }) => nameOf(entity),
     node: () => metadata.leastLoadedNode(),
     request: items => ({
@@ -69,7 +70,7 @@ export function describeClientQuotasCall(metadata: ClusterMetadata): AdminCall<Q
   return {
     apiKey: ApiKey.DescribeClientQuotas,
     isChange: false,
-    retriesErrors: true,
+    retries: NO_RETRY,
     nameOf: () => 'quotas',
     node: () => metadata.leastLoadedNode(),
     request: ([filter]) => ({

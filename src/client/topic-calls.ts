@@ -5,7 +5,7 @@
  */
 import { partitionName } from '../base/partition-name.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
-import { ErrorCode } from '../protocol/errors.ts'
+import { ErrorCode, isRetriable } from '../protocol/errors.ts'
 import type {
   CreateTopicsResponse,
   DeleteTopicsResponse,
@@ -16,6 +16,7 @@ import type {
 } from '../protocol/generated/types.ts'
 import { ZERO_UUID } from '../protocol/uuid.ts'
 import type { AdminCall } from './admin-call.ts'
+import { CONTROLLER_MOVED, NO_RETRY } from './admin-retries.ts'
 import type { BrokerNode, ClusterMetadata } from './cluster-metadata.ts'
 
 export interface NewTopic {
@@ -85,7 +86,7 @@ export function createTopicsCall(metadata: ClusterMetadata): AdminCall<NewTopic,
   return {
     apiKey: ApiKey.CreateTopics,
     isChange: true,
-    retriesErrors: false,
+    retries: CONTROLLER_MOVED,
     nameOf: topic => topic.name,
     node: () => metadata.node(metadata.controllerId),
     request: (items, timeoutMs) => ({
@@ -110,7 +111,7 @@ export function deleteTopicsCall(metadata: ClusterMetadata): AdminCall<string, n
   return {
     apiKey: ApiKey.DeleteTopics,
     isChange: true,
-    retriesErrors: false,
+    retries: CONTROLLER_MOVED,
     nameOf: name => name,
     node: () => metadata.node(metadata.controllerId),
     // Versions before 6 read `topicNames`, later versions `topics`.
@@ -130,7 +131,7 @@ export function deleteTopicsByIdCall(metadata: ClusterMetadata): AdminCall<strin
   return {
     apiKey: ApiKey.DeleteTopics,
     isChange: true,
-    retriesErrors: false,
+    retries: CONTROLLER_MOVED,
     nameOf: topicId => topicId,
     node: () => metadata.node(metadata.controllerId),
     request: (items, timeoutMs) => ({ timeoutMs, topics: items.map(topicId => ({ name: null, topicId })) }),
@@ -155,7 +156,7 @@ export function describeConfigsCall(metadata: ClusterMetadata): AdminCall<string
   return {
     apiKey: ApiKey.DescribeConfigs,
     isChange: false,
-    retriesErrors: false,
+    retries: NO_RETRY,
     nameOf: topic => topic,
     node: () => metadata.leastLoadedNode(),
     request: items => ({
@@ -182,7 +183,7 @@ export function incrementalAlterConfigsCall(metadata: ClusterMetadata): AdminCal
   return {
     apiKey: ApiKey.IncrementalAlterConfigs,
     isChange: true,
-    retriesErrors: false,
+    retries: CONTROLLER_MOVED,
     nameOf: change => change.topic,
     node: () => metadata.leastLoadedNode(),
     request: items => ({
@@ -199,16 +200,27 @@ export function incrementalAlterConfigsCall(metadata: ClusterMetadata): AdminCal
   }
 }
 
+/** What `listOffsets` does about a topic that the metadata lacks. Kafka's admin client fails, and its consumer waits. */
+export type UnknownTopics = 'fail' | 'wait'
+
 export function listOffsetsCall(
   metadata: ClusterMetadata,
   isolationLevel: 'read_uncommitted' | 'read_committed',
+  unknownTopics: UnknownTopics,
 ): AdminCall<OffsetSpec, ListedOffset> {
   return {
     apiKey: ApiKey.ListOffsets,
     isChange: false,
-    retriesErrors: true,
+    retries: isRetriable,
     nameOf: spec => partitionName(spec.topic, spec.partition),
     node: spec => metadata.leader(spec.topic, spec.partition).node,
+    lookupError({ topic }) {
+      const errorCode = metadata.topicError(topic)
+      const isFinal =
+        errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION ||
+        (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && unknownTopics === 'fail')
+      return isFinal ? errorCode : undefined
+    },
     request: (items, timeoutMs) => ({
       replicaId: -1,
       isolationLevel: isolationLevel === 'read_committed' ? 1 : 0,
@@ -238,7 +250,7 @@ export function describeTopicsCall(metadata: ClusterMetadata): AdminCall<string,
   return {
     apiKey: ApiKey.Metadata,
     isChange: false,
-    retriesErrors: false,
+    retries: NO_RETRY,
     nameOf: name => name,
     node: () => metadata.leastLoadedNode(),
     request: items => ({ topics: items.map(name => ({ name, topicId: ZERO_UUID })), allowAutoTopicCreation: false }),
@@ -253,7 +265,7 @@ export function describeClusterCall(metadata: ClusterMetadata): AdminCall<'clust
   return {
     apiKey: ApiKey.Metadata,
     isChange: false,
-    retriesErrors: true,
+    retries: NO_RETRY,
     nameOf: name => name,
     node: () => metadata.leastLoadedNode(),
     request: () => ({ topics: null, allowAutoTopicCreation: false }),

@@ -8,6 +8,7 @@ import { partitionName } from '../base/partition-name.ts'
 import type { Task } from '../base/task.ts'
 import type { AdminConfig } from '../config/client.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
+import { ErrorCode } from '../protocol/errors.ts'
 import type {
   DescribeProducersResponse,
   DescribeTransactionsResponse,
@@ -16,6 +17,7 @@ import type {
   WriteTxnMarkersResponse,
 } from '../protocol/generated/types.ts'
 import type { AdminCall, AdminCaller, AdminResult } from './admin-call.ts'
+import { coordinatorNotReady, retryOn } from './admin-retries.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
 import { CoordinatorLocations } from './coordinator-locations.ts'
@@ -78,7 +80,7 @@ export class TransactionAdmin {
     const call: AdminCall<number, readonly ListedTransaction[]> = {
       apiKey: ApiKey.ListTransactions,
       isChange: false,
-      retriesErrors: true,
+      retries: retryOn(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS),
       nameOf: String,
       node: id => this.metadata.node(id),
       request: () => ({ stateFilters: [], producerIdFilters: [], durationFilter: -1, transactionalIdPattern: null }),
@@ -105,7 +107,7 @@ export class TransactionAdmin {
       ),
       apiKey: ApiKey.DescribeTransactions,
       isChange: false,
-      retriesErrors: true,
+      retries: coordinatorNotReady(),
       request: ids => ({ transactionalIds: ids }),
       *itemResults({ transactionStates }: DescribeTransactionsResponse) {
         for (const {
@@ -145,7 +147,7 @@ export class TransactionAdmin {
     const call: AdminCall<TopicPartition, readonly ActiveProducer[]> = {
       apiKey: ApiKey.DescribeProducers,
       isChange: false,
-      retriesErrors: true,
+      retries: retryOn(ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
       nameOf,
       node: ({ topic, partition }) => this.metadata.leader(topic, partition).node,
       request: items => ({
@@ -181,7 +183,12 @@ export class TransactionAdmin {
       const call: AdminCall<TransactionToAbort, null> = {
         apiKey: ApiKey.WriteTxnMarkers,
         isChange: true,
-        retriesErrors: true,
+        retries: retryOn(
+          ErrorCode.NOT_LEADER_OR_FOLLOWER,
+          ErrorCode.REPLICA_NOT_AVAILABLE,
+          ErrorCode.BROKER_NOT_AVAILABLE,
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+        ),
         nameOf,
         node: () => this.metadata.leader(topic, partition).node,
         request: () => ({
@@ -221,7 +228,7 @@ export class TransactionAdmin {
         ),
         apiKey: ApiKey.InitProducerId,
         isChange: true,
-        retriesErrors: true,
+        retries: coordinatorNotReady(ErrorCode.CONCURRENT_TRANSACTIONS),
         request: () => ({
           transactionalId,
           // Only fences: no transaction will use this time-out, but the request needs a valid value.

@@ -119,3 +119,28 @@ it('takes groups that are none of KIP-848 for classic ones', () => {
     { ok: true, value: { groupId: 'b', type: 'consumer', state: 'Stable', assignor: 'uniform', members: [] } },
   ])
 })
+
+it.each([
+  ['retries REBALANCE_IN_PROGRESS', ErrorCode.REBALANCE_IN_PROGRESS, { ok: true }],
+  ['fails at once for a missing topic', ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, { error: 'UNKNOWN_TOPIC_OR_PARTITION' }],
+  ['does not retry a time-out of the coordinator', ErrorCode.REQUEST_TIMED_OUT, { ok: false, definite: false }],
+])('alterOffsets %s', (_, firstError, result) => {
+  const errors: number[] = [firstError]
+  const bench = new Bench(request =>
+    request.respond({ topics: [{ name: 't', partitions: [{ partitionIndex: 0, errorCode: errors.pop() ?? 0 }] }] }),
+  )
+  const altered = bench.admin.groups.alterOffsets('a', [{ topic: 't', partition: 0, offset: 1 }])
+  expect(bench.env.await(altered)).toMatchObject([result])
+})
+
+it('listOffsets of a group leaves unstable partitions out', () => {
+  const partitions = [
+    { partitionIndex: 0, committedOffset: -1, errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT },
+    { partitionIndex: 1, committedOffset: 5 },
+  ]
+  const bench = new Bench(request =>
+    request.respond({ groups: [{ groupId: 'a', topics: [{ name: 't', partitions }] }] }),
+  )
+  const result = bench.env.await(bench.admin.groups.listOffsets('a', true))
+  expect(result.ok && [...result.value.keys()]).toEqual(['t-1'])
+})

@@ -47,6 +47,18 @@ describe('CreatePartitions', () => {
   })
 })
 
+test('ListOffsets fails at once for a missing topic unless it is told to wait, and finds the topic later', () => {
+  const specs = [{ topic: 'orders', partition: 0, which: 'latest' }] as const
+  const seen = new SmallCluster().client(function* (clients) {
+    const missing = yield* clients.admin.listOffsets(specs)
+    const awaited = yield* clients.admin.listOffsets(specs, 'read_uncommitted', 'wait')
+    yield* clients.createTopic('orders', [[1, 2, 3]])
+    yield* clients.send(clients.producer(), 'orders', ['a'])
+    return [...missing, ...awaited, ...(yield* clients.admin.listOffsets(specs))]
+  })
+  expect(seen).toMatchObject([{ error: 'UNKNOWN_TOPIC_OR_PARTITION' }, { error: 'TIMEOUT' }, { value: { offset: 1 } }])
+})
+
 describe('DeleteRecords', () => {
   test('moves the log start of every replica before it answers, and readers start there', () => {
     const cluster = new SmallCluster()

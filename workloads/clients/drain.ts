@@ -146,7 +146,8 @@ function* listOffsets(
   partitions: readonly { topic: string; partition: number }[],
   which: 'latest' | 'earliest',
 ): Task<number[] | undefined> {
-  const results = yield* admin.listOffsets(partitions.map(({ topic, partition }) => ({ topic, partition, which })))
+  const specs = partitions.map(({ topic, partition }) => ({ topic, partition, which }))
+  const results = yield* admin.listOffsets(specs, 'read_uncommitted', 'wait')
   const found: number[] = []
   for (const result of results) {
     if (!result.ok) return undefined

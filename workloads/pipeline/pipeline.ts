@@ -199,6 +199,8 @@ export function untilProcessed(
     else awaits([])
     const ends = yield* admin.listOffsets(
       input.map(({ topic, partition }) => ({ topic, partition, which: 'latest' as const })),
+      'read_uncommitted',
+      'wait',
     )
     return input.every(({ topic, partition }, index) => {
       const end = ends[index]

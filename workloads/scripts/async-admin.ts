@@ -9,7 +9,7 @@ import { Admin } from '../../src/client/admin.ts'
 import type { AdminResult } from '../../src/client/admin-call.ts'
 import type { GroupDescription } from '../../src/client/group-admin.ts'
 import type { OffsetToCommit } from '../../src/client/group/group-metadata.ts'
-import type { ListedOffset, OffsetSpec, TopicDescription } from '../../src/client/topic-calls.ts'
+import type { ListedOffset, OffsetSpec, TopicDescription, UnknownTopics } from '../../src/client/topic-calls.ts'
 import type { TopicPartition } from '../../src/client/topic-partition.ts'
 import type { AdminConfig } from '../../src/config/client.ts'
 import { finish } from '../clients/finish-operation.ts'
@@ -24,8 +24,10 @@ export class AsyncAdmin {
   private readonly calls: UserCalls
   private readonly admin: Admin
   private readonly changes: TopicChanges
+  private readonly unknownTopics: UnknownTopics
 
-  constructor(calls: UserCalls, config: AdminConfig, changes: TopicChanges) {
+  constructor(calls: UserCalls, config: AdminConfig, changes: TopicChanges, unknownTopics: UnknownTopics = 'fail') {
+    this.unknownTopics = unknownTopics
     this.calls = calls
     this.admin = new Admin(calls.env, config)
     this.changes = changes
@@ -129,7 +131,7 @@ export class AsyncAdmin {
     isolationLevel?: 'read_uncommitted' | 'read_committed',
   ): Promise<readonly ListedOffset[]> {
     const given = specs.map(spec => `${partitionName(spec.topic, spec.partition)} ${spec.which}`).join(', ')
-    return this.values('listOffsets', given, this.admin.listOffsets(specs, isolationLevel))
+    return this.values('listOffsets', given, this.admin.listOffsets(specs, isolationLevel, this.unknownTopics))
   }
 
   /** Ids of all groups. */

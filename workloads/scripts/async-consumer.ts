@@ -216,7 +216,7 @@ export class AsyncConsumer {
   async endOffsets(
     partitions: readonly { readonly topic: string; readonly partition: number }[],
   ): Promise<readonly number[]> {
-    this.admin ??= new AsyncAdmin(this.calls, { ...DEFAULT_ADMIN_CONFIG, ...this.config }, this.changes)
+    this.admin ??= new AsyncAdmin(this.calls, { ...DEFAULT_ADMIN_CONFIG, ...this.config }, this.changes, 'wait')
     const found = await this.admin.listOffsets(
       partitions.map(({ topic, partition }) => ({ topic, partition, which: 'latest' })),
       this.config.isolationLevel,
