@@ -7,6 +7,7 @@ import type { Millis } from '../base/time.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { FetchRequestFetchPartition } from '../protocol/generated/types.ts'
+import { bytesForWaitingFetch } from '../storage/fetch-extent.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { preferredReadReplica } from './replication/preferred-read-replica.ts'
 import {
@@ -45,6 +46,7 @@ export interface FetchTarget {
 export interface FetchResult {
   readonly errorCode: number
   readonly records: Uint8Array
+  readonly aborted: PartitionRead['aborted']
   readonly highWatermark: number
   readonly lastStableOffset: number
   readonly logStartOffset: number
@@ -58,6 +60,7 @@ export function failedFetch(errorCode: number): FetchResult {
   return {
     errorCode,
     records: NO_RECORDS,
+    aborted: undefined,
     highWatermark: UNKNOWN,
     lastStableOffset: UNKNOWN,
     logStartOffset: UNKNOWN,
@@ -69,6 +72,7 @@ export function failedFetch(errorCode: number): FetchResult {
 /** Copies field by field: on this hot path an object spread costs more than the read itself. */
 function found({
   records,
+  aborted,
   highWatermark,
   lastStableOffset,
   logStartOffset,
@@ -77,6 +81,7 @@ function found({
   return {
     errorCode: ErrorCode.NONE,
     records,
+    aborted,
     highWatermark,
     lastStableOffset,
     logStartOffset,
@@ -316,12 +321,9 @@ export class DelayedFetch implements DelayedOperation {
     this.respond(readTargets(this.context, this.params, this.targets))
   }
 
-  /**
-   * The size of the records from the fetch offset on. With fetch.min.bytes up to 1 any record is enough, so the log
-   * need not be read. Otherwise a first batch above the size limit counts, too, because a response may contain it.
-   */
+  /** With fetch.min.bytes up to 1 any record is enough, so no position need be looked up. */
   private readableBytes({ log }: Partition, fetch: FetchRequestFetchPartition, endOffset: number): number {
     if (this.params.minBytes <= 1) return 1
-    return log.read(fetch.fetchOffset, fetch.partitionMaxBytes, endOffset, true).length
+    return bytesForWaitingFetch(log, { from: fetch.fetchOffset, to: endOffset, maxBytes: fetch.partitionMaxBytes })
   }
 }

@@ -84,24 +84,26 @@ export class LocalLog {
 
   append(bytes: Uint8Array, headers: readonly BatchHeader[]): void {
     const { lastOffset } = headers.at(-1)!
-    const { maxTimestamp, lastOffset: offsetOfMax } = youngest(headers)
-    this.segments.active.append(bytes, lastOffset, maxTimestamp, offsetOfMax)
+    this.segments.active.append(bytes, lastOffset)
     this.end = lastOffset + 1
   }
 
   /**
-   * Finishes the active segment and starts a new segment at the log end. Returns false if the active segment is empty
-   * and starts there.
+   * Finishes the active segment and starts a new one. Returns false if the active segment is empty and starts where the
+   * new one would. `first`: offset of the next batch; absent: the segment starts at the log end, because retention
+   * removes all others.
    *
-   * Unlike Kafka, the base offset of a follower's new segment is the log end, even if compaction has left a gap before
-   * the next batch: recovery treats a gap between segments as lost records (see LogLoader).
+   * Unlike Kafka, a segment for a batch starts right after the last batch of the previous segment: recovery treats a gap
+   * between segments as lost records (see LogLoader). Compaction can leave a gap before the next batch of a follower,
+   * and also before the log end, if the log was truncated to a removed offset.
    *
-   * `first`: offset of the next batch. If it is too far from the log end for one segment, the new segment starts at
-   * `first`. This happens only if the disk of the leader is corrupt.
+   * If `first` is too far from there for one segment, the new segment starts at `first`. This happens only if the disk
+   * of the leader is corrupt.
    */
-  roll(first = this.end): boolean {
-    const offset = first - this.end > MAX_RELATIVE_OFFSET ? first : this.end
+  roll(first?: number): boolean {
     const { active } = this.segments
+    const adjacent = first === undefined ? this.end : active.nextOffset()
+    const offset = first !== undefined && first - adjacent > MAX_RELATIVE_OFFSET ? first : adjacent
     if (active.baseOffset === offset) {
       invariant(active.size === 0, `a segment at ${offset} exists and is not empty`)
       return false

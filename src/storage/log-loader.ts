@@ -10,8 +10,8 @@
  * - At a batch with a lower epoch than the epoch cache has for its offset. A truncation was lost, but a later write of
  *   the cache was not. The cache proves that the log once ended there.
  * - At a gap between two segments. The last appends to the first segment were lost, but the creation of the next
- *   segment was not. Compaction also creates such gaps, but only below the recovery point (see LogCleaner). Records
- *   fetched from a compacted log create no gaps between segments (see LocalLog#roll).
+ *   segment was not. Compaction also creates such gaps, but only below the recovery point (see LogCleaner). Neither
+ *   copying nor truncating a compacted log creates a gap between segments (see LocalLog#roll).
  */
 import type { TopicConfig } from '../config/topic.ts'
 import type { Env } from '../env/env.ts'

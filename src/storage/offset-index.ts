@@ -1,7 +1,7 @@
 /**
- * The sparse offset index of a segment (Kafka's OffsetIndex): 8-byte entries (last offset of an append relative to the
- * base offset, position where the append begins), about one per `index.interval.bytes`. After recovery the entries
- * refer to single batches instead. The file is only read when the segment is opened; lookups use a copy in memory.
+ * The sparse offset index of a segment (Kafka's OffsetIndex): 8-byte entries (last offset of a batch relative to the
+ * base offset, position where the batch begins), about one per `index.interval.bytes`. The file is only read when the
+ * segment is opened; lookups use a copy in memory.
  *
  * Unlike Kafka, the file is not preallocated, so its size determines the number of entries.
  */
@@ -54,26 +54,17 @@ export class OffsetIndex {
 
   /** Returns a position at or before the batch that contains `offset`. */
   positionBefore(offset: number): number {
-    let low = 0
-    let high = this.offsets.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.offsets[middle]! <= offset) low = middle + 1
-      else high = middle
-    }
-    return low === 0 ? 0 : this.positions[low - 1]!
+    return this.positions[countUpTo(this.offsets, offset) - 1] ?? 0
   }
 
   /** Returns the largest indexed position that is not above `position`. */
   floorPosition(position: number): number {
-    let low = 0
-    let high = this.positions.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.positions[middle]! <= position) low = middle + 1
-      else high = middle
-    }
-    return low === 0 ? 0 : this.positions[low - 1]!
+    return this.positions[countUpTo(this.positions, position) - 1] ?? 0
+  }
+
+  /** The offset of the first entry at or after `position`; undefined when there is none. */
+  ceilingOffset(position: number): number | undefined {
+    return this.offsets[countUpTo(this.positions, position - 1)]
   }
 
   append(lastOffset: number, position: number): void {
@@ -107,4 +98,16 @@ export class OffsetIndex {
     yield* this.file.fsync()
     this.durableChanges = changes
   }
+}
+
+/** How many of the ascending values are not above `bound`. */
+function countUpTo(values: readonly number[], bound: number): number {
+  let low = 0
+  let high = values.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (values[middle]! <= bound) low = middle + 1
+    else high = middle
+  }
+  return low
 }

@@ -34,6 +34,11 @@ const SUFFIXES = [LOG_SUFFIX, OFFSET_INDEX_SUFFIX, TIME_INDEX_SUFFIX, ABORT_INDE
 /** Indexes store offsets relative to the base offset, in 4 bytes. */
 export const MAX_RELATIVE_OFFSET = 0x7fffffff
 
+/** The cleaner leaves the active segment alone, so `max.compaction.lag.ms` also limits its age (LogConfig). */
+function maxSegmentMs({ cleanupPolicy, segmentMs, maxCompactionLagMs }: TopicConfig): number {
+  return cleanupPolicy.includes('compact') ? Math.min(segmentMs, maxCompactionLagMs) : segmentMs
+}
+
 export class Segment {
   readonly baseOffset: number
   readonly log: File
@@ -95,7 +100,7 @@ export class Segment {
     return this.largest.offset
   }
 
-  /** Largest timestamp of the first append, or after a restart of the first batch; undefined when there is none. */
+  /** Largest timestamp of the first batch; undefined when there is none. */
   get firstBatchTimestamp(): number | undefined {
     if (this.firstTimestamp === undefined && this.size > 0) this.firstTimestamp = maxTimestampOf(this.log.view(), 0)
     return this.firstTimestamp
@@ -111,10 +116,10 @@ export class Segment {
 
   /** True if `size` bytes up to `lastOffset` must go into a new segment. */
   shouldRoll(size: number, lastOffset: number, maxTimestamp: number): boolean {
-    const { segmentBytes, segmentMs } = this.config()
+    const config = this.config()
     return (
-      this.size > segmentBytes - size ||
-      (this.size > 0 && this.timeWaitedForRoll(maxTimestamp) > segmentMs) ||
+      this.size > config.segmentBytes - size ||
+      (this.size > 0 && this.timeWaitedForRoll(maxTimestamp) > maxSegmentMs(config)) ||
       this.offsetIndex.isFull ||
       this.timeIndex.isFull ||
       lastOffset - this.baseOffset > MAX_RELATIVE_OFFSET
@@ -122,11 +127,11 @@ export class Segment {
   }
 
   /**
-   * Appends whole batches. `offsetOfMax` is the last offset of the batch with `maxTimestamp`.
+   * Appends whole batches, which end at `lastOffset`. Each of them may get an index entry.
    * @throws ApiError UNKNOWN_SERVER_ERROR when the offsets are too far apart for one segment
    * (LogSegmentOffsetOverflowException). Only a follower can get such batches, from a leader with a corrupt disk.
    */
-  append(bytes: Uint8Array, lastOffset: number, maxTimestamp: number, offsetOfMax: number): void {
+  append(bytes: Uint8Array, lastOffset: number): void {
     invariant(lastOffset >= this.baseOffset, `offset ${lastOffset} does not fit the segment at ${this.baseOffset}`)
     if (lastOffset - this.baseOffset > MAX_RELATIVE_OFFSET)
       throw new ApiError(
@@ -134,16 +139,17 @@ export class Segment {
         `offset ${lastOffset} is too far from the base offset ${this.baseOffset} of the segment`,
       )
     const position = this.size
-    if (position === 0) this.firstTimestamp = maxTimestamp
     this.log.append(bytes)
-    this.noteTimestamp(maxTimestamp, offsetOfMax)
-    if (
-      this.bytesSinceIndexEntry > (this.env.buggify.has('index-every-batch') ? 0 : this.config().indexIntervalBytes)
-    ) {
-      this.addIndexEntries(lastOffset, position)
-      this.bytesSinceIndexEntry = 0
+    const interval = this.env.buggify.has('index-every-batch') ? 0 : this.config().indexIntervalBytes
+    for (let at = 0; isWholeBatchAt(bytes, at); at += batchSizeOf(bytes, at)) {
+      const last = lastOffsetOf(bytes, at)
+      this.noteTimestamp(maxTimestampOf(bytes, at), last)
+      if (this.bytesSinceIndexEntry > interval) {
+        this.addIndexEntries(last, position + at)
+        this.bytesSinceIndexEntry = 0
+      }
+      this.bytesSinceIndexEntry += batchSizeOf(bytes, at)
     }
-    this.bytesSinceIndexEntry += bytes.length
   }
 
   /** Updates the largest timestamp. Also used when the indexes are rebuilt. */

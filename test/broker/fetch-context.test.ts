@@ -35,6 +35,7 @@ const request = (
 const result = (highWatermark: number, o: Partial<FetchResult> = {}): FetchResult => ({
   errorCode: ErrorCode.NONE,
   records: new Uint8Array(0),
+  aborted: undefined,
   highWatermark,
   lastStableOffset: highWatermark,
   logStartOffset: 0,

@@ -5,6 +5,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import { buildEndTxnMarker } from '../../src/protocol/records/control-records.ts'
+import { abortedForFetch } from '../../src/storage/fetch-extent.ts'
 import { FakeDisk, FakeEnv } from './fake-env.ts'
 import { batch, openLog } from './log-fixture.ts'
 
@@ -29,7 +30,10 @@ function leader() {
  */
 function follower(pieces: 'one' | 'each', mended = false) {
   const env = new FakeEnv(new FakeDisk(), mended ? { mends: new Set(['abort-index-hides-next']) } : {})
-  const log = openLog(env, { server: { transactionPartitionVerificationEnable: false } })
+  const log = openLog(env, {
+    server: { transactionPartitionVerificationEnable: false },
+    config: { indexIntervalBytes: 0 },
+  })
   const from = leader()
   while (log.logEndOffset < 4)
     log.appendAsFollower(from.read(log.logEndOffset, pieces === 'one' ? 10_000 : 1, 4, true), 1)
@@ -38,7 +42,7 @@ function follower(pieces: 'one' | 'each', mended = false) {
   expect(log.lastStableOffset).toBe(3)
   // Transactions reported as aborted to a reader at offset 2, up to the last stable offset.
   const aborted = log.abortedTransactions(2, 3).map(({ producerId, firstOffset }) => [producerId, firstOffset])
-  return { aborted, told: env.observed('abort-entry-hides') }
+  return { log, aborted, told: env.observed('abort-entry-hides') }
 }
 
 describe('the abort index of a follower', () => {
@@ -46,8 +50,18 @@ describe('the abort index of a follower', () => {
     expect(follower('one')).toMatchObject({ aborted: [], told: [{ producerId: 7, firstOffset: 2 }] })
   })
 
+  it('hides it from small fetches also after all transactions have ended, and not from large ones', () => {
+    const { log } = follower('one')
+    log.appendAsLeader(abort(8), 2, 'coordinator')
+    log.updateHighWatermark(6)
+    const firstOffsets = (maxBytes: number): number[] =>
+      abortedForFetch(log, { from: 2, to: log.lastStableOffset, maxBytes }).map(({ firstOffset }) => firstOffset)
+    expect(firstOffsets(data(7, 1).length)).toEqual([])
+    expect(firstOffsets(10_000)).toEqual([2, 3])
+  })
+
   it('does not when each batch comes by itself, or mended', () => {
-    expect(follower('each')).toEqual({ aborted: [[7, 2]], told: [] })
+    expect(follower('each')).toMatchObject({ aborted: [[7, 2]], told: [] })
     expect(follower('one', true).aborted).toEqual([[7, 2]])
   })
 })

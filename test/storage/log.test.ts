@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { ApiError } from '../../src/protocol/api-error.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
-import { batchPositions, lastOffsetOf, leaderEpochOf } from '../../src/protocol/records/record-batch.ts'
+import { buildBatch, batchPositions, lastOffsetOf, leaderEpochOf } from '../../src/protocol/records/record-batch.ts'
 import { UnexpectedAppendOffset } from '../../src/storage/append-info.ts'
 import type { Log } from '../../src/storage/log.ts'
 import { FakeEnv } from './fake-env.ts'
@@ -108,6 +108,25 @@ describe('Log append and read', () => {
     const stale = openLog(new FakeEnv())
     expect(stale.appendAsFollower(leader.read(6, 1, 12, true), 1).recordCount).toBe(0)
     expect(stale.logEndOffset).toBe(0)
+  })
+
+  it('indexes a follower like its leader, however many batches a fetch returns', () => {
+    const config = { indexIntervalBytes: 60 }
+    const leader = openLog(new FakeEnv(), { config })
+    fill(leader, 6)
+    const follower = openLog(new FakeEnv(), { config })
+    follower.appendAsFollower(leader.read(0, 10_000, 6, true), 9)
+    expect([leader, follower].map(log => log.segments[0]!.offsetIndex.entries)).toEqual([5, 5])
+  })
+
+  it('rolls after max.compaction.lag.ms, if the topic is compacted', () => {
+    const segments = (['compact', 'compact,delete', 'delete'] as const).map(cleanupPolicy => {
+      const log = openLog(new FakeEnv(), { config: { cleanupPolicy, maxCompactionLagMs: 100 } })
+      for (const timestamp of [1_000, 1_100, 1_101])
+        log.appendAsLeader(buildBatch({ records: [{ timestamp, key: Uint8Array.of(1), value: null }] }), 0, 'client')
+      return log.segments.map(({ baseOffset }) => baseOffset)
+    })
+    expect(segments).toEqual([[0, 2], [0, 2], [0]])
   })
 
   it('gives an offset that no index could hold a segment of its own, and refuses two that lie too far apart', () => {

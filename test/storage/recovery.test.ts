@@ -57,6 +57,27 @@ describe('recovery', () => {
     )
   })
 
+  it('keeps the segments that follow a truncation into a gap of compaction', () => {
+    const env = new FakeEnv()
+    const log = openLog(env, { config: SMALL })
+    const leader = openLog(new FakeEnv())
+    fill(leader, 18)
+    const copy = (...offsets: number[]): void => {
+      for (const offset of offsets) log.appendAsFollower(leader.read(offset, 1, 18, true), 0)
+    }
+    copy(0, 1, 2, 10)
+    log.truncateTo(7, 'diverging-epoch')
+    copy(7, 8, 9)
+    log.truncateTo(9, 'diverging-epoch')
+    copy(12)
+    log.truncateTo(11, 'diverging-epoch')
+    log.appendAsLeader(batch(['x'.repeat(100)]), 1, 'client')
+    fill(log, 6, 1, 12)
+    const recovered = openLog(new FakeEnv(env.disk), { config: SMALL })
+    expect(recovered.logEndOffset).toBe(18)
+    expect(contents(recovered)).toEqual(contents(log))
+  })
+
   it('trusts what lies below the recovery point', () => {
     const env = new FakeEnv()
     const log = openLog(env, { config: SMALL })

@@ -6,7 +6,7 @@ import type { Task } from '../../base/task.ts'
 import type { Millis } from '../../base/time.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'
-import type { FetchRequest, FetchRequestFetchPartition } from '../../protocol/generated/types.ts'
+import type { FetchRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { currentLeader, namedTopic, nodeEndpoints } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'
@@ -188,7 +188,7 @@ function bodyOf(
       lastStableOffset: result.lastStableOffset,
       logStartOffset: result.logStartOffset,
       records: result.records,
-      abortedTransactions: isCommitted ? abortedTransactions(context, topicId, name, fetch, result) : null,
+      abortedTransactions: isCommitted ? (result.aborted ?? []) : null,
       preferredReadReplica: result.preferredReadReplica ?? -1,
       divergingEpoch: result.divergingEpoch,
       currentLeader: leader,
@@ -200,21 +200,4 @@ function bodyOf(
     responses: topics,
     nodeEndpoints: nodeEndpoints(context.image, leaders),
   }
-}
-
-/**
- * Aborted transactions between the fetch offset and the last stable offset. A read_committed consumer drops their
- * batches.
- */
-function abortedTransactions(
-  context: BrokerContext,
-  topicId: string,
-  topic: string,
-  fetch: FetchRequestFetchPartition,
-  result: FetchResult,
-): object[] {
-  const id = namedTopic(context.image, topicId, topic)?.id
-  const partition = id === undefined ? undefined : context.replicas.find(id, fetch.partition)
-  if (partition === undefined || result.records.length === 0) return []
-  return [...partition.log.abortedTransactions(fetch.fetchOffset, result.lastStableOffset)]
 }

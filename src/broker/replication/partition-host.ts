@@ -34,6 +34,7 @@ export type ReplicaLog = Pick<
   | 'appendAsLeader'
   | 'appendAsFollower'
   | 'read'
+  | 'segmentsBetween'
   | 'abortedTransactions'
   | 'endOffsetForEpoch'
   | 'assignEpochStart'

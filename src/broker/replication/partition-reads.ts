@@ -9,6 +9,8 @@ import type { Defects } from '../../config/defects.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { FetchRequestFetchPartition } from '../../protocol/generated/types.ts'
+import type { AbortedTransaction } from '../../storage/abort-index.ts'
+import { abortedForFetch } from '../../storage/fetch-extent.ts'
 import { noteBeyondEnd } from './beyond-end.ts'
 import type { ReplicaLog } from './partition-host.ts'
 import type { Partition } from './partition.ts'
@@ -22,6 +24,8 @@ export type Isolation = 'log-end' | 'high-watermark' | 'committed'
 
 export interface PartitionRead {
   readonly records: Uint8Array
+  /** Only with records for a read_committed consumer, which drops the batches of these transactions. */
+  readonly aborted: readonly AbortedTransaction[] | undefined
   /** See `divergence`. If it is set, `records` is empty. */
   readonly divergingEpoch: EpochEndOffset | undefined
   readonly highWatermark: number
@@ -112,6 +116,7 @@ export function readPartition(
   const lastStableOffset = log.lastStableOffsetFor(how.seenHighWatermark ?? highWatermark)
   let divergingEpoch: EpochEndOffset | undefined
   let records: Uint8Array = NO_RECORDS
+  let aborted: AbortedTransaction[] | undefined
   if (lastFetchedEpoch !== NO_EPOCH)
     divergingEpoch = divergence(defects, log, lastFetchedEpoch, fetchOffset, how.isolation)
   if (divergingEpoch === undefined) {
@@ -124,9 +129,14 @@ export function readPartition(
     // have read from the leader, whose high watermark is ahead (KIP-392).
     if (fetchOffset < endOffset && (how.maxBytes > 0 || how.minOneMessage)) {
       records = log.read(fetchOffset, how.maxBytes, endOffset, how.minOneMessage)
+      if (how.isolation === 'committed' && records.length > 0) {
+        // The first batch may exceed the limit.
+        const maxBytes = Math.max(how.maxBytes, records.length)
+        aborted = abortedForFetch(log, { from: fetchOffset, to: endOffset, maxBytes })
+      }
     }
   }
-  return { records, divergingEpoch, highWatermark, lastStableOffset, logStartOffset, logEndOffset }
+  return { records, aborted, divergingEpoch, highWatermark, lastStableOffset, logStartOffset, logEndOffset }
 }
 
 /** The end offset of an epoch for OffsetForLeaderEpoch; (-1, -1) when unknown. Throws ApiError. */

@@ -17,7 +17,6 @@ import {
   isValidBatch,
   isWholeBatchAt,
   lastOffsetOf,
-  maxTimestampOf,
   readRecords,
 } from '../../protocol/records/record-batch.ts'
 import { CLEANED_SUFFIX } from '../file-names.ts'
@@ -159,7 +158,7 @@ export class Cleaner {
         const kept = cleanBatch(bytes, at, rules, () => this.checkCrc(bytes, at))
         const lastOffset = lastOffsetOf(bytes, at)
         at += batchSizeOf(bytes, at)
-        if (kept !== undefined) cleaned.append(kept, lastOffset, maxTimestampOf(kept, 0), lastOffset)
+        if (kept !== undefined) cleaned.append(kept, lastOffset)
       }
     }
   }
