@@ -3,6 +3,7 @@
  * transactional id.
  */
 import { expect, it } from 'vitest'
+import { DEFAULT_PRODUCER_CONFIG } from '../../../src/config/client.ts'
 import type { ClientSpec } from '../../../src/config/workload.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { drawnPlans } from '../fixture.ts'
@@ -49,4 +50,16 @@ it('none of this happens without partitions, or without transactions', () => {
     expect(plan.swarm).not.toContain('hasty producers')
     expect(plan.swarm).not.toContain('a slow takeover')
   }
+})
+
+it('no producer has a delivery time-out below linger plus request time-out, which Kafka refuses', () => {
+  const plans = [...drawnPlans(60), ...drawnPlans(100, { workload: 'transactions' })]
+  const configs = plans.flatMap(({ clients }) =>
+    clients.map(client => ({
+      ...DEFAULT_PRODUCER_CONFIG,
+      ...client.config,
+      ...('producer' in client ? client.producer : {}),
+    })),
+  )
+  expect(configs.filter(each => each.deliveryTimeoutMs < each.lingerMs + each.requestTimeoutMs)).toEqual([])
 })
