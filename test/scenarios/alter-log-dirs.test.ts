@@ -100,7 +100,7 @@ describe('a replica moves', () => {
     expect(cluster.violations(true)).toEqual([])
   })
 
-  test('not to where there is no directory, nor from a broker that has none of it', () => {
+  test('not to where there is no directory, nor from a broker that has none of it, nor with too long a name', () => {
     const { cluster } = settled()
     const errors = cluster.client(function* (clients) {
       yield* clients.createTopic('few', [[1, 2]])
@@ -108,10 +108,19 @@ describe('a replica moves', () => {
       const results = yield* clients.admin.alterReplicaLogDirs([
         { brokerId: 1, topic: 'orders', partition: 0, logDir: '/nowhere' },
         { brokerId: 3, topic: 'few', partition: 0, logDir: first!.logDir },
+        { brokerId: 3, topic: 'unknown', partition: 0, logDir: first!.logDir },
+        { brokerId: 3, topic: 'x'.repeat(213), partition: 0, logDir: first!.logDir },
+        { brokerId: 3, topic: 'x'.repeat(214), partition: 0, logDir: first!.logDir },
       ])
       return results.map(result => (result.ok ? 'ok' : result.error))
     })
-    expect(errors).toEqual(['LOG_DIR_NOT_FOUND', 'REPLICA_NOT_AVAILABLE'])
+    expect(errors).toEqual([
+      'LOG_DIR_NOT_FOUND',
+      'REPLICA_NOT_AVAILABLE',
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      'UNKNOWN_TOPIC_OR_PARTITION',
+      'INVALID_TOPIC_EXCEPTION',
+    ])
   })
 })
 

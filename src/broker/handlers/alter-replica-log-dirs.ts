@@ -1,7 +1,8 @@
 /**
  * AlterReplicaLogDirs (KIP-113; KafkaApis#handleAlterReplicaLogDirsRequest, ReplicaManager#alterReplicaLogDirs): moves
  * replicas of this broker to other log directories. For a partition that this broker does not host, the response is
- * REPLICA_NOT_AVAILABLE, but the directory is remembered and used if the partition is created here later.
+ * REPLICA_NOT_AVAILABLE, or UNKNOWN_TOPIC_OR_PARTITION if it does not exist at all. The directory is remembered, and
+ * used if the partition is created here later.
  */
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -9,6 +10,9 @@ import type { AlterReplicaLogDirsRequest } from '../../protocol/generated/types.
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { Task } from '../../base/task.ts'
 import type { BrokerContext } from '../broker-context.ts'
+
+/** Kafka names the folder of a copy `TOPIC-PARTITION.ID-future`, with an id of 32 digits, in at most 255 characters. */
+const MAX_PARTITION_NAME_LENGTH = 255 - '.-future'.length - 32
 
 export function* handleAlterReplicaLogDirs(context: BrokerContext, request: RpcRequest): Task<void> {
   const { dirs } = request.body as AlterReplicaLogDirsRequest
@@ -25,6 +29,7 @@ export function* handleAlterReplicaLogDirs(context: BrokerContext, request: RpcR
 }
 
 function* alterOne(context: BrokerContext, path: string, topic: string, partition: number): Task<number> {
+  if (`${topic}-${partition}`.length > MAX_PARTITION_NAME_LENGTH) return ErrorCode.INVALID_TOPIC_EXCEPTION
   try {
     // The path of a simulated log directory is a slash and its id.
     const directory = context.logs.directories.find(({ id }) => `/${id}` === path)
@@ -35,8 +40,6 @@ function* alterOne(context: BrokerContext, path: string, topic: string, partitio
     return ErrorCode.NONE
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
-    return error.code === ErrorCode.NOT_LEADER_OR_FOLLOWER || error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-      ? ErrorCode.REPLICA_NOT_AVAILABLE
-      : error.code
+    return error.code === ErrorCode.NOT_LEADER_OR_FOLLOWER ? ErrorCode.REPLICA_NOT_AVAILABLE : error.code
   }
 }
