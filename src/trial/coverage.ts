@@ -3,8 +3,8 @@
  * run that reaches none of them proves nothing.
  */
 import { partitionName } from '../base/partition-name.ts'
-import { EPOCH_MS, usToMs } from '../base/time.ts'
-import type { Observation, ObservationKind, Observer } from '../env/observation.ts'
+import { EPOCH_MS, type Micros, US_PER_SECOND, usToMs } from '../base/time.ts'
+import type { Observation, ObservationKind, ObservationOf, Observer } from '../env/observation.ts'
 
 /** Marks that every campaign prints, whether reached or not. */
 export const CORE_MARKS = [
@@ -31,12 +31,21 @@ export type MarkCounts = { [mark: string]: number }
 
 const MINUTE_MS = 60_000
 
+/** The mark, by internal topic, for a state partition with records that had no leader for a second or more. */
+const AWAY_MARKS: ReadonlyMap<string, string> = new Map([
+  ['__consumer_offsets', 'group-coordinator-long-away'],
+  ['__transaction_state', 'transaction-coordinator-long-away'],
+  ['__share_group_state', 'share-coordinator-long-away'],
+])
+
 export class Coverage implements Observer {
   readonly counts: MarkCounts = Object.fromEntries(CORE_MARKS.map(mark => [mark, 0]))
   /** Log end of the last leader, by partition. A new leader with a lower log end lacks records of the old leader. */
   private readonly highestEnd = new Map<string, number>()
   /** Ids of brokers that have registered before: only a later registration is a restart. */
   private readonly registered = new Set<number>()
+  /** Since when a coordinator's state partition has had no leader. */
+  private readonly awaySince = new Map<string, Micros>()
 
   /** No mark counts these two kinds, and they are frequent. */
   wants(kind: ObservationKind): boolean {
@@ -62,7 +71,9 @@ export class Coverage implements Observer {
       case 'leader-elected':
         if (event.reason === 'unclean' || event.reason === 'last-known-leader') this.hit('unclean-election')
         else if (event.reason === 'elr') this.hit('elr-election')
-        return
+        return this.followAbsence(event, time)
+      case 'coordinator-loaded':
+        return this.followAbsence(event, time)
       case 'log-truncate':
         if (event.endOffset < event.previousEnd) this.hit('follower-truncation')
         return
@@ -107,6 +118,17 @@ export class Coverage implements Observer {
         return this.hit(`transaction-${event.phase}`)
       default:
     }
+  }
+
+  private followAbsence(event: ObservationOf<'leader-elected' | 'coordinator-loaded'>, time: Micros): void {
+    const mark = AWAY_MARKS.get(event.topic)
+    if (mark === undefined) return
+    const key = partitionName(event.topic, event.partition)
+    const since = this.awaySince.get(key) ?? time
+    if (event.kind === 'coordinator-loaded') {
+      this.awaySince.delete(key)
+      if (event.lastOffset > 0 && time - since >= US_PER_SECOND) this.hit(mark)
+    } else if (event.leader === -1) this.awaySince.set(key, since)
   }
 
   private hit(mark: string): void {

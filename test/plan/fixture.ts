@@ -4,6 +4,7 @@
  */
 import { targetsOf } from '../../src/nemesis/fault.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
+import { shareSettings } from '../../src/config/share.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
@@ -175,6 +176,7 @@ export function problemsOf(plan: Plan): string[] {
   const own = new Map([
     ['__consumer_offsets', plan.cluster.server.offsetsTopicNumPartitions],
     ['__transaction_state', plan.cluster.server.transactionStateLogNumPartitions],
+    ['__share_group_state', shareSettings(plan.cluster.server).shareCoordinatorStateTopicNumPartitions],
   ])
   plan.faults.forEach(({ id, when, action }, index) => {
     expect(id === index, `fault ${id} has place ${index}`)

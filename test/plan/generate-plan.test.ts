@@ -154,6 +154,8 @@ describe('what the user fixes', () => {
       Math.max(
         ...drawnPlans(120, { faultRate })
           .filter(isWithoutScripts)
+          // The faults that keep a coordinator away depend on each other, and do not count either.
+          .filter(({ swarm }) => !swarm.includes('a coordinator that stays away'))
           .map(
             ({ faults }) =>
               faults.filter(

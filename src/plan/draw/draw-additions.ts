@@ -7,6 +7,7 @@ import type { ClientSpec, PlanOperation } from '../../config/workload.ts'
 import { type Addition, Additions, type Surroundings } from '../additions.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import type { PlanBasis } from '../plan-basis.ts'
+import { drawAbsence } from './draw-absence.ts'
 import { drawCleaner } from './draw-cleaner.ts'
 import { drawConfig } from './draw-config.ts'
 import { drawCore } from './draw-core.ts'
@@ -65,6 +66,7 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
   const { operations } = added.add('reassignments', (bounds, random) =>
     drawRepeatedReassignments({ ...bounds, operations: failing.operations }, random),
   )
+  added.addUnlimited('absence', drawAbsence)
   const { others, faults: aimed = [], longerUs = 0 } = added.addUnlimited('services', drawServices)
   const faults = [...others, ...aimed]
   return { faults, words: added.describe(faults), server: added.server, clients, operations, settleMs, longerUs }
