@@ -101,6 +101,8 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'KAFKA-20601': new Set(),
   'late-join-fences': new Set(['fenced-living-member']),
   'late-commit-wins': new Set(['commit-regression', 'duplicate-output', 'missing-output']),
+  'former-member-commits': new Set(['fenced-commit', 'duplicate-output']),
+  'withdrawn-partitions-taken': new Set(['double-ownership', 'fenced-commit']),
   'abort-index-hides-next': new Set([
     'aborted-read',
     'vanished-read',

@@ -31,6 +31,16 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
         `accepts a delayed commit of group ${event.groupId} that ${event.committer} sent before a commit that it ` +
         'has already accepted,',
     }),
+    'former-member-commit-taken': event => ({
+      mend: 'former-member-commits',
+      keys: [NO_PARTITION, ...event.partitions.map(keyOf)],
+      text: `accepts a commit of a former member of group ${event.groupId}, which has no members now,`,
+    }),
+    'client-took-withdrawn': event => ({
+      mend: 'withdrawn-partitions-taken',
+      keys: event.partitions.map(keyOf),
+      text: `takes over an assignment that group ${event.groupId} has withdrawn meanwhile,`,
+    }),
     'coordinator-read': event => {
       const leaderEpoch = registrations.leaderEpochOf(event)
       if (event.coordinatorEpoch >= leaderEpoch) return undefined

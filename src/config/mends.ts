@@ -155,6 +155,20 @@ const mends = [
     link: 'https://github.com/apache/kafka/blob/4.3/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/OffsetMetadataManager.java',
   },
   {
+    id: 'former-member-commits',
+    mechanism:
+      'A KIP-848 consumer that was fenced or has left its group commits without a member epoch, and a group without ' +
+      'members accepts this. The commit overwrites the offsets of members that owned the partitions meanwhile.',
+    link: 'https://github.com/apache/kafka/blob/4.3/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/modern/consumer/ConsumerGroup.java',
+  },
+  {
+    id: 'withdrawn-partitions-taken',
+    mechanism:
+      'A KIP-848 consumer finishes a reconciliation even if its new partitions were withdrawn meanwhile. If a ' +
+      'heartbeat has told the coordinator that it does not own them, another member has them by then.',
+    link: 'https://github.com/apache/kafka/blob/4.3/clients/src/main/java/org/apache/kafka/clients/consumer/internals/AbstractMembershipManager.java',
+  },
+  {
     id: 'abort-index-hides-next',
     mechanism:
       'When a follower appends the abort marker of a transaction together with later batches, the last ' +

@@ -83,6 +83,12 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly workUs?: Micros
         readonly commitsEach?: true
         readonly failsEach?: number
+        /** The application does not poll. */
+        readonly busy?: Period
+        /** The application subscribes to another topic instead of its input. */
+        readonly elsewhere?: Period
+        /** An empty topic that the application subscribes to beside its input. */
+        readonly alsoSubscribes?: string
       }
     /** A transaction with several records. */
     | {
@@ -198,4 +204,10 @@ export interface WorkloadDraft {
   readonly codecs?: readonly CompressionType[]
   /** Additional time that the clients need to settle, for example until sessions and transactions have timed out. */
   readonly settleMs?: Millis
+}
+
+/** A time span of a client; `at` counts from the client's start, as in operations. */
+export interface Period {
+  readonly at: Micros
+  readonly forUs: Micros
 }

@@ -26,6 +26,8 @@ export interface PlanBasis {
   /** What is drawn first: the size of the plan, and which features it has. */
   readonly features: Swarm
   readonly cluster: ClusterConfig
+  /** Name of the workload. */
+  readonly workload: string
   /** What the workload knows of the plan when it draws its topics, clients and operations. */
   readonly shape: WorkloadShape
   /** The topics, clients and operations that the workload has drawn. */
@@ -65,7 +67,8 @@ export function drawBasis(
   }
   const draft = drawOne(workload.draw(shape), random)
   checkDraft(workload.name, draft, shape.brokers.length)
-  return { seed, options, pinned, features, cluster, shape, draft, coordinators: coordinatorsOf(draft, cluster.server) }
+  const coordinators = coordinatorsOf(draft, cluster.server)
+  return { seed, workload: workload.name, options, pinned, features, cluster, shape, draft, coordinators }
 }
 
 function checkBrokerCount({ brokers }: GenerateOptions, { replicationFactor = 1 }: PinnedConfig): void {

@@ -99,6 +99,9 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Ch
     workUs: isOptional(isTime),
     commitsEach: isTrueOrAbsent,
     failsEach: isOptional(isWholeWithin(1)),
+    alsoSubscribes: isOptional(isText),
+    busy: isOptional(isShaped({ at: isTime, forUs: isTime })),
+    elsewhere: isOptional(isShaped({ at: isTime, forUs: isTime })),
   },
   transact: {
     sends: isListOf(isShaped({ topic: isText, partition: isPartition, key: isNullOr(isString) })),

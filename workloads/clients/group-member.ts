@@ -30,6 +30,8 @@ export class GroupMember {
    * its CRC, so every further poll returns the same error. After UNRELEASED_INSTANCE_ID it never joins again.
    */
   isStuck = false
+  /** The topics of the subscription. */
+  topics: readonly string[] = []
   private readonly env: Env
   private readonly recorder: ClientRecorder
   private readonly payload: PayloadOf
@@ -60,6 +62,14 @@ export class GroupMember {
     this.name = name
     this.listener = listener
     this.consumer = new Consumer(env, { ...DEFAULT_CONSUMER_CONFIG, ...config })
+    this.subscribe(topics)
+    if (this.isStatic) this.recordInstance('join')
+  }
+
+  /** Replaces the subscription. */
+  subscribe(topics: readonly string[]): void {
+    const { listener } = this
+    this.topics = topics
     const record = (change: 'assign' | 'revoke', partitions: readonly TopicPartition[]): void =>
       this.record(change, partitions)
     this.consumer.subscribe(topics, {
@@ -75,7 +85,6 @@ export class GroupMember {
         record('revoke', partitions)
       },
     })
-    if (this.isStatic) this.recordInstance('join')
   }
 
   get membership(): GroupMetadata {

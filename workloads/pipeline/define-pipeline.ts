@@ -12,6 +12,7 @@ import { plainName, plainPayload } from '../clients/records.ts'
 import type { ClientContext, DrainContext, DrainResult, Workload } from '../contract.ts'
 import { inputOf } from './copy-sink.ts'
 import { drawPipeline, type PipelinePlans } from './draw-pipeline.ts'
+import { Interruptions } from './interruptions.ts'
 import { inputKey, type Instance, runInstance, type Sink, untilProcessed } from './pipeline.ts'
 
 export type Semantics = 'exactly-once' | 'at-least-once' | 'at-most-once'
@@ -46,6 +47,7 @@ function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<voi
   const { env, spec, recorder, stop, outside, topics } = context
   const run = context.operations.find(({ f }) => f === 'run')
   if (spec.kind !== 'app' || run?.f !== 'run') return
+  const interruptions = new Interruptions(env, run)
   if (run.at > 0) yield* env.sleep(run.at).wait()
   const end = run.forUs === undefined ? Number.POSITIVE_INFINITY : env.now() + run.forUs
   const name = env.incarnation === 0 ? spec.host : `${spec.host}#${env.incarnation}`
@@ -60,6 +62,8 @@ function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<voi
     workUs: run.workUs ?? 0,
     commitsEach: run.commitsEach === true,
     failsEach: run.failsEach ?? 0,
+    alsoSubscribes: run.alsoSubscribes,
+    interruptions,
     producer: { clientId: name, ...spec.config, ...spec.producer },
     consumer: { clientId: name, ...spec.config, ...spec.consumer },
   }

@@ -20,6 +20,7 @@ import { ApiError } from '../../src/protocol/api-error.ts'
 import type { ClientRecorder, DrainContext, OpenOperation } from '../contract.ts'
 import { GroupMember } from '../clients/group-member.ts'
 import type { PayloadOf } from '../clients/records.ts'
+import type { Interruptions } from './interruptions.ts'
 
 /** One instance of an application. */
 export interface Instance {
@@ -47,6 +48,9 @@ export interface Instance {
   readonly commitsEach: boolean
   /** One of this many transactions is aborted because the work fails; 0: none. */
   readonly failsEach: number
+  /** An empty topic in the subscription. */
+  readonly alsoSubscribes?: string | undefined
+  readonly interruptions?: Interruptions
 }
 
 /**
@@ -120,13 +124,14 @@ function* runOnce(
   makeSink: (instance: Instance) => Sink,
   isOver: (member: GroupMember) => Task<boolean>,
 ): Task<boolean> {
-  const { env, recorder, name, consumer: config, input, payload } = instance
+  const { env, recorder, name, consumer: config, input, alsoSubscribes, payload } = instance
+  const topics = alsoSubscribes === undefined ? [input] : [input, alsoSubscribes]
   const sink = makeSink(instance)
   let step: Step = sink.open === undefined ? 'on' : yield* sink.open()
   const member: GroupMember = new GroupMember(env, recorder, {
     name,
     config,
-    topics: [input],
+    topics,
     payload,
     listener: {
       *onAssigned(partitions) {
@@ -140,6 +145,7 @@ function* runOnce(
   let over = false
   while (step !== 'restart' && !over) {
     const records = yield* member.poll(POLL_MS)
+    if (instance.interruptions !== undefined) yield* instance.interruptions.afterPoll(member, topics)
     step = member.isStuck ? 'restart' : records.length === 0 ? 'on' : yield* sink.process(records, member)
     if (step === 'rewind' && !(yield* rewind(sink, member))) step = 'restart'
     // An instance that must restart may have polled records without processing them, so the run is not over.

@@ -62,6 +62,8 @@ export class ConsumerMember implements GroupMembership {
   private readonly names: AssignedTopicNames
   /** The last member epoch that the coordinator gave; it outlasts the membership. -1: none yet. */
   private lastEpoch = -1
+  /** New assignments since the last poll. */
+  private unseenAssignments = 0
   /** The commit before partitions are revoked. */
   private commitBefore: { outcome?: CommitOutcome } | undefined = undefined
   /** Deadline of this commit and its retries. */
@@ -79,7 +81,7 @@ export class ConsumerMember implements GroupMembership {
     const draw = (part: number): number =>
       env.draw('member-id', `${groupId} ${env.incarnation} ${env.now()} ${count}`, part)
     this.memberId = uuidFromDraws(draw(0), draw(1), draw(2), draw(3))
-    this.names = new AssignedTopicNames(context.metadata)
+    this.names = new AssignedTopicNames(env, context.metadata)
     this.heartbeat = new ConsumerHeartbeat(this)
   }
 
@@ -115,8 +117,9 @@ export class ConsumerMember implements GroupMembership {
     this.heartbeat.wake()
   }
 
-  commitIdentity(): GroupMetadata | { readonly error: string } {
-    return this.memberEpoch > 0 ? this.groupMetadata : { error: 'COMMIT_FAILED' }
+  commitIdentity(): GroupMetadata {
+    // Outside a membership the commit is sent all the same, and a group without members accepts it.
+    return this.memberEpoch > 0 ? this.groupMetadata : { ...this.groupMetadata, generationId: -1 }
   }
 
   commitRejected(errorCode: number): string {
@@ -127,6 +130,7 @@ export class ConsumerMember implements GroupMembership {
   *poll(): Task<Micros> {
     const { fatalError } = this.context.coordinator
     this.heartbeat.polled()
+    this.unseenAssignments = 0
     if (fatalError !== undefined && this.state !== 'fatal') this.fail(fatalError)
     if (this.state === 'fenced' || this.state === 'stale' || this.state === 'fatal') {
       yield* this.releaseLost()
@@ -169,7 +173,10 @@ export class ConsumerMember implements GroupMembership {
     if (!this.heartbeats) return
     this.memberEpoch = memberEpoch
     this.lastEpoch = memberEpoch
-    if (assignment !== null) this.target = nextAssignment(this.target, assignment.topicPartitions)
+    const before = this.target
+    if (assignment !== null) this.target = nextAssignment(before, assignment.topicPartitions)
+    if (this.target !== before && ++this.unseenAssignments === 2)
+      this.context.env.observe({ kind: 'mark', name: 'two-assignments-between-polls' })
     // The acknowledgement is still to be sent; `heartbeatSent` then decides the next state.
     if (this.state !== 'acknowledging') this.compareWithTarget()
   }
@@ -253,15 +260,15 @@ export class ConsumerMember implements GroupMembership {
     const { joins, begun } = this
     if (begun === undefined) return Infinity
     if (env.now() < this.retryAt) return this.retryAt
-    const assigned = begun.partitions
     const before = assignment.partitions
-    const revoked = without(before, assigned)
+    const revoked = without(before, begun.partitions)
     assignment.markPendingRevocation(revoked)
     const wait = this.commitOwned()
     if (wait !== undefined) return wait
     if (revoked.length > 0) yield* this.notifyListener('revoked', revoked)
     // The member was fenced or left while the listener ran.
     if (this.state !== 'reconciling' || this.joins !== joins) return env.now()
+    const assigned = this.partitionsToTakeOver(begun)
     assignment.replace(assigned)
     this.names.retain(assigned)
     this.context.autoCommit.restart()
@@ -270,6 +277,18 @@ export class ConsumerMember implements GroupMembership {
     if (this.state !== 'reconciling' || this.joins !== joins) return env.now()
     this.acknowledge(begun)
     return Infinity
+  }
+
+  /** Known behaviour withdrawn-partitions-taken: new partitions are taken over even if the target has lost them. */
+  private partitionsToTakeOver({ partitions }: ResolvedAssignment): readonly TopicPartition[] {
+    const { assignment, coordinator, env } = this.context
+    const withdrawn = without(without(partitions, assignment.partitions), this.names.resolve(this.target).partitions)
+    if (withdrawn.length === 0) return partitions
+    if (!env.mends.has('withdrawn-partitions-taken')) {
+      env.observe({ kind: 'client-took-withdrawn', groupId: coordinator.groupId, partitions: withdrawn })
+      return partitions
+    }
+    return without(partitions, withdrawn)
   }
 
   /**

@@ -50,7 +50,10 @@ export class GroupConsumer {
         ? new ConsumerMember(this.context)
         : new ClassicMember(this.context)
     this.membership.subscribe(subscription)
-    this.context.assignment.restrictTo(subscription.pattern === undefined ? subscription.topics : undefined)
+    const { assignment, env } = this.context
+    assignment.restrictTo(subscription.pattern === undefined ? subscription.topics : undefined)
+    if ([...assignment.states.values()].some(state => state.isUnsubscribed))
+      env.observe({ kind: 'mark', name: 'subscription-drops-assigned-topic' })
   }
 
   *unsubscribe(deadline: Micros): Task<void> {
@@ -95,7 +98,7 @@ export class GroupConsumer {
   private get reader(): { readonly memberId: string | null; readonly memberEpoch: number } {
     const { config } = this.context
     const identity = config.groupProtocol === 'consumer' ? this.membership?.commitIdentity() : undefined
-    return identity === undefined || 'error' in identity
+    return identity === undefined || 'error' in identity || identity.generationId < 0
       ? { memberId: null, memberEpoch: -1 }
       : { memberId: identity.memberId, memberEpoch: identity.generationId }
   }

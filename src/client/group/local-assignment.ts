@@ -3,6 +3,7 @@
  * assignments that it receives. After A, B and A again, the second A thus differs from the first, and is acknowledged:
  * the coordinator waits for this even if the member never took over B.
  */
+import type { Env } from '../../env/env.ts'
 import type { ClusterMetadata } from '../cluster-metadata.ts'
 import { sortedPartitions } from '../topic-partition.ts'
 import type { TopicPartition } from '../topic-partition.ts'
@@ -37,9 +38,13 @@ export function nextAssignment(target: LocalAssignment, topics: Topics): LocalAs
 /** Finds the names of assigned topics, and remembers them for topics that leave the metadata, such as deleted ones. */
 export class AssignedTopicNames {
   private readonly metadata: ClusterMetadata
+  private readonly env: Env
   private readonly names = new Map<string, string>()
+  /** By name: the id under which the topic was last assigned. */
+  private readonly lastIds = new Map<string, string>()
 
-  constructor(metadata: ClusterMetadata) {
+  constructor(env: Env, metadata: ClusterMetadata) {
+    this.env = env
     this.metadata = metadata
   }
 
@@ -52,6 +57,7 @@ export class AssignedTopicNames {
         this.metadata.requestUpdate()
         continue
       }
+      this.noteId(topic, topicId)
       this.names.set(topicId, topic)
       for (const partition of partitions) named.push({ topic, partition })
     }
@@ -62,6 +68,12 @@ export class AssignedTopicNames {
   /** Forgets the names of all topics but those of these partitions. */
   retain(partitions: readonly TopicPartition[]): void {
     for (const [id, name] of this.names) if (!partitions.some(({ topic }) => topic === name)) this.names.delete(id)
+  }
+
+  private noteId(topic: string, topicId: string): void {
+    const lastId = this.lastIds.get(topic) ?? topicId
+    if (lastId !== topicId) this.env.observe({ kind: 'mark', name: 'assigned-topic-replaced' })
+    this.lastIds.set(topic, topicId)
   }
 }
 

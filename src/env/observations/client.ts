@@ -185,3 +185,9 @@ export type ClientObservation =
       readonly found: number
       readonly endOffset: number
     }
+  /** A KIP-848 member takes over partitions that its newest assignment no longer has. */
+  | {
+      readonly kind: 'client-took-withdrawn'
+      readonly groupId: string
+      readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
+    }

@@ -131,6 +131,13 @@ export type CoordinatorObservation =
    * accepted commit of the same `committer` (a member or a producer).
    */
   | { readonly kind: 'late-commit-taken'; readonly groupId: string; readonly committer: string }
+  /** Known behaviour former-member-commits: an empty KIP-848 group accepts a commit of a member that it has lost. */
+  | {
+      readonly kind: 'former-member-commit-taken'
+      readonly groupId: string
+      readonly memberId: string
+      readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
+    }
   /**
    * A coordinator is about to write its decision. `isAsked`: decided by an EndTxn, not by a timeout or a newer producer
    * instance.

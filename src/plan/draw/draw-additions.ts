@@ -4,7 +4,7 @@
  */
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 import type { ClientSpec, PlanOperation } from '../../config/workload.ts'
-import { type Addition, Additions, type Surroundings } from '../additions.ts'
+import { Additions, type Surroundings } from '../additions.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import type { PlanBasis } from '../plan-basis.ts'
 import { drawAbsence } from './draw-absence.ts'
@@ -18,19 +18,21 @@ import { drawGroups } from './draw-groups.ts'
 import { drawHasty } from './draw-hasty.ts'
 import { drawLateMessages } from './draw-late-messages.ts'
 import { drawLogDirs } from './draw-log-dirs.ts'
+import { drawMembers } from './draw-members.ts'
 import { drawMoves } from './draw-moves.ts'
 import { drawOverdue } from './draw-overdue.ts'
 import { drawQuorum } from './draw-quorum.ts'
 import { drawQuotas } from './draw-quotas.ts'
 import { drawRepeatedReassignments } from './draw-reassignments.ts'
 import { drawRecovery } from './draw-recovery.ts'
+import { drawRecreation, type Recreation } from './draw-recreation.ts'
 import { drawRolling } from './draw-rolling.ts'
 import { maxOutageUs, type Schedule, spareReplicas } from './draw-schedule.ts'
 import { drawServices } from './draw-services.ts'
 import { drawTakeover } from './draw-takeover.ts'
 import { drawTransactions } from './draw-transactions.ts'
 
-export interface DrawnAdditions extends Required<Omit<Addition, 'wordsOfFaults'>> {
+export interface DrawnAdditions extends Required<Omit<Recreation, 'wordsOfFaults'>> {
   /** All faults of the plan, also those of its schedule. */
   readonly faults: readonly Fault[]
   /** The clients and operations of the workload, changed by the additions. */
@@ -67,9 +69,17 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
     drawRepeatedReassignments({ ...bounds, operations: failing.operations }, random),
   )
   added.addUnlimited('absence', drawAbsence)
+  const changed = changeGroup(added, basis.workload, operations)
   const { others, faults: aimed = [], longerUs = 0 } = added.addUnlimited('services', drawServices)
   const faults = [...others, ...aimed]
-  return { faults, words: added.describe(faults), server: added.server, clients, operations, settleMs, longerUs }
+  return { ...changed, faults, words: added.describe(faults), server: added.server, clients, settleMs, longerUs }
+}
+
+/** Additions for the members of the `rebalance` workload. */
+function changeGroup(added: Additions, workload: string, drawn: readonly PlanOperation[]): Recreation {
+  if (workload !== 'rebalance') return { operations: drawn, addedTopics: [], addedClients: [] }
+  const { operations } = added.add('members', (bounds, random) => drawMembers({ ...bounds, operations: drawn }, random))
+  return added.add('recreation', (bounds, random) => drawRecreation({ ...bounds, operations }, random))
 }
 
 function surroundingsOf(basis: PlanBasis, clocksFail: boolean): Surroundings {

@@ -111,6 +111,12 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
       'of that position: records in between may be missing',
     label: 'ignores an unknown epoch',
   }),
+  'client-took-withdrawn': ({ groupId, partitions }) => ({
+    kind: 'group',
+    weight: 2,
+    text: `takes over ${places(partitions)}, which group ${shown(groupId)} has withdrawn from it meanwhile`,
+    label: 'takes what was withdrawn',
+  }),
 }
 
 /** Rows of one transaction that its sentence names. */

@@ -15,6 +15,7 @@ type GroupKind =
   | 'offset-committed'
   | 'offsets-removed'
   | 'late-commit-taken'
+  | 'former-member-commit-taken'
 export type GroupObservation = Extract<CoordinatorObservation, { readonly kind: GroupKind }>
 type Of<K extends GroupKind> = Extract<CoordinatorObservation, { readonly kind: K }>
 
@@ -77,6 +78,14 @@ export const GROUP_WORDS: WordsFor<GroupObservation> = {
       `accepts a delayed offset commit of ${committerName(committer, names)} for group ${shown(groupId)}, which ` +
       'overwrites later ones',
     label: 'accepts a late commit',
+  }),
+  'former-member-commit-taken': ({ groupId, memberId }, names) => ({
+    kind: 'committed-offset',
+    weight: 2,
+    text:
+      `accepts an offset commit of ${committerName(memberId, names)}, which is no member of group ` +
+      `${shown(groupId)} any more, because the group is empty`,
+    label: "takes ex-member's commit",
   }),
 }
 

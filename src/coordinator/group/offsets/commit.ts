@@ -2,6 +2,7 @@
  * OffsetCommit and TxnOffsetCommit (OffsetMetadataManager#commitOffset, #commitTransactionalOffset). A transactional
  * commit writes the same records in a transactional batch. Its offsets take effect with the commit marker.
  */
+import { ApiError } from '../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type {
   OffsetCommitRequest,
@@ -56,6 +57,7 @@ export function commitOffsets(
     },
     partitionsOf(scope, request.topics),
   )
+  checkFormerMember(scope, request)
   scope.requestOrder.checkCommit(scope.shard.env, groupId, memberId, sender.correlationId)
   // As in Kafka, a commit also counts as a heartbeat in these two states.
   const group = scope.classic.find(groupId)
@@ -86,6 +88,21 @@ export function commitTransactionalOffsets(
     sender.correlationId,
   )
   return decide(scope, groupId, request.topics, DEFAULT_RETENTION)
+}
+
+/**
+ * Known behaviour former-member-commits: a sender with a member id but no epoch was fenced, or has left.
+ * @throws ApiError UNKNOWN_MEMBER_ID with the mend
+ */
+function checkFormerMember(scope: GroupScope, request: OffsetCommitRequest): void {
+  const { groupId, memberId, generationIdOrMemberEpoch, topics } = request
+  if (generationIdOrMemberEpoch >= 0 || memberId === '' || scope.state.consumerGroup(groupId)?.isEmpty !== true) return
+  const { env } = scope.shard
+  if (env.mends.has('former-member-commits')) throw new ApiError(ErrorCode.UNKNOWN_MEMBER_ID)
+  const partitions = topics.flatMap(({ name, partitions: committed }) =>
+    committed.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
+  )
+  env.observe({ kind: 'former-member-commit-taken', groupId, memberId, partitions })
 }
 
 function partitionsOf(

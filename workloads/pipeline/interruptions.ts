@@ -1,0 +1,38 @@
+/** Periods in which an instance of an application does not read its input: it is busy, or subscribed elsewhere. */
+import type { Task } from '../../src/base/task.ts'
+import type { Micros } from '../../src/base/time.ts'
+import type { Period } from '../../src/config/workload.ts'
+import type { Env } from '../../src/env/env.ts'
+import type { GroupMember } from '../clients/group-member.ts'
+
+/** No topic has this name, so the group assigns nothing to a member that subscribes to it. */
+const OTHER_TOPIC = 'not-created-yet'
+
+export class Interruptions {
+  private readonly env: Env
+  private readonly begin: Micros
+  private readonly busy: Period | undefined
+  private readonly elsewhere: Period | undefined
+
+  /** The periods count from now. */
+  constructor(env: Env, { busy, elsewhere }: { readonly busy?: Period; readonly elsewhere?: Period }) {
+    this.env = env
+    this.begin = env.now()
+    this.busy = busy
+    this.elsewhere = elsewhere
+  }
+
+  /** Called between a poll and the work on its records. `topics`: the usual subscription. */
+  *afterPoll(member: GroupMember, topics: readonly string[]): Task<void> {
+    const busyUs = this.restOf(this.busy)
+    if (busyUs > 0) yield* this.env.sleep(busyUs).wait()
+    const wanted = this.restOf(this.elsewhere) > 0 ? [OTHER_TOPIC] : topics
+    if (member.topics.join() !== wanted.join()) member.subscribe(wanted)
+  }
+
+  /** 0 outside the period. */
+  private restOf(period: Period | undefined): Micros {
+    const now = this.env.now() - this.begin
+    return period === undefined || now < period.at ? 0 : Math.max(0, period.at + period.forUs - now)
+  }
+}
