@@ -14,6 +14,6 @@ it('gives the same digest twice, and in another process', async () => {
   const first = await repeatedTrial()
   expect(first.lines.length).toBeGreaterThan(20)
   expect(await repeatedTrial()).toEqual(first)
-  const { stdout } = await promisify(execFile)(process.execPath, ['-e', OTHER], { timeout: 60_000 })
+  const { stdout } = await promisify(execFile)(process.execPath, ['-e', OTHER])
   expect(JSON.parse(stdout)).toEqual(first)
-}, 60_000)
+})
