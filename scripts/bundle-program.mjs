@@ -22,6 +22,7 @@ const ENTRIES = [
   'bench/detection',
   'bench/checkers/main',
   'bench/for-scripts',
+  'bench/conform/main',
 ]
 const NOTES = 'dist/.build'
 

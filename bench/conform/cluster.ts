@@ -1,0 +1,62 @@
+/** What a conversation needs of a cluster, real or simulated, and the settings that both have. */
+import type { ServerConfig } from '../../src/config/cluster.ts'
+import { type ClusterRequest, servedPlan } from '../../src/serve/served-plan.ts'
+
+export const BROKERS = [1, 2, 3] as const
+/** Leads the internal topics, so it coordinates all groups and transactions. It is the broker that restarts. */
+export const COORDINATOR = 1
+/** The only voter of the metadata quorum, and a broker as well. */
+export const CONTROLLER = 3
+
+const REQUEST: ClusterRequest = {
+  brokers: BROKERS.length,
+  topics: [],
+  seed: 'conform',
+  beyondBudget: false,
+  server: {
+    defaultReplicationFactor: 1,
+    minInsyncReplicas: 1,
+    offsetsTopicNumPartitions: 1,
+    transactionStateLogNumPartitions: 1,
+    transactionStateLogMinIsr: 1,
+    share: { shareCoordinatorStateTopicNumPartitions: 1, shareCoordinatorStateTopicMinIsr: 1 },
+    // Thousands of partitions come and go.
+    logIndexSizeMaxBytes: 4_096,
+    // What follows would otherwise happen at moments that differ between the clusters.
+    autoLeaderRebalanceEnable: false,
+    groupConsumerAssignmentIntervalMs: 0,
+    brokerHeartbeatIntervalMs: 500,
+    logRetentionMs: -1,
+  },
+}
+
+export const PLAN = servedPlan(REQUEST, Date.now())
+export const SERVER: ServerConfig = PLAN.cluster.server
+
+export interface Socket {
+  write(bytes: Uint8Array): void
+  close(): void
+}
+
+export interface SocketEvents {
+  received(bytes: Uint8Array): void
+  closed(): void
+}
+
+/** Something that a cluster will do. */
+export interface Expected {
+  readonly isDone: boolean
+  readonly done: Promise<unknown>
+}
+
+export interface Cluster {
+  /** Whether `wait` lets real time pass. Conversations with such a cluster run side by side. */
+  readonly isReal: boolean
+  connect(broker: number, events: SocketEvents): Socket
+  /** Lets this time pass, or less if `expected` happens. */
+  wait(ms: number, expected?: Expected): Promise<void>
+  /** Waits until every broker has applied all metadata that the controller has written so far. */
+  spreadMetadata(): Promise<void>
+  /** Shuts `COORDINATOR` down in a controlled way, and starts it again. */
+  restart(): Promise<void>
+}

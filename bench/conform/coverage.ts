@@ -1,0 +1,34 @@
+/** Counts in which APIs, versions and error codes the clusters have agreed. */
+import { ALL_API_KEYS, apiDescription } from '../../src/protocol/api-keys.ts'
+import { errorName } from '../../src/protocol/errors.ts'
+import type { Exchange } from './dialogue.ts'
+
+export class Coverage {
+  private readonly apis = new Map<string, { count: number; versions: Set<number>; errors: Set<string> }>()
+
+  add({ api, version, answer }: Exchange): void {
+    if (!this.apis.has(api)) this.apis.set(api, { count: 0, versions: new Set(), errors: new Set() })
+    const seen = this.apis.get(api)!
+    seen.count++
+    seen.versions.add(version)
+    if (typeof answer === 'string') seen.errors.add(answer)
+    for (const [, code] of JSON.stringify(answer).matchAll(/errorCode":(-?\d+)/gi))
+      seen.errors.add(errorName(Number(code)))
+  }
+
+  /** A line for each API that was compared, and one for those that were not. */
+  get lines(): string[] {
+    const apis = ALL_API_KEYS.map(apiDescription)
+    const compared = apis.flatMap(({ name, min, max }) => {
+      const seen = this.apis.get(name)
+      if (seen === undefined) return []
+      const missing = Array.from({ length: max - min + 1 }, (_, at) => min + at).filter(one => !seen.versions.has(one))
+      const versions = `${min}-${max}${missing.length === 0 ? '' : ` without ${missing.join(',')}`}`
+      return [
+        `${name.padEnd(30)}${String(seen.count).padStart(6)}  ${versions.padEnd(6)} ${[...seen.errors].sort().join(', ')}`,
+      ]
+    })
+    const others = apis.filter(({ name }) => !this.apis.has(name)).map(({ name }) => name)
+    return [...compared, `not compared: ${others.join(', ')}`]
+  }
+}

@@ -1,0 +1,57 @@
+/** Confirms differences, shrinks their conversations, and prints them. */
+import type { Cluster } from './cluster.ts'
+import { compare, type Difference, kindOf } from './compare.ts'
+import type { Conversation, Step } from './conversation.ts'
+import { hold, type Transcript } from './dialogue.ts'
+import { simulate } from './simulated-side.ts'
+
+export interface Finding {
+  readonly conversation: Conversation
+  readonly kafka: Transcript
+  readonly difference: Difference
+}
+
+/** Kafka's threads get far more time than in the first run, so that a busy machine makes no difference. */
+export const CALM = { pauseMs: 600, together: 8 }
+const LONGEST_TEXT = 700
+
+/** Leaves out steps while the same kind of difference remains. A restart stays: each would take Kafka many seconds. */
+export async function shrink(kafka: Cluster, found: Finding): Promise<Finding> {
+  if (found.conversation.afterRestart !== undefined) return found
+  const withSteps = (steps: readonly Step[]): Conversation => ({ ...found.conversation, steps })
+  const thoseThatDiffer = async (tries: readonly Conversation[]): Promise<Finding[]> => {
+    const transcripts = await hold(kafka, tries, CALM)
+    const same: Finding[] = []
+    for (const [index, conversation] of tries.entries()) {
+      const { difference } = compare(transcripts[index]!, await simulate(conversation))
+      if (difference !== undefined && kindOf(difference) === kindOf(found.difference))
+        same.push({ conversation, kafka: transcripts[index]!, difference })
+    }
+    return same
+  }
+  for (let best = found; ;) {
+    const steps = best.conversation.steps.slice(0, best.difference.at + 1)
+    const shorter = await thoseThatDiffer(steps.slice(0, -1).map((_, at) => withSteps(steps.toSpliced(at, 1))))
+    if (shorter.length === 0) return best
+    // Steps that are needless one by one mostly are so together.
+    const needed = steps.filter(step => shorter.every(({ conversation }) => conversation.steps.includes(step)))
+    best = (await thoseThatDiffer([withSteps(needed)]))[0] ?? shorter[0]!
+  }
+}
+
+export function describe({ conversation, kafka, difference }: Finding, count: number): string {
+  const shown = (value: unknown): string => String(JSON.stringify(value)).slice(0, LONGEST_TEXT)
+  const exchanges = kafka
+    .slice(0, difference.at + 1)
+    .flatMap(({ api, version, client, broker, request, answer }, at) => [
+      ...(at === conversation.steps.length ? ['  the coordinator restarts'] : []),
+      `  client ${client} to broker ${broker}: ${api} v${version} ${shown(request)}`,
+      `    Kafka: ${shown(answer)}`,
+    ])
+  return [
+    `DIFFERENT ${kindOf(difference)}: ${count} times, first in ${conversation.seed}`,
+    ...exchanges,
+    `  ${difference.path || 'answer'}: Kafka ${shown(difference.kafka)}`,
+    `  ${difference.path || 'answer'}: simulated ${shown(difference.simulated)}`,
+  ].join('\n')
+}

@@ -1,0 +1,46 @@
+/** Puts the internal topics of a cluster on one broker, and waits until its coordinators serve. */
+import { ApiKey } from '../../src/protocol/api-keys.ts'
+import { ErrorCode } from '../../src/protocol/errors.ts'
+import { type Cluster, CONTROLLER, COORDINATOR } from './cluster.ts'
+import { type Answer, ask, type Request } from './connection.ts'
+
+const NAMES = ['__consumer_offsets', '__transaction_state', '__share_group_state']
+const ATTEMPTS = 900
+const PAUSE_MS = 100
+
+/** With these errors a coordinator says that it does not serve yet. */
+const NOT_YET = new RegExp(
+  `"errorCode":(?:${ErrorCode.COORDINATOR_LOAD_IN_PROGRESS}|${ErrorCode.COORDINATOR_NOT_AVAILABLE}|${ErrorCode.NOT_COORDINATOR})\\b`,
+)
+
+export async function createInternalTopics(cluster: Cluster): Promise<void> {
+  const assignments = [{ partitionIndex: 0, brokerIds: [COORDINATOR] }]
+  const configs = [{ name: 'cleanup.policy', value: 'compact' }]
+  const topics = NAMES.map(name => ({ name, numPartitions: -1, replicationFactor: -1, assignments, configs }))
+  await repeat(cluster, CONTROLLER, { apiKey: ApiKey.DescribeCluster, apiVersion: 0, body: {} }, text =>
+    [1, 2, 3].every(id => text.includes(`"brokerId":${id}`)),
+  )
+  await ask(cluster, CONTROLLER, { apiKey: ApiKey.CreateTopics, apiVersion: 7, body: { topics, timeoutMs: 30_000 } })
+  await awaitCoordinators(cluster)
+}
+
+export async function awaitCoordinators(cluster: Cluster): Promise<void> {
+  const isServed = (text: string): boolean => !NOT_YET.test(text)
+  const ofGroups = { apiKey: ApiKey.DescribeGroups, apiVersion: 5, body: { groups: ['none'] } }
+  await repeat(cluster, COORDINATOR, ofGroups, isServed)
+  // A broker refuses the first producers, until it has a block of ids.
+  const body = { transactionalId: 'first', transactionTimeoutMs: 1_000 }
+  await repeat(cluster, COORDINATOR, { apiKey: ApiKey.InitProducerId, apiVersion: 4, body }, isServed)
+  await cluster.spreadMetadata()
+  await cluster.wait(10 * PAUSE_MS)
+}
+
+async function repeat(cluster: Cluster, broker: number, request: Request, isReady: (text: string) => boolean) {
+  let answer: Answer | undefined
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    answer = await ask(cluster, broker, request)
+    if (typeof answer === 'object' && isReady(JSON.stringify(answer))) return
+    await cluster.wait(PAUSE_MS)
+  }
+  throw new Error(`broker ${broker} did not become ready: ${JSON.stringify(answer)}`)
+}

@@ -1,0 +1,117 @@
+/** Installs the release of Apache Kafka that `pom.xml` names, and runs its servers in a temporary folder. */
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { TrialError } from '../../src/base/trial-error.ts'
+import { changedSettings } from '../../src/config/server-properties.ts'
+import { portsFrom } from '../../src/serve/free-ports.ts'
+import { BROKERS, CONTROLLER, PLAN, SERVER } from './cluster.ts'
+
+export const LOOPBACK = '127.0.0.1'
+/** Relative to the root of the repository, where npm runs its scripts. */
+const POM = 'bench/conform/pom.xml'
+const JARS = '.kafka'
+/** The optimizing compiler costs more than it gives in runs of minutes. */
+const JAVA = ['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-cp', `${JARS}/*`]
+const QUIET = '-Dorg.slf4j.simpleLogger.defaultLogLevel=error'
+
+/** Settings that the simulation does not have, and with which Kafka answers at once or needs less of the machine. */
+const ONLY_OF_KAFKA = {
+  'group.consumer.assignor.offload.enable': 'false',
+  'group.share.assignor.offload.enable': 'false',
+  'group.share.assignment.interval.ms': '0',
+  'group.coordinator.append.linger.ms': '0',
+  'share.coordinator.append.linger.ms': '0',
+  'log.cleaner.dedupe.buffer.size': '4194304',
+  'log.segment.delete.delay.ms': '1000',
+}
+
+function run(program: string, args: readonly string[], hint: string): void {
+  const { status, error, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' })
+  if (status !== 0) throw new TrialError('usage', `${program} failed: ${error?.message ?? stdout + stderr}`, hint)
+}
+
+function installKafka(): void {
+  if (existsSync(JARS)) return
+  const partial = join(process.cwd(), `${JARS}-partial`)
+  const goal = ['dependency:copy-dependencies', `-DoutputDirectory=${partial}`]
+  run('mvn', ['--quiet', '--batch-mode', '--file', POM, ...goal], 'install Maven and a JDK 17 or newer')
+  renameSync(partial, JARS)
+}
+
+export class KafkaServers {
+  private readonly folder = mkdtempSync(join(tmpdir(), 'kafka-trial-conform-'))
+  /** Those of the brokers, then that of the controller. */
+  private readonly ports: readonly number[]
+  private readonly processes = new Map<number, ChildProcess>()
+
+  private constructor(ports: readonly number[]) {
+    this.ports = ports
+  }
+
+  /** @throws TrialError('usage') without Java or Maven */
+  static async start(): Promise<KafkaServers> {
+    installKafka()
+    const servers = new KafkaServers(await portsFrom(0, BROKERS.length + 1))
+    process.on('exit', () => servers.remove())
+    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130))
+    for (const broker of BROKERS.toReversed()) {
+      servers.format(broker)
+      servers.launch(broker)
+    }
+    return servers
+  }
+
+  portOf(broker: number): number {
+    return this.ports[broker - 1]!
+  }
+
+  async restart(broker: number): Promise<void> {
+    const server = this.processes.get(broker)!
+    server.kill('SIGTERM')
+    await once(server, 'exit')
+    this.launch(broker)
+  }
+
+  /** Kills the servers, and deletes their files. */
+  remove(): void {
+    for (const server of this.processes.values()) server.kill('SIGKILL')
+    this.processes.clear()
+    rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 })
+  }
+
+  private fileOf(broker: number, ending: string): string {
+    return join(this.folder, `broker-${broker}${ending}`)
+  }
+
+  private format(broker: number): void {
+    const controller = `${LOOPBACK}:${this.ports.at(-1)}`
+    const listener = `PLAINTEXT://${LOOPBACK}:${this.portOf(broker)}`
+    const settings = {
+      ...Object.fromEntries(changedSettings(SERVER)),
+      ...ONLY_OF_KAFKA,
+      'node.id': broker,
+      'process.roles': broker === CONTROLLER ? 'broker,controller' : 'broker',
+      listeners: broker === CONTROLLER ? `${listener},CONTROLLER://${controller}` : listener,
+      'advertised.listeners': listener,
+      'controller.listener.names': 'CONTROLLER',
+      'controller.quorum.voters': `${CONTROLLER}@${controller}`,
+      'log.dirs': this.fileOf(broker, ''),
+    }
+    const file = this.fileOf(broker, '.properties')
+    writeFileSync(
+      file,
+      Object.entries(settings).reduce((text, [name, value]) => `${text}${name}=${value}\n`, ''),
+    )
+    const format = ['kafka.tools.StorageTool', 'format', '--cluster-id', PLAN.cluster.clusterId, '--config', file]
+    run('java', [...JAVA, QUIET, ...format], 'install a JDK 17 or newer')
+  }
+
+  private launch(broker: number): void {
+    const log = openSync(this.fileOf(broker, '.log'), 'a')
+    const args = [...JAVA, QUIET, 'kafka.Kafka', this.fileOf(broker, '.properties')]
+    this.processes.set(broker, spawn('java', args, { stdio: ['ignore', log, log] }))
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * `npm run conform`: holds the same conversations with Apache Kafka and with the simulated cluster, and compares the
+ * answers field by field. Exit code 1: they differ, and docs/simulation.md gives no reason.
+ */
+import { Command, Option } from 'commander'
+import { TrialError } from '../../src/base/trial-error.ts'
+import { compare, kindOf } from './compare.ts'
+import type { Conversation } from './conversation.ts'
+import { Coverage } from './coverage.ts'
+import { hold, type Transcript } from './dialogue.ts'
+import { CALM, describe, type Finding, shrink } from './findings.ts'
+import { createInternalTopics } from './internal-topics.ts'
+import { KafkaServers } from './kafka-servers.ts'
+import { RealCluster } from './real-cluster.ts'
+import { readRecording, type Recording, writeRecording } from './recording.ts'
+import { simulate } from './simulated-side.ts'
+import { conversationOf, seedsOf, THEMES } from './themes.ts'
+
+const NAMES = THEMES.map(({ name }) => name)
+const QUICK = { pauseMs: 200, together: 24 }
+/** Conversations that share one restart. */
+const ROUND = 2_500
+/** How often Kafka must answer differently, in calm runs, before that counts. */
+const CONFIRMATIONS = 2
+const MOST_SHRUNK = 10
+
+const options = new Command('conform')
+  .description('does the simulated cluster answer as Apache Kafka does?')
+  .option('--conversations <N>', 'how many', '1000')
+  .option('--seed <BASE>', 'base seed', 'conform')
+  .addOption(new Option('--themes <NAMES...>', 'what they are about').choices(NAMES).default(NAMES))
+  .option('--record <FILE>', "keep Kafka's answers in this file")
+  .option('--against <FILE>', "compare with Kafka's answers in this file; needs no JVM")
+  .option('--no-shrink', 'print differing conversations whole')
+  .parse()
+  .opts<{ conversations: string; seed: string; themes: string[]; record?: string; against?: string; shrink: boolean }>()
+
+/** Compares, and counts what was seen. */
+class Tally {
+  readonly coverage = new Coverage()
+  readonly explained = new Map<string, number>()
+  readonly findings = new Map<string, Finding[]>()
+
+  add(conversation: Conversation, kafka: Transcript, simulated: Transcript): void {
+    const { difference, explained, agreed } = compare(kafka, simulated)
+    for (const exchange of kafka.slice(0, agreed)) this.coverage.add(exchange)
+    for (const reason of new Set(explained)) this.explained.set(reason, (this.explained.get(reason) ?? 0) + 1)
+    if (difference === undefined) return
+    const kind = kindOf(difference)
+    this.findings.set(kind, [...(this.findings.get(kind) ?? []), { conversation, kafka, difference }])
+  }
+}
+
+/** Kafka's answers depend on the timing of its threads, too. Where they differ, it is asked again. */
+async function converse(kafka: RealCluster, conversations: readonly Conversation[], tally: Tally): Promise<Recording> {
+  const answers = await hold(kafka, conversations, QUICK)
+  const simulated: Transcript[] = []
+  for (const conversation of conversations) simulated.push(await simulate(conversation))
+  const differing = (): number[] =>
+    [...conversations.keys()].filter(at => compare(answers[at]!, simulated[at]!).difference !== undefined)
+  const atFirst = differing().length
+  for (let run = 0; run < CONFIRMATIONS && options.shrink; run++) {
+    const indices = differing()
+    const again = await hold(
+      kafka,
+      indices.map(at => conversations[at]!),
+      CALM,
+    )
+    indices.forEach((at, index) => (answers[at] = again[index]!))
+  }
+  console.log(
+    `${conversations.length} conversations; ${atFirst - differing().length} agreed only when Kafka was asked again`,
+  )
+  conversations.forEach((conversation, at) => tally.add(conversation, answers[at]!, simulated[at]!))
+  return new Map(conversations.map(({ seed }, at) => [seed, answers[at]!]))
+}
+
+/** @returns the number of conversations */
+async function compareWithKafka(tally: Tally): Promise<number> {
+  const servers = await KafkaServers.start()
+  const kafka = new RealCluster(servers)
+  try {
+    await createInternalTopics(kafka)
+    const all = seedsOf(options.seed, options.themes, Number(options.conversations)).map(conversationOf)
+    const recording = new Map<string, Transcript>()
+    for (let from = 0; from < all.length; from += ROUND)
+      for (const entry of await converse(kafka, all.slice(from, from + ROUND), tally)) recording.set(...entry)
+    if (options.record !== undefined) writeRecording(options.record, recording)
+    for (const same of options.shrink ? [...tally.findings.values()].slice(0, MOST_SHRUNK) : [])
+      same[0] = await shrink(kafka, same[0]!)
+    return all.length
+  } finally {
+    kafka.close()
+    servers.remove()
+  }
+}
+
+async function compareWithRecording(file: string, tally: Tally): Promise<number> {
+  const recorded = [...readRecording(file)]
+    .map(([seed, kafka]) => [conversationOf(seed), kafka] as const)
+    .filter(([{ theme }]) => options.themes.includes(theme))
+    .slice(0, Number(options.conversations))
+  for (const [conversation, kafka] of recorded) tally.add(conversation, kafka, await simulate(conversation))
+  for (const same of tally.findings.values()) same.sort((a, b) => a.difference.at - b.difference.at)
+  return recorded.length
+}
+
+try {
+  const tally = new Tally()
+  const { against } = options
+  const count = await (against === undefined ? compareWithKafka(tally) : compareWithRecording(against, tally))
+  console.log(tally.coverage.lines.join('\n'))
+  for (const [reason, times] of tally.explained) console.log(`explained, in ${times} conversations: ${reason}`)
+  const findings = [...tally.findings.values()].sort((a, b) => b.length - a.length)
+  for (const same of findings) console.log(describe(same[0]!, same.length))
+  const different = findings.flat().length
+  console.log(`${count} conversations, ${different} with an unexplained difference, of ${findings.length} kinds`)
+  process.exitCode = different === 0 ? 0 : 1
+} catch (error) {
+  if (!(error instanceof TrialError)) throw error
+  console.error(`error: ${error.message}\nhint: ${error.hint}`)
+  process.exitCode = 64
+}

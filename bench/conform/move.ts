@@ -1,0 +1,54 @@
+/** A move is one kind of request that a client can make in a conversation. A theme is a set of moves that belong together. */
+import { ApiKey } from '../../src/protocol/api-keys.ts'
+import type { Draft } from '../../src/protocol/codec.ts'
+import type { Dice } from './dice.ts'
+import type { Memory } from './memory.ts'
+
+/** What a move draws its request from. */
+export interface Turn {
+  readonly dice: Dice
+  readonly memory: Memory
+  readonly client: number
+  readonly version: number
+}
+
+export interface Asking<Request = object, Response = never> {
+  readonly body: Draft<Request>
+  /** Default: the coordinator, which also leads partition 0 of each topic. */
+  readonly broker?: number
+  /** Lets the client learn from the response. */
+  readonly learn?: (response: Response) => void
+  /** The response may wait for other clients, or never come. The conversation goes on meanwhile. */
+  readonly mayWait?: boolean
+  /** The request is repeated while the response says this: the cluster is at work. */
+  readonly isBusy?: (response: Response) => boolean
+  /** What must settle before the next request: metadata, or work that brokers do in the background. */
+  readonly then?: 'metadata' | 'background'
+}
+
+export interface Move {
+  readonly apiKey: number
+  /** How often it is drawn, relative to the other moves of its theme. */
+  readonly weight: number
+  /** Least and greatest version; default: all. */
+  readonly versions: readonly [number, number] | undefined
+  readonly draw: (turn: Turn) => Asking
+}
+
+export function move<Request, Response = never>(
+  name: keyof typeof ApiKey,
+  weight: number,
+  draw: (turn: Turn) => Asking<Request, Response>,
+  versions?: readonly [number, number],
+): Move {
+  return { apiKey: ApiKey[name], weight, versions, draw: draw as unknown as Move['draw'] }
+}
+
+export interface Theme {
+  readonly name: string
+  /** Every conversation begins with these moves, by client 0. */
+  readonly opening: readonly Move[]
+  readonly moves: readonly Move[]
+  /** Whether a broker may restart in it. */
+  readonly survivesRestart: boolean
+}

@@ -1,0 +1,108 @@
+/** Configurations of topics and groups, quotas, and credentials. */
+import type * as T from '../../../src/protocol/generated/types.ts'
+import { type Move, move, type Theme, type Turn } from '../move.ts'
+import { bytes, CREATE_FIRST, groupOf, topicOf } from './names.ts'
+import { CONFIGS } from './topics.ts'
+
+const [TOPIC, BROKER, CLIENT_METRICS, GROUP] = [2, 4, 16, 32]
+
+const GROUP_CONFIGS: typeof CONFIGS = [
+  ['consumer.session.timeout.ms', '50000'],
+  ['consumer.session.timeout.ms', '1'],
+  ['consumer.heartbeat.interval.ms', '6000'],
+  ['share.auto.offset.reset', 'earliest'],
+  ['share.auto.offset.reset', 'by_duration:PT1H'],
+  ['share.auto.offset.reset', 'soon'],
+  ['share.isolation.level', 'read_committed'],
+  ['share.record.lock.duration.ms', '20000'],
+  ['no.such.setting', '1'],
+]
+
+/** A resource of this conversation, with settings that it may have. */
+function resourceOf(turn: Turn) {
+  const resourceType = turn.dice.usually(turn.dice.pick(TOPIC, TOPIC, GROUP), 0, 99)
+  const known = resourceType === GROUP ? GROUP_CONFIGS : CONFIGS
+  const configs = turn.dice.some(() => turn.dice.pick(...known)).map(([name, value]) => ({ name, value }))
+  return { resourceType, resourceName: resourceType === GROUP ? groupOf(turn) : topicOf(turn), configs }
+}
+
+const describeConfigs = move<T.DescribeConfigsRequest>('DescribeConfigs', 5, turn => {
+  const { dice } = turn
+  const own = resourceOf(turn)
+  const keys = own.configs.length === 0 ? null : own.configs.map(({ name }) => name)
+  const ofBroker = {
+    resourceType: BROKER,
+    resourceName: dice.usually('1', '2', 'one'),
+    configurationKeys: ['num.partitions'],
+  }
+  const resources = [dice.chance(0.85) ? { ...own, configurationKeys: keys } : ofBroker]
+  return { body: { resources, includeSynonyms: dice.chance(0.5), includeDocumentation: dice.chance(0.2) } }
+})
+
+function entityOf({ dice, memory }: Turn): { entityType: string; entityName: string }[] {
+  const types = dice.usually<readonly string[]>(
+    dice.pick(['client-id'], ['user']),
+    ['user', 'client-id'],
+    ['ip'],
+    ['pet'],
+    [],
+  )
+  return types.map(entityType => ({ entityType, entityName: memory.name(dice.pick('u', 'v')) }))
+}
+
+const userOf = ({ dice, memory }: Turn): string => dice.usually(memory.name(dice.pick('u', 'u', 'v')), '')
+
+const MOVES: readonly Move[] = [
+  describeConfigs,
+  move<T.AlterConfigsRequest>('AlterConfigs', 2, turn => ({
+    body: { resources: turn.dice.some(() => resourceOf(turn)), validateOnly: turn.dice.chance(0.2) },
+    then: 'metadata',
+  })),
+  // An operation without a name makes Kafka's controller resign, which would disturb all other conversations.
+  move<T.IncrementalAlterConfigsRequest>('IncrementalAlterConfigs', 4, turn => {
+    const { dice } = turn
+    const resources = dice
+      .some(() => resourceOf(turn))
+      .map(resource => ({
+        ...resource,
+        configs: resource.configs.map(config => ({
+          ...config,
+          configOperation: dice.usually(dice.pick(0, 0, 1), 2, 3),
+        })),
+      }))
+    return { body: { resources, validateOnly: dice.chance(0.2) }, then: 'metadata' }
+  }),
+  move<T.ListConfigResourcesRequest>('ListConfigResources', 1, ({ dice }) => ({
+    body: { resourceTypes: dice.pick([TOPIC], [GROUP], [BROKER], [CLIENT_METRICS], [], [99]) },
+  })),
+  move<T.AlterClientQuotasRequest>('AlterClientQuotas', 3, turn => {
+    const { dice } = turn
+    const op = () => ({
+      key: dice.usually(dice.pick('producer_byte_rate', 'request_percentage'), 'connection_creation_rate', 'nonsense'),
+      value: dice.usually(1_000, 0.5, 0, -1),
+      remove: dice.chance(0.2),
+    })
+    const entries = dice.some(() => ({ entity: entityOf(turn), ops: dice.some(op) }))
+    return { body: { entries, validateOnly: dice.chance(0.2) }, then: 'metadata' }
+  }),
+  move<T.DescribeClientQuotasRequest>('DescribeClientQuotas', 2, turn => {
+    const components = entityOf(turn).map(({ entityType, entityName }) => ({
+      entityType,
+      matchType: turn.dice.usually(0, 1, 7),
+      match: entityName,
+    }))
+    return { body: { components, strict: components.length === 0 || turn.dice.chance(0.5) } }
+  }),
+  move<T.AlterUserScramCredentialsRequest>('AlterUserScramCredentials', 2, turn => {
+    const { dice } = turn
+    const credential = () => ({ name: userOf(turn), mechanism: dice.usually(dice.pick(1, 2), 0, 9) })
+    const secret = { iterations: dice.usually(4_096, 1, 20_000), salt: bytes('salt'), saltedPassword: bytes('secret') }
+    const upsertions = dice.chance(0.7) ? dice.some(() => ({ ...credential(), ...secret })) : []
+    return { body: { deletions: dice.chance(0.4) ? dice.some(credential) : [], upsertions }, then: 'metadata' }
+  }),
+  move<T.DescribeUserScramCredentialsRequest>('DescribeUserScramCredentials', 1, turn => ({
+    body: { users: turn.dice.chance(0.2) ? null : turn.dice.some(() => ({ name: userOf(turn) })) },
+  })),
+]
+
+export const SETTINGS: Theme = { name: 'settings', opening: [CREATE_FIRST], moves: MOVES, survivesRestart: false }
