@@ -22,6 +22,7 @@ const REQUEST: ClusterRequest = {
     share: { shareCoordinatorStateTopicNumPartitions: 1, shareCoordinatorStateTopicMinIsr: 1 },
     // Thousands of partitions come and go.
     logIndexSizeMaxBytes: 4_096,
+    logSegmentDeleteDelayMs: 1_000,
     // What follows would otherwise happen at moments that differ between the clusters.
     autoLeaderRebalanceEnable: false,
     groupConsumerAssignmentIntervalMs: 0,

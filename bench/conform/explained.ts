@@ -10,7 +10,24 @@ export interface Explanation {
   readonly partsWays?: boolean
 }
 
-const EXPLANATIONS: readonly Explanation[] = []
+const EXPLANATIONS: readonly Explanation[] = [
+  {
+    reason: 'Kafka names a broker by chance as its controller',
+    api: /^(?:Metadata|DescribeCluster)$/,
+    path: /^controllerId$/,
+  },
+  {
+    reason: 'offsets in the metadata log depend on all that the cluster has done',
+    api: /^(?:DescribeQuorum|ApiVersions)$/,
+    path: /(?:highWatermark|logEndOffset|leaderEpoch|finalizedFeaturesEpoch)$/,
+  },
+  {
+    reason: 'Kafka Streams gets classic groups',
+    api: /^StreamsGroup/,
+    path: /./,
+  },
+  { reason: 'telemetry is not simulated', api: /Telemetry/, path: /./ },
+]
 
 export function explanationOf(difference: Difference): Explanation | undefined {
   return EXPLANATIONS.find(

@@ -25,7 +25,6 @@ const ONLY_OF_KAFKA = {
   'group.coordinator.append.linger.ms': '0',
   'share.coordinator.append.linger.ms': '0',
   'log.cleaner.dedupe.buffer.size': '4194304',
-  'log.segment.delete.delay.ms': '1000',
 }
 
 function run(program: string, args: readonly string[], hint: string): void {
