@@ -58,8 +58,8 @@ class Dialogue {
       const { move, client, version, seed } = step
       const asking = move.draw({ dice: new Dice(seed), memory: this.memory, client, version })
       this.asked.push({ step, asking, call: await this.send(step, asking), isLearned: false })
-      if (asking.then === 'metadata') await this.cluster.spreadMetadata()
-      if (asking.then === 'background' || this.asked.some(({ call }) => !call.isDone))
+      if (asking.settles === 'metadata') await this.cluster.spreadMetadata()
+      if (asking.settles === 'background' || this.asked.some(({ call }) => !call.isDone))
         await this.cluster.wait(this.pace.pauseMs)
       this.learn()
     }

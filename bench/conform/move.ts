@@ -23,7 +23,7 @@ export interface Asking<Request = object, Response = never> {
   /** The request is repeated while the response says this: the cluster is at work. */
   readonly isBusy?: (response: Response) => boolean
   /** What must settle before the next request: metadata, or work that brokers do in the background. */
-  readonly then?: 'metadata' | 'background'
+  readonly settles?: 'metadata' | 'background'
 }
 
 export interface Move {

@@ -53,7 +53,7 @@ export function creation(
     body: { topics: [topic], timeoutMs: TIMEOUT_MS },
     broker: CONTROLLER,
     learn: ({ topics: [created] }) => created!.errorCode === 0 && memory.learnTopic(created!.name, created!.topicId),
-    then: 'metadata',
+    settles: 'metadata',
   }
 }
 
@@ -65,7 +65,7 @@ export const CREATE_ANY = move('CreateTopics', 1, turn => creation(turn, turn.di
 export const DELETE_FIRST = move<T.DeleteTopicsRequest>('DeleteTopics', 1, ({ memory }) => ({
   body: { topicNames: [memory.name('a')], topics: [{ name: memory.name('a') }], timeoutMs: TIMEOUT_MS },
   broker: CONTROLLER,
-  then: 'metadata',
+  settles: 'metadata',
 }))
 
 export const APPEND = move<T.ProduceRequest>('Produce', 2, ({ dice, memory }) => {

@@ -56,7 +56,7 @@ const MOVES: readonly Move[] = [
   describeConfigs,
   move<T.AlterConfigsRequest>('AlterConfigs', 2, turn => ({
     body: { resources: turn.dice.some(() => resourceOf(turn)), validateOnly: turn.dice.chance(0.2) },
-    then: 'metadata',
+    settles: 'metadata',
   })),
   // An operation without a name makes Kafka's controller resign, which would disturb all other conversations.
   move<T.IncrementalAlterConfigsRequest>('IncrementalAlterConfigs', 4, turn => {
@@ -70,7 +70,7 @@ const MOVES: readonly Move[] = [
           configOperation: dice.usually(dice.pick(0, 0, 1), 2, 3),
         })),
       }))
-    return { body: { resources, validateOnly: dice.chance(0.2) }, then: 'metadata' }
+    return { body: { resources, validateOnly: dice.chance(0.2) }, settles: 'metadata' }
   }),
   move<T.ListConfigResourcesRequest>('ListConfigResources', 1, ({ dice }) => ({
     body: { resourceTypes: dice.pick([TOPIC], [GROUP], [BROKER], [CLIENT_METRICS], [], [99]) },
@@ -83,7 +83,7 @@ const MOVES: readonly Move[] = [
       remove: dice.chance(0.2),
     })
     const entries = dice.some(() => ({ entity: entityOf(turn), ops: dice.some(op) }))
-    return { body: { entries, validateOnly: dice.chance(0.2) }, then: 'metadata' }
+    return { body: { entries, validateOnly: dice.chance(0.2) }, settles: 'metadata' }
   }),
   move<T.DescribeClientQuotasRequest>('DescribeClientQuotas', 2, turn => {
     const components = entityOf(turn).map(({ entityType, entityName }) => ({
@@ -98,7 +98,7 @@ const MOVES: readonly Move[] = [
     const credential = () => ({ name: userOf(turn), mechanism: dice.usually(dice.pick(1, 2), 0, 9) })
     const secret = { iterations: dice.usually(4_096, 1, 20_000), salt: bytes('salt'), saltedPassword: bytes('secret') }
     const upsertions = dice.chance(0.7) ? dice.some(() => ({ ...credential(), ...secret })) : []
-    return { body: { deletions: dice.chance(0.4) ? dice.some(credential) : [], upsertions }, then: 'metadata' }
+    return { body: { deletions: dice.chance(0.4) ? dice.some(credential) : [], upsertions }, settles: 'metadata' }
   }),
   move<T.DescribeUserScramCredentialsRequest>('DescribeUserScramCredentials', 1, turn => ({
     body: { users: turn.dice.chance(0.2) ? null : turn.dice.some(() => ({ name: userOf(turn) })) },

@@ -11,14 +11,14 @@ const readFromTheStart = move<T.IncrementalAlterConfigsRequest>('IncrementalAlte
   const configs = [{ name: 'share.auto.offset.reset', configOperation: 0, value: 'earliest' }]
   return {
     body: { resources: [{ resourceType: GROUP_RESOURCE, resourceName: memory.name('g'), configs }] },
-    then: 'metadata',
+    settles: 'metadata',
   }
 })
 
 const join = move<T.ShareGroupHeartbeatRequest, T.ShareGroupHeartbeatResponse>('ShareGroupHeartbeat', 2, turn => ({
   body: { groupId: turn.memory.name('g'), memberId: chosenIdOf(turn), subscribedTopicNames: [turn.memory.name('a')] },
   learn: learnMembership(turn),
-  then: 'background',
+  settles: 'background',
 }))
 
 const heartbeat = move<T.ShareGroupHeartbeatRequest, T.ShareGroupHeartbeatResponse>('ShareGroupHeartbeat', 4, turn => {
@@ -26,7 +26,7 @@ const heartbeat = move<T.ShareGroupHeartbeatRequest, T.ShareGroupHeartbeatRespon
   const { memberId, epoch } = memberOf(turn)
   const subscribedTopicNames = dice.chance(0.3) ? subscriptionOf(turn) : null
   const body = { groupId: groupOf(turn), memberId, memberEpoch: dice.usually(epoch, -1, -1, -2), subscribedTopicNames }
-  return { body, broker: coordinatorOf(turn), learn: learnMembership(turn), then: 'background' }
+  return { body, broker: coordinatorOf(turn), learn: learnMembership(turn), settles: 'background' }
 })
 
 /** Mostly of what the client has acquired. */
@@ -69,7 +69,7 @@ const shareAcknowledge = move<T.ShareAcknowledgeRequest, T.ShareAcknowledgeRespo
   const { head, advance } = sessionOf(turn)
   const partitions = [{ partitionIndex: partitionOf(turn), acknowledgementBatches: acknowledgementsOf(turn) }]
   const topics = [{ ...namedTopic(turn), partitions }]
-  return { body: { ...head, isRenewAck: turn.dice.chance(0.15), topics }, learn: advance, then: 'background' }
+  return { body: { ...head, isRenewAck: turn.dice.chance(0.15), topics }, learn: advance, settles: 'background' }
 })
 
 const MOVES: readonly Move[] = [
@@ -88,11 +88,14 @@ const MOVES: readonly Move[] = [
   }),
   move<T.AlterShareGroupOffsetsRequest>('AlterShareGroupOffsets', 1, turn => {
     const partitions = [{ partitionIndex: partitionOf(turn), startOffset: turn.dice.int(0, 3) }]
-    return { body: { groupId: groupOf(turn), topics: [{ topicName: topicOf(turn), partitions }] }, then: 'background' }
+    return {
+      body: { groupId: groupOf(turn), topics: [{ topicName: topicOf(turn), partitions }] },
+      settles: 'background',
+    }
   }),
   move<T.DeleteShareGroupOffsetsRequest>('DeleteShareGroupOffsets', 1, turn => ({
     body: { groupId: groupOf(turn), topics: turn.dice.some(() => ({ topicName: topicOf(turn) })) },
-    then: 'background',
+    settles: 'background',
   })),
   ...GROUP_MOVES.map(one => ({ ...one, weight: 1 })),
 ]

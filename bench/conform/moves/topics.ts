@@ -51,7 +51,7 @@ const createTopics = move<T.CreateTopicsRequest, T.CreateTopicsResponse>('Create
     for (const { name, topicId } of response.topics.toSorted((a, b) => (a.name < b.name ? -1 : 1)))
       if (topicId !== ZERO_UUID && !validateOnly) memory.learnTopic(name, topicId)
   }
-  return { body: { topics, timeoutMs: TIMEOUT_MS, validateOnly }, broker: anyBroker(turn), learn, then: 'metadata' }
+  return { body: { topics, timeoutMs: TIMEOUT_MS, validateOnly }, broker: anyBroker(turn), learn, settles: 'metadata' }
 })
 
 const deleteTopics = move<T.DeleteTopicsRequest>('DeleteTopics', 2, turn => {
@@ -61,7 +61,7 @@ const deleteTopics = move<T.DeleteTopicsRequest>('DeleteTopics', 2, turn => {
     dice.usually<object>(dice.pick({ name }, { topicId }), { name, topicId }, {}),
   )
   const body = { topics, topicNames: named.map(({ name }) => name), timeoutMs: TIMEOUT_MS }
-  return { body, broker: anyBroker(turn), then: 'metadata' }
+  return { body, broker: anyBroker(turn), settles: 'metadata' }
 })
 
 const metadata = move<T.MetadataRequest>(
@@ -107,7 +107,7 @@ const MOVES: readonly Move[] = [
       count: dice.usually(3, 4, 2, 0),
       assignments: validateOnly && dice.chance(0.5) ? null : [{ brokerIds: dice.usually(replicasOf(dice), [1, 2]) }],
     }))
-    return { body: { topics, timeoutMs: TIMEOUT_MS, validateOnly }, broker: anyBroker(turn), then: 'metadata' }
+    return { body: { topics, timeoutMs: TIMEOUT_MS, validateOnly }, broker: anyBroker(turn), settles: 'metadata' }
   }),
   move<T.DescribeTopicPartitionsRequest>('DescribeTopicPartitions', 2, turn => {
     const { dice } = turn
@@ -121,7 +121,7 @@ const MOVES: readonly Move[] = [
   move<T.ElectLeadersRequest>('ElectLeaders', 2, turn => {
     const topicPartitions = [{ topic: topicOf(turn), partitions: turn.dice.some(() => partitionOf(turn)) }]
     const body = { electionType: turn.dice.usually(turn.dice.pick(0, 1), 5), topicPartitions, timeoutMs: TIMEOUT_MS }
-    return { body, broker: anyBroker(turn), then: 'metadata' }
+    return { body, broker: anyBroker(turn), settles: 'metadata' }
   }),
   // A move to another broker ends at a moment that differs between the clusters, so these ask for none.
   move<T.AlterPartitionReassignmentsRequest>('AlterPartitionReassignments', 2, turn => {
@@ -130,7 +130,7 @@ const MOVES: readonly Move[] = [
     const replicas = isWidened ? [1, 2, 3] : dice.pick(null, null, [], [1, 1], [9], [-1])
     const topics = [{ name: topicOf(turn), partitions: [{ partitionIndex: partitionOf(turn), replicas }] }]
     const body = { timeoutMs: TIMEOUT_MS, allowReplicationFactorChange: !isWidened, topics }
-    return { body, broker: anyBroker(turn), then: 'metadata' }
+    return { body, broker: anyBroker(turn), settles: 'metadata' }
   }),
   move<T.ListPartitionReassignmentsRequest>('ListPartitionReassignments', 1, turn => {
     const topics = turn.dice.chance(0.3) ? null : [{ name: topicOf(turn), partitionIndexes: [partitionOf(turn)] }]

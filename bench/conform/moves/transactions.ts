@@ -36,7 +36,7 @@ const begin = move<T.InitProducerIdRequest, T.InitProducerIdResponse>('InitProdu
   body: { transactionalId: transactionalIdOf(turn), transactionTimeoutMs: 600_000 },
   learn: learnProducer(turn),
   isBusy: isLoading,
-  then: 'background',
+  settles: 'background',
 }))
 
 const initProducerId = move<T.InitProducerIdRequest, T.InitProducerIdResponse>('InitProducerId', 2, turn => {
@@ -44,7 +44,7 @@ const initProducerId = move<T.InitProducerIdRequest, T.InitProducerIdResponse>('
   const own = dice.chance(0.5) ? producerOf(turn) : {}
   const transactionalId = dice.pick(transactionalIdOf(turn), transactionalIdOf(turn), null, dice.usually(null, ''))
   const body = { ...own, transactionalId, transactionTimeoutMs: dice.usually(600_000, 0, 2_000_000) }
-  return { body, learn: learnProducer(turn), isBusy: isLoading, then: 'background' }
+  return { body, learn: learnProducer(turn), isBusy: isLoading, settles: 'background' }
 })
 
 const produce = move<T.ProduceRequest, T.ProduceResponse>('Produce', 8, turn => {
@@ -98,7 +98,7 @@ const MOVES: readonly Move[] = [
     body: { ...producerOf(turn), committed: turn.dice.chance(0.6) },
     broker: coordinatorOf(turn),
     learn: learnProducer(turn),
-    then: 'background',
+    settles: 'background',
   })),
   move<T.WriteTxnMarkersRequest>('WriteTxnMarkers', 1, turn => {
     const { dice } = turn
