@@ -1,4 +1,5 @@
 /** Differences that are meant. Each stands in "Unlike Kafka" of docs/simulation.md. */
+import { isDeepStrictEqual } from 'node:util'
 import type { Difference } from './compare.ts'
 
 export interface Explanation {
@@ -25,6 +26,22 @@ const EXPLANATIONS: readonly Explanation[] = [
     reason: 'Kafka Streams gets classic groups',
     api: /^StreamsGroup/,
     path: /./,
+  },
+  {
+    reason: 'Kafka Streams gets classic groups',
+    api: /^ApiVersions$/,
+    path: /^(?:supported|finalized)Features$/,
+    when: ({ kafka, simulated }) =>
+      isDeepStrictEqual(
+        (kafka as readonly { name: string }[]).filter(({ name }) => name !== 'streams.version'),
+        simulated,
+      ),
+  },
+  {
+    reason: 'simulated disks have no size',
+    api: /^DescribeLogDirs$/,
+    path: /^results\.(?:total|usable)Bytes$/,
+    when: ({ simulated }) => simulated === -1,
   },
   { reason: 'telemetry is not simulated', api: /Telemetry/, path: /./ },
 ]

@@ -89,6 +89,8 @@ export function serverProperties(
     .set('controller.listener.names', 'CONTROLLER')
     .set('controller.quorum.voters', voters.join(','))
     .set('log.dirs', logDirs.join(','))
+    // A share group gets its new assignment at once.
+    .set('group.share.assignment.interval.ms', '0')
   if (rack !== null) properties.set('broker.rack', rack)
   if (cluster.server.rackAwareReplicaSelector)
     properties.set('replica.selector.class', 'org.apache.kafka.common.replica.RackAwareReplicaSelector')

@@ -31,13 +31,14 @@ export function alterClientQuotas(
   request: AlterClientQuotasRequest,
 ): Decision<AlterClientQuotasResponse> {
   const records: MetadataRecord[] = []
-  const seen = new Set<string>()
-  const entries = request.entries.map(entry => {
+  // An entity that is repeated gets one response, an error, although its first entry takes effect.
+  const results = new Map<string, AlterClientQuotasResponse['entries'][number]>()
+  for (const entry of request.entries) {
     const key = quotaEntityKey(entry.entity)
-    const result = seen.has(key) ? invalid('Ignoring duplicate entity') : alterEntity(state, entry, records)
-    seen.add(key)
-    return { ...result, entity: entry.entity }
-  })
+    const result = results.has(key) ? invalid('Ignoring duplicate entity') : alterEntity(state, entry, records)
+    results.set(key, { ...result, entity: entry.entity })
+  }
+  const entries = [...results.values()]
   return { records: request.validateOnly ? [] : records, response: { throttleTimeMs: 0, entries } }
 }
 

@@ -49,13 +49,13 @@ import { updateFeatures } from './update-features.ts'
 export interface ControllerApi {
   readonly decide: (state: ControllerState, context: ControllerContext, request: object) => Decision<object>
   /** The response when the whole request fails. */
-  readonly failure: (request: object, errorCode: number) => object
+  readonly failure: (request: object, errorCode: number, server: ServerConfig) => object
 }
 
 /** Ties the request type of an API to its two functions. By default, an error response has only an error code. */
 function api<Request extends object>(
   decide: (state: ControllerState, context: ControllerContext, request: Request) => Decision<object>,
-  failure: (request: Request, errorCode: number) => object = (_, errorCode) => ({ errorCode }),
+  failure: (request: Request, errorCode: number, server: ServerConfig) => object = (_, errorCode) => ({ errorCode }),
 ): ControllerApi {
   return { decide, failure } as unknown as ControllerApi
 }
@@ -150,7 +150,13 @@ export const CONTROLLER_APIS: ReadonlyMap<number, ControllerApi> = new Map<numbe
   ],
   [
     ApiKey.ElectLeaders,
-    api<ElectLeadersRequest>(electLeaders, (_, errorCode) => ({ errorCode, replicaElectionResults: [] })),
+    api<ElectLeadersRequest>(electLeaders, ({ topicPartitions }, errorCode, { exactResponses }) => ({
+      errorCode,
+      replicaElectionResults: (exactResponses === true ? (topicPartitions ?? []) : []).map(({ topic, partitions }) => ({
+        topic,
+        partitionResult: partitions.map(partitionId => ({ partitionId, errorCode, errorMessage: null })),
+      })),
+    })),
   ],
   [
     ApiKey.AlterPartitionReassignments,

@@ -24,7 +24,7 @@ export function electLeaders(
   request: ElectLeadersRequest,
 ): Decision<ElectLeadersResponse> {
   const { electionType } = request
-  if (electionType !== PREFERRED && electionType !== UNCLEAN)
+  if (electionType !== PREFERRED && electionType !== UNCLEAN && request.topicPartitions?.length !== 0)
     throw new ApiError(ErrorCode.INVALID_REQUEST, 'Unknown election type')
   const draft = new DecisionDraft()
   const results: ElectLeadersResponse['replicaElectionResults'] = []

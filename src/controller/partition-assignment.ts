@@ -25,7 +25,8 @@ export function createPartitions(
 ): Decision<CreatePartitionsResponse> {
   const records: MetadataRecord[] = []
   const names = request.topics.map(topic => topic.name)
-  const results = request.topics.map(topic => {
+  const distinct = new Map(request.topics.map(topic => [topic.name, topic]))
+  const results = [...distinct.values()].map(topic => {
     try {
       if (names.indexOf(topic.name) !== names.lastIndexOf(topic.name))
         throw new ApiError(ErrorCode.INVALID_REQUEST, 'Duplicate topic name.')

@@ -48,9 +48,11 @@ export function alterScramCredentials(
   const results = users.map(user => {
     const [change, second] = changes.filter(({ name }) => name === user)
     try {
+      // An error in the first change comes before the error for a second one.
+      const record = recordOf(image.scramCredentials, change!)
       if (second !== undefined)
         refuse('A user credential cannot be altered twice in the same request', 'DUPLICATE_RESOURCE')
-      records.push(recordOf(image.scramCredentials, change!))
+      records.push(record)
       return { user, errorCode: ErrorCode.NONE, errorMessage: null }
     } catch (error) {
       if (!(error instanceof ApiError)) throw error

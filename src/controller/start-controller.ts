@@ -145,7 +145,7 @@ function serveEnvelope(apis: ControllerApis, request: RpcRequest): void {
  * serve.
  */
 function handleRequest(
-  { controller, quotas }: ControllerApis,
+  { controller, quotas, server }: ControllerApis,
   { apiKey, apiVersion, clientId, body }: Pick<RpcRequest, 'apiKey' | 'apiVersion' | 'clientId' | 'body'>,
   respond: (response: object, throttleTimeMs: Millis) => void,
 ): boolean {
@@ -171,7 +171,7 @@ function handleRequest(
       response = future.result()
     } catch (error) {
       if (!(error instanceof ApiError)) throw error
-      response = api.failure(request, error.code)
+      response = api.failure(request, error.code, server)
     }
     const throttleTimeMs = quota?.throttleTimeMs() ?? 0
     respond(throttleTimeMs > 0 ? { ...response, throttleTimeMs } : response, throttleTimeMs)

@@ -189,12 +189,15 @@ export function deleteTopics(
   }
   // Version 6 identifies topics by name or id, earlier versions by name.
   const wanted = [...request.topicNames.map(name => ({ name, topicId: ZERO_UUID })), ...request.topics]
-  const duplicateNames = duplicatesOf(wanted.flatMap(topic => topic.name ?? []))
-  const duplicateIds = duplicatesOf(wanted.flatMap(topic => (topic.topicId === ZERO_UUID ? [] : topic.topicId)))
-  const deleted = new Set<string>()
+  const names = wanted.flatMap(({ name, topicId }) => (name !== null && topicId === ZERO_UUID ? [name] : []))
+  const ids = wanted.flatMap(({ name, topicId }) => (name === null && topicId !== ZERO_UUID ? [topicId] : []))
+  const duplicateNames = duplicatesOf(names)
+  const duplicateIds = duplicatesOf(ids)
+  const repeated = new Set<string>()
   for (const { name, topicId } of wanted) {
     const byName = name !== null
     const byId = topicId !== ZERO_UUID
+    const topic = byName ? state.image.topicByName(name) : state.image.topics.get(topicId)
     if (byName === byId) {
       result(
         name,
@@ -203,28 +206,22 @@ export function deleteTopics(
         byName ? 'You may not specify both topic name and topic id.' : 'Neither topic name nor id were specified.',
       )
     } else if (byName ? duplicateNames.has(name) : duplicateIds.has(topicId)) {
-      result(name, topicId, ErrorCode.INVALID_REQUEST, 'Duplicate topic.')
+      const key = `${name} ${topicId}`
+      if (!repeated.has(key)) result(name, topicId, ErrorCode.INVALID_REQUEST, 'Duplicate topic.')
+      repeated.add(key)
+    } else if (topic === undefined) {
+      result(name, topicId, byName ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.UNKNOWN_TOPIC_ID)
+    } else if (ids.includes(topic.id) && names.includes(topic.name) && !duplicateNames.has(topic.name)) {
+      // A topic that is given by name and by id is not deleted, and gets one response.
+      if (byName) result(name, topic.id, ErrorCode.INVALID_REQUEST, 'The topic is given by its name and by its id.')
     } else {
-      const topic = byName ? state.image.topicByName(name) : state.image.topics.get(topicId)
-      if (topic === undefined) {
-        result(name, topicId, byName ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.UNKNOWN_TOPIC_ID)
-      } else if (deleted.has(topic.id)) {
-        result(
-          topic.name,
-          topic.id,
-          ErrorCode.INVALID_REQUEST,
-          'The provided topic name maps to an ID that was already supplied.',
-        )
-      } else {
-        deleted.add(topic.id)
-        try {
-          context.chargePartitions(topic.partitions.size)
-          records.push(metadataRecord('RemoveTopicRecord', { topicId: topic.id }))
-          result(topic.name, topic.id, ErrorCode.NONE)
-        } catch (error) {
-          if (!(error instanceof ApiError)) throw error
-          result(topic.name, topic.id, error.code, error.message)
-        }
+      try {
+        context.chargePartitions(topic.partitions.size)
+        records.push(metadataRecord('RemoveTopicRecord', { topicId: topic.id }))
+        result(topic.name, topic.id, ErrorCode.NONE)
+      } catch (error) {
+        if (!(error instanceof ApiError)) throw error
+        result(topic.name, topic.id, error.code, error.message)
       }
     }
   }

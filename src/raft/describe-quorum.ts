@@ -22,6 +22,17 @@ export function describeQuorum(
   request: DescribeQuorumRequest,
   highWatermark: number,
 ): Draft<DescribeQuorumResponse> {
+  const { topics } = request
+  if (!asksForMetadataLog(request))
+    return {
+      topics: topics.map(({ topicName, partitions }) => ({
+        topicName,
+        partitions: partitions.map(({ partitionIndex }) => ({
+          partitionIndex,
+          errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+        })),
+      })),
+    }
   const { role, leaderId, epoch: leaderEpoch } = quorum
   if (role.kind !== 'leader') return answer({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, leaderId, leaderEpoch })
   const { voters } = role.progress
@@ -33,17 +44,6 @@ export function describeQuorum(
       [...replicas].map(([replicaId, { endOffset }]) => ({ replicaId, logEndOffset: endOffset }))
     return answer({ leaderId, leaderEpoch, highWatermark, currentVoters: ends(voters), observers: ends(observers) })
   }
-  const { topics } = request
-  if (topics.length !== 1 || topics[0]!.topicName !== TOPIC_NAME || topics[0]!.partitions.length !== 1)
-    return {
-      topics: topics.map(({ topicName, partitions }) => ({
-        topicName,
-        partitions: partitions.map(({ partitionIndex }) => ({
-          partitionIndex,
-          errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-        })),
-      })),
-    }
   const states = (replicas: LeaderProgress['voters']): Draft<ReplicaState>[] =>
     [...replicas].map(([replicaId, replica]) => stateOf(quorum, replicaId, replica))
   return {
@@ -53,6 +53,12 @@ export function describeQuorum(
       listeners: [{ name: LISTENER_NAME, host, port: CONTROLLER_PORT }],
     })),
   }
+}
+
+function asksForMetadataLog({ topics }: DescribeQuorumRequest): boolean {
+  if (topics.length !== 1) return false
+  const { topicName, partitions } = topics[0]!
+  return topicName === TOPIC_NAME && partitions.length === 1 && partitions[0]!.partitionIndex === 0
 }
 
 function answer(partition: Draft<PartitionData>): Draft<DescribeQuorumResponse> {

@@ -8,6 +8,7 @@ import { BROKER_CONFIGS } from '../../config/broker-configs.ts'
 import { changedValue, ConfigOperation } from '../../controller/config-operations.ts'
 import { CLUSTER_DEFAULT } from '../../controller/effective-config.ts'
 import {
+  BROKER_LOGGER_RESOURCE,
   BROKER_RESOURCE,
   CLIENT_METRICS_RESOURCE,
   GROUP_RESOURCE,
@@ -30,6 +31,9 @@ import { forward, handleForwarded } from './forwarded.ts'
 
 type Resource = IncrementalAlterConfigsRequestAlterConfigsResource | AlterConfigsRequestAlterConfigsResource
 
+const UNKNOWN_TYPE = 0
+const KNOWN_TYPES = [TOPIC_RESOURCE, BROKER_RESOURCE, BROKER_LOGGER_RESOURCE, CLIENT_METRICS_RESOURCE, GROUP_RESOURCE]
+
 export function* handleAlterConfigs(context: BrokerContext, request: RpcRequest): Task<void> {
   // Both requests have the same fields, apart from the operations.
   const body = request.body as IncrementalAlterConfigsRequest
@@ -42,6 +46,7 @@ export function* handleAlterConfigs(context: BrokerContext, request: RpcRequest)
       ? { responses: [] }
       : yield* forward(context, { apiKey, apiVersion, clientId, body: { ...body, resources: accepted } })
   if (forwarded === undefined) return request.close()
+  if (apiKey === ApiKey.AlterConfigs && hasEqualResources(body.resources)) return
   const { responses } = forwarded as IncrementalAlterConfigsResponse
   request.respond({
     ...forwarded,
@@ -55,6 +60,17 @@ export function* handleAlterConfigs(context: BrokerContext, request: RpcRequest)
   })
 }
 
+/**
+ * Kafka never responds to such an AlterConfigs request. To count the errors of a response, it puts them into a map by
+ * resource, which throws for equal keys (AlterConfigsResponse#errors). All unknown types are equal there.
+ */
+function hasEqualResources(resources: readonly Resource[]): boolean {
+  const keys = resources.map(({ resourceType, resourceName }) =>
+    resourceKey(KNOWN_TYPES.includes(resourceType) ? resourceType : UNKNOWN_TYPE, resourceName),
+  )
+  return new Set(keys).size < keys.length
+}
+
 function problemOf(context: BrokerContext, request: RpcRequest, resource: Resource): ApiError | undefined {
   const { resources } = request.body as IncrementalAlterConfigsRequest
   const { resourceType, resourceName, configs } = resource
@@ -63,6 +79,8 @@ function problemOf(context: BrokerContext, request: RpcRequest, resource: Resour
     if (equal.length > 1) throw invalid('Each resource must appear at most once.')
     if (new Set(configs.map(({ name }) => name)).size < configs.length)
       throw invalid('Error due to duplicate config keys')
+    const empty = configs.find(config => config.value === null && !isDeletion(config))
+    if (empty !== undefined) throw invalid(`Null value not supported for : ${empty.name}`)
     if (resourceType === BROKER_RESOURCE) checkBrokerConfigs(context, request, resource)
     else if (![TOPIC_RESOURCE, GROUP_RESOURCE, CLIENT_METRICS_RESOURCE].includes(resourceType))
       throw invalid(`Unknown resource type ${resourceType}`)
@@ -94,5 +112,8 @@ function checkBrokerConfigs(
   const problem = brokerConfigsProblem(settings, isForCluster)
   if (problem !== undefined) throw invalid(problem)
 }
+
+const isDeletion = (config: Resource['configs'][number]): boolean =>
+  'configOperation' in config && config.configOperation === ConfigOperation.Delete
 
 const invalid = (message: string): ApiError => new ApiError(ErrorCode.INVALID_REQUEST, message)

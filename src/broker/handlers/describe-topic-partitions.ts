@@ -19,15 +19,22 @@ const MOST_PARTITIONS = 2_000
 export function handleDescribeTopicPartitions(context: BrokerContext, request: RpcRequest): void {
   const { image } = context
   const { topics: requested, responsePartitionLimit, cursor } = request.body as DescribeTopicPartitionsRequest
+  if (cursor !== null && !isValidCursor(cursor, requested))
+    return request.respond({ topics: requested.map(({ name }) => ({ name, errorCode: ErrorCode.INVALID_REQUEST })) })
   const names = (requested.length === 0 ? [...image.topicIds.keys()] : [...new Set(requested.map(({ name }) => name))])
     .filter(name => cursor === null || name >= cursor.topicName)
     .sort()
   const topicAuthorizedOperations = isExact(context) ? TOPIC_OPERATIONS : NO_AUTHORIZED_OPERATIONS
-  let remaining = Math.min(MOST_PARTITIONS, responsePartitionLimit)
+  let remaining = Math.max(1, Math.min(MOST_PARTITIONS, responsePartitionLimit))
   const topics: DescribeTopicPartitionsResponse['topics'] = []
   let nextCursor: DescribeTopicPartitionsResponse['nextCursor'] = null
   for (const name of names) {
     const topic = image.topicByName(name)
+    // Kafka's cursor can point to a topic that does not exist.
+    if (remaining === 0 && (topic !== undefined || isExact(context))) {
+      nextCursor = { topicName: name, partitionIndex: 0 }
+      break
+    }
     if (topic === undefined) {
       topics.push({
         errorCode:
@@ -44,10 +51,6 @@ export function handleDescribeTopicPartitions(context: BrokerContext, request: R
     }
     const first = cursor?.topicName === name ? cursor.partitionIndex : 0
     const indexes = [...topic.partitions.keys()].filter(index => index >= first).sort((a, b) => a - b)
-    if (remaining <= 0) {
-      nextCursor = { topicName: name, partitionIndex: first }
-      break
-    }
     const described = indexes.slice(0, remaining)
     remaining -= described.length
     topics.push({
@@ -78,4 +81,11 @@ export function handleDescribeTopicPartitions(context: BrokerContext, request: R
     }
   }
   request.respond({ topics, nextCursor })
+}
+
+function isValidCursor(
+  { topicName, partitionIndex }: NonNullable<DescribeTopicPartitionsRequest['cursor']>,
+  requested: DescribeTopicPartitionsRequest['topics'],
+): boolean {
+  return partitionIndex >= 0 && (requested.length === 0 || requested.some(({ name }) => name === topicName))
 }

@@ -7,11 +7,13 @@ import { topicNameProblem } from '../../config/topic.ts'
 import { describeBrokers } from '../../controller/describe-cluster.ts'
 import type { PartitionImage, TopicImage } from '../../controller/metadata-image.ts'
 import { isInternalTopic } from '../../coordinator/internal-topics.ts'
+import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {
   DescribeClusterRequest,
   MetadataRequest,
   MetadataRequestMetadataRequestTopic,
+  MetadataResponseMetadataResponseTopic,
 } from '../../protocol/generated/types.ts'
 import { ZERO_UUID } from '../../protocol/uuid.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
@@ -22,15 +24,17 @@ import { type BrokerContext, isExact } from '../broker-context.ts'
 const TOPIC_ID_VERSION = 12
 
 type RequestedTopics = readonly MetadataRequestMetadataRequestTopic[] | undefined
+type DescribedTopic = Draft<MetadataResponseMetadataResponseTopic>
 
 export function handleMetadata(context: BrokerContext, request: RpcRequest): void {
   const body = request.body as MetadataRequest
-  const requested = requestedTopics(context, request)
-  if (requested?.some(topic => !isValid(topic, request.apiVersion))) {
-    const topics = requested.map(({ topicId, name }) => ({ name, topicId, errorCode: ErrorCode.INVALID_REQUEST }))
-    request.respond({ topics })
+  if (body.topics?.some(topic => !isValid(topic, request.apiVersion))) {
+    const errorCode = ErrorCode.INVALID_REQUEST
+    const topics = body.topics.map(({ topicId, name }) => ({ name: name ?? '', topicId, errorCode }))
+    request.respond({ topics, errorCode })
     return
   }
+  const requested = requestedTopics(context, request)
   createMissing(context, request, requested)
   const controllerId = anyBroker(context, request)
   const names = JSON.stringify(requested?.map(({ topicId, name }) => (topicId === ZERO_UUID ? name : [topicId, name])))
@@ -55,7 +59,9 @@ export function handleMetadata(context: BrokerContext, request: RpcRequest): voi
         topics: (requested === undefined
           ? [...context.image.topics.values()].map(topic => describeTopic(context, topic))
           : requested.map(topic => describeRequested(context, topic))
-        ).map(topic => ({ ...topic, topicAuthorizedOperations: operations })),
+        ).map(topic =>
+          topic.errorCode === ErrorCode.UNKNOWN_TOPIC_ID ? topic : { ...topic, topicAuthorizedOperations: operations },
+        ),
       }),
     ),
   )
@@ -71,7 +77,10 @@ function requestedTopics(context: BrokerContext, { apiVersion, body }: RpcReques
   // In version 0 an empty list means all topics, too.
   if (topics === null || (apiVersion === 0 && topics.length === 0)) return undefined
   if (!isExact(context)) return topics
-  return [...new Map(topics.map(topic => [`${topic.topicId} ${topic.name}`, topic])).values()]
+  // If a request has any topic id, Kafka ignores its names.
+  const ids = new Set(topics.map(({ topicId }) => topicId).filter(topicId => topicId !== ZERO_UUID))
+  if (ids.size > 0) return [...ids].map(topicId => ({ topicId, name: null }))
+  return [...new Map(topics.map(topic => [topic.name, topic])).values()]
 }
 
 /** Creates the requested topics that do not exist. The response to this request still says that they are unknown. */
@@ -88,10 +97,9 @@ function createMissing(context: BrokerContext, { clientId, body }: RpcRequest, r
 
 export function handleDescribeCluster(context: BrokerContext, request: RpcRequest): void {
   const { includeClusterAuthorizedOperations } = request.body as DescribeClusterRequest
-  request.respond({
-    ...describeBrokers(request, context.cluster.clusterId, context.image, anyBroker(context, request)),
-    ...(includeClusterAuthorizedOperations ? { clusterAuthorizedOperations: CLUSTER_OPERATIONS } : {}),
-  })
+  const described = describeBrokers(request, context.cluster.clusterId, context.image, anyBroker(context, request))
+  const hasOperations = includeClusterAuthorizedOperations && !('errorCode' in described)
+  request.respond(hasOperations ? { ...described, clusterAuthorizedOperations: CLUSTER_OPERATIONS } : described)
 }
 
 function aliveBrokers(
@@ -110,7 +118,7 @@ function anyBroker(context: BrokerContext, request: RpcRequest): number {
   return alive[below(context.env.draw('metadata-controller', request.peer, context.env.now()), alive.length)]!.brokerId
 }
 
-function describeRequested(context: BrokerContext, requested: MetadataRequestMetadataRequestTopic): object {
+function describeRequested(context: BrokerContext, requested: MetadataRequestMetadataRequestTopic): DescribedTopic {
   const { topicId, name } = requested
   const isById = topicId !== ZERO_UUID
   const topic = isById ? context.image.topics.get(topicId) : context.image.topicByName(name ?? '')
@@ -128,7 +136,7 @@ function unknownTopicError(context: BrokerContext, isById: boolean, name: string
     : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 }
 
-function describeTopic(context: BrokerContext, topic: TopicImage): object {
+function describeTopic(context: BrokerContext, topic: TopicImage): DescribedTopic {
   return {
     errorCode: ErrorCode.NONE,
     name: topic.name,
