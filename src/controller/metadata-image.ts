@@ -36,6 +36,13 @@ export const BROKER_RESOURCE = 4
 export const BROKER_LOGGER_RESOURCE = 8
 export const CLIENT_METRICS_RESOURCE = 16
 export const GROUP_RESOURCE = 32
+export const RESOURCE_TYPES: readonly number[] = [
+  TOPIC_RESOURCE,
+  BROKER_RESOURCE,
+  BROKER_LOGGER_RESOURCE,
+  CLIENT_METRICS_RESOURCE,
+  GROUP_RESOURCE,
+]
 
 export function resourceKey(type: number, name: string): string {
   return `${type}-${name}`

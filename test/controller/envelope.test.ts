@@ -43,10 +43,16 @@ it('every API says NOT_CONTROLLER in a form that its response table takes and th
       IncrementalAlterConfigsRequest: { resources: [{ resourceType: 2, resourceName: 't' }] },
     }
     const body = projectMessage<object>(request, max, (one[request] ?? {}) as never)
-    const failure = projectMessage<object>(response, max, api.failure(body, ErrorCode.NOT_CONTROLLER, DEFAULT_SERVER_CONFIG) as never)
+    const failure = projectMessage<object>(
+      response,
+      max,
+      api.failure(body, ErrorCode.NOT_CONTROLLER, DEFAULT_SERVER_CONFIG) as never,
+    )
     expect(saysNotController(failure), response).toBe(true)
     expect(
-      saysNotController(projectMessage<object>(response, max, api.failure(body, ErrorCode.NONE, DEFAULT_SERVER_CONFIG) as never)),
+      saysNotController(
+        projectMessage<object>(response, max, api.failure(body, ErrorCode.NONE, DEFAULT_SERVER_CONFIG) as never),
+      ),
       response,
     ).toBe(false)
   }

@@ -8,10 +8,10 @@ import { BROKER_CONFIGS } from '../../config/broker-configs.ts'
 import { changedValue, ConfigOperation } from '../../controller/config-operations.ts'
 import { CLUSTER_DEFAULT } from '../../controller/effective-config.ts'
 import {
-  BROKER_LOGGER_RESOURCE,
   BROKER_RESOURCE,
   CLIENT_METRICS_RESOURCE,
   GROUP_RESOURCE,
+  RESOURCE_TYPES,
   resourceKey,
   TOPIC_RESOURCE,
 } from '../../controller/metadata-image.ts'
@@ -32,7 +32,6 @@ import { forward, handleForwarded } from './forwarded.ts'
 type Resource = IncrementalAlterConfigsRequestAlterConfigsResource | AlterConfigsRequestAlterConfigsResource
 
 const UNKNOWN_TYPE = 0
-const KNOWN_TYPES = [TOPIC_RESOURCE, BROKER_RESOURCE, BROKER_LOGGER_RESOURCE, CLIENT_METRICS_RESOURCE, GROUP_RESOURCE]
 
 export function* handleAlterConfigs(context: BrokerContext, request: RpcRequest): Task<void> {
   // Both requests have the same fields, apart from the operations.
@@ -66,7 +65,7 @@ export function* handleAlterConfigs(context: BrokerContext, request: RpcRequest)
  */
 function hasEqualResources(resources: readonly Resource[]): boolean {
   const keys = resources.map(({ resourceType, resourceName }) =>
-    resourceKey(KNOWN_TYPES.includes(resourceType) ? resourceType : UNKNOWN_TYPE, resourceName),
+    resourceKey(RESOURCE_TYPES.includes(resourceType) ? resourceType : UNKNOWN_TYPE, resourceName),
   )
   return new Set(keys).size < keys.length
 }

@@ -12,6 +12,7 @@ import {
   BROKER_RESOURCE,
   CLIENT_METRICS_RESOURCE,
   GROUP_RESOURCE,
+  RESOURCE_TYPES,
   resourceKey,
   TOPIC_RESOURCE,
 } from '../../controller/metadata-image.ts'
@@ -28,12 +29,16 @@ type Resource = DescribeConfigsRequestDescribeConfigsResource
 
 export function handleDescribeConfigs(context: BrokerContext, request: RpcRequest): void {
   const { resources, includeSynonyms } = request.body as DescribeConfigsRequest
+  // One resource of an unknown type fails the whole request.
+  const unknown = resources.find(({ resourceType }) => !RESOURCE_TYPES.includes(resourceType))
   request.respond({
     results: resources.map(resource => {
       const { resourceType, resourceName, configurationKeys } = resource
       const names = { resourceType, resourceName }
       try {
-        const entries = isExact(context) ? entriesOf(context, resource) : simulatedEntriesOf(context, resource)
+        const entries = isExact(context)
+          ? entriesOf(context, unknown ?? resource)
+          : simulatedEntriesOf(context, resource)
         const configs = entries
           .filter(({ name }) => (configurationKeys ?? []).length === 0 || configurationKeys!.includes(name))
           .map(entry => (includeSynonyms ? entry : { ...entry, synonyms: [] }))
