@@ -43,6 +43,13 @@ const EXPLANATIONS: readonly Explanation[] = [
     path: /^results\.(?:total|usable)Bytes$/,
     when: ({ simulated }) => simulated === -1,
   },
+  {
+    reason: 'Kafka never responds to a Produce request whose records are null',
+    api: /^Produce$/,
+    path: /^$/,
+    when: ({ exchange, kafka }) => kafka === 'no answer' && JSON.stringify(exchange.request).includes('"records":null'),
+    partsWays: true,
+  },
   { reason: 'telemetry is not simulated', api: /Telemetry/, path: /./ },
 ]
 

@@ -31,6 +31,8 @@ export interface RequestedPartition {
   readonly topicId: string
   readonly topic: string
   readonly fetch: FetchRequestFetchPartition
+  /** The name that the handler found for the topic id. A session keeps it, even after the topic is deleted. */
+  resolvedName?: string | undefined
 }
 
 export interface FetchSelection {
@@ -114,11 +116,12 @@ function fullContext(
 ): FetchContext {
   const updateAndSelect = (results: readonly FetchResult[]): FetchSelection => {
     const partitions = new Map<string, CachedPartition>()
-    requested.forEach(({ topicId, topic, fetch }, index) => {
+    requested.forEach(({ topicId, topic, fetch, resolvedName }, index) => {
       const { highWatermark, logStartOffset } = results[index]!
       partitions.set(cachedPartitionKey(topicId, topic, fetch.partition), {
         topicId,
         topic,
+        resolvedName,
         fetch,
         highWatermark,
         logStartOffset,
@@ -135,7 +138,12 @@ function incrementalContext(session: FetchSession): FetchContext {
   const cached = [...session.partitions.values()]
   // Copies, because a later request of the session may change the cached partitions while this request waits in the
   // purgatory.
-  const requested = cached.map(({ topicId, topic, fetch }): RequestedPartition => ({ topicId, topic, fetch }))
+  const requested = cached.map(({ topicId, topic, fetch, resolvedName }): RequestedPartition => ({
+    topicId,
+    topic,
+    fetch,
+    resolvedName,
+  }))
   const wrongEpoch: FetchSelection = {
     errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH,
     sessionId: session.id,
@@ -147,6 +155,7 @@ function incrementalContext(session: FetchSession): FetchContext {
     for (let index = 0; index < cached.length; index++) {
       const partition = cached[index]!
       const result = results[index]!
+      partition.resolvedName = requested[index]!.resolvedName
       if (!mustRespond(partition, result)) continue
       included.push(index)
       // -1 after an error: the next result without an error then differs, so the response contains it (mustRespond).

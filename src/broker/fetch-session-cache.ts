@@ -19,6 +19,8 @@ import { ZERO_UUID } from '../protocol/uuid.ts'
 export interface CachedPartition {
   readonly topicId: string
   readonly topic: string
+  /** See RequestedPartition#resolvedName. */
+  resolvedName?: string | undefined
   fetch: FetchRequestFetchPartition
   highWatermark: number
   logStartOffset: number

@@ -1,7 +1,7 @@
 /**
  * Validates batches before they are appended (UnifiedLog#analyzeAndValidateRecords, LogValidator, and for producers
- * ProduceRequest#validateRecords). Records are decoded only if the batch is or will be compressed, or to check that
- * each record has a key, which a compacted topic requires.
+ * ProduceRequest#validateRecords). Records are decoded only if the batch is or will be compressed, or if its header
+ * does not show that all keys and timestamps are valid.
  */
 import { COMPRESSION_TYPES, targetCompression } from '../base/compression-type.ts'
 import { isCompacted, type TopicConfig } from '../config/topic.ts'
@@ -33,6 +33,9 @@ import { DecodeError } from '../protocol/wire.ts'
 import { NO_PRODUCER_ID } from './batch-header.ts'
 import { RecordValidationError } from './record-validation-error.ts'
 
+const NO_TIMESTAMP = -1
+const WITHOUT_KEY = 'Compacted topic cannot accept message without key'
+
 /**
  * Validates the records of a Produce request, which must be exactly one v2 batch. Returns the bytes to store: the same
  * bytes, or a rebuilt batch when the topic uses another compression or the offsets in a compressed batch have gaps.
@@ -56,22 +59,11 @@ export function validateClientRecords(bytes: Uint8Array, config: TopicConfig, no
   if (isControlOf(bytes, 0)) throw invalid('clients may not write control records')
   if (producerIdOf(bytes, 0) !== NO_PRODUCER_ID && baseSequenceOf(bytes, 0) < 0)
     throw invalid('a producer id without sequence')
-  if (config.messageTimestampType === 'CreateTime') {
-    if (timestampTypeOf(bytes, 0) !== 'CreateTime')
-      throw new ApiError(ErrorCode.INVALID_TIMESTAMP, 'set to LogAppendTime by the client')
-    if (maxTimestampOf(bytes, 0) - now > config.messageTimestampAfterMaxMs)
-      throw untimely(readOrRefuse(bytes), config, now, `${maxTimestampOf(bytes, 0)} is too far beyond ${now}`)
-    if (
-      config.messageTimestampBeforeMaxMs < Number.MAX_SAFE_INTEGER &&
-      readOrRefuse(bytes).some(({ timestamp }) => now - timestamp > config.messageTimestampBeforeMaxMs)
-    )
-      throw untimely(readOrRefuse(bytes), config, now, `a record is too far before ${now}`)
-  }
   const source = COMPRESSION_TYPES[compressionOf(bytes, 0)]
   const target = source === undefined ? undefined : targetCompression(config.compressionType, source)
-  if (source === 'none' && target === 'none' && !isCompacted(config)) return bytes
+  if (source === 'none' && target === 'none' && !mayHaveInvalidRecords(bytes, config, now)) return bytes
   const records = readOrRefuse(bytes)
-  if (isCompacted(config) && records.some(record => record.key === null)) throw withoutKeys(records)
+  validateEachRecord(records, timestampTypeOf(bytes, 0) === 'LogAppendTime', config, now)
   if (source === target && (source === 'none' || records.every((record, index) => record.offset === index)))
     return bytes
   const rebuilt = rebuildBatch(bytes, 0, records, target!)
@@ -84,29 +76,44 @@ export function validateClientRecords(bytes: Uint8Array, config: TopicConfig, no
   return rebuilt
 }
 
-function withoutKeys(records: readonly LogRecord[]): RecordValidationError {
-  const message = 'Compacted topic cannot accept message without key'
-  const errors = records.flatMap(({ key }, batchIndex) =>
-    key === null ? [{ batchIndex, batchIndexErrorMessage: message }] : [],
+/** False if the batch header shows that `validateEachRecord` would find nothing. */
+function mayHaveInvalidRecords(bytes: Uint8Array, config: TopicConfig, now: number): boolean {
+  if (isCompacted(config) || timestampTypeOf(bytes, 0) === 'LogAppendTime') return true
+  return (
+    config.messageTimestampType === 'CreateTime' &&
+    (maxTimestampOf(bytes, 0) - now > config.messageTimestampAfterMaxMs ||
+      config.messageTimestampBeforeMaxMs < Number.MAX_SAFE_INTEGER)
   )
-  return new RecordValidationError(ErrorCode.INVALID_RECORD, 'compacted topics need keys', errors)
 }
 
-function untimely(
+/** Names the first fault of every record. One invalid timestamp decides the error code of the batch. */
+function validateEachRecord(
   records: readonly LogRecord[],
-  { messageTimestampBeforeMaxMs, messageTimestampAfterMaxMs }: TopicConfig,
+  claimsLogAppendTime: boolean,
+  config: TopicConfig,
   now: number,
-  message: string,
-): RecordValidationError {
-  const [first, last] = [now - messageTimestampBeforeMaxMs, now + messageTimestampAfterMaxMs]
-  const errors = records.flatMap(({ timestamp }, batchIndex) => {
-    if (timestamp >= first && timestamp <= last) return []
-    const batchIndexErrorMessage =
-      `Timestamp ${timestamp} of message with offset ${batchIndex} is out of range. ` +
+): void {
+  const [first, last] = [now - config.messageTimestampBeforeMaxMs, now + config.messageTimestampAfterMaxMs]
+  const timestampProblem = (timestamp: number, index: number): string | undefined => {
+    if (config.messageTimestampType !== 'CreateTime' || timestamp === NO_TIMESTAMP)
+      return claimsLogAppendTime ? 'A producer must not set the timestamp type to LogAppendTime' : undefined
+    if (timestamp >= first && timestamp <= last) return undefined
+    return (
+      `Timestamp ${timestamp} of message with offset ${index} is out of range. ` +
       `The timestamp should be within [${first}, ${last}]`
-    return [{ batchIndex, batchIndexErrorMessage }]
+    )
+  }
+  const errors = records.flatMap(({ key, timestamp }, batchIndex) => {
+    const batchIndexErrorMessage =
+      key === null && isCompacted(config) ? WITHOUT_KEY : timestampProblem(timestamp, batchIndex)
+    return batchIndexErrorMessage === undefined ? [] : [{ batchIndex, batchIndexErrorMessage }]
   })
-  return new RecordValidationError(ErrorCode.INVALID_TIMESTAMP, message, errors)
+  if (errors.length === 0) return
+  if (errors.every(error => error.batchIndexErrorMessage === WITHOUT_KEY))
+    throw new RecordValidationError(ErrorCode.INVALID_RECORD, 'compacted topics need keys', errors)
+  const latest = records.reduce((most, { timestamp }) => Math.max(most, timestamp), NO_TIMESTAMP)
+  const message = latest > last ? `${latest} is too far beyond ${now}` : 'a record has an invalid timestamp'
+  throw new RecordValidationError(ErrorCode.INVALID_TIMESTAMP, message, errors)
 }
 
 function readOrRefuse(bytes: Uint8Array): LogRecord[] {

@@ -81,7 +81,7 @@ function* addOne(context: BrokerContext, transaction: Transaction, apiVersion: n
     }
   }
   if (unknown.size > 0)
-    return resultOf(transaction, name =>
+    return resultOf(withDistinctPartitions(transaction), name =>
       unknown.has(name) ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.OPERATION_NOT_ATTEMPTED,
     )
   const { transactions } = context
@@ -93,7 +93,9 @@ function* addOne(context: BrokerContext, transaction: Transaction, apiVersion: n
     // and if this broker is no longer the coordinator, it returns NOT_COORDINATOR, which applies to all partitions.
     const [first = ErrorCode.NONE] = errors.values()
     const confirmed = yield* transactions.states.confirmed(transactionalId, first)
-    return resultOf(transaction, name => (confirmed === first ? (errors.get(name) ?? ErrorCode.NONE) : confirmed))
+    return resultOf(withDistinctPartitions(transaction), name =>
+      confirmed === first ? (errors.get(name) ?? ErrorCode.NONE) : confirmed,
+    )
   }
   const clientVersion = apiVersion < BATCHED_VERSION ? ADDED_BY_CLIENT : ADDED_BY_LEADER
   const errorCode = yield* transactions.states.confirmed(
@@ -114,6 +116,14 @@ export function* handleAddOffsetsToTxn(context: BrokerContext, request: RpcReque
     yield* transactions.addPartitions(transactionalId, { producerId, producerEpoch }, partitions, ADDED_BY_CLIENT),
   )
   request.respond({ errorCode: forVersion(errorCode, request.apiVersion) })
+}
+
+/** Kafka builds some results from a map: they have each partition once, and no topic without partitions. */
+function withDistinctPartitions(transaction: Transaction): Transaction {
+  const distinct = new Map<string, Set<number>>()
+  for (const { name, partitions } of transaction.topics)
+    for (const partition of partitions) distinct.set(name, (distinct.get(name) ?? new Set<number>()).add(partition))
+  return { ...transaction, topics: [...distinct].map(([name, partitions]) => ({ name, partitions: [...partitions] })) }
 }
 
 function resultOf({ transactionalId, topics }: Transaction, errorOf: (name: string) => number): Result {

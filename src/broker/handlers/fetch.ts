@@ -8,7 +8,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'
 import type { FetchRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
-import { currentLeader, namedTopic, nodeEndpoints } from '../broker-context.ts'
+import { currentLeader, isExact, namedTopic, nodeEndpoints } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { newFetchContext } from '../fetch-context.ts'
 import type { RequestedPartition, FetchSelection, FetchContext } from '../fetch-context.ts'
@@ -102,16 +102,31 @@ function resolveTopics(
 ): { targets: FetchTarget[]; unknown: Map<number, number> } {
   const targets: FetchTarget[] = []
   const unknown = new Map<number, number>()
-  requested.forEach(({ topicId, topic, fetch }, index) => {
-    const topicImage = namedTopic(context.image, topicId, topic)
-    if (topicImage === undefined)
-      unknown.set(
-        index,
-        version >= TOPIC_IDS_VERSION ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-      )
-    else targets.push({ topicId: topicImage.id, topic: topicImage.name, fetch })
+  requested.forEach((partition, index) => {
+    const topicImage = namedTopic(context.image, partition.topicId, partition.topic)
+    if (topicImage === undefined) {
+      unknown.set(index, unknownTopicError(context, partition, version))
+      return
+    }
+    partition.resolvedName = topicImage.name
+    targets.push({ topicId: topicImage.id, topic: topicImage.name, fetch: partition.fetch })
   })
   return { targets, unknown }
+}
+
+/** If the session still knows the name of a deleted topic, Kafka looks for the partition by that name. */
+function unknownTopicError(
+  context: BrokerContext,
+  { resolvedName, fetch }: RequestedPartition,
+  version: number,
+): number {
+  if (version < TOPIC_IDS_VERSION) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  if (resolvedName === undefined || !isExact(context)) return ErrorCode.UNKNOWN_TOPIC_ID
+  const successor = context.image.topicByName(resolvedName)
+  if (successor === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  return context.replicas.find(successor.id, fetch.partition) === undefined
+    ? context.replicas.absence(successor.id, fetch.partition)
+    : ErrorCode.INCONSISTENT_TOPIC_ID
 }
 
 /** `found`: the results of the partitions with a known topic, in the order of the request. */
@@ -188,7 +203,7 @@ function bodyOf(
       lastStableOffset: result.lastStableOffset,
       logStartOffset: result.logStartOffset,
       records: result.records,
-      abortedTransactions: isCommitted ? (result.aborted ?? []) : null,
+      abortedTransactions: abortedOf(result, isCommitted),
       preferredReadReplica: result.preferredReadReplica ?? -1,
       divergingEpoch: result.divergingEpoch,
       currentLeader: leader,
@@ -200,4 +215,15 @@ function bodyOf(
     responses: topics,
     nodeEndpoints: nodeEndpoints(context.image, leaders),
   }
+}
+
+/**
+ * null unless the log was read with read_committed. For a partition that is not in the metadata Kafka does not set the
+ * field, whose default is an empty list.
+ */
+function abortedOf(result: FetchResult, isCommitted: boolean): FetchResult['aborted'] | null {
+  const { errorCode, divergingEpoch, preferredReadReplica } = result
+  if (errorCode === ErrorCode.UNKNOWN_TOPIC_ID || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return []
+  const wasRead = errorCode === ErrorCode.NONE && divergingEpoch === undefined && preferredReadReplica === undefined
+  return isCommitted && wasRead ? (result.aborted ?? []) : null
 }

@@ -31,52 +31,53 @@ const MIN_VERSION = new Map([
   [EARLIEST_PENDING_UPLOAD_TIMESTAMP, 11],
 ])
 
+type Requested = ListOffsetsRequestListOffsetsPartition
+
+interface Lookup {
+  readonly isolation: Isolation
+  readonly requireLeader: boolean
+  readonly version: number
+}
+
 export function handleListOffsets(context: BrokerContext, request: RpcRequest): void {
   const body = request.body as ListOffsetsRequest
   const isolation: Isolation =
     body.replicaId !== CONSUMER ? 'log-end' : body.isolationLevel === 1 ? 'committed' : 'high-watermark'
   const requireLeader = body.replicaId !== DEBUGGING_REPLICA
-  request.respond({
-    topics: body.topics.map(({ name, partitions }) => {
-      const seen = new Set<number>()
-      // Partitions that the request names twice: the second `add` leaves the size of `seen` unchanged.
-      const duplicated = new Set(
-        partitions
-          .filter(({ partitionIndex }) => seen.size === seen.add(partitionIndex).size)
-          .map(partition => partition.partitionIndex),
-      )
-      return {
-        name,
-        partitions: partitions.map(requested => {
-          try {
-            if (duplicated.has(requested.partitionIndex)) throw new ApiError(ErrorCode.INVALID_REQUEST)
-            return {
-              partitionIndex: requested.partitionIndex,
-              errorCode: ErrorCode.NONE,
-              ...find(context, name, requested, { isolation, requireLeader, version: request.apiVersion }),
-            }
-          } catch (error) {
-            if (!(error instanceof ApiError)) throw error
-            if (error.code === ErrorCode.OFFSET_NOT_AVAILABLE)
-              context.env.observe({ kind: 'mark', name: 'offset-not-available' })
-            const isTooNew =
-              error.code === ErrorCode.OFFSET_NOT_AVAILABLE && request.apiVersion < OFFSET_NOT_AVAILABLE_VERSION
-            return {
-              partitionIndex: requested.partitionIndex,
-              errorCode: isTooNew ? ErrorCode.LEADER_NOT_AVAILABLE : error.code,
-            }
-          }
-        }),
-      }
-    }),
-  })
+  const how = { isolation, requireLeader, version: request.apiVersion }
+  // The response has each partition once, and no topic without partitions.
+  const topics = new Map<string, Map<number, object>>()
+  for (const { name, partitions } of body.topics) {
+    for (const requested of partitions) {
+      const { partitionIndex } = requested
+      const answers = topics.get(name) ?? new Map<number, object>()
+      const result = answers.has(partitionIndex)
+        ? { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST }
+        : answer(context, name, requested, how)
+      topics.set(name, answers.set(partitionIndex, result))
+    }
+  }
+  request.respond({ topics: [...topics].map(([name, answers]) => ({ name, partitions: [...answers.values()] })) })
+}
+
+function answer(context: BrokerContext, name: string, requested: Requested, how: Lookup): object {
+  const { partitionIndex } = requested
+  try {
+    return { partitionIndex, errorCode: ErrorCode.NONE, ...find(context, name, requested, how) }
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error
+    if (error.code !== ErrorCode.OFFSET_NOT_AVAILABLE) return { partitionIndex, errorCode: error.code }
+    context.env.observe({ kind: 'mark', name: 'offset-not-available' })
+    const isTooNew = how.version < OFFSET_NOT_AVAILABLE_VERSION
+    return { partitionIndex, errorCode: isTooNew ? ErrorCode.LEADER_NOT_AVAILABLE : error.code }
+  }
 }
 
 function find(
   context: BrokerContext,
   name: string,
-  requested: ListOffsetsRequestListOffsetsPartition,
-  how: { isolation: Isolation; requireLeader: boolean; version: number },
+  requested: Requested,
+  how: Lookup,
 ): { offset: number; timestamp: number; leaderEpoch: number } {
   const { timestamp, currentLeaderEpoch, partitionIndex } = requested
   if (timestamp < 0 && how.version < (MIN_VERSION.get(timestamp) ?? Infinity))

@@ -19,9 +19,12 @@ import { frameSize } from '../../protocol/frame-codec.ts'
 import type { ProduceRequest } from '../../protocol/generated/types.ts'
 import {
   baseSequenceOf,
+  batchPositions,
   compressionOf,
   HEADER_SIZE,
   isTransactionalOf,
+  MAGIC,
+  magicOf,
   producerEpochOf,
   producerIdOf,
 } from '../../protocol/records/record-batch.ts'
@@ -51,6 +54,14 @@ const ABORTABLE_VERSION = 11
 const ADD_PARTITION_VERSION = 12
 /** The only client id that may write to internal topics. */
 const ADMIN_CLIENT_ID = '__admin_client'
+/** After any other error of an append, the response contains the log start offset (ReplicaManager#appendToLocalLog). */
+const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+  ErrorCode.CORRUPT_MESSAGE,
+  ErrorCode.KAFKA_STORAGE_ERROR,
+])
 
 interface Outcome {
   readonly topicId: string
@@ -156,34 +167,19 @@ function appendAll(
       const topicId = topicImage?.id ?? topic.topicId
       const name = topicImage?.name ?? topic.name
       const verdict = verdicts.get(partitionName(name, index))
+      let partition: Partition | undefined
       try {
         if (transactionError !== ErrorCode.NONE) throw new ApiError(transactionError)
-        if (body.acks !== 0 && body.acks !== 1 && body.acks !== -1) throw new ApiError(ErrorCode.INVALID_REQUIRED_ACKS)
-        if (topicImage === undefined)
-          throw new ApiError(
-            apiVersion >= TOPIC_IDS_VERSION ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-          )
-        if (records === null || records.length === 0) throw new ApiError(ErrorCode.INVALID_RECORD)
-        if (
-          apiVersion < ZSTD_VERSION &&
-          records.length >= HEADER_SIZE &&
-          compressionOf(records, 0) === COMPRESSION_TYPES.indexOf('zstd')
-        ) {
-          throw new ApiError(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
-        }
+        if (topicImage === undefined && apiVersion >= TOPIC_IDS_VERSION) throw new ApiError(ErrorCode.UNKNOWN_TOPIC_ID)
+        if (topicImage?.partitions.has(index) !== true) throw new ApiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        checkSingleBatch(records, apiVersion)
         if (verdict !== undefined && verdict.errorCode !== ErrorCode.NONE)
           throw new ApiError(produceError(verdict.errorCode, operationOf(apiVersion)))
-        if (isInternalTopic(name) && topicImage.partitions.has(index) && clientId !== ADMIN_CLIENT_ID)
+        if (body.acks !== 0 && body.acks !== 1 && body.acks !== -1) throw new ApiError(ErrorCode.INVALID_REQUIRED_ACKS)
+        if (isInternalTopic(name) && clientId !== ADMIN_CLIENT_ID)
           throw new ApiError(ErrorCode.INVALID_TOPIC_EXCEPTION, `${name} is an internal topic`)
-        outcomes.push(
-          appendOne(
-            context,
-            context.replicas.require(topicImage.id, index, ErrorCode.UNKNOWN_TOPIC_ID),
-            records,
-            body.acks,
-            verdict?.guard,
-          ),
-        )
+        partition = context.replicas.require(topicImage.id, index, ErrorCode.UNKNOWN_TOPIC_ID)
+        outcomes.push(appendOne(context, partition, records, body.acks, verdict?.guard))
       } catch (error) {
         if (!(error instanceof ApiError)) throw error
         outcomes.push({
@@ -194,7 +190,8 @@ function appendAll(
           highWatermarkAdvanced: false,
           baseOffset: -1,
           logAppendTimeMs: -1,
-          logStartOffset: -1,
+          logStartOffset:
+            partition === undefined || WITHOUT_LOG_START.has(error.code) ? -1 : partition.log.logStartOffset,
           errorCode: error.code,
           errorMessage: error.message,
           ...(error instanceof RecordValidationError && isExact(context)
@@ -206,6 +203,18 @@ function appendAll(
     }
   }
   return outcomes
+}
+
+/**
+ * What a broker checks before it looks for the leader's log (ProduceRequest#validateRecords). Unlike Kafka, which never
+ * responds to null records, it takes them for an empty list of batches.
+ */
+function checkSingleBatch(records: Uint8Array | null, apiVersion: number): asserts records is Uint8Array {
+  const count = records === null ? 0 : batchPositions(records).length
+  if (records === null || count === 0 || magicOf(records, 0) !== MAGIC) throw new ApiError(ErrorCode.INVALID_RECORD)
+  if (apiVersion < ZSTD_VERSION && compressionOf(records, 0) === COMPRESSION_TYPES.indexOf('zstd'))
+    throw new ApiError(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
+  if (count > 1) throw new ApiError(ErrorCode.INVALID_RECORD)
 }
 
 function appendOne(
