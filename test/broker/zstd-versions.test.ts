@@ -31,6 +31,9 @@ function ask<T>(
   const fixture = new Fixture()
   fixture.partition.makeLeader(fixture.registration)
   fixture.image.apply(metadataRecord('TopicRecord', { name: 'orders', topicId: TOPIC_ID }))
+  fixture.image.apply(
+    metadataRecord('PartitionRecord', { topicId: TOPIC_ID, partitionId: 0, replicas: [1], isr: [1], leader: 1 }),
+  )
   const quotas = (key: RateQuota): ClientQuotas =>
     new ClientQuotas(fixture.env, { key, image: fixture.image, windows: { samples: 1, windowMs: 1_000 } })
   const context = {
