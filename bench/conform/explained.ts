@@ -23,6 +23,14 @@ const EXPLANATIONS: readonly Explanation[] = [
     path: /(?:highWatermark|logEndOffset|leaderEpoch|finalizedFeaturesEpoch)$/,
   },
   {
+    reason: 'assignors take members in order of joining, not in that of a hash table',
+    api: /^ConsumerGroupHeartbeat$/,
+    path: /^assignment\.topicPartitions\.partitions$/,
+    // As many partitions, but others.
+    when: ({ kafka, simulated }) => typeof kafka === 'number' && typeof simulated === 'number',
+    partsWays: true,
+  },
+  {
     reason: 'Kafka Streams gets classic groups',
     api: /^StreamsGroup/,
     path: /./,

@@ -417,20 +417,20 @@ describe('KIP-848', () => {
     const first = world.client(client => beat(client, 'a', 0, joining))
     expect(first).toMatchObject({
       errorCode: 0,
-      memberEpoch: 1,
+      memberEpoch: 2,
       heartbeatIntervalMs: 5_000,
       assignment: { topicPartitions: [{ partitions: [0] }] },
     })
     world.simulation.machine(coordinatorHost(world)).crashProcess()
     const after = world.client(function* (client) {
-      const going = yield* beat(client, 'a', 1)
+      const going = yield* beat(client, 'a', 2)
       let second = yield* beat(client, 'b', 0, joining)
       const shared = second.assignment
       while (second.assignment === null || second.assignment.topicPartitions.length === 0) {
         yield* client.env.sleep(msToUs(300)).wait()
         second = yield* beat(client, 'b', second.memberEpoch)
       }
-      const ghost = yield* beat(client, 'a', 2)
+      const ghost = yield* beat(client, 'a', 3)
       const described = yield* ask<ConsumerGroupDescribeResponse>(
         client,
         ApiKey.ConsumerGroupDescribe,
@@ -447,7 +447,7 @@ describe('KIP-848', () => {
         offset: yield* fetch(client),
       }
     })
-    expect(after.going).toMatchObject({ errorCode: 0, memberEpoch: 1, assignment: null })
+    expect(after.going).toMatchObject({ errorCode: 0, memberEpoch: 2, assignment: null })
     expect(after.shared).toEqual({ topicPartitions: [] })
     expect(after).toMatchObject({
       ghost: 'UNKNOWN_MEMBER_ID',

@@ -42,10 +42,8 @@ export function* handleJoinGroup({ groups }: BrokerContext, request: RpcRequest)
       body.rebalanceTimeoutMs < 0 ? { ...body, rebalanceTimeoutMs: body.sessionTimeoutMs } : body,
     )
     .wait()
-  const hasNull = response.protocolName === null || response.protocolName === undefined
-  request.respond(
-    hasNull && request.apiVersion < NULLABLE_PROTOCOL_VERSION ? { ...response, protocolName: '' } : response,
-  )
+  const noProtocol = request.apiVersion >= NULLABLE_PROTOCOL_VERSION ? null : ''
+  request.respond({ ...response, protocolName: response.protocolName || noProtocol })
 }
 
 export function* handleSyncGroup({ groups }: BrokerContext, request: RpcRequest): Task<void> {

@@ -33,13 +33,13 @@ export function handleDescribeGroups(context: BrokerContext, request: RpcRequest
 
 export function handleConsumerGroupDescribe(context: BrokerContext, request: RpcRequest): void {
   const { groupIds, includeAuthorizedOperations } = request.body as ConsumerGroupDescribeRequest
-  const groups = describeEach(context, groupIds, describeConsumerGroup)
+  const groups = describeNamed(context, groupIds, describeConsumerGroup)
   request.respond({ groups: includeAuthorizedOperations ? groups.map(withOperations) : groups })
 }
 
 export function handleShareGroupDescribe(context: BrokerContext, request: RpcRequest): void {
   const { groupIds, includeAuthorizedOperations } = request.body as ShareGroupDescribeRequest
-  const groups = describeEach(context, groupIds, describeShareGroup)
+  const groups = describeNamed(context, groupIds, describeShareGroup)
   request.respond({ groups: includeAuthorizedOperations ? groups.map(withOperations) : groups })
 }
 
@@ -50,6 +50,19 @@ interface Described {
 
 function withOperations(group: Described): Described {
   return group.errorCode === ErrorCode.NONE ? { ...group, authorizedOperations: GROUP_OPERATIONS } : group
+}
+
+/** Only classic groups may have an empty id. */
+function describeNamed(
+  context: BrokerContext,
+  groupIds: readonly string[],
+  describe: (scope: GroupScope, groupId: string) => Described,
+): Described[] {
+  const named = groupIds.filter(groupId => groupId !== '')
+  const refused = groupIds
+    .filter(groupId => groupId === '')
+    .map(groupId => ({ groupId, errorCode: ErrorCode.INVALID_GROUP_ID }))
+  return [...refused, ...describeEach(context, named, describe)]
 }
 
 function describeEach(
@@ -82,7 +95,7 @@ export function handleListGroups(context: BrokerContext, request: RpcRequest): v
 /** Starts deleting the groups in the order of the request, without waiting between them. */
 export function* handleDeleteGroups(context: BrokerContext, request: RpcRequest): Task<void> {
   const { groupsNames } = request.body as DeleteGroupsRequest
-  const deleting = groupsNames.map(groupId => {
+  const deleting = [...new Set(groupsNames)].map(groupId => {
     const errorCode = new Future<number>()
     context.env.spawn('delete-group', deleteGroup(context, groupId, errorCode))
     return { groupId, errorCode }

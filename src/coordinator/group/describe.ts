@@ -14,8 +14,9 @@ import type {
 } from '../../protocol/generated/types.ts'
 import type { ClassicGroup } from './classic/classic-group.ts'
 import { EMPTY_ASSIGNMENT } from './classic/classic-member.ts'
-import { assignmentOfOwned } from './consumer/assignment.ts'
+import { assignmentOf, assignmentOfOwned, topicPartitionsOf } from './consumer/assignment.ts'
 import type { Assignment } from './consumer/assignment.ts'
+import type { ConsumerMember } from './consumer/consumer-member.ts'
 import { ASSIGNORS } from './consumer/target-assignment.ts'
 import type { GroupScope } from './group-shard.ts'
 
@@ -82,12 +83,17 @@ export function describeConsumerGroup(
       clientHost: member.clientHost,
       subscribedTopicNames: [...member.subscribedTopicNames],
       subscribedTopicRegex: member.subscribedTopicRegex,
-      assignment: named(scope.image, assignmentOfOwned(member.assigned)),
+      assignment: named(scope.image, ownedBy(member)),
       targetAssignment: named(scope.image, group.target(member.memberId)),
       // 1: a member of the consumer protocol; 0 would be a classic member.
       memberType: 1,
     })),
   }
+}
+
+/** A member owns partitions until it has revoked them. */
+function ownedBy({ assigned, pendingRevocation }: ConsumerMember): Assignment {
+  return assignmentOf([assigned, pendingRevocation].flatMap(owned => topicPartitionsOf(assignmentOfOwned(owned))))
 }
 
 function named(
@@ -137,7 +143,7 @@ export interface ListFilter {
 }
 
 export function listGroups(scope: GroupScope, filter: ListFilter): ListGroupsResponseListedGroup[] {
-  const states = new Set(filter.states.map(state => state.toLowerCase()))
+  const states = new Set(filter.states.map(state => state.toLowerCase().trim()))
   const types = new Set(filter.types.map(type => type.toLowerCase()))
   const listed: ListGroupsResponseListedGroup[] = []
   for (const [groupId, record] of scope.shard.committed().groups) {

@@ -40,6 +40,7 @@ import { consumerGroupHeartbeat } from './consumer/heartbeat.ts'
 import type { HeartbeatResponse } from './consumer/heartbeat.ts'
 import { scheduleLoaded } from './consumer/sessions.ts'
 import { TopicHashes } from './consumer/subscription-metadata.ts'
+import { refusalOfHeartbeat } from './consumer/validate-heartbeat.ts'
 import { GroupScope } from './group-shard.ts'
 import { GroupState } from './group-state.ts'
 import { RequestOrder } from './request-order.ts'
@@ -212,6 +213,12 @@ export class GroupCoordinator implements ElectedCoordinator {
   }
 
   consumerGroupHeartbeat(sender: Sender, request: ConsumerGroupHeartbeatRequest): Future<HeartbeatResponse> {
+    const refusal = refusalOfHeartbeat(request, sender.apiVersion)
+    if (refusal !== undefined) {
+      const refused = new Future<HeartbeatResponse>()
+      refused.fail(refusal)
+      return refused
+    }
     return this.write(request.groupId, 'consumer-group-heartbeat', scope =>
       consumerGroupHeartbeat(scope, sender, request),
     )

@@ -13,11 +13,11 @@ describe('a member that unsubscribes before the next target is due (KAFKA-19431)
     const payments = coordinator.topic('payments', 1)
     const a = joined(coordinator, 'a', { subscribedTopicNames: ['orders', 'payments'] })
     a.send({ subscribedTopicNames: ['payments'] })
-    expect([a.epoch, a.owned]).toEqual([1, [{ topicId: payments, partitions: [0] }]])
+    expect([a.epoch, a.owned]).toEqual([2, [{ topicId: payments, partitions: [0] }]])
     expect(coordinator.state.consumerGroup('g')!.members.get('a')!.state).toBe('unrevoked-partitions')
     // The old target does not bring the topic back.
     a.beat()
-    expect([a.epoch, a.partitions]).toEqual([1, [0]])
+    expect([a.epoch, a.partitions]).toEqual([2, [0]])
   })
 
   test('adds the topic to what it is revoking already', () => {
@@ -39,9 +39,9 @@ describe('a member that has revoked partitions while the target changed', () => 
     a.beat()
     joined(coordinator, 'c')
     a.beat()
-    expect([a.epoch, a.partitions]).toEqual([1, [0]])
+    expect([a.epoch, a.partitions]).toEqual([2, [0]])
     a.beat()
-    expect(a.epoch).toBe(3)
+    expect(a.epoch).toBe(4)
   })
 
   test('gets them back with the same heartbeat (KAFKA-19449)', () => {
@@ -51,7 +51,7 @@ describe('a member that has revoked partitions while the target changed', () => 
     a.beat()
     b.send({ memberEpoch: -1 })
     a.beat()
-    expect([a.epoch, a.partitions]).toEqual([3, [0, 1, 2]])
+    expect([a.epoch, a.partitions]).toEqual([4, [0, 1, 2]])
   })
 })
 
@@ -74,11 +74,11 @@ describe('patterns', () => {
     const a = joined(coordinator, 'a', byPattern('or.*'))
     coordinator.env.run(9_000)
     const b = joined(coordinator, 'b', byPattern('pay.*'))
-    expect([b.epoch, b.partitions]).toEqual([1, []])
+    expect([b.epoch, b.partitions]).toEqual([2, []])
     coordinator.env.run(1_000)
     a.beat()
     b.beat()
-    expect([b.epoch, b.partitions]).toEqual([2, [0]])
+    expect([b.epoch, b.partitions]).toEqual([3, [0]])
     const times = [...coordinator.state.consumerGroup('g')!.regexes.values()].map(({ timestampMs }) => timestampMs)
     expect(times).toEqual([times[1], times[1]])
   })
@@ -99,6 +99,13 @@ describe('patterns', () => {
 })
 
 describe('a static member that restarts', () => {
+  test.each([
+    [true, 'UNRELEASED_INSTANCE_ID'],
+    [false, 'NONE'],
+  ])('under its old id without having left, with exactResponses %s: %s', (exactResponses, answer) => {
+    expect(joined(setUp({ server: { exactResponses } }), 'a', { instanceId: 'one' }).join()).toBe(answer)
+  })
+
   test('owns its partitions since epoch 0', () => {
     const coordinator = setUp()
     joined(coordinator, 'a', { instanceId: 'one' }).send({ memberEpoch: -2 })
@@ -117,9 +124,9 @@ describe('a static member that restarts', () => {
   })
 
   test.each<[MendId[], string, number]>([
-    [[], 'range', 1],
-    [['KAFKA-20434'], 'range', 2],
-    [['KAFKA-20434'], 'uniform', 1],
+    [[], 'range', 2],
+    [['KAFKA-20434'], 'range', 3],
+    [['KAFKA-20434'], 'uniform', 2],
   ])('with mends %j and the assignor %s gets epoch %i', (mends, serverAssignor, epoch) => {
     const coordinator = setUp({ mends })
     joined(coordinator, 'a', { instanceId: 'one' }).send({ memberEpoch: -2 })

@@ -16,13 +16,13 @@ describe('reconciliation', () => {
   test('two share three partitions: the first gives back before the second gets', () => {
     const coordinator = setUp()
     const a = joined(coordinator, 'a')
-    expect([a.epoch, a.partitions, state(coordinator)]).toEqual([1, [0, 1, 2], 'Stable'])
+    expect([a.epoch, a.partitions, state(coordinator)]).toEqual([2, [0, 1, 2], 'Stable'])
     const b = joined(coordinator, 'b')
-    // The group is in epoch 2, but `a` still owns all partitions.
-    expect([b.epoch, b.partitions, state(coordinator)]).toEqual([2, [], 'Reconciling'])
+    // The group is in epoch 3, but `a` still owns all partitions.
+    expect([b.epoch, b.partitions, state(coordinator)]).toEqual([3, [], 'Reconciling'])
     const before = a.owned
     a.beat()
-    expect([a.epoch, a.partitions]).toEqual([1, [0, 1]])
+    expect([a.epoch, a.partitions]).toEqual([2, [0, 1]])
     b.beat()
     expect(b.partitions).toEqual([])
     // `a` reports all three partitions again, and then that nothing has changed. Neither heartbeat confirms that it
@@ -31,13 +31,13 @@ describe('reconciliation', () => {
     a.beat()
     a.send({})
     b.beat()
-    expect([a.epoch, b.partitions]).toEqual([1, []])
+    expect([a.epoch, b.partitions]).toEqual([2, []])
     a.owned = [{ topicId: before[0]!.topicId, partitions: [0, 1] }]
     a.beat()
-    expect([a.epoch, a.partitions]).toEqual([2, [0, 1]])
+    expect([a.epoch, a.partitions]).toEqual([3, [0, 1]])
     b.beat()
-    expect([b.epoch, b.partitions, state(coordinator)]).toEqual([2, [2], 'Stable'])
-    expect(coordinator.env.observed('member-assigned').at(-1)).toMatchObject({ memberId: 'b', epoch: 2 })
+    expect([b.epoch, b.partitions, state(coordinator)]).toEqual([3, [2], 'Stable'])
+    expect(coordinator.env.observed('member-assigned').at(-1)).toMatchObject({ memberId: 'b', epoch: 3 })
   })
 
   test('a member that leaves, or whose session ends, leaves all to the other', () => {
@@ -50,7 +50,7 @@ describe('reconciliation', () => {
       coordinator.env.run(10_000)
       a.beat()
     }
-    expect([a.epoch, a.partitions, b.beat()]).toEqual([3, [0, 1, 2], 'UNKNOWN_MEMBER_ID'])
+    expect([a.epoch, a.partitions, b.beat()]).toEqual([4, [0, 1, 2], 'UNKNOWN_MEMBER_ID'])
     expect(a.send({ memberEpoch: -1 })).toBe('NONE')
     expect(state(coordinator)).toBe('Empty')
   })
@@ -75,7 +75,7 @@ describe('reconciliation', () => {
     const coordinator = setUp({ server: { groupConsumerAssignmentIntervalMs: 1_000 } })
     const a = joined(coordinator, 'a')
     const b = joined(coordinator, 'b')
-    expect([a.beat(), a.partitions, b.epoch, state(coordinator)]).toEqual(['NONE', [0, 1, 2], 1, 'Assigning'])
+    expect([a.beat(), a.partitions, b.epoch, state(coordinator)]).toEqual(['NONE', [0, 1, 2], 2, 'Assigning'])
     coordinator.env.run(1_000)
     a.beat()
     expect(a.partitions).toEqual([0, 1])
@@ -89,16 +89,16 @@ describe('a member epoch', () => {
     expect(a.send({ memberEpoch: 9 })).toBe('FENCED_MEMBER_EPOCH')
     // The response to the join was lost, so the member sends the same request again.
     expect(a.join()).toBe('NONE')
-    expect([a.epoch, a.partitions]).toEqual([1, [0, 1, 2]])
+    expect([a.epoch, a.partitions]).toEqual([2, [0, 1, 2]])
     a.send({ subscribedTopicNames: ['orders', 'none'] })
-    expect(a.epoch).toBe(2)
-    expect(a.send({ memberEpoch: 1, topicPartitions: [{ topicId: a.owned[0]!.topicId, partitions: [0] }] })).toBe(
+    expect(a.epoch).toBe(3)
+    expect(a.send({ memberEpoch: 2, topicPartitions: [{ topicId: a.owned[0]!.topicId, partitions: [0] }] })).toBe(
       'NONE',
     )
-    expect(a.send({ memberEpoch: 1, topicPartitions: [{ topicId: a.owned[0]!.topicId, partitions: [7] }] })).toBe(
+    expect(a.send({ memberEpoch: 2, topicPartitions: [{ topicId: a.owned[0]!.topicId, partitions: [7] }] })).toBe(
       'FENCED_MEMBER_EPOCH',
     )
-    expect(a.send({ memberEpoch: 1 })).toBe('FENCED_MEMBER_EPOCH')
+    expect(a.send({ memberEpoch: 2 })).toBe('FENCED_MEMBER_EPOCH')
     expect(coordinator.marks('consumer-group-member-fenced')).toBe(3)
   })
 
@@ -108,7 +108,7 @@ describe('a member epoch', () => {
     const commit = (generationIdOrMemberEpoch: number, memberId = 'a') =>
       coordinator.commit(1, { memberId, generationIdOrMemberEpoch })
     a.send({ subscribedTopicNames: ['orders', 'none'] })
-    expect([commit(2), commit(1), commit(0), commit(3), commit(2, 'ghost'), commit(-1, '')]).toEqual([
+    expect([commit(3), commit(2), commit(1), commit(4), commit(3, 'ghost'), commit(-1, '')]).toEqual([
       'NONE',
       'NONE',
       'STALE_MEMBER_EPOCH',
@@ -117,15 +117,15 @@ describe('a member epoch', () => {
       'UNKNOWN_MEMBER_ID',
     ])
     expect([
-      coordinator.txnCommit(1, 7, { memberId: 'a', generationId: 2 }),
+      coordinator.txnCommit(1, 7, { memberId: 'a', generationId: 3 }),
       coordinator.txnCommit(1, 7, { memberId: 'a', generationId: 0 }),
     ]).toEqual(['NONE', 'ILLEGAL_GENERATION'])
     expect([
       coordinator.fetch(),
+      coordinator.fetch({ memberId: 'a', memberEpoch: 3 }),
       coordinator.fetch({ memberId: 'a', memberEpoch: 2 }),
-      coordinator.fetch({ memberId: 'a', memberEpoch: 1 }),
     ]).toEqual([1, 1, 'STALE_MEMBER_EPOCH'])
-    expect(coordinator.commit(1, { memberId: 'a', generationIdOrMemberEpoch: 2 }, 'orders', 8)).toBe(
+    expect(coordinator.commit(1, { memberId: 'a', generationIdOrMemberEpoch: 3 }, 'orders', 8)).toBe(
       'UNSUPPORTED_VERSION',
     )
   })
@@ -137,17 +137,17 @@ describe('metadata', () => {
     const a = joined(coordinator, 'a', { subscribedTopicNames: ['orders', 'later'] })
     coordinator.topic('orders', 5)
     a.beat()
-    expect([a.epoch, a.partitions]).toEqual([2, [0, 1, 2, 3, 4]])
+    expect([a.epoch, a.partitions]).toEqual([3, [0, 1, 2, 3, 4]])
     coordinator.topic('later', 2)
     a.beat()
-    expect([a.epoch, a.partitions.length]).toEqual([3, 7])
+    expect([a.epoch, a.partitions.length]).toEqual([4, 7])
     coordinator.deleteTopic('orders')
     a.beat()
     a.beat()
-    expect([a.epoch, a.partitions]).toEqual([4, [0, 1]])
+    expect([a.epoch, a.partitions]).toEqual([5, [0, 1]])
     coordinator.topic('unrelated', 1)
     a.beat()
-    expect(a.epoch).toBe(4)
+    expect(a.epoch).toBe(5)
   })
 
   test('patterns are resolved by the coordinator, and again when topics have come', () => {
@@ -160,7 +160,7 @@ describe('metadata', () => {
     expect(a.partitions.length).toBe(4)
     coordinator.env.run(10_000)
     a.beat()
-    expect([a.epoch, a.partitions.length]).toEqual([2, 6])
+    expect([a.epoch, a.partitions.length]).toEqual([3, 6])
     expect(a.send({ subscribedTopicRegex: 'pay.*', topicPartitions: a.owned })).toBe('NONE')
     coordinator.env.run(10_000)
     a.beat()
@@ -183,8 +183,8 @@ describe('a static member', () => {
     expect(new Member(coordinator, 'a2', { instanceId: 'one' }).join()).toBe('UNRELEASED_INSTANCE_ID')
     expect(a.send({ memberEpoch: -2 })).toBe('NONE')
     const back = joined(coordinator, 'a2', { instanceId: 'one' })
-    expect([back.epoch, back.partitions]).toEqual([2, had])
-    expect([a.send({ memberEpoch: 2 }), b.beat(), b.epoch]).toEqual(['FENCED_INSTANCE_ID', 'NONE', 2])
+    expect([back.epoch, back.partitions]).toEqual([3, had])
+    expect([a.send({ memberEpoch: 3 }), b.beat(), b.epoch]).toEqual(['FENCED_INSTANCE_ID', 'NONE', 3])
   })
 
   test('that stays away loses them when its session ends', () => {
@@ -205,7 +205,7 @@ describe('a failover', () => {
     const before = coordinator.state.describe()
     coordinator.failOver()
     expect(coordinator.state.describe()).toEqual(before)
-    expect([a.beat(), b.beat(), a.epoch, b.partitions]).toEqual(['NONE', 'NONE', 2, [2]])
+    expect([a.beat(), b.beat(), a.epoch, b.partitions]).toEqual(['NONE', 'NONE', 3, [2]])
     coordinator.env.run(46_000)
     expect(state(coordinator)).toBe('Empty')
   })
@@ -217,7 +217,7 @@ describe('a failover', () => {
     a.send({ subscribedTopicNames: ['orders', 'none'] })
     coordinator.logs.commitsAtOnce = true
     coordinator.failOver()
-    expect([a.send({ memberEpoch: 2 }), a.send({ memberEpoch: 1 })]).toEqual(['FENCED_MEMBER_EPOCH', 'NONE'])
+    expect([a.send({ memberEpoch: 3 }), a.send({ memberEpoch: 2 })]).toEqual(['FENCED_MEMBER_EPOCH', 'NONE'])
   })
 })
 

@@ -167,7 +167,7 @@ describe('TxnOffsetCommit', () => {
       subscribedTopicNames: ['orders'],
       topicPartitions: [],
     })
-    expect(settled(heartbeat).memberEpoch).toBe(1)
+    expect(settled(heartbeat).memberEpoch).toBe(2)
     expect(coordinator.txnCommit(5, 77, { groupId: 'new', memberId: 'm', generationId: 0 })).toBe('NONE')
     expect(coordinator.commit(5, { groupId: 'new', memberId: 'm', generationIdOrMemberEpoch: 0 })).toBe(
       'STALE_MEMBER_EPOCH',

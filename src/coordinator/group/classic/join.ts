@@ -129,7 +129,7 @@ function joinKnown(joining: Joining, group: ClassicGroup): ClassicDecision {
     return rejectJoin(response, ErrorCode.INCONSISTENT_GROUP_PROTOCOL, memberId)
   if (group.pendingJoin.has(memberId)) {
     // Only dynamic members must join again with a new id. Kafka throws IllegalStateException for a static member.
-    if (request.groupInstanceId !== null) return rejectJoin(response, ErrorCode.UNKNOWN_SERVER_ERROR, memberId)
+    if (request.groupInstanceId !== null) return rejectJoin(response, ErrorCode.UNKNOWN_SERVER_ERROR)
     return addMember(joining, group, memberId)
   }
   try {

@@ -28,13 +28,16 @@ export interface ResolvedRegex {
 
 export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable'
 
+/** Member epoch 0 means joining, so even a member that is assigned nothing needs a higher one. */
+const FIRST_EPOCH = 1
+
 export class ConsumerGroup {
   readonly kind = 'consumer'
   readonly groupId: string
-  groupEpoch = 0
+  groupEpoch = FIRST_EPOCH
   /** Hash of the subscribed topics' metadata at the group epoch (see TopicHashes). */
   metadataHash = 0
-  assignmentEpoch = 0
+  assignmentEpoch = FIRST_EPOCH
   assignmentTimestampMs = 0
   /** In order of joining. */
   readonly members = new Map<string, ConsumerMember>()

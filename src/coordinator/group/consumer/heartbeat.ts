@@ -46,7 +46,7 @@ import { observeAssignment, observeMember } from './observe-member.ts'
 import { isResolutionDue, resolveRegexes } from './regular-expressions.ts'
 import { cancelRevocation, removeMember, scheduleRevocation, scheduleSession } from './sessions.ts'
 import { changesAssignor, computeTarget } from './target-assignment.ts'
-import { isLeaving, validateHeartbeat, validateMemberEpoch } from './validate-heartbeat.ts'
+import { isLeaving, validateMemberEpoch } from './validate-heartbeat.ts'
 
 export type HeartbeatResponse = Partial<ConsumerGroupHeartbeatResponse>
 
@@ -55,14 +55,13 @@ const METADATA_REFRESH_INTERVAL_MS = 2_147_483_647
 
 /**
  * @throws ApiError GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, FENCED_INSTANCE_ID,
- * UNRELEASED_INSTANCE_ID, GROUP_MAX_SIZE_REACHED, INVALID_REQUEST, ...
+ * UNRELEASED_INSTANCE_ID, GROUP_MAX_SIZE_REACHED, INVALID_REGULAR_EXPRESSION
  */
 export function consumerGroupHeartbeat(
   scope: GroupScope,
   sender: Sender,
   request: ConsumerGroupHeartbeatRequest,
 ): Decision<HeartbeatResponse> {
-  validateHeartbeat(request, sender.apiVersion)
   if (isLeaving(request.memberEpoch)) return leave(scope, request)
   const records: CoordinatorRecord[] = []
   const isJoining = request.memberEpoch === 0
@@ -169,14 +168,16 @@ function memberFor(
     })
     return { member: holder }
   }
-  if (holder === undefined || holder.memberId === memberId)
-    return { member: holder ?? group.members.get(memberId) ?? newMember(memberId) }
-  // A static member can be replaced only after it has left temporarily.
-  if (holder.memberEpoch !== STATIC_LEAVE_EPOCH)
+  if (holder === undefined) return { member: group.members.get(memberId) ?? newMember(memberId) }
+  // A static member can be replaced only after it has left temporarily. Kafka refuses even the member itself, such as
+  // after a lost response. Unlike Kafka, this does so only with ServerConfig#exactResponses.
+  const mayRejoin = holder.memberId === memberId && scope.settings.exactResponses !== true
+  if (holder.memberEpoch !== STATIC_LEAVE_EPOCH && !mayRejoin)
     throw new ApiError(
       ErrorCode.UNRELEASED_INSTANCE_ID,
       `The instance id ${instanceId} is owned by member ${holder.memberId}.`,
     )
+  if (holder.memberId === memberId) return { member: holder }
   const member = { ...holder, memberId, memberEpoch: 0, previousMemberEpoch: 0 }
   records.push(
     ...memberTombstones(group.groupId, holder.memberId),
@@ -259,8 +260,6 @@ function nextGroupEpoch(
 function needsNewTarget(group: ConsumerGroup, member: ConsumerMember, wanted: ConsumerMember): boolean {
   const regex = wanted.subscribedTopicRegex
   return (
-    // The first member needs an epoch above 0, even if its pattern matches nothing.
-    group.groupEpoch === 0 ||
     !sameNames(wanted.subscribedTopicNames, member.subscribedTopicNames) ||
     (regex !== member.subscribedTopicRegex && (regex === '' || group.regexes.has(regex)))
   )

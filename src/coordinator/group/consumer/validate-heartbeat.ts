@@ -1,6 +1,6 @@
 /**
  * Validates a ConsumerGroupHeartbeat and its member epoch
- * (GroupMetadataManager#throwIfConsumerGroupHeartbeatRequestIsInvalid and others).
+ * (GroupCoordinatorService#throwIfConsumerGroupHeartbeatRequestIsInvalid and others).
  */
 import { ApiError } from '../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -13,29 +13,31 @@ import { ASSIGNORS } from './target-assignment.ts'
 /** Since this version members choose their own ids (KIP-1082). */
 const CLIENT_MEMBER_ID_VERSION = 1
 
-/** @throws ApiError INVALID_REQUEST, UNSUPPORTED_ASSIGNOR */
-export function validateHeartbeat(request: ConsumerGroupHeartbeatRequest, apiVersion: number): void {
-  const { memberEpoch, memberId, instanceId, rackId, serverAssignor } = request
-  const refuse = (message: string): never => {
-    throw new ApiError(ErrorCode.INVALID_REQUEST, message)
-  }
-  if (request.groupId === '') refuse("GroupId can't be empty.")
-  if (instanceId === '') refuse("InstanceId can't be empty.")
-  if (rackId === '') refuse("RackId can't be empty.")
-  if (memberId === '' && (memberEpoch !== 0 || apiVersion >= CLIENT_MEMBER_ID_VERSION))
-    refuse("MemberId can't be empty.")
-  if (memberEpoch < STATIC_LEAVE_EPOCH) refuse('MemberEpoch is invalid.')
-  if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) refuse("InstanceId can't be null.")
-  if (memberEpoch === 0) {
-    if (request.rebalanceTimeoutMs === -1) refuse('RebalanceTimeoutMs must be provided in first request.')
-    if (request.topicPartitions === null || request.topicPartitions.length > 0)
-      refuse('TopicPartitions must be empty when (re-)joining.')
-    const hasNames = request.subscribedTopicNames !== null && request.subscribedTopicNames.length > 0
-    if (!hasNames && (request.subscribedTopicRegex ?? '') === '')
-      refuse('Either SubscribedTopicNames or SubscribedTopicRegex must be set in first request.')
-  }
-  if (serverAssignor !== null && !ASSIGNORS.some(({ name }) => name === serverAssignor))
-    throw new ApiError(ErrorCode.UNSUPPORTED_ASSIGNOR, `ServerAssignor ${serverAssignor} is not supported.`)
+/** INVALID_REQUEST or UNSUPPORTED_ASSIGNOR, which any broker answers, whether it coordinates the group or not. */
+export function refusalOfHeartbeat(request: ConsumerGroupHeartbeatRequest, apiVersion: number): ApiError | undefined {
+  const problem = problemOf(request, apiVersion)
+  if (problem !== undefined) return new ApiError(ErrorCode.INVALID_REQUEST, problem)
+  const { serverAssignor } = request
+  if (serverAssignor === null || ASSIGNORS.some(({ name }) => name === serverAssignor)) return undefined
+  return new ApiError(ErrorCode.UNSUPPORTED_ASSIGNOR, `ServerAssignor ${serverAssignor} is not supported.`)
+}
+
+function problemOf(request: ConsumerGroupHeartbeatRequest, apiVersion: number): string | undefined {
+  const { memberEpoch, memberId, instanceId, rackId } = request
+  const needsMemberId = apiVersion >= CLIENT_MEMBER_ID_VERSION || memberEpoch > 0 || memberEpoch === LEAVE_EPOCH
+  if (needsMemberId && memberId === '') return "MemberId can't be empty."
+  if (request.groupId === '') return "GroupId can't be empty."
+  if (instanceId === '') return "InstanceId can't be empty."
+  if (rackId === '') return "RackId can't be empty."
+  if (memberEpoch < STATIC_LEAVE_EPOCH) return 'MemberEpoch is invalid.'
+  if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) return "InstanceId can't be null."
+  if (memberEpoch !== 0) return undefined
+  if (request.rebalanceTimeoutMs === -1) return 'RebalanceTimeoutMs must be provided in first request.'
+  if (request.topicPartitions === null || request.topicPartitions.length > 0)
+    return 'TopicPartitions must be empty when (re-)joining.'
+  if (request.subscribedTopicNames === null && request.subscribedTopicRegex === null)
+    return 'Either SubscribedTopicNames or SubscribedTopicRegex must be set in first request.'
+  return undefined
 }
 
 export function isLeaving(memberEpoch: number): boolean {
