@@ -58,6 +58,12 @@ const EXPLANATIONS: readonly Explanation[] = [
     when: ({ exchange, kafka }) => kafka === 'no answer' && JSON.stringify(exchange.request).includes('"records":null'),
     partsWays: true,
   },
+  {
+    reason: 'which member of a share group gets which partition depends on hashes of random topic ids',
+    api: /^ShareGroup(?:Heartbeat|Describe)$/,
+    path: /assignment\.topicPartitions\.partitions$/,
+    when: ({ kafka }) => typeof kafka === 'number',
+  },
   { reason: 'telemetry is not simulated', api: /Telemetry/, path: /./ },
 ]
 

@@ -3,6 +3,7 @@
  * ConsumerGroupHeartbeat of KIP-848, ShareGroupHeartbeat of KIP-932.
  */
 import type { Task } from '../../base/task.ts'
+import { validateShareHeartbeat } from '../../coordinator/group/share/heartbeat.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {
@@ -109,9 +110,9 @@ export function* handleConsumerGroupHeartbeat({ groups }: BrokerContext, request
 
 export function* handleShareGroupHeartbeat({ groups }: BrokerContext, request: RpcRequest): Task<void> {
   try {
-    request.respond(
-      yield* groups.shareGroupHeartbeat(senderOf(request), request.body as ShareGroupHeartbeatRequest).wait(),
-    )
+    const body = request.body as ShareGroupHeartbeatRequest
+    validateShareHeartbeat(body)
+    request.respond(yield* groups.shareGroupHeartbeat(senderOf(request), body).wait())
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     request.respond({ errorCode: error.code, errorMessage: error.message })

@@ -10,9 +10,9 @@ import type { ShareAcknowledgeRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { currentLeader, nodeEndpoints } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'
-import { acknowledgedIn, acknowledgeShares } from '../share/acknowledge-shares.ts'
+import { acknowledgeShares, partitionsIn } from '../share/acknowledge-shares.ts'
 import { endShareSession } from '../share/close-share-session.ts'
-import { FINAL_EPOCH, OPENING_EPOCH } from '../share/share-sessions.ts'
+import { FINAL_EPOCH, isValidMemberId, OPENING_EPOCH } from '../share/share-sessions.ts'
 import type { ShareSession } from '../share/share-sessions.ts'
 
 export function* handleShareAcknowledge(context: BrokerContext, request: RpcRequest): Task<void> {
@@ -20,7 +20,7 @@ export function* handleShareAcknowledge(context: BrokerContext, request: RpcRequ
   const { groupId, memberId, shareSessionEpoch } = body
   let session: ShareSession
   try {
-    if (groupId === null || memberId === null) throw new ApiError(ErrorCode.INVALID_REQUEST)
+    if (groupId === null || !isValidMemberId(memberId)) throw new ApiError(ErrorCode.INVALID_REQUEST)
     // This request cannot open a session: the records that it acknowledges were acquired in one.
     if (shareSessionEpoch === OPENING_EPOCH) throw new ApiError(ErrorCode.INVALID_SHARE_SESSION_EPOCH)
     session = context.shareSessions.next(groupId, memberId, shareSessionEpoch)
@@ -31,12 +31,14 @@ export function* handleShareAcknowledge(context: BrokerContext, request: RpcRequ
     return
   }
   yield* context.env.pause('share-acknowledge')
-  const acknowledged = acknowledgedIn(body)
+  const acknowledged = partitionsIn(body)
   const errorCodes = acknowledgeShares(context, session, acknowledged, body.isRenewAck)
   const leaders: number[] = []
   const topics = new Map<string, object[]>()
   for (const { topicId, partition } of acknowledged) {
-    const errorCode = yield* errorCodes.get(partitionName(topicId, partition))!.wait()
+    const result = errorCodes.get(partitionName(topicId, partition))
+    if (result === undefined) continue
+    const errorCode = yield* result.wait()
     const leader =
       errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? currentLeader(context.image, topicId, partition) : undefined
     if (leader !== undefined) leaders.push(leader.leaderId)

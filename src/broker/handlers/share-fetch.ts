@@ -15,12 +15,12 @@ import { currentLeader, nodeEndpoints } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { NO_RECORDS } from '../replication/partition-reads.ts'
 import { fetchThrottleTimeMs } from '../request-quotas.ts'
-import { acknowledgedIn, acknowledgeShares } from '../share/acknowledge-shares.ts'
+import { acknowledgeShares, partitionsIn } from '../share/acknowledge-shares.ts'
 import { endShareSession } from '../share/close-share-session.ts'
 import { acquireTargets, DelayedShareFetch } from '../share/share-fetch-read.ts'
 import type { ShareFetchParams, ShareFetchResult, ShareTarget } from '../share/share-fetch-read.ts'
 import { watchKey } from '../share/share-partitions.ts'
-import { FINAL_EPOCH, OPENING_EPOCH } from '../share/share-sessions.ts'
+import { FINAL_EPOCH, isValidMemberId, OPENING_EPOCH } from '../share/share-sessions.ts'
 import type { ShareSession } from '../share/share-sessions.ts'
 
 /** fetch.max.bytes of the broker */
@@ -34,10 +34,15 @@ export function* handleShareFetch(context: BrokerContext, request: RpcRequest): 
   const body = request.body as ShareFetchRequest
   const { env } = context
   const { groupId, memberId } = body
-  const acknowledged = acknowledgedIn(body)
+  const named = partitionsIn(body)
+  const acknowledged = named.some(({ batches }) => batches.length > 0) ? named : []
   let session: ShareSession
   try {
-    if (groupId === null || memberId === null || (body.shareSessionEpoch === OPENING_EPOCH && acknowledged.length > 0))
+    if (
+      groupId === null ||
+      !isValidMemberId(memberId) ||
+      (body.shareSessionEpoch === OPENING_EPOCH && acknowledged.length > 0)
+    )
       throw new ApiError(ErrorCode.INVALID_REQUEST)
     // A fetch that renews locks must not wait, or the locks could expire again before the response (KIP-1222).
     if (body.isRenewAck && [body.maxBytes, body.minBytes, body.maxRecords, body.maxWaitMs].some(limit => limit !== 0))
@@ -82,13 +87,44 @@ export function* handleShareFetch(context: BrokerContext, request: RpcRequest): 
   const errors = new Map<string, number>()
   for (const [name, errorCode] of acknowledgements) errors.set(name, yield* errorCode.wait())
   if (isFinal) yield* endShareSession(context, session)
-  respondWith(context, request, targets, results, errors)
+  const reported = toReport(session, targets, results, body.shareSessionEpoch === OPENING_EPOCH)
+  // Kafka fails when it counts the bytes of a topic without a name, after it has acknowledged and acquired records.
+  if (reported.some(({ errorCode }) => errorCode === ErrorCode.UNKNOWN_TOPIC_ID))
+    request.respond({ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, responses: [] })
+  else respondWith(context, request, reported, errors)
+}
+
+interface Reported extends ShareFetchResult {
+  readonly topicId: string
+  readonly partition: number
+}
+
+/** Leaves out partitions that have nothing new for the session (CachedSharePartition#maybeUpdateResponseData). */
+function toReport(
+  { partitions }: ShareSession,
+  targets: readonly ShareTarget[],
+  results: readonly ShareFetchResult[],
+  isOpening: boolean,
+): Reported[] {
+  return targets.flatMap(({ topicId, partition, share }, index) => {
+    const result = results[index]!
+    const hasError = result.errorCode !== ErrorCode.NONE
+    const hasNews = hasError || result.acquired.length > 0
+    // A share-partition that is loading or full was not read.
+    if (!hasNews && typeof share !== 'number' && !share.hasRoom) return []
+    const cached = partitions.get(partitionName(topicId, partition))
+    if (!hasNews && cached?.mustReport !== true) return []
+    if (cached !== undefined) cached.mustReport = hasError && !isOpening
+    return [{ topicId, partition, ...result }]
+  })
 }
 
 function updateSession({ partitions }: ShareSession, { topics, forgottenTopicsData }: ShareFetchRequest): void {
   for (const { topicId, partitions: requested } of topics)
-    for (const { partitionIndex } of requested)
-      partitions.set(partitionName(topicId, partitionIndex), { topicId, partition: partitionIndex })
+    for (const { partitionIndex: partition } of requested) {
+      const name = partitionName(topicId, partition)
+      if (!partitions.has(name)) partitions.set(name, { topicId, partition, mustReport: true })
+    }
   // Last, because a request may name a partition for its final acknowledgements and also forget it.
   for (const { topicId, partitions: indexes } of forgottenTopicsData)
     for (const partition of indexes) partitions.delete(partitionName(topicId, partition))
@@ -162,12 +198,11 @@ function* acquired(
 function respondWith(
   context: BrokerContext,
   request: RpcRequest,
-  targets: readonly ShareTarget[],
-  results: readonly ShareFetchResult[],
+  reported: readonly Reported[],
   acknowledgeErrors: ReadonlyMap<string, number>,
 ): void {
   const { apiKey, apiVersion } = request
-  const body = bodyOf(context, request, targets, results, acknowledgeErrors)
+  const body = bodyOf(context, request, reported, acknowledgeErrors)
   const throttleTimeMs = context.fetchQuotas.isEnabled
     ? fetchThrottleTimeMs(context, request, frameSize({ apiKey, apiVersion, isResponse: true, clientId: null, body }))
     : 0
@@ -175,13 +210,7 @@ function respondWith(
   else
     request.respond(
       {
-        ...bodyOf(
-          context,
-          request,
-          targets,
-          targets.map(() => NOTHING),
-          acknowledgeErrors,
-        ),
+        ...bodyOf(context, request, [], acknowledgeErrors),
         throttleTimeMs,
       },
       throttleTimeMs,
@@ -191,8 +220,7 @@ function respondWith(
 function bodyOf(
   context: BrokerContext,
   request: RpcRequest,
-  targets: readonly ShareTarget[],
-  results: readonly ShareFetchResult[],
+  reported: readonly Reported[],
   acknowledgeErrors: ReadonlyMap<string, number>,
 ): object {
   const topics = new Map<string, object[]>()
@@ -205,11 +233,8 @@ function bodyOf(
   ): void => {
     const name = partitionName(topicId, partition)
     const acknowledgeErrorCode = unreported.get(name) ?? ErrorCode.NONE
-    const isIncluded = unreported.delete(name) || errorCode !== ErrorCode.NONE || ranges.length > 0
-    if (!isIncluded) return
-    const isElsewhere = [errorCode, acknowledgeErrorCode].some(
-      code => code === ErrorCode.NOT_LEADER_OR_FOLLOWER || code === ErrorCode.FENCED_LEADER_EPOCH,
-    )
+    unreported.delete(name)
+    const isElsewhere = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.FENCED_LEADER_EPOCH
     const leader = isElsewhere ? currentLeader(context.image, topicId, partition) : undefined
     if (leader !== undefined) leaders.push(leader.leaderId)
     const response = {
@@ -224,9 +249,9 @@ function bodyOf(
     if (partitions === undefined) topics.set(topicId, [response])
     else partitions.push(response)
   }
-  targets.forEach(({ topicId, partition }, index) => addResponse(topicId, partition, results[index]!))
-  // Partitions that were acknowledged but are no longer in the session.
-  for (const { topicId, partition } of acknowledgedIn(request.body as ShareFetchRequest))
+  for (const one of reported) addResponse(one.topicId, one.partition, one)
+  // Partitions that were acknowledged but have nothing else to report.
+  for (const { topicId, partition } of partitionsIn(request.body as ShareFetchRequest))
     if (unreported.has(partitionName(topicId, partition))) addResponse(topicId, partition, NOTHING)
   return {
     errorCode: ErrorCode.NONE,

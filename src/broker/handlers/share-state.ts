@@ -47,9 +47,10 @@ export function* handleDeleteShareGroupState({ shareCoordinator }: BrokerContext
 }
 
 export function handleReadShareGroupStateSummary({ shareCoordinator }: BrokerContext, request: RpcRequest): void {
-  const { groupId, topics } = request.body as ReadShareGroupStateSummaryRequest
+  const body = request.body as ReadShareGroupStateSummaryRequest
+  const { groupId } = body
   request.respond({
-    results: topics.map(({ topicId, partitions }) => ({
+    results: topicsToServe(body).map(({ topicId, partitions }) => ({
       topicId,
       partitions: partitions.map(({ partition }) => {
         try {
@@ -68,17 +69,23 @@ export function handleReadShareGroupStateSummary({ shareCoordinator }: BrokerCon
   })
 }
 
+/** A request without a group id, or with a topic that has no partitions, gets neither results nor an error. */
+function topicsToServe<P>({ groupId, topics }: Topics<P>): Topics<P>['topics'] {
+  return groupId === '' || topics.some(({ partitions }) => partitions.length === 0) ? [] : topics
+}
+
 /**
  * Starts one operation for each share-partition, then waits for all results. `describe`: the fields of a successful
  * result beside its error code.
  */
 function* respondToEach<P extends { readonly partition: number }, T>(
   request: RpcRequest,
-  { groupId, topics }: Topics<P>,
+  body: Topics<P>,
   start: (id: SharePartitionId, operation: P) => Future<T>,
   describe: (value: T) => object = () => ({}),
 ): Task<void> {
-  const operations = topics.map(({ topicId, partitions }) => ({
+  const { groupId } = body
+  const operations = topicsToServe(body).map(({ topicId, partitions }) => ({
     topicId,
     started: partitions.map(one => ({
       partition: one.partition,

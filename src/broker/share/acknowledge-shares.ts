@@ -4,7 +4,7 @@ import { Future } from '../../base/task.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { BrokerContext } from '../broker-context.ts'
-import { AcknowledgeType, type AcknowledgementBatch } from './acknowledgements.ts'
+import { AcknowledgeType, areWellFormed, type AcknowledgementBatch } from './acknowledgements.ts'
 import type { ShareSession } from './share-sessions.ts'
 
 export interface PartitionToAcknowledge {
@@ -23,34 +23,47 @@ interface Topics {
   }[]
 }
 
-/** Partitions with something to acknowledge. */
-export function acknowledgedIn({ topics }: Topics): PartitionToAcknowledge[] {
+/** All partitions of the request, also those without acknowledgements. */
+export function partitionsIn({ topics }: Topics): PartitionToAcknowledge[] {
   return topics.flatMap(({ topicId, partitions }) =>
-    partitions
-      .filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
-      .map(({ partitionIndex, acknowledgementBatches }) => ({
-        topicId,
-        partition: partitionIndex,
-        batches: acknowledgementBatches,
-      })),
+    partitions.map(({ partitionIndex, acknowledgementBatches }) => ({
+      topicId,
+      partition: partitionIndex,
+      batches: acknowledgementBatches,
+    })),
   )
 }
 
-/** Returns the error code of each partition, by its name with the topic id. */
+/**
+ * Returns error codes by the name of the partition with the topic id. A valid partition without acknowledgements has a
+ * result only if the acknowledgements of another partition are valid (KafkaApis#handleAcknowledgements).
+ */
 export function acknowledgeShares(
-  { sharePartitions }: Pick<BrokerContext, 'sharePartitions'>,
+  { image, sharePartitions }: Pick<BrokerContext, 'image' | 'sharePartitions'>,
   { groupId, memberId }: ShareSession,
   partitions: readonly PartitionToAcknowledge[],
   isRenewAck: boolean,
 ): Map<string, Future<number>> {
   const errorCodes = new Map<string, Future<number>>()
-  for (const { topicId, partition, batches } of partitions) {
+  // A request must announce that it renews locks (KIP-1222).
+  const highestType = isRenewAck ? AcknowledgeType.RENEW : AcknowledgeType.REJECT
+  const refusalOf = ({ topicId, partition, batches }: PartitionToAcknowledge): number => {
+    const topic = image.topics.get(topicId)
+    if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID
+    if (!areWellFormed(batches, highestType)) return ErrorCode.INVALID_REQUEST
+    return topic.partitions.has(partition) ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  }
+  const isAnyValid = partitions.some(one => one.batches.length > 0 && refusalOf(one) === ErrorCode.NONE)
+  for (const one of partitions) {
+    const { topicId, partition, batches } = one
+    const refusal = refusalOf(one)
+    if (refusal === ErrorCode.NONE && !isAnyValid) continue
     let errorCode: Future<number>
     try {
-      // A request must announce that it renews locks (KIP-1222).
-      if (!isRenewAck && batches.some(({ acknowledgeTypes }) => acknowledgeTypes.includes(AcknowledgeType.RENEW)))
-        throw new ApiError(ErrorCode.INVALID_REQUEST)
-      errorCode = sharePartitions.find(groupId, topicId, partition).acknowledge(memberId, batches)
+      errorCode =
+        refusal !== ErrorCode.NONE || batches.length === 0
+          ? Future.completed(refusal)
+          : sharePartitions.find(groupId, topicId, partition).acknowledge(memberId, batches)
     } catch (error) {
       if (!(error instanceof ApiError)) throw error
       errorCode = Future.completed(error.code)

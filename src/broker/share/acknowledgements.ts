@@ -18,19 +18,23 @@ export interface Decision {
   readonly type: number
 }
 
-/**
- * Expands the batches to single offsets. Offsets below `startOffset` are dropped, because their state is final. Returns
- * undefined if the batches are malformed, out of order or overlap.
- */
-export function decisionsOf(batches: readonly AcknowledgementBatch[], startOffset: number): Decision[] | undefined {
-  const decisions: Decision[] = []
+/** False if the batches are malformed, out of order or overlap. */
+export function areWellFormed(batches: readonly AcknowledgementBatch[], highestType: number): boolean {
   let next = -1
   for (const { firstOffset, lastOffset, acknowledgeTypes } of batches) {
     const count = lastOffset - firstOffset + 1
     if (count < 1 || firstOffset < next || (acknowledgeTypes.length !== 1 && acknowledgeTypes.length !== count))
-      return undefined
-    if (acknowledgeTypes.some(type => type < AcknowledgeType.GAP || type > AcknowledgeType.RENEW)) return undefined
+      return false
+    if (acknowledgeTypes.some(type => type < AcknowledgeType.GAP || type > highestType)) return false
     next = lastOffset + 1
+  }
+  return true
+}
+
+/** Expands the batches to single offsets. Offsets below `startOffset` are dropped, because their state is final. */
+export function decisionsOf(batches: readonly AcknowledgementBatch[], startOffset: number): Decision[] {
+  const decisions: Decision[] = []
+  for (const { firstOffset, lastOffset, acknowledgeTypes } of batches) {
     for (let offset = Math.max(firstOffset, startOffset); offset <= lastOffset; offset++)
       decisions.push({ offset, type: acknowledgeTypes[acknowledgeTypes.length === 1 ? 0 : offset - firstOffset]! })
   }

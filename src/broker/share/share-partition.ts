@@ -141,8 +141,13 @@ export class SharePartition {
 
   /** True unless the limit of records in flight is reached. Released records are in flight already. */
   canAcquire(): boolean {
+    if (this.isActive) this.followLogStart()
+    return this.hasRoom
+  }
+
+  /** Like `canAcquire`, but does not follow the log start offset first. */
+  get hasRoom(): boolean {
     if (!this.isActive) return false
-    this.followLogStart()
     const { nextFetchOffset, nextOffset, inFlight } = this.window
     return nextFetchOffset < nextOffset || inFlight < this.host.settings.groupSharePartitionMaxRecordLocks
   }
@@ -235,10 +240,11 @@ export class SharePartition {
 
   /** Rejects all acknowledgements if one is invalid. Renewals take effect at once, other decisions when persisted. */
   acknowledge(memberId: string, batches: readonly AcknowledgementBatch[]): Future<number> {
-    const decisions = decisionsOf(batches, this.window.startOffset)
-    if (decisions === undefined) return Future.completed(ErrorCode.INVALID_REQUEST)
+    const { startOffset, nextOffset } = this.window
+    if (batches.some(({ lastOffset }) => lastOffset >= nextOffset))
+      return Future.completed(nextOffset === startOffset ? ErrorCode.INVALID_RECORD_STATE : ErrorCode.INVALID_REQUEST)
+    const decisions = decisionsOf(batches, startOffset)
     for (const { offset } of decisions) {
-      if (offset >= this.window.nextOffset) return Future.completed(ErrorCode.INVALID_REQUEST)
       if (this.window.lockOf(offset)?.memberId !== memberId) {
         this.host.env.observe({ kind: 'mark', name: 'share-acknowledgement-refused' })
         return Future.completed(ErrorCode.INVALID_RECORD_STATE)

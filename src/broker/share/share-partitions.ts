@@ -81,10 +81,10 @@ export class SharePartitions {
    * Returns an active share-partition. @throws ApiError if there is none: then no member holds records here
    */
   find(groupId: string, topicId: string, partition: number): SharePartition {
-    // As in `open`: throws unless this broker is the leader.
-    requireLog(this.replicas.require(topicId, partition), -1, true)
     const existing = this.shares.get(sharePartitionKey({ groupId, topicId, partition }))
     if (existing === undefined) throw new ApiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    // As in `open`: throws unless this broker is the leader.
+    requireLog(this.replicas.require(topicId, partition), -1, true)
     if (!existing.isActive) throw new ApiError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     return existing
   }

@@ -17,6 +17,8 @@ export const FINAL_EPOCH = -1
 export interface SessionPartition {
   readonly topicId: string
   readonly partition: number
+  /** The next response names the partition even without records: it is new in the session, or had an error. */
+  mustReport: boolean
 }
 
 export interface ShareSession {
@@ -80,6 +82,11 @@ export class ShareSessions {
     if (session === undefined) throw new ApiError(ErrorCode.SHARE_SESSION_NOT_FOUND)
     return session
   }
+}
+
+/** Kafka allows the length of a UUID in its usual form. */
+export function isValidMemberId(memberId: string | null): memberId is string {
+  return memberId !== null && memberId !== '' && memberId.length <= 36
 }
 
 function keyOf(groupId: string, memberId: string): string {

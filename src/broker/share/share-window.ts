@@ -300,7 +300,13 @@ export class ShareWindow {
     record.deliveryCount++
     record.lock = acquisition.lock
     acquisition.left--
-    append(acquisition.ranges, offset, record.deliveryCount)
+    const { ranges } = acquisition
+    const { deliveryCount, batch } = record
+    const last = ranges.at(-1)
+    // A range never spans two in-flight batches.
+    if (last?.lastOffset === offset - 1 && last.deliveryCount === deliveryCount && this.at(offset - 1).batch === batch)
+      ranges[ranges.length - 1] = { ...last, lastOffset: offset }
+    else ranges.push({ firstOffset: offset, lastOffset: offset, deliveryCount })
   }
 
   private find(offset: number): InFlightRecord | undefined {
@@ -338,11 +344,4 @@ function available(): InFlightRecord {
 
 function isAvailable({ state, isPending }: InFlightRecord): boolean {
   return state === DeliveryState.AVAILABLE && !isPending
-}
-
-function append(ranges: AcquiredRange[], offset: number, deliveryCount: number): void {
-  const last = ranges.at(-1)
-  if (last !== undefined && last.lastOffset + 1 === offset && last.deliveryCount === deliveryCount)
-    ranges[ranges.length - 1] = { ...last, lastOffset: offset }
-  else ranges.push({ firstOffset: offset, lastOffset: offset, deliveryCount })
 }

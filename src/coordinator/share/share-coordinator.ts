@@ -7,7 +7,7 @@
  * (share.coordinator.state.topic.prune.interval.ms).
  */
 import { partitionForId } from '../../base/java-hash.ts'
-import { Future } from '../../base/task.ts'
+import type { Future } from '../../base/task.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
 import { shareSettings } from '../../config/share.ts'
 import type { MetadataDelta } from '../../controller/metadata-delta.ts'
@@ -32,6 +32,10 @@ import type { Decided, ReadState, ShareContext, StateToWrite } from './share-ope
 import { sharePartitionKey } from './share-partition-key.ts'
 import type { SharePartitionId } from './share-partition-key.ts'
 import { ShareState } from './share-state.ts'
+
+function requireValidIndex({ partition }: SharePartitionId): void {
+  if (partition < 0) throw new ApiError(ErrorCode.INVALID_REQUEST, 'A partition index must not be negative.')
+}
 
 export class ShareCoordinator implements ElectedCoordinator {
   readonly topic = SHARE_GROUP_TOPIC
@@ -111,7 +115,11 @@ export class ShareCoordinator implements ElectedCoordinator {
 
   /** @throws ApiError */
   summary(id: SharePartitionId): ReturnType<typeof summarize> {
-    return this.runtime.read(this.partitionFor(id), shard => summarize(shard.committed(), id))
+    return this.runtime.read(this.partitionFor(id), shard => {
+      requireValidIndex(id)
+      this.requirePartition(id)
+      return summarize(shard.committed(), id)
+    })
   }
 
   private partitionFor(id: SharePartitionId): number {
@@ -119,13 +127,20 @@ export class ShareCoordinator implements ElectedCoordinator {
   }
 
   private write<T>(id: SharePartitionId, name: string, decide: (context: ShareContext) => Decided<T>): Future<T> {
-    // The state of a deleted topic can only be deleted.
-    if (this.image.topics.get(id.topicId)?.partitions.has(id.partition) !== true && name !== 'share-delete') {
-      const refused = new Future<T>()
-      refused.fail(new ApiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
-      return refused
-    }
-    return this.runtime.write(this.partitionFor(id), name, shard => decide(this.context(shard)))
+    return this.runtime.write(this.partitionFor(id), name, shard => {
+      requireValidIndex(id)
+      // Missing states and old epochs are reported before unknown partitions.
+      const decided = decide(this.context(shard))
+      // Kafka drops the states of a topic when it is deleted. Here they stay until a request deletes them.
+      const isLeftOver = name === 'share-delete' && decided.records.length > 0
+      if (!isLeftOver) this.requirePartition(id)
+      return decided
+    })
+  }
+
+  private requirePartition({ topicId, partition }: SharePartitionId): void {
+    if (this.image.topics.get(topicId)?.partitions.has(partition) !== true)
+      throw new ApiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   }
 
   private context(shard: Shard<ShareState>): ShareContext {

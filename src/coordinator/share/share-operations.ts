@@ -59,12 +59,12 @@ export function initializeState(
   startOffset: number,
 ): Decided<undefined> {
   const current = state.partitions.get(sharePartitionKey(id))
-  if (current !== undefined && stateEpoch !== -1 && stateEpoch < current.stateEpoch)
+  if (current !== undefined && stateEpoch !== -1 && stateEpoch < current.highestStateEpoch)
     throw new ApiError(ErrorCode.FENCED_STATE_EPOCH)
   const next = {
     snapshotEpoch: nextSnapshot(current),
     stateEpoch,
-    leaderEpoch: current?.leaderEpoch ?? -1,
+    leaderEpoch: -1,
     startOffset,
     // With a start offset, the lag is known from now on.
     deliveryCompleteCount: startOffset === -1 ? -1 : 0,
@@ -90,10 +90,10 @@ export function isLateInitialization(
 /** @throws ApiError FENCED_LEADER_EPOCH, INVALID_REQUEST */
 export function readState({ state }: ShareContext, id: SharePartitionId, leaderEpoch: number): Decided<ReadState> {
   const current = initialized(state, id)
-  if (leaderEpoch !== -1 && leaderEpoch < current.leaderEpoch) throw new ApiError(ErrorCode.FENCED_LEADER_EPOCH)
+  if (leaderEpoch !== -1 && leaderEpoch < current.highestLeaderEpoch) throw new ApiError(ErrorCode.FENCED_LEADER_EPOCH)
   const { snapshotEpoch, stateEpoch, startOffset, deliveryCompleteCount, batches } = current
   const records =
-    leaderEpoch > current.leaderEpoch
+    leaderEpoch > current.highestLeaderEpoch
       ? [updateRecord(id, { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, batches: [] })]
       : []
   return { records, response: { stateEpoch, startOffset, batches } }
@@ -106,9 +106,10 @@ export function writeState(
   write: StateToWrite,
 ): Decided<undefined> {
   const current = initialized(state, id)
-  if (write.leaderEpoch !== -1 && write.leaderEpoch < current.leaderEpoch)
+  if (write.leaderEpoch !== -1 && write.leaderEpoch < current.highestLeaderEpoch)
     throw new ApiError(ErrorCode.FENCED_LEADER_EPOCH)
-  if (write.stateEpoch !== -1 && write.stateEpoch < current.stateEpoch) throw new ApiError(ErrorCode.FENCED_STATE_EPOCH)
+  if (write.stateEpoch !== -1 && write.stateEpoch < current.highestStateEpoch)
+    throw new ApiError(ErrorCode.FENCED_STATE_EPOCH)
   const { startOffset, deliveryCompleteCount } = write
   // Only a read raises the leader epoch, and only an initialization sets the state epoch (KAFKA-19456).
   const { leaderEpoch, stateEpoch } = current
@@ -151,7 +152,8 @@ export function summarize(
   id: SharePartitionId,
 ): Pick<SharePartitionState, 'stateEpoch' | 'startOffset' | 'leaderEpoch' | 'deliveryCompleteCount'> {
   const current = state.partitions.get(sharePartitionKey(id))
-  return current ?? { stateEpoch: 0, startOffset: -1, leaderEpoch: 0, deliveryCompleteCount: -1 }
+  if (current === undefined) return { stateEpoch: 0, startOffset: -1, leaderEpoch: 0, deliveryCompleteCount: -1 }
+  return { ...current, leaderEpoch: Math.max(0, current.leaderEpoch) }
 }
 
 function initialized(state: ShareState, id: SharePartitionId): SharePartitionState {

@@ -19,7 +19,11 @@ import type { StateBatch } from './state-batches.ts'
 export interface SharePartitionState {
   readonly snapshotEpoch: number
   readonly stateEpoch: number
+  /** -1 after an initialization. Unlike Kafka, which stores 0, so the first read in leader epoch 0 writes a record. */
   readonly leaderEpoch: number
+  /** The epochs that fence requests. An initialization does not lower them. */
+  readonly highestStateEpoch: number
+  readonly highestLeaderEpoch: number
   /** -1: not determined yet. */
   readonly startOffset: number
   /** Number of offsets with a completed delivery, from the start offset on (KIP-1226); -1: unknown. */
@@ -49,7 +53,8 @@ export class ShareState implements CoordinatorState {
     const key = sharePartitionKey(record.key)
     const before = this.line(key)
     if (record.value === null) this.partitions.delete(key)
-    else if (record.type === 'ShareSnapshot') this.partitions.set(key, fromSnapshot(record.value))
+    else if (record.type === 'ShareSnapshot')
+      this.partitions.set(key, fromSnapshot(record.value, this.partitions.get(key)))
     else this.update(key, record.value)
     this.sum = (this.sum - mixString(0, before) + mixString(0, this.line(key))) | 0
   }
@@ -72,6 +77,7 @@ export class ShareState implements CoordinatorState {
       ...current,
       startOffset,
       leaderEpoch: value.leaderEpoch === -1 ? current.leaderEpoch : Math.max(current.leaderEpoch, value.leaderEpoch),
+      highestLeaderEpoch: Math.max(current.highestLeaderEpoch, value.leaderEpoch),
       deliveryCompleteCount: value.deliveryCompleteCount,
       batches: combineBatches([...current.batches, ...value.stateBatches], startOffset),
       updates: current.updates + 1,
@@ -81,23 +87,28 @@ export class ShareState implements CoordinatorState {
   private line(key: string): string {
     const current = this.partitions.get(key)
     if (current === undefined) return ''
-    const { stateEpoch, leaderEpoch, startOffset, batches } = current
+    const { highestStateEpoch: stateEpoch, highestLeaderEpoch: leaderEpoch, startOffset, batches } = current
     return `${key} epochs ${stateEpoch} ${leaderEpoch} start ${startOffset} ${batches.map(batch => `${batch.firstOffset}-${batch.lastOffset}:${batch.deliveryState}x${batch.deliveryCount}`).join(' ')}`
   }
 }
 
-function fromSnapshot({
-  snapshotEpoch,
-  stateEpoch,
-  leaderEpoch,
-  startOffset,
-  deliveryCompleteCount,
-  stateBatches,
-}: CoordinatorRecordValue<'ShareSnapshot'>): SharePartitionState {
+function fromSnapshot(
+  {
+    snapshotEpoch,
+    stateEpoch,
+    leaderEpoch,
+    startOffset,
+    deliveryCompleteCount,
+    stateBatches,
+  }: CoordinatorRecordValue<'ShareSnapshot'>,
+  before: SharePartitionState | undefined,
+): SharePartitionState {
   return {
     snapshotEpoch,
     stateEpoch,
     leaderEpoch,
+    highestStateEpoch: Math.max(stateEpoch, before?.highestStateEpoch ?? -1),
+    highestLeaderEpoch: Math.max(leaderEpoch, before?.highestLeaderEpoch ?? -1),
     startOffset,
     deliveryCompleteCount,
     batches: combineBatches(stateBatches, startOffset),

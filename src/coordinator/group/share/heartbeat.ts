@@ -43,14 +43,13 @@ const METADATA_REFRESH_INTERVAL_MS = 300_000
 const NOTHING: Assignment = new Map()
 
 /**
- * @throws ApiError GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, GROUP_MAX_SIZE_REACHED, INVALID_REQUEST
+ * @throws ApiError GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, GROUP_MAX_SIZE_REACHED
  */
 export function shareGroupHeartbeat(
   scope: GroupScope,
   sender: Sender,
   request: ShareGroupHeartbeatRequest,
 ): ShareHeartbeat {
-  validate(request)
   const { groupId, memberId, memberEpoch } = request
   if (memberEpoch === LEAVE_EPOCH) return leave(scope, groupId, memberId, memberEpoch)
   const isJoining = memberEpoch === 0
@@ -94,13 +93,20 @@ export function shareGroupHeartbeat(
   return { records, response, toInitialize, onAppended: () => observe(scope, groupId) }
 }
 
-function validate({ groupId, memberId, memberEpoch, rackId, subscribedTopicNames }: ShareGroupHeartbeatRequest): void {
+/** @throws ApiError INVALID_REQUEST */
+export function validateShareHeartbeat({
+  groupId,
+  memberId,
+  memberEpoch,
+  rackId,
+  subscribedTopicNames,
+}: ShareGroupHeartbeatRequest): void {
   const refuse = (message: string): never => {
     throw new ApiError(ErrorCode.INVALID_REQUEST, message)
   }
-  if (groupId === '') refuse("GroupId can't be empty.")
-  if (memberId === '') refuse("MemberId can't be empty.")
-  if (rackId === '') refuse("RackId can't be empty.")
+  if (groupId.trim() === '') refuse("GroupId can't be empty.")
+  if (memberId.trim() === '') refuse("MemberId can't be empty.")
+  if (rackId?.trim() === '') refuse("RackId can't be empty.")
   if (memberEpoch < LEAVE_EPOCH) refuse('MemberEpoch is invalid.')
   if (memberEpoch === 0 && (subscribedTopicNames === null || subscribedTopicNames.length === 0))
     refuse('SubscribedTopicNames must be set in first request.')
@@ -200,7 +206,8 @@ function nextGroupEpoch(
   records: CoordinatorRecord[],
 ): number {
   const nowMs = scope.nowMs()
-  const hasChanged = !sameNames(wanted.subscribedTopicNames, member.subscribedTopicNames)
+  const hasChanged =
+    !sameNames(wanted.subscribedTopicNames, member.subscribedTopicNames) || hasUnassignedPartitions(scope, group)
   if (!hasChanged && !scope.refreshes.isDue(group.groupId, group.groupEpoch, nowMs)) return group.groupEpoch
   const hash = scope.topicHashes.of(new Set(members.flatMap(({ subscribedTopicNames }) => subscribedTopicNames)))
   const isBump = hasChanged || hash !== group.metadataHash
@@ -208,6 +215,15 @@ function nextGroupEpoch(
   if (isBump) records.push(groupEpochRecord(group.groupId, groupEpoch, hash))
   scope.refreshes.done(group.groupId, groupEpoch, nowMs + METADATA_REFRESH_INTERVAL_MS)
   return groupEpoch
+}
+
+/** True if the target assignment is of the current epoch, but lacks initialized partitions of a subscribed topic. */
+function hasUnassignedPartitions({ image }: GroupScope, group: ShareGroup): boolean {
+  if (group.assignmentEpoch < group.groupEpoch) return false
+  const assigned = assignmentOf([...group.targets.values()].flatMap(target => topicPartitionsOf(target)))
+  return subscribedTopicImages(image, group.subscribedTopics()).some(({ id }) =>
+    group.initialized.get(id)?.some(partition => assigned.get(id)?.includes(partition) !== true),
+  )
 }
 
 function nextTarget(
@@ -297,12 +313,8 @@ export function sharesInitialized(scope: GroupScope, groupId: string, done: Assi
       partitions: partitions.filter(partition => !(initialized.get(topicId)?.includes(partition) ?? false)),
     })),
   )
-  const isNew = !sameAssignment(initialized, group.initialized)
-  if (!isNew && sameAssignment(initializing, group.initializing)) return []
-  return [
-    partitionsRecord(scope.image, groupId, { initializing, initialized, deleting: group.deleting }),
-    ...(isNew ? [groupEpochRecord(groupId, group.groupEpoch + 1, group.metadataHash)] : []),
-  ]
+  if (sameAssignment(initialized, group.initialized) && sameAssignment(initializing, group.initializing)) return []
+  return [partitionsRecord(scope.image, groupId, { initializing, initialized, deleting: group.deleting })]
 }
 
 function observe({ shard: { env, partition, coordinatorEpoch }, state }: GroupScope, groupId: string): void {

@@ -1,8 +1,8 @@
 /**
  * The state of a share group, built from its records (KIP-932; Kafka: ShareGroup, ShareGroupMember).
  *
- *   group epoch       increases when a member joins, leaves or changes its subscription, and when the metadata of a
- *                     subscribed topic or the set of initialized partitions changes
+ *   group epoch       increases when a member joins, leaves or changes its subscription, when the metadata of a
+ *                     subscribed topic changes, and when a heartbeat finds initialized partitions unassigned
  *   assignment epoch  group epoch that the target assignment was computed for
  *   member epoch      assignment epoch that the member has received. No revocation is needed first, because several
  *                     members may read the same partition.
@@ -45,9 +45,9 @@ export function newShareMember(memberId: string): ShareMember {
 export class ShareGroup {
   readonly kind = 'share'
   readonly groupId: string
-  groupEpoch = 0
+  groupEpoch = 1
   metadataHash = 0
-  assignmentEpoch = 0
+  assignmentEpoch = 1
   /** In order of joining. */
   readonly members = new Map<string, ShareMember>()
   /** Target assignment by member id. */
