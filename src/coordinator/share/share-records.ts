@@ -5,7 +5,7 @@ import type { SharePartitionId } from './share-partition-key.ts'
 import type { SharePartitionState } from './share-state.ts'
 import type { StateBatch } from './state-batches.ts'
 
-export type Snapshot = Omit<SharePartitionState, 'updates'>
+export type Snapshot = Omit<SharePartitionState, 'updates' | 'highestStateEpoch' | 'highestLeaderEpoch'>
 
 export function snapshotRecord(
   { groupId, topicId, partition }: SharePartitionId,

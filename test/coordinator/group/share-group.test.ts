@@ -46,21 +46,21 @@ function build(initialize: () => Future<number> = () => Future.completed(ErrorCo
 
 it('assigns what is initialized, and lets several members read one partition', () => {
   const { topicId, beat, join } = build()
-  expect(join()).toMatchObject({ memberEpoch: 1, assignment: { topicPartitions: [] } })
-  expect(beat({ memberEpoch: 1 })).toMatchObject({
-    memberEpoch: 2,
+  expect(join()).toMatchObject({ memberEpoch: 2, assignment: { topicPartitions: [] } })
+  expect(beat({ memberEpoch: 2 })).toMatchObject({
+    memberEpoch: 3,
     assignment: { topicPartitions: [{ topicId, partitions: [0, 1] }] },
   })
-  expect(join('b')).toMatchObject({ memberEpoch: 3, assignment: { topicPartitions: [{ topicId, partitions: [1] }] } })
-  expect(join('c')).toMatchObject({ memberEpoch: 4, assignment: { topicPartitions: [{ topicId, partitions: [0] }] } })
+  expect(join('b')).toMatchObject({ memberEpoch: 4, assignment: { topicPartitions: [{ topicId, partitions: [1] }] } })
+  expect(join('c')).toMatchObject({ memberEpoch: 5, assignment: { topicPartitions: [{ topicId, partitions: [0] }] } })
   // The last response may have been lost, so the previous member epoch is still accepted; all other epochs are fenced.
-  expect(beat({ memberEpoch: 2 })).toMatchObject({
-    memberEpoch: 4,
+  expect(beat({ memberEpoch: 3 })).toMatchObject({
+    memberEpoch: 5,
     assignment: { topicPartitions: [{ topicId, partitions: [0] }] },
   })
-  expect(beat({ memberEpoch: 2 })).toMatchObject({ memberEpoch: 4 })
-  expect(beat({ memberEpoch: 1 })).toBe('FENCED_MEMBER_EPOCH')
-  expect(beat({ memberId: 'x', memberEpoch: 3 })).toBe('UNKNOWN_MEMBER_ID')
+  expect(beat({ memberEpoch: 3 })).toMatchObject({ memberEpoch: 5 })
+  expect(beat({ memberEpoch: 2 })).toBe('FENCED_MEMBER_EPOCH')
+  expect(beat({ memberId: 'x', memberEpoch: 4 })).toBe('UNKNOWN_MEMBER_ID')
 })
 
 it('asks again for what could not be initialized', () => {
@@ -72,9 +72,9 @@ it('asks again for what could not be initialized', () => {
   ]
   const { topicId, beat, join } = build(() => Future.completed(answers.shift()!))
   join()
-  expect(beat({ memberEpoch: 1 })).toMatchObject({ memberEpoch: 1, assignment: null })
-  expect(beat({ memberEpoch: 1 })).toMatchObject({
-    memberEpoch: 2,
+  expect(beat({ memberEpoch: 2 })).toMatchObject({ memberEpoch: 2, assignment: null })
+  expect(beat({ memberEpoch: 2 })).toMatchObject({
+    memberEpoch: 3,
     assignment: { topicPartitions: [{ topicId, partitions: [0, 1] }] },
   })
 })
