@@ -31,9 +31,18 @@ const options = new Command('conform')
   .addOption(new Option('--themes <NAMES...>', 'what they are about').choices(NAMES).default(NAMES))
   .option('--record <FILE>', "keep Kafka's answers in this file")
   .option('--against <FILE>', "compare with Kafka's answers in this file; needs no JVM")
-  .option('--no-shrink', 'print differing conversations whole')
+  .option('--bail', 'with --against: stop at the first difference')
+  .option('--no-shrink', 'print differing conversations at once, without asking Kafka again')
   .parse()
-  .opts<{ conversations: string; seed: string; themes: string[]; record?: string; against?: string; shrink: boolean }>()
+  .opts<{
+    conversations: string
+    seed: string
+    themes: string[]
+    record?: string
+    against?: string
+    shrink: boolean
+    bail?: true
+  }>()
 
 /** Compares, and counts what was seen. */
 class Tally {
@@ -100,9 +109,14 @@ async function compareWithRecording(file: string, tally: Tally): Promise<number>
     .map(([seed, kafka]) => [conversationOf(seed), kafka] as const)
     .filter(([{ theme }]) => options.themes.includes(theme))
     .slice(0, Number(options.conversations))
-  for (const [conversation, kafka] of recorded) tally.add(conversation, kafka, await simulate(conversation))
+  let count = 0
+  for (const [conversation, kafka] of recorded) {
+    if (options.bail === true && tally.findings.size > 0) break
+    tally.add(conversation, kafka, await simulate(conversation))
+    count++
+  }
   for (const same of tally.findings.values()) same.sort((a, b) => a.difference.at - b.difference.at)
-  return recorded.length
+  return count
 }
 
 try {
