@@ -17,6 +17,8 @@ export const topicOf = ({ dice, memory }: Turn): string => memory.name(dice.usua
 export const partitionOf = ({ dice }: Turn): number => dice.usually(0, 1, 1, 7, -1)
 export const groupOf = ({ dice, memory }: Turn): string =>
   dice.usually(memory.name('g'), memory.name('h'), memory.name('h'), '')
+/** For commits: Kafka would keep offsets for the group without a name, which all conversations share. */
+export const namedGroupOf = (turn: Turn): string => groupOf(turn) || turn.memory.name('h')
 export const coordinatorOf = ({ dice }: Turn): number => (dice.chance(0.96) ? COORDINATOR : 2)
 /** All partitions begin in leader epoch 0. */
 export const leaderEpochOf = ({ dice }: Turn): number => dice.pick(-1, -1, -1, 0, 0, 0, 1, 2)

@@ -1,7 +1,7 @@
 /** Committed offsets, and what administrators ask of groups of any kind. */
 import type * as T from '../../../src/protocol/generated/types.ts'
 import { type Move, move, type Turn } from '../move.ts'
-import { coordinatorOf, groupOf, namedTopic, partitionOf, topicOf } from './names.ts'
+import { coordinatorOf, groupOf, namedGroupOf, namedTopic, partitionOf, topicOf } from './names.ts'
 
 /** Mostly who the client is in its group, else in another epoch, or somebody else. */
 export function memberOf({ dice, memory, client }: Turn): { memberId: string; epoch: number } {
@@ -37,7 +37,7 @@ export const GROUP_MOVES: readonly Move[] = [
     }
     const member = { memberId, generationIdOrMemberEpoch: epoch, groupInstanceId: instanceOf(turn) }
     const topics = [{ ...namedTopic(turn), partitions: [partition] }]
-    return { body: { groupId: groupOf(turn), ...member, topics }, broker: coordinatorOf(turn) }
+    return { body: { groupId: namedGroupOf(turn), ...member, topics }, broker: coordinatorOf(turn) }
   }),
   move<T.OffsetDeleteRequest>('OffsetDelete', 1, turn => ({
     body: {

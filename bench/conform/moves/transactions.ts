@@ -3,7 +3,17 @@ import { ErrorCode } from '../../../src/protocol/errors.ts'
 import type * as T from '../../../src/protocol/generated/types.ts'
 import { type Move, move, type Theme, type Turn } from '../move.ts'
 import { FETCH, LIST_OFFSETS } from './log.ts'
-import { batchOf, coordinatorOf, CREATE_FIRST, groupOf, namedTopic, partitionOf, TIMEOUT_MS, topicOf } from './names.ts'
+import {
+  batchOf,
+  coordinatorOf,
+  CREATE_FIRST,
+  groupOf,
+  namedGroupOf,
+  namedTopic,
+  partitionOf,
+  TIMEOUT_MS,
+  topicOf,
+} from './names.ts'
 import { OFFSET_FETCH } from './offsets.ts'
 
 const NO_SUCH_PRODUCER = 900_000_000
@@ -92,7 +102,7 @@ const MOVES: readonly Move[] = [
     const partitions = [{ partitionIndex: partitionOf(turn), committedOffset: dice.int(0, 9), committedMetadata: '' }]
     const member = dice.chance(0.9) ? {} : { generationId: dice.pick(-1, 1), memberId: dice.pick('', 'stranger') }
     const topics = [{ name: topicOf(turn), partitions }]
-    return { body: { ...producerOf(turn), groupId: groupOf(turn), ...member, topics } }
+    return { body: { ...producerOf(turn), groupId: namedGroupOf(turn), ...member, topics } }
   }),
   move<T.EndTxnRequest, T.EndTxnResponse>('EndTxn', 5, turn => ({
     body: { ...producerOf(turn), committed: turn.dice.chance(0.6) },
