@@ -64,6 +64,12 @@ const EXPLANATIONS: readonly Explanation[] = [
     path: /assignment\.topicPartitions\.partitions$/,
     when: ({ kafka }) => typeof kafka === 'number',
   },
+  {
+    reason: 'the assignor of share groups shares as few partitions as possible',
+    api: /^ShareGroup(?:Heartbeat|Describe)$/,
+    path: /assignment\.topicPartitions\.partitions$/,
+    when: ({ kafka, simulated }) => Array.isArray(kafka) && Array.isArray(simulated) && kafka.length > simulated.length,
+  },
   { reason: 'telemetry is not simulated', api: /Telemetry/, path: /./ },
 ]
 

@@ -33,7 +33,8 @@ export function withPlaceholders(message: unknown, memory: Memory, order?: 'sort
   const text = (value: string): string => {
     if (value === ZERO_UUID || value === UNKNOWN_ID) return value
     if (value.includes(memory.prefix)) return value.replaceAll(memory.prefix, '')
-    return idOf(value) ?? value.replace(MADE_UP, '<id>')
+    // The key of a share coordinator is `group:topic id:partition`.
+    return value.replace(/[^:]+/g, part => idOf(part) ?? part.replace(MADE_UP, '<id>'))
   }
   const number = (value: number, field: string): Plain => {
     if (/producerId$/i.test(field) && value >= 0) return idOf(value) ?? '<id>'
