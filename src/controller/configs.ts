@@ -177,20 +177,21 @@ function valueProblem(
   name: string,
   value: string | null,
 ): string | undefined {
-  if (resourceType === TOPIC_RESOURCE) return topicProblem(server, name, value)
+  // Kafka validates the settings that remain, so removing an unknown one is no error.
   if (value === null) return undefined
+  if (resourceType === TOPIC_RESOURCE) return topicProblem(server, name, value)
   if (resourceType === GROUP_RESOURCE) return groupConfigProblem(name, value)
   const key = CLIENT_METRICS_CONFIGS[name]
   const problem = key === undefined ? 'Unknown client metrics configuration' : configValueProblem(key, value)
   return problem === undefined ? undefined : `Invalid value ${value} for configuration ${name}: ${problem}`
 }
 
-function topicProblem(server: ServerConfig, name: string, value: string | null): string | undefined {
+function topicProblem(server: ServerConfig, name: string, value: string): string | undefined {
   const problem = topicConfigProblem(name, value)
   // Like Kafka's own tests, drawn plans have smaller segments everywhere (internal.segment.bytes).
   if (problem !== undefined || server.exactResponses !== true || server.logSegmentBytes < MIN_SEGMENT_BYTES)
     return problem
-  return name === 'segment.bytes' && value !== null && Number(value) < MIN_SEGMENT_BYTES
+  return name === 'segment.bytes' && Number(value) < MIN_SEGMENT_BYTES
     ? `Invalid value ${value} for configuration ${name}: Value must be at least ${MIN_SEGMENT_BYTES}`
     : undefined
 }

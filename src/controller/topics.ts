@@ -45,7 +45,7 @@ export function createTopics(
       continue
     }
     try {
-      topics.push(createTopic(state, context, topic, records))
+      topics.push(createTopic(state, context, topic, records, request.validateOnly))
     } catch (error) {
       if (!(error instanceof ApiError)) throw error
       topics.push(failure(topic.name, error.code, error.message))
@@ -63,6 +63,7 @@ function createTopic(
   context: ControllerContext,
   topic: CreateTopicsRequestCreatableTopic,
   records: MetadataRecord[],
+  validateOnly: boolean,
 ): CreateTopicsResponseCreatableTopicResult {
   const { name } = topic
   if (name === METADATA_TOPIC)
@@ -71,7 +72,8 @@ function createTopic(
   if (state.image.topicIds.has(name))
     throw new ApiError(ErrorCode.TOPIC_ALREADY_EXISTS, `Topic '${name}' already exists.`)
 
-  const topicId = uuidFromDraws(...drawFour(context, `topic-id:${name}`))
+  // Draws repeat until a record is written, and a topic must not get the id that its validation has shown.
+  const topicId = uuidFromDraws(...drawFour(context, `${validateOnly ? 'unused-topic-id' : 'topic-id'}:${name}`))
   const drafted: MetadataRecord[] = [metadataRecord('TopicRecord', { name, topicId })]
   const configError = configRecordsOfNewTopic(context.server, name, topic.configs, drafted)
   if (configError.errorCode !== ErrorCode.NONE)

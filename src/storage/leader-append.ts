@@ -7,7 +7,14 @@ import { copyBytes } from '../base/bytes.ts'
 import type { TopicConfig } from '../config/topic.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import { batchSizeOf, lastOffsetDeltaOf, stampLogAppendTime, stampOffsets } from '../protocol/records/record-batch.ts'
+import {
+  batchSizeOf,
+  lastOffsetDeltaOf,
+  stampCreateTime,
+  stampLogAppendTime,
+  stampOffsets,
+  timestampTypeOf,
+} from '../protocol/records/record-batch.ts'
 import { validateClientRecords, validateOwnRecords } from './append-validation.ts'
 import { readBatchHeader } from './batch-header.ts'
 import type { BatchHeader } from './batch-header.ts'
@@ -41,6 +48,8 @@ export function stampForAppend(
   for (const at of positions) {
     stampOffsets(bytes, at, nextOffset, to.leaderEpoch)
     if (logAppendTime >= 0) stampLogAppendTime(bytes, at, logAppendTime)
+    // The topic decides the timestamp type, whatever the producer has set.
+    else if (origin === 'client' && timestampTypeOf(bytes, at) === 'LogAppendTime') stampCreateTime(bytes, at)
     nextOffset += lastOffsetDeltaOf(bytes, at) + 1
   }
   // A plan may configure segments of the metadata log that are smaller than a batch, which Kafka forbids. Such a batch

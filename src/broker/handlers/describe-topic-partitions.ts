@@ -19,8 +19,11 @@ const MOST_PARTITIONS = 2_000
 export function handleDescribeTopicPartitions(context: BrokerContext, request: RpcRequest): void {
   const { image } = context
   const { topics: requested, responsePartitionLimit, cursor } = request.body as DescribeTopicPartitionsRequest
-  if (cursor !== null && !isValidCursor(cursor, requested))
-    return request.respond({ topics: requested.map(({ name }) => ({ name, errorCode: ErrorCode.INVALID_REQUEST })) })
+  const refuse = (errorCode: number): void =>
+    request.respond({ topics: requested.map(({ name }) => ({ name, errorCode })) })
+  if (cursor !== null && !isValidCursor(cursor, requested)) return refuse(ErrorCode.INVALID_REQUEST)
+  // Kafka takes an empty name for the topic of the missing cursor, and fails when it reads that cursor's partition.
+  if (cursor === null && requested.some(({ name }) => name === '')) return refuse(ErrorCode.UNKNOWN_SERVER_ERROR)
   const names = (requested.length === 0 ? [...image.topicIds.keys()] : [...new Set(requested.map(({ name }) => name))])
     .filter(name => cursor === null || name >= cursor.topicName)
     .sort()

@@ -39,8 +39,11 @@ export function* handleWriteTxnMarkers(context: BrokerContext, request: RpcReque
   const { markers } = request.body as WriteTxnMarkersRequest
   const { env } = context
   const outcomes: Outcome[] = []
+  let hasFailed = false
   for (const marker of markers) {
     yield* env.pause('write-marker')
+    hasFailed = failsRequest(context, marker)
+    if (hasFailed) break
     for (const { name, partitionIndexes } of marker.topics) {
       for (const index of partitionIndexes) outcomes.push(writeOne(context, marker, name, index))
     }
@@ -62,12 +65,32 @@ export function* handleWriteTxnMarkers(context: BrokerContext, request: RpcReque
     if (highWatermarkAdvanced === true) context.delayedProduce.checkAndComplete(partition!.key)
     context.delayedFetch.checkAndComplete(partition!.key)
   }
+  if (hasFailed) return request.respond({ markers: byProducer(markers.flatMap(failedOutcomes)) })
   yield* committed.wait()
   for (const outcome of outcomes) {
     if (outcome.pending !== undefined) outcome.errorCode = outcome.pending.errorCode
     if (outcome.completion !== undefined) outcome.errorCode = fromGroupCoordinator(yield* outcome.completion.wait())
   }
   request.respond({ markers: byProducer(outcomes) })
+}
+
+/**
+ * Kafka cannot build a marker without a producer id or epoch, and then fails the whole request. It builds markers only
+ * for partitions that it hosts, and leaves those of `__consumer_offsets` to the group coordinator.
+ */
+function failsRequest(context: BrokerContext, { producerId, producerEpoch, topics }: Marker): boolean {
+  if (producerId !== -1 && producerEpoch !== -1) return false
+  return topics.some(({ name, partitionIndexes }) => {
+    const topicId = context.image.topicIds.get(name)
+    if (name === GROUP_TOPIC || topicId === undefined) return false
+    return partitionIndexes.some(index => context.replicas.find(topicId, index) !== undefined)
+  })
+}
+
+function failedOutcomes({ producerId, topics }: Marker): Outcome[] {
+  return topics.flatMap(({ name: topic, partitionIndexes }) =>
+    partitionIndexes.map(index => ({ producerId, topic, index, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR })),
+  )
 }
 
 function writeOne(context: BrokerContext, marker: Marker, topic: string, index: number): Outcome {

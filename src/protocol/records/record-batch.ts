@@ -150,6 +150,12 @@ export function stampLogAppendTime(b: Uint8Array, p: number, timestamp: number):
   putInt32(b, p + 17, computeCrc(b, p) | 0)
 }
 
+/** Switches the batch to CreateTime and recomputes the CRC. */
+export function stampCreateTime(b: Uint8Array, p: number): void {
+  b[p + 22] = b[p + 22]! & ~LOG_APPEND_TIME
+  putInt32(b, p + 17, computeCrc(b, p) | 0)
+}
+
 /** Sets producer id, epoch and base sequence (ProducerBatch#resetProducerState), and recomputes the CRC. */
 export function stampProducerState(
   b: Uint8Array,
