@@ -24,9 +24,8 @@ export class Coverage {
       if (seen === undefined) return []
       const missing = Array.from({ length: max - min + 1 }, (_, at) => min + at).filter(one => !seen.versions.has(one))
       const versions = `${min}-${max}${missing.length === 0 ? '' : ` without ${missing.join(',')}`}`
-      return [
-        `${name.padEnd(30)}${String(seen.count).padStart(6)}  ${versions.padEnd(6)} ${[...seen.errors].sort().join(', ')}`,
-      ]
+      const errors = [...seen.errors].sort().join(', ')
+      return [`${name.padEnd(30)}${String(seen.count).padStart(6)}  ${versions.padEnd(6)} ${errors}`]
     })
     const others = apis.filter(({ name }) => !this.apis.has(name)).map(({ name }) => name)
     return [...compared, `not compared: ${others.join(', ')}`]

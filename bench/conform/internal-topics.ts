@@ -1,7 +1,7 @@
 /** Puts the internal topics of a cluster on one broker, and waits until its coordinators serve. */
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
-import { type Cluster, CONTROLLER, COORDINATOR } from './cluster.ts'
+import { BROKERS, type Cluster, CONTROLLER, COORDINATOR } from './cluster.ts'
 import { type Answer, ask, type Request } from './connection.ts'
 
 const NAMES = ['__consumer_offsets', '__transaction_state', '__share_group_state']
@@ -9,23 +9,21 @@ const ATTEMPTS = 900
 const PAUSE_MS = 100
 
 /** With these errors a coordinator says that it does not serve yet. */
-const NOT_YET = new RegExp(
-  `"errorCode":(?:${ErrorCode.COORDINATOR_LOAD_IN_PROGRESS}|${ErrorCode.COORDINATOR_NOT_AVAILABLE}|${ErrorCode.NOT_COORDINATOR})\\b`,
-)
+const NOT_YET = [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR]
 
 export async function createInternalTopics(cluster: Cluster): Promise<void> {
   const assignments = [{ partitionIndex: 0, brokerIds: [COORDINATOR] }]
   const configs = [{ name: 'cleanup.policy', value: 'compact' }]
   const topics = NAMES.map(name => ({ name, numPartitions: -1, replicationFactor: -1, assignments, configs }))
   await repeat(cluster, CONTROLLER, { apiKey: ApiKey.DescribeCluster, apiVersion: 0, body: {} }, text =>
-    [1, 2, 3].every(id => text.includes(`"brokerId":${id}`)),
+    BROKERS.every(id => text.includes(`"brokerId":${id}`)),
   )
   await ask(cluster, CONTROLLER, { apiKey: ApiKey.CreateTopics, apiVersion: 7, body: { topics, timeoutMs: 30_000 } })
   await awaitCoordinators(cluster)
 }
 
 export async function awaitCoordinators(cluster: Cluster): Promise<void> {
-  const isServed = (text: string): boolean => !NOT_YET.test(text)
+  const isServed = (text: string): boolean => !NOT_YET.some(code => new RegExp(`"errorCode":${code}\\b`).test(text))
   const ofGroups = { apiKey: ApiKey.DescribeGroups, apiVersion: 5, body: { groups: ['none'] } }
   await repeat(cluster, COORDINATOR, ofGroups, isServed)
   // A broker refuses the first producers, until it has a block of ids.

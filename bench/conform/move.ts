@@ -1,4 +1,7 @@
-/** A move is one kind of request that a client can make in a conversation. A theme is a set of moves that belong together. */
+/**
+ * A move is one kind of request that a client can make in a conversation. A theme is a set of moves that belong
+ * together.
+ */
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import type { Draft } from '../../src/protocol/codec.ts'
 import type { Dice } from './dice.ts'

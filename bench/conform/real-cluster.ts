@@ -42,7 +42,9 @@ export class RealCluster implements Cluster {
     })
   }
 
-  /** A broker shows new metadata before it has acted on it. When it shows a second marker, it has acted on the first. */
+  /**
+   * A broker shows new metadata before it has acted on it. When it shows a second marker, it has acted on the first.
+   */
   async spreadMetadata(): Promise<void> {
     await this.passMarker()
     await this.passMarker()

@@ -1,4 +1,6 @@
-/** The simulated cluster as the other end of conversations. It gets the same bytes as Kafka, and its time is virtual. */
+/**
+ * The simulated cluster as the other end of conversations. It gets the same bytes as Kafka, and its time is virtual.
+ */
 import { msToUs } from '../../src/base/time.ts'
 import { BROKER_PORT, type ServerSpec } from '../../src/config/cluster.ts'
 import type { Env } from '../../src/env/env.ts'

@@ -1,6 +1,7 @@
 /**
- * Which error codes of a response make an admin call try again. Kafka has no general rule: each call of KafkaAdminClient
- * and each AdminApiHandler has a list of its own. Any other error is the result, even if it is retriable elsewhere.
+ * Which error codes of a response make an admin call try again. Kafka has no general rule: each call of
+ * KafkaAdminClient and each AdminApiHandler has a list of its own. Any other error is the result, even if it is
+ * retriable elsewhere.
  */
 import { ErrorCode } from '../protocol/errors.ts'
 

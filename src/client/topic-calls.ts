@@ -200,7 +200,9 @@ export function incrementalAlterConfigsCall(metadata: ClusterMetadata): AdminCal
   }
 }
 
-/** What `listOffsets` does about a topic that the metadata lacks. Kafka's admin client fails, and its consumer waits. */
+/**
+ * What `listOffsets` does about a topic that the metadata lacks. Kafka's admin client fails, and its consumer waits.
+ */
 export type UnknownTopics = 'fail' | 'wait'
 
 export function listOffsetsCall(

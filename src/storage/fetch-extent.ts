@@ -29,8 +29,8 @@ export function abortedForFetch(log: FetchedLog, { from, to, maxBytes }: FetchRa
 }
 
 /**
- * The bytes that count towards `fetch.min.bytes` of a waiting fetch (DelayedFetch#tryComplete). Infinity if `to` lies in
- * a later segment than `from`: a response comes from one segment, so waiting would add nothing to it.
+ * The bytes that count towards `fetch.min.bytes` of a waiting fetch (DelayedFetch#tryComplete). Infinity if `to` lies
+ * in a later segment than `from`: a response comes from one segment, so waiting would add nothing to it.
  */
 export function bytesForWaitingFetch(log: FetchedLog, { from, to, maxBytes }: FetchRange): number {
   const [segment, later] = log.segmentsBetween(from, to + 1)

@@ -93,9 +93,9 @@ export class LocalLog {
    * new one would. `first`: offset of the next batch; absent: the segment starts at the log end, because retention
    * removes all others.
    *
-   * Unlike Kafka, a segment for a batch starts right after the last batch of the previous segment: recovery treats a gap
-   * between segments as lost records (see LogLoader). Compaction can leave a gap before the next batch of a follower,
-   * and also before the log end, if the log was truncated to a removed offset.
+   * Unlike Kafka, a segment for a batch starts right after the last batch of the previous segment: recovery treats a
+   * gap between segments as lost records (see LogLoader). Compaction can leave a gap before the next batch of a
+   * follower, and also before the log end, if the log was truncated to a removed offset.
    *
    * If `first` is too far from there for one segment, the new segment starts at `first`. This happens only if the disk
    * of the leader is corrupt.

@@ -1,4 +1,6 @@
-/** The simulated cluster gives the answers that Apache Kafka gave to recorded conversations; see docs/conformance.md. */
+/**
+ * The simulated cluster gives the answers that Apache Kafka gave to recorded conversations; see docs/conformance.md.
+ */
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { compare, kindOf } from '../../bench/conform/compare.ts'

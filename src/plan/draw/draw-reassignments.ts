@@ -14,7 +14,9 @@ type Step = 'again' | 'back' | 'other' | 'cancel'
 /** Percentage of plans with repeated reassignments, among those with a reassignment that leaves a broker out. */
 const SHARE = 70
 
-/** What follows the second move. After `back` the reassignment stays in progress until it is cancelled (KAFKA-19975). */
+/**
+ * What follows the second move. After `back` the reassignment stays in progress until it is cancelled (KAFKA-19975).
+ */
 const SEQUELS: readonly (readonly Step[])[] = [
   ['again'],
   ['again', 'cancel'],

@@ -1,6 +1,6 @@
 /**
- * SQLite for services. The JavaScript of `better-sqlite3` and `sqlite3` runs as the project has installed it; only their
- * native add-ons are replaced. `node:sqlite` is replaced whole.
+ * SQLite for services. The JavaScript of `better-sqlite3` and `sqlite3` runs as the project has installed it; only
+ * their native add-ons are replaced. `node:sqlite` is replaced whole.
  */
 import type { Life } from '../life.ts'
 import { lazy } from '../node/parts.ts'

@@ -70,7 +70,9 @@ export class MemoryStorage implements Storage {
   sync(): void {}
 }
 
-/** The files that a service also sees with `node:fs`. A file of the project is copied to the machine when it is opened. */
+/**
+ * The files that a service also sees with `node:fs`. A file of the project is copied to the machine when it is opened.
+ */
 export function machineStorage(overlay: Overlay): Storage {
   return {
     pathOf: name => overlay.pathOf(name),
@@ -82,7 +84,8 @@ export function machineStorage(overlay: Overlay): Storage {
     },
     remove(path) {
       overlay.remove(path)
-      // Removing a journal commits. A real system writes that within seconds, the simulated disk only when it is told to.
+      // Removing a journal commits. A real system writes that within seconds, the simulated disk only when it is told
+      // to.
       overlay.syncNow(path)
     },
     sync: path => overlay.syncNow(path),
