@@ -17,7 +17,7 @@ export class RealCluster implements Cluster {
   private readonly servers: KafkaServers
   private readonly connections = new Map<number, Connection>()
   private latestMarker: Promise<void> = Promise.resolve()
-  /** A marker that is not written yet, and so serves everybody who asks until then. */
+  /** A marker that is not written yet. All calls until then wait for the same one. */
   private nextMarker: Promise<void> | undefined = undefined
 
   constructor(servers: KafkaServers) {

@@ -49,7 +49,7 @@ export function idleFor(
     const event = events[index]!
     if (event.kind === 'retention') return event.time > jumpedAt
     if (event.kind === 'committed-offset') return event.text.startsWith('commits ') && isOvertaken(index)
-    // One client alone divides its partitions with nobody, and a reset says by itself why it began where it did.
+    // A group with one client moves no partitions, and a reset already explains where reading began.
     if (event.kind === 'group')
       return (hasReset || /^(?:begins a rebalance|assigns) /.test(event.text)) && event.about.some(hasOneClient)
     return isOfReading && (event.kind === 'retry' || isOfWriting(event))

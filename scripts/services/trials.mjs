@@ -16,12 +16,12 @@ const TRIALS_FOR_NODES = '3'
 /** A twin must fail within this number of trials. */
 const MOST_TRIALS_OF_TWIN = '60'
 /**
- * Required counts in 100 trials. A service that does nothing reaches none of them, and fewer trials need their share,
- * rounded down.
+ * Required counts in 100 trials. A service that does nothing reaches none of them. Fewer trials vary more, and need
+ * half their share, rounded down.
  */
 const FLOORS = {
   'service-handled-record': 1_500,
-  'service-killed-in-work': 15,
+  'service-killed-in-work': 25,
   'service-rebalanced-in-work': 3,
 }
 
@@ -61,7 +61,7 @@ export async function passes(place, count, floors) {
   const counts = Object.entries({ ...FLOORS, ...floors }).map(([mark, floor]) => [
     mark,
     marks[mark] ?? 0,
-    Math.floor((floor * trials) / 100),
+    Math.floor((floor * trials) / (trials < 100 ? 200 : 100)),
   ])
   const missed = counts.filter(([, reached, floor]) => reached < floor)
   if (missed.length > 0)

@@ -15,7 +15,7 @@ export const retryOn =
 export const NO_RETRY = retryOn()
 export const CONTROLLER_MOVED = retryOn(ErrorCode.NOT_CONTROLLER)
 
-/** The rule of calls to a coordinator, with the further errors that one of them retries. */
+/** The rule of calls to a coordinator, with further errors that a single call retries. */
 export const coordinatorNotReady = (...others: readonly number[]): RetryRule =>
   retryOn(
     ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,

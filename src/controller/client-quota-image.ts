@@ -99,7 +99,7 @@ export function quotaFor(quotas: ClientQuotas, key: string, user: string, client
 
 /**
  * The key under which a client without a quota is measured, so that a later quota counts its earlier traffic; undefined
- * if nobody has a quota of this kind, and nothing is measured. The key names the same parts as the existing quotas if
+ * if no quota of this kind exists, and nothing is measured. The key names the same parts as the existing quotas if
  * they all agree in that, and otherwise the client id (DefaultQuotaCallback#quotaMetricTags).
  */
 export function unlimitedKeyFor(quotas: ClientQuotas, key: string, user: string, clientId: string): string | undefined {

@@ -3,7 +3,7 @@ import type * as T from '../../../src/protocol/generated/types.ts'
 import { type Move, move, type Turn } from '../move.ts'
 import { coordinatorOf, groupOf, namedGroupOf, namedTopic, partitionOf, topicOf } from './names.ts'
 
-/** Mostly who the client is in its group, else in another epoch, or somebody else. */
+/** Mostly the client's own member id and epoch; else another epoch, or an unknown id. */
 export function memberOf({ dice, memory, client }: Turn): { memberId: string; epoch: number } {
   const { memberId, epoch } = memory.members[client]!
   return { memberId: dice.usually(memberId, 'stranger', ''), epoch: epoch + dice.usually(0, -1, 1) }

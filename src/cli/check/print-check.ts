@@ -42,7 +42,7 @@ export function printCheck(request: CheckRequest, outcome: CheckOutcome, json: b
   for (const note of notes) output.line(`  note: ${note}`)
   for (const result of results) printResult(result, output)
   if (request.isExplained === true) for (const line of results.flatMap(orderLines)) output.line(line)
-  // Scripts read standard output, so an order that nobody has asked for stays out of it.
+  // Scripts read standard output, so the order goes there only with --explain.
   else for (const line of results.filter(({ orders }) => orders !== undefined).flatMap(orderLines)) output.warn(line)
 }
 

@@ -77,7 +77,7 @@ export class ShareConsumeRequestManager {
   private readonly backoff: Backoff
   private retryAt: Micros = 0
   private state: 'idle' | 'fetching' | 'closing' = 'idle'
-  /** With share.acquire.mode=record_limit: the one broker that is being asked for records, and how many were. */
+  /** With share.acquire.mode=record_limit: the broker that is asked for records now, and a count of turns. */
   private fetchingFrom: Node | undefined = undefined
   private turn = 0
 

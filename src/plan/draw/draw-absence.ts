@@ -28,7 +28,7 @@ export function drawAbsence(bounds: AdditionBounds, random: Random): Addition {
     ...(families.includes('crash') ? (['restart', 'restart', 'crash'] as const) : []),
     ...(families.includes('partition') ? (['partition'] as const) : []),
   ]
-  // Services have faults of their own. A server that is lost for good might be the one that the state partition needs.
+  // Services have faults of their own. The state partition might need a server that is lost for good.
   if (states.length === 0 || stops.length === 0 || bounds.services.length > 0 || others.some(isPermanent)) return {}
   const sessionUs = msToUs(server.brokerSessionTimeoutMs)
   const { share, state, stop, left, at, awayUs } = drawOne(

@@ -1,5 +1,5 @@
 /**
- * Reassignments on top of one in progress. An administrator who has just moved a partition moves it on, and before the
+ * Reassignments on top of one in progress. The admin client moves a partition again right after a move, and before the
  * new replicas can have caught up repeats that request, takes it back, chooses yet other replicas, or cancels.
  * These draws have their own random stream, see `additions.ts`.
  */

@@ -149,7 +149,8 @@ export class StatementSync {
     if (parameters.includes(name) || !this.#reading.allowBareNamedParameters) return parameters.indexOf(name)
     const [found, other] = parameters.filter(one => one?.slice(1) === name)
     if (other === undefined) return found === undefined ? -1 : parameters.indexOf(found)
-    const message = `Cannot create bare named parameter '${name}' because of conflicting names '${found}' and '${other}'.`
+    const message =
+      `Cannot create bare named parameter '${name}' because of ` + `conflicting names '${found}' and '${other}'.`
     throw coded(new Error(message), 'ERR_INVALID_STATE')
   }
 }

@@ -167,7 +167,9 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
   'share-partition-added': event => ({
     kind: 'group',
     weight: 2,
-    text: `lets share group ${shown(event.groupId)} begin the new partition ${placeOf(event)} by share.auto.offset.reset`,
+    text:
+      `lets share group ${shown(event.groupId)} begin the new partition ${placeOf(event)} ` +
+      `by share.auto.offset.reset`,
     label: 'adds a share-partition',
   }),
 }

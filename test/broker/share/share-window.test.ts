@@ -47,7 +47,7 @@ describe('a window', () => {
     expect(acquire(window, lockOf('a'), { batches: [range(6, 8)], maxInFlight: 4 })).toEqual([])
   })
 
-  it('delivers fewer records after repeated deliveries, so that a poison record is archived alone (KAFKA-17541)', () => {
+  it('delivers fewer records after repeats, so a poison record is archived alone (KAFKA-17541)', () => {
     const window = new ShareWindow(0, [])
     const deliveries: string[] = []
     while (window.startOffset < 100) {
