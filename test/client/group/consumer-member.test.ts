@@ -235,12 +235,17 @@ it('returns no records of partitions that it lost during a callback', () => {
   expect(bench.told).toEqual(['lost orders-0 orders-1'])
 })
 
-it('keeps its last epoch for transactions after it has left, and commits without an epoch', () => {
+it('keeps its last epoch for transactions after it has left', () => {
   const bench = joined({ maxPollIntervalMs: 2_000 })
   bench.env.run(2_500)
   expect(beats(bench).at(-1)).toBe('-1')
-  const { generationId, memberId } = bench.consumer.groupMetadata()
-  expect(generationId).toBe(1)
+  expect(bench.consumer.groupMetadata().generationId).toBe(1)
+})
+
+it('commits without an epoch after it has left', () => {
+  const bench = joined({ maxPollIntervalMs: 2_000 })
+  bench.env.run(2_500)
+  const { memberId } = bench.consumer.groupMetadata()
   expect(bench.env.await(bench.consumer.commitSync())).toEqual({ ok: true })
   expect(bench.seen.at(-1)).toBe(`OffsetCommit ${memberId} -1 0:10 1:10`)
 })

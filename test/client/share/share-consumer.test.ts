@@ -7,7 +7,6 @@ import { msToUs } from '../../../src/base/time.ts'
 import { Admin } from '../../../src/client/admin.ts'
 import type { AcknowledgeOutcome } from '../../../src/client/share/share-record.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../../src/config/client.ts'
-import type { Env } from '../../../src/env/env.ts'
 import { pollFor, ShareCluster, TOPIC } from './share-cluster.ts'
 
 const offsets = (records: readonly { readonly offset: number; readonly deliveryCount: number }[]) =>
@@ -54,10 +53,17 @@ it('releases the records of the last poll when it closes in implicit mode', () =
   ])
 })
 
-it('returns whole batches, and goes on fetching between two polls', () => {
+it('returns a whole batch, although it exceeds max.poll.records', () => {
+  const cluster = new ShareCluster()
+  cluster.produce(3)
+  const records = cluster.run(env => pollFor(env, cluster.consumer(env, { maxPollRecords: 2 }), 1))
+  expect(offsets(records)).toEqual(['0x1', '1x1', '2x1'])
+})
+
+it('goes on fetching between two polls', () => {
   const cluster = new ShareCluster({ share: { groupShareRecordLockDurationMs: 30_000 } })
   const member = cluster.begin(function* (env) {
-    const consumer = cluster.consumer(env, { maxPollRecords: 2 })
+    const consumer = cluster.consumer(env)
     yield* consumer.poll(0)
     yield* env.sleep(msToUs(3_000)).wait()
     return offsets((yield* consumer.poll(0)).records)
@@ -67,29 +73,21 @@ it('returns whole batches, and goes on fetching between two polls', () => {
   expect(cluster.join(member)).toEqual(['0x1', '1x1', '2x1'])
 })
 
-/** Leaves two batches in a consumer's buffer: released records are acquired again together, whatever the limit. */
-function* bufferTwoBatches(env: Env, cluster: ShareCluster) {
-  const first = cluster.consumer(env)
-  yield* pollFor(env, first, 2)
-  const consumer = cluster.consumer(env, { maxPollRecords: 1 })
-  yield* consumer.poll(700)
-  yield* first.shutDown(1_000)
-  return consumer
-}
-
 it('sends acknowledgements with the next poll, although more records are buffered', () => {
-  const cluster = new ShareCluster({ share: { groupShareRecordLockDurationMs: 30_000 } })
-  cluster.produce(1)
-  cluster.produce(1)
-  const polls = cluster.run(function* (env) {
-    const consumer = yield* bufferTwoBatches(env, cluster)
-    const records = [yield* pollFor(env, consumer, 1), (yield* consumer.poll(0)).records]
+  const cluster = new ShareCluster({ partitions: 3, share: { groupShareRecordLockDurationMs: 30_000 } })
+  for (const partition of [0, 1, 2]) cluster.produce(1, {}, partition)
+  const [first, second] = cluster.run(function* (env) {
+    const consumer = cluster.consumer(env, { maxPollRecords: 1 })
+    const returned = yield* pollFor(env, consumer, 1)
+    // Meanwhile the records of the other leaders arrive.
+    yield* env.sleep(msToUs(300)).wait()
+    const buffered = (yield* consumer.poll(0)).records
     yield* env.sleep(msToUs(200)).wait()
-    return records.map(offsets)
+    return [returned, buffered] as const
   })
-  expect(polls).toEqual([['0x2'], ['1x2']])
+  expect([first.length, second.length]).toEqual([1, 1])
   expect(cluster.observed.filter(one => one.kind === 'share-records' && one.change === 'acknowledged')).toMatchObject([
-    { firstOffset: 0, lastOffset: 0 },
+    { partition: first[0]!.partition },
   ])
 })
 

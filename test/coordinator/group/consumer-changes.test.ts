@@ -35,13 +35,14 @@ describe('a member that has revoked partitions while the target changed', () => 
   test('keeps its epoch if it must revoke more (KAFKA-19974)', () => {
     const coordinator = setUp()
     const a = joined(coordinator, 'a')
+    const firstEpoch = a.epoch
     joined(coordinator, 'b')
     a.beat()
     joined(coordinator, 'c')
     a.beat()
-    expect([a.epoch, a.partitions]).toEqual([2, [0]])
+    expect([a.epoch, a.partitions]).toEqual([firstEpoch, [0]])
     a.beat()
-    expect(a.epoch).toBe(4)
+    expect(a.epoch).toBe(firstEpoch + 2)
   })
 
   test('gets them back with the same heartbeat (KAFKA-19449)', () => {
