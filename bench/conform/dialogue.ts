@@ -5,6 +5,7 @@ import { type Cluster, CONTROLLER, COORDINATOR } from './cluster.ts'
 import { ask, type Call, Connection } from './connection.ts'
 import type { Conversation, Step } from './conversation.ts'
 import { Dice } from './dice.ts'
+import { writeToGroupLog } from './internal-topics.ts'
 import { Memory } from './memory.ts'
 import type { Asking } from './move.ts'
 import { TOPICS } from './moves/names.ts'
@@ -17,6 +18,7 @@ export interface Exchange {
   readonly broker: number
   readonly request: Plain
   readonly answer: Plain
+  readonly isAfterRestart?: true
 }
 
 export type Transcript = readonly Exchange[]
@@ -59,6 +61,7 @@ class Dialogue {
       const asking = move.draw({ dice: new Dice(seed), memory: this.memory, client, version })
       this.asked.push({ step, asking, call: await this.send(step, asking), isLearned: false })
       if (asking.settles === 'metadata') await this.cluster.spreadMetadata()
+      if (asking.settles === 'groups') await writeToGroupLog(this.cluster)
       if (asking.settles === 'background' || this.asked.some(({ call }) => !call.isDone))
         await this.cluster.wait(this.pace.pauseMs)
       this.learn()
@@ -147,7 +150,8 @@ export async function hold(cluster: Cluster, all: readonly Conversation[], pace:
   await cluster.restart()
   await forEach(interrupted, together, async ([index, dialogue]) => {
     await dialogue.take(all[index]!.afterRestart!)
-    transcripts[index] = await dialogue.end()
+    const before = all[index]!.steps.length
+    transcripts[index] = (await dialogue.end()).map((one, at) => (at < before ? one : { ...one, isAfterRestart: true }))
   })
   return transcripts
 }

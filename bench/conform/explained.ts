@@ -1,17 +1,22 @@
 /** Differences that are meant. Each stands in "Unlike Kafka" of docs/simulation.md. */
 import { isDeepStrictEqual } from 'node:util'
+import type { CreateTopicsRequest } from '../../src/protocol/generated/types.ts'
 import type { Difference } from './compare.ts'
+import type { Transcript } from './dialogue.ts'
 
 export interface Explanation {
   readonly reason: string
   readonly api: RegExp
   readonly path: RegExp
-  readonly when?: (difference: Difference) => boolean
+  /** `soFar`: the simulated side of the conversation, up to and including the exchange that differs. */
+  readonly when?: (difference: Difference, soFar: Transcript) => boolean
   /** The clusters are in different states afterwards, so the rest of the conversation is not compared. */
   readonly partsWays?: boolean
 }
 
 const EXPLANATIONS: readonly Explanation[] = [
+  { reason: 'Kafka Streams gets classic groups', api: /^StreamsGroup/, path: /./ },
+  { reason: 'telemetry is not simulated', api: /Telemetry/, path: /./ },
   {
     reason: 'Kafka names a broker by chance as its controller',
     api: /^(?:Metadata|DescribeCluster)$/,
@@ -31,12 +36,7 @@ const EXPLANATIONS: readonly Explanation[] = [
     partsWays: true,
   },
   {
-    reason: 'Kafka Streams gets classic groups',
-    api: /^StreamsGroup/,
-    path: /./,
-  },
-  {
-    reason: 'Kafka Streams gets classic groups',
+    reason: 'the feature streams.version cannot be switched on',
     api: /^ApiVersions$/,
     path: /^(?:supported|finalized)Features$/,
     when: ({ kafka, simulated }) =>
@@ -70,12 +70,33 @@ const EXPLANATIONS: readonly Explanation[] = [
     path: /assignment\.topicPartitions\.partitions$/,
     when: ({ kafka, simulated }) => Array.isArray(kafka) && Array.isArray(simulated) && kafka.length > simulated.length,
   },
-  { reason: 'telemetry is not simulated', api: /Telemetry/, path: /./ },
+  {
+    reason: 'a broker of Kafka that restarts may give a topic the settings of a deleted topic of that name',
+    api: /^(?:Produce|DeleteRecords|Fetch|ListOffsets)$/,
+    path: /./,
+    when: (_, soFar) => soFar.at(-1)!.isAfterRestart === true && replacesConfiguredTopic(soFar),
+    partsWays: true,
+  },
 ]
 
-export function explanationOf(difference: Difference): Explanation | undefined {
+/** Whether a topic with settings was deleted before the restart, and one of its name created. */
+function replacesConfiguredTopic(soFar: Transcript): boolean {
+  const created = soFar.flatMap(({ api, request, answer }, at) =>
+    api === 'CreateTopics' && JSON.stringify(answer).includes('"errorCode":0')
+      ? (request as unknown as CreateTopicsRequest).topics.map(topic => ({ ...topic, at }))
+      : [],
+  )
+  return created.some(
+    ({ name, configs, at }) =>
+      configs.length > 0 &&
+      created.some(later => later.name === name && later.at > at) &&
+      soFar.slice(at).some(({ api, isAfterRestart }) => api === 'DeleteTopics' && isAfterRestart !== true),
+  )
+}
+
+export function explanationOf(difference: Difference, soFar: Transcript): Explanation | undefined {
   return EXPLANATIONS.find(
     ({ api, path, when }) =>
-      api.test(difference.exchange.api) && path.test(difference.path) && (when?.(difference) ?? true),
+      api.test(difference.exchange.api) && path.test(difference.path) && (when?.(difference, soFar) ?? true),
   )
 }

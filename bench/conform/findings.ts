@@ -1,8 +1,7 @@
 /** Confirms differences, shrinks their conversations, and prints them. */
-import type { Cluster } from './cluster.ts'
 import { compare, type Difference, kindOf } from './compare.ts'
 import type { Conversation, Step } from './conversation.ts'
-import { hold, type Transcript } from './dialogue.ts'
+import type { Transcript } from './dialogue.ts'
 import { simulate } from './simulated-side.ts'
 
 export interface Finding {
@@ -14,13 +13,17 @@ export interface Finding {
 /** Kafka's threads get far more time than in the first run, so that a busy machine makes no difference. */
 export const CALM = { pauseMs: 600, together: 8 }
 const LONGEST_TEXT = 700
+const MOST_SEEDS = 10
 
 /** Leaves out steps while the same kind of difference remains. A restart stays: each would take Kafka many seconds. */
-export async function shrink(kafka: Cluster, found: Finding): Promise<Finding> {
+export async function shrink(
+  askKafka: (tries: readonly Conversation[]) => Promise<Transcript[]>,
+  found: Finding,
+): Promise<Finding> {
   if (found.conversation.afterRestart !== undefined) return found
   const withSteps = (steps: readonly Step[]): Conversation => ({ ...found.conversation, steps })
   const thoseThatDiffer = async (tries: readonly Conversation[]): Promise<Finding[]> => {
-    const transcripts = await hold(kafka, tries, CALM)
+    const transcripts = await askKafka(tries)
     const same: Finding[] = []
     for (const [index, conversation] of tries.entries()) {
       const { difference } = compare(transcripts[index]!, await simulate(conversation))
@@ -39,7 +42,10 @@ export async function shrink(kafka: Cluster, found: Finding): Promise<Finding> {
   }
 }
 
-export function describe({ conversation, kafka, difference }: Finding, count: number): string {
+/** Shows the first of these findings, which have one kind, and names the others. */
+export function describe(same: readonly Finding[]): string {
+  const { conversation, kafka, difference } = same[0]!
+  const seeds = same.slice(0, MOST_SEEDS).map(one => one.conversation.seed)
   const shown = (value: unknown): string => String(JSON.stringify(value)).slice(0, LONGEST_TEXT)
   const exchanges = kafka
     .slice(0, difference.at + 1)
@@ -49,7 +55,7 @@ export function describe({ conversation, kafka, difference }: Finding, count: nu
       `    Kafka: ${shown(answer)}`,
     ])
   return [
-    `DIFFERENT ${kindOf(difference)}: ${count} times, first in ${conversation.seed}`,
+    `DIFFERENT ${kindOf(difference)}: ${same.length} times; repeat with --only ${seeds.join(' ')}`,
     ...exchanges,
     `  ${difference.path || 'answer'}: Kafka ${shown(difference.kafka)}`,
     `  ${difference.path || 'answer'}: simulated ${shown(difference.simulated)}`,

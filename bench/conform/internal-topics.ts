@@ -33,6 +33,12 @@ export async function awaitCoordinators(cluster: Cluster): Promise<void> {
   await cluster.wait(10 * PAUSE_MS)
 }
 
+/** Kafka's reads show a group that has no record only after the next write of its coordinator, for whatever group. */
+export async function writeToGroupLog(cluster: Cluster): Promise<void> {
+  const topics = [{ name: NAMES[0], partitions: [{ partitionIndex: 0, committedOffset: 0 }] }]
+  await ask(cluster, COORDINATOR, { apiKey: ApiKey.OffsetCommit, apiVersion: 8, body: { groupId: 'marker', topics } })
+}
+
 async function repeat(cluster: Cluster, broker: number, request: Request, isReady: (text: string) => boolean) {
   let answer: Answer | undefined
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { TrialError } from '../../src/base/trial-error.ts'
 import { changedSettings } from '../../src/config/server-properties.ts'
@@ -16,6 +16,8 @@ const JARS = '.kafka'
 /** The optimizing compiler costs more than it gives in runs of minutes. */
 const JAVA = ['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-cp', `${JARS}/*`]
 const QUIET = '-Dorg.slf4j.simpleLogger.defaultLogLevel=error'
+/** As in the simulated cluster. */
+const WITHOUT_STREAMS = ['--feature', 'streams.version=0']
 
 /** Settings that the simulation does not have, and with which Kafka answers at once or needs less of the machine. */
 const ONLY_OF_KAFKA = {
@@ -105,12 +107,15 @@ export class KafkaServers {
       Object.entries(settings).reduce((text, [name, value]) => `${text}${name}=${value}\n`, ''),
     )
     const format = ['kafka.tools.StorageTool', 'format', '--cluster-id', PLAN.cluster.clusterId, '--config', file]
-    run('java', [...JAVA, QUIET, ...format], 'install a JDK 17 or newer')
+    run('java', [...JAVA, QUIET, ...format, ...WITHOUT_STREAMS], 'install a JDK 17 or newer')
   }
 
   private launch(broker: number): void {
     const log = openSync(this.fileOf(broker, '.log'), 'a')
-    const args = [...JAVA, QUIET, 'kafka.Kafka', this.fileOf(broker, '.properties')]
+    // Kafka resolves names that requests contain. With a hosts file, Java asks no name server.
+    const hosts = this.fileOf(broker, '.hosts')
+    writeFileSync(hosts, `${LOOPBACK} localhost ${hostname()}\n`)
+    const args = [...JAVA, QUIET, `-Djdk.net.hosts.file=${hosts}`, 'kafka.Kafka', this.fileOf(broker, '.properties')]
     this.processes.set(broker, spawn('java', args, { stdio: ['ignore', log, log] }))
   }
 }

@@ -29,6 +29,7 @@ const options = new Command('conform')
   .option('--conversations <N>', 'how many', '1000')
   .option('--seed <BASE>', 'base seed', 'conform')
   .addOption(new Option('--themes <NAMES...>', 'what they are about').choices(NAMES).default(NAMES))
+  .option('--only <SEEDS...>', 'hold only these conversations, such as conform/log/17')
   .option('--record <FILE>', "keep Kafka's answers in this file")
   .option('--against <FILE>', "compare with Kafka's answers in this file; needs no JVM")
   .option('--bail', 'with --against: stop at the first difference')
@@ -38,6 +39,7 @@ const options = new Command('conform')
     conversations: string
     seed: string
     themes: string[]
+    only?: string[]
     record?: string
     against?: string
     shrink: boolean
@@ -86,17 +88,17 @@ async function converse(kafka: RealCluster, conversations: readonly Conversation
 
 /** @returns the number of conversations */
 async function compareWithKafka(tally: Tally): Promise<number> {
+  const all = (options.only ?? seedsOf(options.seed, options.themes, Number(options.conversations))).map(conversationOf)
   const servers = await KafkaServers.start()
   const kafka = new RealCluster(servers)
   try {
     await createInternalTopics(kafka)
-    const all = seedsOf(options.seed, options.themes, Number(options.conversations)).map(conversationOf)
     const recording = new Map<string, Transcript>()
     for (let from = 0; from < all.length; from += ROUND)
       for (const entry of await converse(kafka, all.slice(from, from + ROUND), tally)) recording.set(...entry)
     if (options.record !== undefined) writeRecording(options.record, recording)
     for (const same of options.shrink ? [...tally.findings.values()].slice(0, MOST_SHRUNK) : [])
-      same[0] = await shrink(kafka, same[0]!)
+      same[0] = await shrink(tries => hold(kafka, tries, CALM), same[0]!)
     return all.length
   } finally {
     kafka.close()
@@ -105,10 +107,10 @@ async function compareWithKafka(tally: Tally): Promise<number> {
 }
 
 async function compareWithRecording(file: string, tally: Tally): Promise<number> {
-  const recorded = [...readRecording(file)]
+  const recorded = [...readRecording(file, options.only)]
     .map(([seed, kafka]) => [conversationOf(seed), kafka] as const)
     .filter(([{ theme }]) => options.themes.includes(theme))
-    .slice(0, Number(options.conversations))
+    .slice(0, options.only?.length ?? Number(options.conversations))
   let count = 0
   for (const [conversation, kafka] of recorded) {
     if (options.bail === true && tally.findings.size > 0) break
@@ -126,7 +128,7 @@ try {
   console.log(tally.coverage.lines.join('\n'))
   for (const [reason, times] of tally.explained) console.log(`explained, in ${times} conversations: ${reason}`)
   const findings = [...tally.findings.values()].sort((a, b) => b.length - a.length)
-  for (const same of findings) console.log(describe(same[0]!, same.length))
+  for (const same of findings) console.log(describe(same))
   const different = findings.flat().length
   console.log(`${count} conversations, ${different} with an unexplained difference, of ${findings.length} kinds`)
   process.exitCode = different === 0 ? 0 : 1

@@ -25,8 +25,8 @@ export interface Asking<Request = object, Response = never> {
   readonly mayWait?: boolean
   /** The request is repeated while the response says this: the cluster is at work. */
   readonly isBusy?: (response: Response) => boolean
-  /** What must settle before the next request: metadata, or work that brokers do in the background. */
-  readonly settles?: 'metadata' | 'background'
+  /** What must settle before the next request: metadata, groups, or work that brokers do in the background. */
+  readonly settles?: 'metadata' | 'groups' | 'background'
 }
 
 export interface Move {

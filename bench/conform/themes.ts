@@ -1,4 +1,5 @@
 /** The themes of conversations, which take turns. */
+import { TrialError } from '../../src/base/trial-error.ts'
 import { type Conversation, drawConversation } from './conversation.ts'
 import type { Theme } from './move.ts'
 import { CLASSIC_GROUPS } from './moves/classic-groups.ts'
@@ -25,7 +26,8 @@ export const THEMES: readonly Theme[] = [
 /** @param seed such as `base/log/17`: a base seed, the name of a theme, and a number */
 export function conversationOf(seed: string): Conversation {
   const theme = THEMES.find(({ name }) => name === seed.split('/').at(-2))
-  if (theme === undefined) throw new RangeError(`'${seed}' names no theme`)
+  if (theme === undefined)
+    throw new TrialError('usage', `'${seed}' names no theme`, 'write BASE/THEME/NUMBER, such as conform/log/17')
   return drawConversation(seed, theme, THEMES)
 }
 

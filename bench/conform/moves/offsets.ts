@@ -3,6 +3,8 @@ import type * as T from '../../../src/protocol/generated/types.ts'
 import { type Move, move, type Turn } from '../move.ts'
 import { coordinatorOf, groupOf, namedGroupOf, namedTopic, partitionOf, topicOf } from './names.ts'
 
+const TOO_LARGE = 'x'.repeat(4_097)
+
 /** Mostly the client's own member id and epoch; else another epoch, or an unknown id. */
 export function memberOf({ dice, memory, client }: Turn): { memberId: string; epoch: number } {
   const { memberId, epoch } = memory.members[client]!
@@ -33,11 +35,12 @@ export const GROUP_MOVES: readonly Move[] = [
       partitionIndex: partitionOf(turn),
       committedOffset: dice.usually(dice.int(0, 9), -1),
       committedLeaderEpoch: dice.pick(-1, 0),
-      committedMetadata: dice.usually(dice.pick('', 'note'), null, 'x'.repeat(4_097)),
+      committedMetadata: dice.usually(dice.pick('', 'note'), null, TOO_LARGE),
     }
     const member = { memberId, generationIdOrMemberEpoch: epoch, groupInstanceId: instanceOf(turn) }
     const topics = [{ ...namedTopic(turn), partitions: [partition] }]
-    return { body: { groupId: namedGroupOf(turn), ...member, topics }, broker: coordinatorOf(turn) }
+    const asking = { body: { groupId: namedGroupOf(turn), ...member, topics }, broker: coordinatorOf(turn) }
+    return partition.committedMetadata === TOO_LARGE ? { ...asking, settles: 'groups' } : asking
   }),
   move<T.OffsetDeleteRequest>('OffsetDelete', 1, turn => ({
     body: {
