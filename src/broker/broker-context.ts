@@ -11,6 +11,7 @@ import type { Env } from '../env/env.ts'
 import { ZERO_UUID } from '../protocol/uuid.ts'
 import type { LogManager } from '../storage/log-manager.ts'
 import type { AddPartitionsSender } from './add-partitions-sender.ts'
+import type { ClientInstances } from './client-instances.ts'
 import type { ClientQuotas } from './client-quotas.ts'
 import type { TopicCreation } from './topic-creation.ts'
 import type { FetchSessionCache } from './fetch-session-cache.ts'
@@ -46,6 +47,7 @@ export interface BrokerContext {
   readonly shareCoordinator: ShareCoordinator
   readonly sharePartitions: SharePartitions
   readonly shareSessions: ShareSessions
+  readonly clientInstances: ClientInstances
   readonly sharePersister: SharePersister
   readonly latestOffsets: Pick<LatestOffsets, 'find'>
   readonly topicCreation: Pick<TopicCreation, 'create' | 'createFor'>

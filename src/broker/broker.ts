@@ -38,6 +38,7 @@ import { AlterPartitionSender } from './replication/alter-partition-sender.ts'
 import type { IsrChange, IsrChangeReply } from './replication/alter-partition-sender.ts'
 import { type BrokerContext, isExact } from './broker-context.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
+import { ClientInstances } from './client-instances.ts'
 import { ClientQuotas } from './client-quotas.ts'
 import { tellCoordinator } from './elections.ts'
 import { DirectoryAssignments } from './directory-assignments.ts'
@@ -98,6 +99,7 @@ export class Broker implements PartitionHost, BrokerContext {
   readonly shareCoordinator: ShareCoordinator
   readonly sharePartitions: SharePartitions
   readonly shareSessions: ShareSessions
+  readonly clientInstances = new ClientInstances()
   readonly sharePersister: SharePersister
   readonly latestOffsets: LatestOffsets
   private readonly coordinators: readonly ElectedCoordinator[]
@@ -288,7 +290,10 @@ export class Broker implements PartitionHost, BrokerContext {
     this.isServing = true
     const connections = new ConnectionQuotas(this.env, this.cluster.server, () => this.image.quotas)
     new RpcServer(this.env, BROKER_PORT, request => this.handle(request), {
-      onDisconnect: connectionId => closeShareSession(this, connectionId),
+      onDisconnect: connectionId => {
+        closeShareSession(this, connectionId)
+        this.clientInstances.disconnect(connectionId)
+      },
       acceptor: connections,
     })
     lifecycle.setReadyToUnfence()

@@ -13,7 +13,7 @@ import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import { CLIENT_ID, IP, quotaEntityKey, USER } from './client-quota-image.ts'
 import type { ConfigError } from './configs.ts'
 import type { ControllerState } from './controller-state.ts'
-import type { Decision } from './decision.ts'
+import type { ControllerContext, Decision } from './decision.ts'
 
 /** Rules of QuotaConfig: whether the value must be a whole number, and its maximum. */
 const USER_AND_CLIENT_KEYS: ReadonlyMap<string, { readonly isWhole: boolean; readonly max: number }> = new Map([
@@ -28,6 +28,7 @@ const OK: ConfigError = { errorCode: ErrorCode.NONE, errorMessage: null }
 
 export function alterClientQuotas(
   state: ControllerState,
+  context: ControllerContext,
   request: AlterClientQuotasRequest,
 ): Decision<AlterClientQuotasResponse> {
   const records: MetadataRecord[] = []
@@ -35,7 +36,7 @@ export function alterClientQuotas(
   const results = new Map<string, AlterClientQuotasResponse['entries'][number]>()
   for (const entry of request.entries) {
     const key = quotaEntityKey(entry.entity)
-    const result = results.has(key) ? invalid('Ignoring duplicate entity') : alterEntity(state, entry, records)
+    const result = results.has(key) ? invalid('Ignoring duplicate entity') : alterEntity(state, context, entry, records)
     results.set(key, { ...result, entity: entry.entity })
   }
   const entries = [...results.values()]
@@ -44,6 +45,7 @@ export function alterClientQuotas(
 
 function alterEntity(
   state: ControllerState,
+  context: ControllerContext,
   { entity, ops }: AlterClientQuotasRequestEntryData,
   records: MetadataRecord[],
 ): ConfigError {
@@ -57,6 +59,9 @@ function alterEntity(
   const isIp = types.includes(IP)
   if (isIp && types.length > 1)
     return invalid('Invalid quota entity combination, IP entity should not be combined with User or ClientId')
+  const address = isIp ? entity[0]!.entityName : null
+  if (address !== null && !isAddress(address) && !context.resolves(address))
+    return invalid(`${address} is neither an IP address nor a known host`)
   const current = state.image.quotas.get(quotaEntityKey(entity))?.values
   const drafted: MetadataRecord[] = []
   for (const { key, value, remove } of ops) {
@@ -72,6 +77,12 @@ function alterEntity(
   }
   records.push(...drafted)
   return OK
+}
+
+/** IPv4, IPv6, or the name that every machine knows. */
+function isAddress(name: string): boolean {
+  if (/^\d+(?:\.\d+){3}$/.test(name)) return name.split('.').every(part => Number(part) <= 255)
+  return name === 'localhost' || (name.includes(':') && URL.canParse(`http://[${name.replace(/^\[(.*)]$/, '$1')}]`))
 }
 
 function valueProblem(

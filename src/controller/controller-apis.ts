@@ -132,12 +132,9 @@ export const CONTROLLER_APIS: ReadonlyMap<number, ControllerApi> = new Map<numbe
   ],
   [
     ApiKey.AlterClientQuotas,
-    api<AlterClientQuotasRequest>(
-      (state, _, request) => alterClientQuotas(state, request),
-      ({ entries }, errorCode) => ({
-        entries: entries.map(({ entity }) => ({ errorCode, errorMessage: null, entity })),
-      }),
-    ),
+    api<AlterClientQuotasRequest>(alterClientQuotas, ({ entries }, errorCode) => ({
+      entries: entries.map(({ entity }) => ({ errorCode, errorMessage: null, entity })),
+    })),
   ],
   [
     ApiKey.AlterUserScramCredentials,

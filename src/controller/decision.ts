@@ -30,6 +30,8 @@ export interface ControllerContext {
   readonly now: Micros
   /** Offset of the first record of this decision. */
   readonly nextWriteOffset: number
+  /** Whether a machine has this name. */
+  resolves(host: string): boolean
   /** A uniform 32-bit draw for this decision. `n` numbers the draws for one purpose. */
   readonly draw: (purpose: string, n: number) => number
   /** Broker sessions: soft state of the active controller, which is lost with its leadership. */

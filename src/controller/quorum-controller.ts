@@ -307,6 +307,7 @@ export class QuorumController {
       mends: this.env.mends,
       now: this.env.now(),
       chargePartitions: UNLIMITED,
+      resolves: host => this.env.network.resolves(host),
       draw: (purpose, n) => this.env.draw(purpose, `${epoch}:${nextWriteOffset}`, n),
     }
   }

@@ -68,4 +68,6 @@ export interface Network {
    * While the path is blocked, neither is called.
    */
   connect(host: string, port: number): Connection
+  /** Whether a machine has this name. */
+  resolves(host: string): boolean
 }

@@ -40,6 +40,10 @@ export class ProcessNetwork implements Network {
     return this.network.connect(this.process, host, port)
   }
 
+  resolves(host: string): boolean {
+    return this.network.resolves(host)
+  }
+
   acceptor(port: number): Accept | undefined {
     return this.acceptors.get(port)
   }
@@ -97,6 +101,10 @@ export class SimNetwork implements NetworkOfMachine {
     const lost = this.between(a, b)
     for (const link of lost) link.lose()
     return lost.length
+  }
+
+  resolves(host: string): boolean {
+    return this.machines.has(host)
   }
 
   connect(process: Process, host: string, port: number): Connection {

@@ -33,6 +33,7 @@ export function* handleShareAcknowledge(context: BrokerContext, request: RpcRequ
   yield* context.env.pause('share-acknowledge')
   const acknowledged = partitionsIn(body)
   const errorCodes = acknowledgeShares(context, session, acknowledged, body.isRenewAck)
+  if (errorCodes === undefined) return request.respond({ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, responses: [] })
   const leaders: number[] = []
   const topics = new Map<string, object[]>()
   for (const { topicId, partition } of acknowledged) {

@@ -29,6 +29,7 @@ const MAX_BYTES = 57_671_680
 const RECORD_LIMIT_MODE = 1
 
 const NOTHING: ShareFetchResult = { errorCode: ErrorCode.NONE, records: NO_RECORDS, acquired: [] }
+const UNEXPECTED_FAILURE = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, responses: [] }
 
 export function* handleShareFetch(context: BrokerContext, request: RpcRequest): Task<void> {
   const body = request.body as ShareFetchRequest
@@ -63,10 +64,11 @@ export function* handleShareFetch(context: BrokerContext, request: RpcRequest): 
   yield* env.pause('share-fetch')
   const acknowledgements = acknowledgeShares(context, session, acknowledged, body.isRenewAck)
   const isFinal = body.shareSessionEpoch === FINAL_EPOCH
+  if (!isFinal) updateSession(session, body)
+  if (acknowledgements === undefined) return request.respond(UNEXPECTED_FAILURE)
   let targets: ShareTarget[] = []
   let results: readonly ShareFetchResult[] = []
   if (!isFinal) {
-    updateSession(session, body)
     const maxBytes = Math.min(body.maxBytes, MAX_BYTES, context.fetchQuotas.mostBytes(request.clientId))
     if (body.maxRecords > 0 && maxBytes > 0) targets = openShares(context, session, body.shareSessionEpoch)
     results = yield* acquired(
@@ -89,8 +91,7 @@ export function* handleShareFetch(context: BrokerContext, request: RpcRequest): 
   if (isFinal) yield* endShareSession(context, session)
   const reported = toReport(session, targets, results, body.shareSessionEpoch === OPENING_EPOCH)
   // Kafka fails when it counts the bytes of a topic without a name, after it has acknowledged and acquired records.
-  if (reported.some(({ errorCode }) => errorCode === ErrorCode.UNKNOWN_TOPIC_ID))
-    request.respond({ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, responses: [] })
+  if (reported.some(({ errorCode }) => errorCode === ErrorCode.UNKNOWN_TOPIC_ID)) request.respond(UNEXPECTED_FAILURE)
   else respondWith(context, request, reported, errors)
 }
 

@@ -53,8 +53,10 @@ function* describeOffsets(context: BrokerContext, { groupId, topics }: Requested
     topicPartitionsOf(initialized ?? new Map()).flatMap(({ topicId, partitions }) =>
       image.topics.has(topicId) ? [{ topicName: image.topics.get(topicId)!.name, topicId, partitions }] : [],
     )
-  // Kafka's persister refuses an empty group id with an exception that has no error code.
-  if (groupId === '' && requested.some(({ topicId }) => topicId !== undefined))
+  // Kafka's persister refuses these requests with an exception that has no error code.
+  const isRefused = (partitions: readonly number[]): boolean =>
+    groupId === '' || partitions.length === 0 || partitions.some(partition => partition < 0)
+  if (requested.some(({ topicId, partitions }) => topicId !== undefined && isRefused(partitions)))
     throw new ApiError(ErrorCode.UNKNOWN_SERVER_ERROR)
   // Sends all requests before it waits for the first response.
   const reading = requested.map(({ topicName, topicId, partitions }) => ({

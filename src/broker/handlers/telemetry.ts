@@ -1,26 +1,32 @@
 /**
- * Client telemetry (KIP-714) of a broker without a plugin that would export it (ClientMetricsManager): no subscription
- * asks for metrics. ApiVersions does not list these APIs then.
+ * Client telemetry (KIP-714) of a broker without a plugin that would export it (ClientMetricsManager). ApiVersions does
+ * not list these APIs then. Unlike Kafka, subscriptions in the metadata are ignored: no client is asked for metrics.
  */
+import { crc32c } from '../../base/crc32c.ts'
+import type { Millis } from '../../base/time.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { GetTelemetrySubscriptionsRequest } from '../../protocol/generated/types.ts'
-import { uuidFromDraws, ZERO_UUID } from '../../protocol/uuid.ts'
+import type { GetTelemetrySubscriptionsRequest, PushTelemetryRequest } from '../../protocol/generated/types.ts'
+import { METADATA_TOPIC_ID, uuidFromDraws, uuidToBytes, ZERO_UUID } from '../../protocol/uuid.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
+import { type ClientInstance, PUSH_INTERVAL_MS } from '../client-instances.ts'
 
-const PUSH_INTERVAL_MS = 300_000
 /** telemetry.max.bytes */
 const MAX_BYTES = 1_048_576
 /** Ids of zstd, lz4, gzip and snappy, in the order of preference. */
 const COMPRESSION_TYPES = [4, 3, 1, 2]
+const RESERVED_IDS = [ZERO_UUID, METADATA_TOPIC_ID]
 
-export function handleGetTelemetrySubscriptions({ env }: BrokerContext, request: RpcRequest): void {
-  const { clientInstanceId } = request.body as GetTelemetrySubscriptionsRequest
+export function handleGetTelemetrySubscriptions({ env, clientInstances }: BrokerContext, request: RpcRequest): void {
+  const asked = (request.body as GetTelemetrySubscriptionsRequest).clientInstanceId
   const draw = (part: number): number => env.draw('client-instance-id', env.now(), request.connectionId * 4 + part)
+  const clientInstanceId = asked === ZERO_UUID ? uuidFromDraws(draw(0), draw(1), draw(2), draw(3)) : asked
+  const instance = clientInstances.find(clientInstanceId, request.connectionId, env.wallClock())
+  if (!instance.admitsGet(env.wallClock())) return request.respond({ errorCode: ErrorCode.THROTTLING_QUOTA_EXCEEDED })
+  instance.lastError = ErrorCode.NONE
   request.respond({
-    clientInstanceId:
-      clientInstanceId === ZERO_UUID ? uuidFromDraws(draw(0), draw(1), draw(2), draw(3)) : clientInstanceId,
-    subscriptionId: 0,
+    clientInstanceId,
+    subscriptionId: subscriptionIdOf(clientInstanceId),
     acceptedCompressionTypes: COMPRESSION_TYPES,
     pushIntervalMs: PUSH_INTERVAL_MS,
     telemetryMaxBytes: MAX_BYTES,
@@ -29,6 +35,25 @@ export function handleGetTelemetrySubscriptions({ env }: BrokerContext, request:
   })
 }
 
-export function handlePushTelemetry(_: BrokerContext, request: RpcRequest): void {
-  request.respond({ errorCode: ErrorCode.INVALID_REQUEST })
+export function handlePushTelemetry({ env, clientInstances }: BrokerContext, request: RpcRequest): void {
+  const push = request.body as PushTelemetryRequest
+  if (RESERVED_IDS.includes(push.clientInstanceId)) return request.respond({ errorCode: ErrorCode.INVALID_REQUEST })
+  const instance = clientInstances.find(push.clientInstanceId, request.connectionId, env.wallClock())
+  instance.lastError = errorOfPush(instance, push, env.wallClock())
+  instance.isTerminating = push.terminating
+  request.respond({ errorCode: instance.lastError })
+}
+
+function errorOfPush(instance: ClientInstance, push: PushTelemetryRequest, nowMs: Millis): number {
+  if (instance.isTerminating) return ErrorCode.INVALID_REQUEST
+  if (!instance.admitsPush(nowMs) && !push.terminating) return ErrorCode.THROTTLING_QUOTA_EXCEEDED
+  if (push.subscriptionId !== subscriptionIdOf(push.clientInstanceId)) return ErrorCode.UNKNOWN_SUBSCRIPTION_ID
+  if (push.compressionType !== 0 && !COMPRESSION_TYPES.includes(push.compressionType))
+    return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
+  return push.metrics.length > MAX_BYTES ? ErrorCode.TELEMETRY_TOO_LARGE : ErrorCode.NONE
+}
+
+/** Depends only on the client, because its subscription never changes. Every broker computes the same id. */
+function subscriptionIdOf(clientInstanceId: string): number {
+  return crc32c(uuidToBytes(clientInstanceId)) | 0
 }

@@ -37,13 +37,14 @@ export function partitionsIn({ topics }: Topics): PartitionToAcknowledge[] {
 /**
  * Returns error codes by the name of the partition with the topic id. A valid partition without acknowledgements has a
  * result only if the acknowledgements of another partition are valid (KafkaApis#handleAcknowledgements).
+ * Returns undefined if the whole request fails with UNKNOWN_SERVER_ERROR; see `errorBeyondWindow`.
  */
 export function acknowledgeShares(
   { image, sharePartitions }: Pick<BrokerContext, 'image' | 'sharePartitions'>,
   { groupId, memberId }: ShareSession,
   partitions: readonly PartitionToAcknowledge[],
   isRenewAck: boolean,
-): Map<string, Future<number>> {
+): Map<string, Future<number>> | undefined {
   const errorCodes = new Map<string, Future<number>>()
   // A request must announce that it renews locks (KIP-1222).
   const highestType = isRenewAck ? AcknowledgeType.RENEW : AcknowledgeType.REJECT
@@ -68,6 +69,7 @@ export function acknowledgeShares(
       if (!(error instanceof ApiError)) throw error
       errorCode = Future.completed(error.code)
     }
+    if (errorCode.isSettled && errorCode.result() === ErrorCode.UNKNOWN_SERVER_ERROR) return undefined
     errorCodes.set(partitionName(topicId, partition), errorCode)
   }
   return errorCodes

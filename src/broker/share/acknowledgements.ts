@@ -1,4 +1,5 @@
 /** Acknowledgements of acquired records by a member (KIP-932, KIP-1222). */
+import { ErrorCode } from '../../protocol/errors.ts'
 
 /** GAP: the offset has no record for the member. RENEW: the member keeps the record, and its lock starts again. */
 export const AcknowledgeType = { GAP: 0, ACCEPT: 1, RELEASE: 2, REJECT: 3, RENEW: 4 } as const
@@ -29,6 +30,18 @@ export function areWellFormed(batches: readonly AcknowledgementBatch[], highestT
     next = lastOffset + 1
   }
   return true
+}
+
+/** The error for a batch that ends behind the in-flight records (SharePartition#fetchSubMapForAcknowledgementBatch). */
+export function errorBeyondWindow(
+  batches: readonly AcknowledgementBatch[],
+  { startOffset, nextOffset }: { readonly startOffset: number; readonly nextOffset: number },
+): number {
+  const batch = batches.find(({ lastOffset }) => lastOffset >= nextOffset)
+  if (batch === undefined) return ErrorCode.NONE
+  if (nextOffset > startOffset) return ErrorCode.INVALID_REQUEST
+  // Kafka looks for the in-flight batch at the start offset, and fails with a NullPointerException.
+  return batch.firstOffset < startOffset ? ErrorCode.UNKNOWN_SERVER_ERROR : ErrorCode.INVALID_RECORD_STATE
 }
 
 /** Expands the batches to single offsets. Offsets below `startOffset` are dropped, because their state is final. */

@@ -9,23 +9,32 @@ import type { ShareSession } from './share-sessions.ts'
 
 type Context = Pick<BrokerContext, 'env' | 'sharePartitions' | 'shareSessions'>
 
-/** Ends the sessions of a closed connection. */
+/**
+ * Ends the sessions of a closed connection. If its group then has no session on this broker, the group's
+ * share-partitions are dropped (ShareGroupListener#onGroupEmpty). A session that ends with a request leaves them.
+ */
 export function closeShareSession(context: Context, connectionId: number): void {
-  for (const session of context.shareSessions.ofConnection(connectionId)) {
-    context.env.observe({ kind: 'mark', name: 'share-session-disconnected' })
-    context.env.spawn('share-session-end', endShareSession(context, session))
+  const { env, shareSessions, sharePartitions } = context
+  const dropIfUnused = (groupId: string): void => {
+    if (!shareSessions.hasMembers(groupId)) sharePartitions.forget(groupId)
+  }
+  function* end(session: ShareSession): Task<void> {
+    yield* endShareSession(context, session)
+    dropIfUnused(session.groupId)
+  }
+  const sessions = shareSessions.ofConnection(connectionId)
+  const groupId = shareSessions.forgetConnection(connectionId)
+  if (sessions.length === 0 && groupId !== undefined) dropIfUnused(groupId)
+  for (const session of sessions) {
+    env.observe({ kind: 'mark', name: 'share-session-disconnected' })
+    env.spawn('share-session-end', end(session))
   }
 }
 
-/**
- * Completes when the released records are persisted. After the last session of a group on this broker, its
- * share-partitions are dropped (ShareSessionCache, ShareGroupListener#onGroupEmpty).
- */
+/** Completes when the released records are persisted. */
 export function* endShareSession(context: Context, session: ShareSession): Task<void> {
-  const { shareSessions, sharePartitions } = context
-  shareSessions.remove(session)
+  context.shareSessions.remove(session)
   for (const released of releaseShares(context, session)) yield* released.wait()
-  if (!shareSessions.hasMembers(session.groupId)) sharePartitions.forget(session.groupId)
 }
 
 function releaseShares(

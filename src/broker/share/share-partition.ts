@@ -26,7 +26,13 @@ import type { ReplicaLog } from '../replication/partition-host.ts'
 import { NO_RECORDS } from '../replication/partition-reads.ts'
 import type { Partition } from '../replication/partition.ts'
 import { abortedRanges } from './aborted-ranges.ts'
-import { AcknowledgeType, type AcknowledgementBatch, type Decision, decisionsOf } from './acknowledgements.ts'
+import {
+  AcknowledgeType,
+  type AcknowledgementBatch,
+  type Decision,
+  decisionsOf,
+  errorBeyondWindow,
+} from './acknowledgements.ts'
 import { type Acquired, cutRange, offsetsOfBatches, sliceToRanges } from './acquired-records.ts'
 import { fetchPersisterError } from './persister-error.ts'
 import { firstOffset } from './first-offset.ts'
@@ -240,10 +246,9 @@ export class SharePartition {
 
   /** Rejects all acknowledgements if one is invalid. Renewals take effect at once, other decisions when persisted. */
   acknowledge(memberId: string, batches: readonly AcknowledgementBatch[]): Future<number> {
-    const { startOffset, nextOffset } = this.window
-    if (batches.some(({ lastOffset }) => lastOffset >= nextOffset))
-      return Future.completed(nextOffset === startOffset ? ErrorCode.INVALID_RECORD_STATE : ErrorCode.INVALID_REQUEST)
-    const decisions = decisionsOf(batches, startOffset)
+    const refusal = errorBeyondWindow(batches, this.window)
+    if (refusal !== ErrorCode.NONE) return Future.completed(refusal)
+    const decisions = decisionsOf(batches, this.window.startOffset)
     for (const { offset } of decisions) {
       if (this.window.lockOf(offset)?.memberId !== memberId) {
         this.host.env.observe({ kind: 'mark', name: 'share-acknowledgement-refused' })

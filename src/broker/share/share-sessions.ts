@@ -33,6 +33,8 @@ export interface ShareSession {
 export class ShareSessions {
   private readonly maxSessions: number
   private readonly sessions = new Map<string, ShareSession>()
+  /** By connection: the group of the last session that it has opened, even if that session has ended. */
+  private readonly groupIds = new Map<number, string>()
 
   constructor(maxSessions: number) {
     this.maxSessions = maxSessions
@@ -51,6 +53,7 @@ export class ShareSessions {
       partitions: new Map(),
     }
     this.sessions.set(key, session)
+    this.groupIds.set(connectionId, groupId)
     return session
   }
 
@@ -75,6 +78,13 @@ export class ShareSessions {
   /** Sessions that were opened on this connection. */
   ofConnection(connectionId: number): ShareSession[] {
     return [...this.sessions.values()].filter(session => session.connectionId === connectionId)
+  }
+
+  /** Returns the group for which this connection has last opened a session. */
+  forgetConnection(connectionId: number): string | undefined {
+    const groupId = this.groupIds.get(connectionId)
+    this.groupIds.delete(connectionId)
+    return groupId
   }
 
   private find(groupId: string, memberId: string): ShareSession {

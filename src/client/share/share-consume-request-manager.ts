@@ -336,7 +336,8 @@ export class ShareConsumeRequestManager {
     this.failAcknowledgements(
       sent,
       response === undefined ? 'NETWORK_EXCEPTION' : errorName(response.errorCode),
-      response !== undefined || (!result.ok && !result.sent),
+      // A broker may fail unexpectedly after it has applied the acknowledgements of some partitions.
+      response === undefined ? !result.ok && !result.sent : response.errorCode !== ErrorCode.UNKNOWN_SERVER_ERROR,
     )
     this.failAcknowledgements(session.lose(), 'SHARE_SESSION_NOT_FOUND', true)
     this.retryLater()

@@ -27,8 +27,9 @@ export function describeClassicGroup(
   groupId: string,
   apiVersion: number,
 ): Draft<DescribeGroupsResponseDescribedGroup> {
-  const group =
-    scope.shard.committed().groups.get(groupId)?.kind === 'classic' ? scope.classic.find(groupId) : undefined
+  const isVisible =
+    scope.shard.committed().groups.get(groupId)?.kind === 'classic' || scope.classic.unrecordedIds().includes(groupId)
+  const group = isVisible ? scope.classic.find(groupId) : undefined
   if (group === undefined) {
     const reportsError = apiVersion >= GROUP_NOT_FOUND_VERSION
     return {
@@ -146,7 +147,8 @@ export function listGroups(scope: GroupScope, filter: ListFilter): ListGroupsRes
   const states = new Set(filter.states.map(state => state.toLowerCase().trim()))
   const types = new Set(filter.types.map(type => type.toLowerCase()))
   const listed: ListGroupsResponseListedGroup[] = []
-  for (const [groupId, record] of scope.shard.committed().groups) {
+  const unrecorded = scope.classic.unrecordedIds().map(groupId => [groupId, { kind: 'classic' }] as const)
+  for (const [groupId, record] of [...scope.shard.committed().groups, ...unrecorded]) {
     const live: ClassicGroup | undefined = record.kind === 'classic' ? scope.classic.find(groupId) : undefined
     const one =
       record.kind === 'share'

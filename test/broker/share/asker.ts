@@ -37,6 +37,10 @@ export class Asker {
     return result.body as T
   }
 
+  close(): void {
+    this.rpc.close()
+  }
+
   /** Finds the host of the coordinator, and waits until it is available. */
   *coordinator(keyType: number, key: string): Task<string> {
     for (;;) {

@@ -208,7 +208,9 @@ function* readTwoAndLeave(
 ): Task<void> {
   yield* join(env, asker, coordinator)
   const asked = (fields: object) => ({ groupId: GROUP, memberId: MEMBER, ...fields })
-  const fetched = yield* asker.ask<ShareFetchResponse>(
+  // The leader keeps the share-partition until this connection closes.
+  const reader = new Asker(env)
+  const fetched = yield* reader.ask<ShareFetchResponse>(
     cluster.leader(),
     ApiKey.ShareFetch,
     asked({
@@ -243,6 +245,7 @@ function* readTwoAndLeave(
     }),
   )
   yield* asker.ask(cluster.leader(), ApiKey.ShareAcknowledge, asked({ shareSessionEpoch: -1, topics: [] }))
+  reader.close()
   yield* asker.ask(coordinator, ApiKey.ShareGroupHeartbeat, asked({ memberEpoch: -1 }))
 }
 

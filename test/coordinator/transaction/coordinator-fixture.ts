@@ -36,6 +36,7 @@ class FakeNetwork implements Network {
   private readonly made: Connection[] = []
 
   listen = () => () => {}
+  resolves = () => true
 
   connect(host: string): Connection {
     const connection: Connection = {

@@ -4,6 +4,9 @@
  *
  * A group created by a JoinGroup gets its record at the end of the same operation. If the log rejects the record, the
  * live group is dropped (Kafka rolls back its snapshot).
+ *
+ * A commit creates its group even if all its offsets are rejected. Such a group has no record, and exists only until
+ * the coordinator moves.
  */
 import type { GroupMetadataValue } from '../../../protocol/generated/types.ts'
 import type { ClassicRecord, GroupState } from '../group-state.ts'
@@ -19,6 +22,7 @@ interface Live {
 export class ClassicGroups {
   private readonly state: GroupState
   private readonly live = new Map<string, Live>()
+  private readonly unrecorded = new Set<string>()
 
   private readonly hooksOf: (groupId: string) => GroupHooks
 
@@ -29,6 +33,8 @@ export class ClassicGroups {
 
   find(groupId: string): ClassicGroup | undefined {
     const record = this.state.groups.get(groupId)
+    if (record !== undefined) this.unrecorded.delete(groupId)
+    else if (this.unrecorded.has(groupId)) return this.live.get(groupId)!.group
     if (record?.kind !== 'classic') {
       this.live.delete(groupId)
       return undefined
@@ -61,6 +67,26 @@ export class ClassicGroups {
     )
     this.live.set(groupId, { group, record: undefined })
     return group
+  }
+
+  createUnrecorded(groupId: string, nowMs: number): void {
+    this.create(groupId, nowMs)
+    this.unrecorded.add(groupId)
+  }
+
+  /** Ids of the groups that exist without a record. */
+  unrecordedIds(): string[] {
+    return [...this.unrecorded].filter(groupId => !this.state.groups.has(groupId))
+  }
+
+  /** For a group that is deleted: no tombstone can remove a group without a record. */
+  forgetUnrecorded(groupId: string): void {
+    this.unrecorded.delete(groupId)
+  }
+
+  /** Whether a group of any type has this id. */
+  isTaken(groupId: string): boolean {
+    return this.state.groups.has(groupId) || this.unrecorded.has(groupId)
   }
 
   /** Groups that have a record, in the order of the records. */

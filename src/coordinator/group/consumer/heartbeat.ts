@@ -120,10 +120,10 @@ function groupFor(scope: GroupScope, groupId: string, isJoining: boolean, record
   const existing = scope.state.groups.get(groupId)
   if (existing?.kind === 'consumer') return existing
   if (!isJoining) throw new ApiError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`)
-  if (existing === undefined) return new ConsumerGroup(groupId)
+  if (!scope.classic.isTaken(groupId)) return new ConsumerGroup(groupId)
   // Unlike Kafka, members of both protocols cannot share a group (group.consumer.migration.policy=disabled). An empty
   // classic group is converted.
-  if (existing.kind === 'share' || scope.classic.find(groupId)?.isEmpty !== true)
+  if (existing?.kind === 'share' || scope.classic.find(groupId)?.isEmpty !== true)
     throw new ApiError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a consumer group.`)
   records.push(groupTombstone(groupId))
   scope.noteDeletion(groupId, scope.classic.find(groupId)!.generationId)

@@ -136,6 +136,7 @@ function decide(
       return { partitionIndex, errorCode: ErrorCode.NONE }
     }),
   }))
+  if (records.length === 0 && !scope.classic.isTaken(groupId)) scope.classic.createUnrecorded(groupId, nowMs)
   return { records, response: { topics: responses } }
 }
 

@@ -66,8 +66,7 @@ export function deleteGroups(
 }
 
 function deletionProblem(scope: GroupScope, groupId: string): number {
-  const group = scope.state.groups.get(groupId)
-  if (group === undefined) return ErrorCode.GROUP_ID_NOT_FOUND
+  if (!scope.classic.isTaken(groupId)) return ErrorCode.GROUP_ID_NOT_FOUND
   return isEmpty(scope, groupId) ? ErrorCode.NONE : ErrorCode.NON_EMPTY_GROUP
 }
 
@@ -92,6 +91,8 @@ export function expire(scope: GroupScope): CoordinatorRecord[] {
     if (records.length > before) scope.mark('offsets-expired')
     if (isBare && isEmpty(scope, groupId)) records.push(...tombstonesOf(scope, groupId))
   }
+  for (const groupId of scope.classic.unrecordedIds())
+    if (isEmpty(scope, groupId)) records.push(...tombstonesOf(scope, groupId))
   return records
 }
 
@@ -165,6 +166,7 @@ function tombstonesOf(scope: GroupScope, groupId: string): CoordinatorRecord[] {
     groupId,
     consumerGroup?.groupEpoch ?? shareGroup?.groupEpoch ?? scope.classic.find(groupId)?.generationId ?? 0,
   )
+  scope.classic.forgetUnrecorded(groupId)
   if (consumerGroup !== undefined) return groupTombstones(consumerGroup)
   return shareGroup === undefined ? [groupTombstone(groupId)] : shareGroupTombstones(shareGroup)
 }

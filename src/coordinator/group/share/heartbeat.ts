@@ -116,7 +116,7 @@ function groupFor(scope: GroupScope, groupId: string, isJoining: boolean): Share
   const existing = scope.state.groups.get(groupId)
   if (existing?.kind === 'share') return existing
   // Groups of other types are not converted, not even a group that has only offsets.
-  if (!isJoining || existing !== undefined)
+  if (!isJoining || scope.classic.isTaken(groupId))
     throw new ApiError(ErrorCode.GROUP_ID_NOT_FOUND, `Share group ${groupId} not found.`)
   return new ShareGroup(groupId)
 }

@@ -134,7 +134,7 @@ export function beginAlteringOffsets(
   scope: GroupScope,
   { groupId, topics }: AlterShareGroupOffsetsRequest,
 ): Decision<Altering> {
-  const group = scope.state.groups.has(groupId) ? requireShareGroup(scope, groupId) : new ShareGroup(groupId)
+  const group = scope.classic.isTaken(groupId) ? requireShareGroup(scope, groupId) : new ShareGroup(groupId)
   requireEmpty(group)
   const altered = topics.map(({ topicName, partitions }): AlteredTopic => {
     const topic = scope.image.topicByName(topicName)
