@@ -9,7 +9,6 @@
  * The broker registers first, then sends heartbeats, one request at a time. The registration returns `brokerEpoch`,
  * which identifies this incarnation of the broker and never changes afterwards.
  */
-import { unit } from '../base/random.ts'
 import { Future } from '../base/task.ts'
 import type { Task } from '../base/task.ts'
 import { msToUs } from '../base/time.ts'
@@ -24,12 +23,6 @@ import { ErrorCode } from '../protocol/errors.ts'
 import type { BrokerHeartbeatResponse, BrokerRegistrationResponse } from '../protocol/generated/types.ts'
 import { uuidFromDraws } from '../protocol/uuid.ts'
 
-/**
- * Delay after a failed request; it doubles up to broker.session.timeout.ms. Unlike Kafka since KAFKA-19294, where both
- * this delay and the timeout of a request are broker.heartbeat.interval.ms.
- */
-const FIRST_BACKOFF_MS = 100
-const BACKOFF_JITTER = 0.02
 /**
  * Interval in the state `starting`: the controller reports in a heartbeat response that the broker has caught up, and
  * the broker cannot continue before.
@@ -79,7 +72,6 @@ export class BrokerLifecycle {
   private isCommunicating = false
   /** True if a request became due while another was in flight: the next request then follows without delay. */
   private sendsAgainAtOnce = false
-  private failedAttempts = 0
   private gotShutdownResponse = false
   private next: Timer | undefined = undefined
   /** Log directories that failed since the start, by id; true once the controller has acknowledged the failure. */
@@ -178,7 +170,6 @@ export class BrokerLifecycle {
     this.isCommunicating = false
     const response = successfulBody<BrokerRegistrationResponse>(reply)
     if (response === undefined) return this.scheduleAfterFailure()
-    this.failedAttempts = 0
     this.epoch = response.brokerEpoch
     this.schedule(0)
   }
@@ -198,7 +189,6 @@ export class BrokerLifecycle {
     this.isCommunicating = false
     const response = successfulBody<BrokerHeartbeatResponse>(reply)
     if (response === undefined) return this.scheduleAfterFailure()
-    this.failedAttempts = 0
     for (const directoryId of offlineLogDirs) this.offlineDirs.set(directoryId, true)
     this.handleHeartbeat(response)
   }
@@ -234,15 +224,9 @@ export class BrokerLifecycle {
   }
 
   private scheduleAfterFailure(): void {
-    let delayMs = FIRST_BACKOFF_MS
-    for (let i = 0; i < this.failedAttempts && delayMs < this.o.cluster.server.brokerSessionTimeoutMs; i++) delayMs *= 2
-    delayMs = Math.min(delayMs, this.o.cluster.server.brokerSessionTimeoutMs)
-    const jitter =
-      1 + BACKOFF_JITTER * (2 * unit(this.env.draw('heartbeat-backoff', this.env.incarnation, this.failedAttempts)) - 1)
-    this.failedAttempts++
-    // The backoff also applies to a request that became due meanwhile.
+    // The delay also applies to a request that became due meanwhile.
     this.sendsAgainAtOnce = false
-    this.schedule(delayMs * jitter)
+    this.schedule(this.o.cluster.server.brokerHeartbeatIntervalMs)
   }
 
   /** Replaces the previously scheduled request. */

@@ -268,8 +268,8 @@ export class Broker implements PartitionHost, BrokerContext {
     const lifecycle = (this.lifecycle = new BrokerLifecycle(this.env, {
       cluster: this.cluster,
       spec: this.spec,
-      // Retries end after half a session, so that a new heartbeat can follow before the session expires (KAFKA-14392).
-      channel: this.channel('heartbeat', this.cluster.server.brokerSessionTimeoutMs / 2),
+      // Retries end after one interval, so that new heartbeats can follow before the session expires (KAFKA-19294).
+      channel: this.channel('heartbeat', this.cluster.server.brokerHeartbeatIntervalMs),
       previousBrokerEpoch,
       logDirs: this.logs.directories.filter(({ isOnline }) => isOnline).map(({ id }) => id),
       shutdown: () => this.shutdown(),
