@@ -20,8 +20,8 @@ export interface PlanFile {
   readonly note?: string
   readonly expect?: {
     readonly verdict: string
-    readonly anomalies: readonly string[]
-    readonly known: readonly string[]
+    readonly anomalies?: readonly string[]
+    readonly known?: readonly string[]
   }
 }
 

@@ -32,6 +32,25 @@ describe('trial corpus add', () => {
   })
 })
 
+describe('trial corpus run', () => {
+  const QUIET = { operations: [], faults: [], timing: { startUs: 0, chaosUs: 1_000, settleUs: 60_000_000 } }
+
+  it('takes missing lists of an expectation as empty, and names a field that is wrong', async () => {
+    const cwd = emptyFolder()
+    const expectations = [{ verdict: 'valid' }, { verdict: 'invalid' }, { verdict: 'valid', known: 'duplicate' }, null]
+    const [met, missed, noList, noObject] = await trials(
+      expectations.map((expected, index) => {
+        writeFileSync(join(cwd, `${index}.json`), JSON.stringify({ ...JSON.parse(planFile(QUIET)), expect: expected }))
+        return { cwd, args: ['corpus', 'run', `${index}.json`] }
+      }),
+    )
+    expect([met!.code, missed!.code]).toEqual([0, 1])
+    expect(missed!.stdout).toContain('valid, expected invalid')
+    expect(noList!.stderr).toMatch(/^error: expect\.known in '2\.json' must be a list\nhint: /)
+    expect(noObject!.stderr).toMatch(/^error: expect in '3\.json' must be an object\nhint: /)
+  })
+})
+
 describe('trial corpus prune', () => {
   it('moves away what is no plan, under a name that is free, and leaves plans of workloads that are not here', async () => {
     const cwd = emptyFolder()

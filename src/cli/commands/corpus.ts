@@ -11,6 +11,7 @@ import { compareRun, type Likeness, whereToLook } from '../../artifacts/compare-
 import { DEFAULT_OUT, planFileOf, prepareOut, seedInName, toJson } from '../../artifacts/write-artifacts.ts'
 import { reasonOf, writeWhole } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
+import { findWrongValue, isListOf, isOneOf, isOptional, isShaped, isText } from '../../base/value-checks.ts'
 import { runExcused } from '../../trial/excuse-findings.ts'
 import { parsePlanFile, readPlanFile } from '../../trial/plan-file.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
@@ -91,19 +92,16 @@ async function runAll(names: readonly string[], flags: CorpusFlags, output: Outp
   let code: ExitCode = ExitCode.Valid
   const outcomes: object[] = []
   for (const path of paths) {
-    const file = readPlanFile(path)
+    const expected = expectationIn(path)
     const reproduction = await findReproduction(path, workloads)
     const result = await runExcused(reproduction.plan, reproduction.workload, {})
     const likeness = await compareRun(reproduction, result)
     const seen = expectationOf(result)
-    const isExpected = file.expect === undefined || describe(file.expect) === describe(seen)
+    const isExpected = expected === undefined || describe(expected) === describe(seen)
     const isFaithful = likeness !== 'diverged' && likeness !== 'unsteady'
     const ok = isExpected && isFaithful
     outcomes.push({ name: basename(path, SUFFIX), ok, ...seen, digests: result.digests })
-    const notes = [
-      isExpected ? '' : `, expected ${describe(file.expect!)}`,
-      await noteOf(likeness, result, reproduction),
-    ]
+    const notes = [isExpected ? '' : `, expected ${describe(expected!)}`, await noteOf(likeness, result, reproduction)]
     if (flags.json !== true)
       output.line(`${ok ? 'ok  ' : 'FAIL'} ${basename(path, SUFFIX)}: ${describe(seen)}${notes.join('')}`)
     code = strongest(
@@ -178,6 +176,27 @@ export interface Expectation {
   readonly anomalies: readonly string[]
   /** Anomalies that come from known behaviour of Kafka. */
   readonly known: readonly string[]
+}
+
+const isExpectation = isShaped({
+  verdict: isOneOf('valid', 'invalid', 'unknown'),
+  anomalies: isOptional(isListOf(isText)),
+  known: isOptional(isListOf(isText)),
+})
+
+/** What a plan file expects. A missing list is empty. @throws TrialError('input') */
+function expectationIn(path: string): Expectation | undefined {
+  const { expect } = readPlanFile(path)
+  if (expect === undefined) return undefined
+  const wrong = findWrongValue(expect, isExpectation)
+  if (wrong !== undefined)
+    throw new TrialError(
+      'input',
+      `expect${wrong.place} in '${path}' must be ${wrong.accepted}`,
+      'correct it, or let `trial corpus add` write the current verdict',
+    )
+  const { verdict, anomalies = [], known = [] } = expect
+  return { verdict, anomalies: anomalies.toSorted(), known: known.toSorted() }
 }
 
 export function expectationOf(result: TrialResult): Expectation {
