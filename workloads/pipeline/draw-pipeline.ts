@@ -154,8 +154,6 @@ function appSpec(plans: PipelinePlans, shape: WorkloadShape, index: number, draw
     consumer: {
       ...groupTimeouts(shape),
       ...drawn.group,
-      // While a KIP-848 group has members, its coordinator rejects offsets that come without a membership.
-      ...(withoutGroupMetadata ? { groupProtocol: 'classic' as const } : {}),
       groupId: plans.group,
       enableAutoCommit: drawn.autoCommit,
       isolationLevel: 'read_committed',
