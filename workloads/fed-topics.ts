@@ -6,8 +6,8 @@
 import fc, { type Arbitrary } from 'fast-check'
 import type { Task } from '../src/base/task.ts'
 import type { ConsumerRecord } from '../src/client/completed-fetch.ts'
-import type { ProducerConfig } from '../src/config/client.ts'
-import { givenOnly, isIdempotent } from '../src/config/client-problems.ts'
+import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../src/config/client.ts'
+import { givenOnly, isIdempotent, producerConfigOf } from '../src/config/client-problems.ts'
 import type { ClientSpec, OperationDraft, TopicSpec, WorkloadShape } from '../src/config/workload.ts'
 import type { DrainContext, DrainResult } from './contract.ts'
 import { drainTopics, type IsolationLevel } from './clients/drain.ts'
@@ -51,11 +51,13 @@ export function userTopicSpec(shape: WorkloadShape, { name, partitions = 3, conf
 
 export function feederSpec(shape: WorkloadShape, host: string, given: Partial<ProducerConfig> = {}): ClientSpec {
   const config = givenOnly(given)
+  const { deliveryTimeoutMs } = producerConfigOf({ ...DEFAULT_PRODUCER_CONFIG, ...shape.clientTimeouts }, config)
   return {
     host,
     kind: 'producer',
     config: {
       ...shape.clientTimeouts,
+      deliveryTimeoutMs,
       maxBlockMs: shape.clientTimeouts.deliveryTimeoutMs,
       acks: shape.pinned.acks ?? -1,
       enableIdempotence: (shape.pinned.idempotence ?? true) && isIdempotent(config),

@@ -13,6 +13,7 @@ import { msToUs } from '../base/time.ts'
 import type { Micros, Millis } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { ProducerConfig } from '../config/client.ts'
+import { DELIVERY_TIMEOUT_RAISED, leastDeliveryTimeoutMs } from '../config/client-problems.ts'
 import type { Env } from '../env/env.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { partitionForKey } from '../protocol/murmur2.ts'
@@ -64,6 +65,17 @@ function checkConfig(config: ProducerConfig): void {
   }
 }
 
+/**
+ * Unlike Kafka, whose producer refuses to start with a delivery timeout that is too short for one request: workloads
+ * and plan files with such a value must go on running.
+ */
+function withUsableDeliveryTimeout(env: Env, config: ProducerConfig): ProducerConfig {
+  const least = leastDeliveryTimeoutMs(config)
+  if (config.deliveryTimeoutMs >= least) return config
+  env.observe({ kind: 'mark', name: DELIVERY_TIMEOUT_RAISED })
+  return { ...config, deliveryTimeoutMs: least }
+}
+
 export class Producer {
   private readonly env: Env
   private readonly config: ProducerConfig
@@ -82,10 +94,11 @@ export class Producer {
   /** Starts its tasks at once. @throws TrialError for a contradictory configuration */
   constructor(
     env: Env,
-    config: ProducerConfig,
-    rpc: BrokerRpc = connectBrokers(env, config, config.maxInFlightRequestsPerConnection),
+    given: ProducerConfig,
+    rpc: BrokerRpc = connectBrokers(env, given, given.maxInFlightRequestsPerConnection),
   ) {
-    checkConfig(config)
+    checkConfig(given)
+    const config = withUsableDeliveryTimeout(env, given)
     this.env = env
     this.config = config
     this.rpc = rpc

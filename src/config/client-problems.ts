@@ -102,7 +102,13 @@ export function producerConfigOf(defaults: ProducerConfig, given: Partial<Produc
   const config = { ...defaults, enableIdempotence: isIdempotent(given), ...givenOnly(given) }
   return {
     ...config,
-    deliveryTimeoutMs:
-      given.deliveryTimeoutMs ?? Math.max(config.deliveryTimeoutMs, config.lingerMs + config.requestTimeoutMs),
+    deliveryTimeoutMs: given.deliveryTimeoutMs ?? Math.max(config.deliveryTimeoutMs, leastDeliveryTimeoutMs(config)),
   }
 }
+
+export function leastDeliveryTimeoutMs(config: Pick<ProducerConfig, 'lingerMs' | 'requestTimeoutMs'>): number {
+  return config.lingerMs + config.requestTimeoutMs
+}
+
+/** The mark of a producer whose delivery timeout was too short. A campaign that reaches it prints a warning. */
+export const DELIVERY_TIMEOUT_RAISED = 'delivery-timeout-raised'

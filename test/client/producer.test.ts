@@ -144,6 +144,15 @@ describe('outcomes', () => {
     expect(unsent.result()).toMatchObject({ ok: false, error: 'TIMEOUT', definite: true })
   })
 
+  it('a delivery timeout that is too short for one request is raised to linger.ms plus request.timeout.ms', () => {
+    const bench = new ProducerBench({ deliveryTimeoutMs: 50, lingerMs: 100, requestTimeoutMs: 300 })
+    const result = bench.send('a')
+    bench.env.run(390)
+    expect(result.isSettled).toBe(false)
+    bench.env.run(20)
+    expect(result.result()).toMatchObject({ ok: false, error: 'TIMEOUT' })
+  })
+
   it('a request that never left is no attempt: the batch follows the leader and stays definite', () => {
     const bench = new ProducerBench({ deliveryTimeoutMs: 400, requestTimeoutMs: 100 })
     const result = bench.sendAlone('a')

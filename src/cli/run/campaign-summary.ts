@@ -2,6 +2,7 @@
  * Prints the end of a campaign: what the configuration permits or Kafka is known for, the totals, and what keeps the
  * campaign from being passed; with `--marks` also each mark, a count of how often something rare happened.
  */
+import { DELIVERY_TIMEOUT_RAISED } from '../../config/client-problems.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { CORE_MARKS, type MarkCounts } from '../../trial/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/fault-coverage.ts'
@@ -12,6 +13,11 @@ import { table } from '../table.ts'
 export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output: Output): void {
   const { totals, known, problems } = outcome
   if (showsMarks) for (const line of marksOf(totals.marks)) output.line(line)
+  if ((totals.marks[DELIVERY_TIMEOUT_RAISED] ?? 0) > 0)
+    output.warn(
+      "a producer's deliveryTimeoutMs is below lingerMs plus requestTimeoutMs, which Kafka's producer refuses; it " +
+        'ran with that sum instead. Raise deliveryTimeoutMs, or set a lower requestTimeoutMs',
+    )
   const permitted = Object.entries(totals.anomalies).flatMap(([name, count]) =>
     name.endsWith(':allowed') ? [`${count} ${name.slice(0, -':allowed'.length)}`] : [],
   )
