@@ -96,7 +96,8 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   ]),
   'unrecorded-join': new Set(['fenced-living-member']),
   'static-member-reverted': new Set(['fenced-living-member']),
-  // No checker judges which assignor a group uses, or which members a full group admits.
+  // No checker judges which assignor a group uses, or which static members a group admits.
+  'static-member-locked-out': new Set(),
   'KAFKA-20434': new Set(),
   'KAFKA-20601': new Set(),
   'late-join-fences': new Set(['fenced-living-member']),

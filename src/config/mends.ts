@@ -376,6 +376,13 @@ const mends = [
       'With the default, latest, the group skips the records that were written before its first fetch there.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-20742',
   },
+  {
+    id: 'static-member-locked-out',
+    mechanism:
+      'A static KIP-848 member joins again under its member id, such as after a lost response. The coordinator ' +
+      'answers UNRELEASED_INSTANCE_ID, although the member itself has the instance id, and the consumer stops for good.',
+    link: 'https://github.com/apache/kafka/blob/4.3/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupMetadataManager.java',
+  },
 ] as const satisfies readonly Mend[]
 
 export type MendId = (typeof mends)[number]['id']

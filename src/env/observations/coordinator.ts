@@ -111,6 +111,8 @@ export type CoordinatorObservation =
    * id.
    */
   | { readonly kind: 'static-member-reverted'; readonly groupId: string; readonly instanceId: string }
+  /** Known behaviour static-member-locked-out: a KIP-848 group refuses a static member under the id that it has. */
+  | { readonly kind: 'static-member-locked-out'; readonly groupId: string; readonly memberId: string }
   /** A coordinator confirmed the commit of these offsets. Offsets of a transaction stay pending until its marker. */
   | {
       readonly kind: 'offset-committed'

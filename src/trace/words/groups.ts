@@ -12,6 +12,7 @@ type GroupKind =
   | 'static-member-joined'
   | 'stranger-fenced'
   | 'static-member-reverted'
+  | 'static-member-locked-out'
   | 'offset-committed'
   | 'offsets-removed'
   | 'late-commit-taken'
@@ -62,6 +63,14 @@ export const GROUP_WORDS: WordsFor<GroupObservation> = {
       `restores the old id of static member ${shown(instanceId)} of group ${shown(groupId)}, which has already ` +
       'joined with its new id',
     label: label(`reverts ${shown(instanceId)}`, 'reverts a static member'),
+  }),
+  'static-member-locked-out': ({ groupId, memberId }, names) => ({
+    kind: 'group',
+    weight: 2,
+    text:
+      `refuses static member ${names.member(memberId)} of group ${shown(groupId)}, which joins again without ` +
+      'having left',
+    label: label(`refuses ${names.member(memberId)}`, 'refuses a static member'),
   }),
   'offset-committed': committed,
   'offsets-removed': ({ groupId, reason, partitions }) => ({

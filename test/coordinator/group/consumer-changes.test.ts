@@ -100,11 +100,11 @@ describe('patterns', () => {
 })
 
 describe('a static member that restarts', () => {
-  test.each([
-    [true, 'UNRELEASED_INSTANCE_ID'],
-    [false, 'NONE'],
-  ])('under its old id without having left, with exactResponses %s: %s', (exactResponses, answer) => {
-    expect(joined(setUp({ server: { exactResponses } }), 'a', { instanceId: 'one' }).join()).toBe(answer)
+  test.each<[MendId[], string]>([
+    [[], 'UNRELEASED_INSTANCE_ID'],
+    [['static-member-locked-out'], 'NONE'],
+  ])('under its old id without having left, with mends %j: %s', (mends, answer) => {
+    expect(joined(setUp({ mends }), 'a', { instanceId: 'one' }).join()).toBe(answer)
   })
 
   test('owns its partitions since epoch 0', () => {

@@ -169,14 +169,7 @@ function memberFor(
     return { member: holder }
   }
   if (holder === undefined) return { member: group.members.get(memberId) ?? newMember(memberId) }
-  // A static member can be replaced only after it has left temporarily. Kafka refuses even the member itself, such as
-  // after a lost response. Unlike Kafka, this does so only with ServerConfig#exactResponses.
-  const mayRejoin = holder.memberId === memberId && scope.settings.exactResponses !== true
-  if (holder.memberEpoch !== STATIC_LEAVE_EPOCH && !mayRejoin)
-    throw new ApiError(
-      ErrorCode.UNRELEASED_INSTANCE_ID,
-      `The instance id ${instanceId} is owned by member ${holder.memberId}.`,
-    )
+  checkReleased(scope, request, holder)
   if (holder.memberId === memberId) return { member: holder }
   const member = { ...holder, memberId, memberEpoch: 0, previousMemberEpoch: 0 }
   records.push(
@@ -187,6 +180,23 @@ function memberFor(
   )
   scope.mark('consumer-group-static-rejoin')
   return { member, former: holder.memberId }
+}
+
+/**
+ * A static member can be replaced only after it has left temporarily. Known behaviour static-member-locked-out: Kafka
+ * refuses even the member itself, such as after a lost response.
+ */
+function checkReleased(scope: GroupScope, { groupId, memberId }: HeartbeatRequest, holder: ConsumerMember): void {
+  if (holder.memberEpoch === STATIC_LEAVE_EPOCH) return
+  if (holder.memberId === memberId) {
+    const { env } = scope.shard
+    if (env.mends.has('static-member-locked-out')) return
+    env.observe({ kind: 'static-member-locked-out', groupId, memberId })
+  }
+  throw new ApiError(
+    ErrorCode.UNRELEASED_INSTANCE_ID,
+    `The instance id ${holder.instanceId} is owned by member ${holder.memberId}.`,
+  )
 }
 
 function fencing(scope: GroupScope, validate: () => void): void {
