@@ -111,7 +111,7 @@ describe('the chain to what broke', () => {
         'broker-2 +fault: messages from broker-2 to broker-1 are delayed',
         'controller-103 +fault: controller-103 crashes',
         'broker-1 +fault: broker-1 crashes',
-        'controller-101 +truncates its metadata log from 23 to 21.*because of 2',
+        'controller-101 +truncates its metadata log from 24 to 22.*because of 2',
         'controller-102 +fences broker-1',
         'controller-102 +makes broker-2 leader of orders-0 in epoch 1',
         'broker-2 +leads orders-0 in epoch 1: its log ends at 0.*because of 1, 4, 6',
