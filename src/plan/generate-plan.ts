@@ -11,7 +11,7 @@ import { BUGGIFY_SITES, type BuggifySite } from '../config/buggify.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import { drawAdditions, type DrawnAdditions } from './draw/draw-additions.ts'
 import { compression } from './draw/draw-compression.ts'
-import { drawSchedule } from './draw/draw-schedule.ts'
+import { drawSchedule, type Schedule } from './draw/draw-schedule.ts'
 import type { GenerateOptions } from './generate-options.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan, type PlanTiming } from './plan.ts'
 import { drawBasis, type PlanBasis, type WorkloadGenerator } from './plan-basis.ts'
@@ -23,6 +23,15 @@ import { swarmWords } from './swarm.ts'
  * @throws TrialError('config') when the options contradict each other.
  */
 export function generatePlan(seed: string, options: GenerateOptions, workload: WorkloadGenerator): Plan {
+  return drawPlan(seed, options, workload).plan
+}
+
+/** The plan of a seed, and the part of its faults that a search may vary. */
+export function drawPlan(
+  seed: string,
+  options: GenerateOptions,
+  workload: WorkloadGenerator,
+): { readonly plan: Plan; readonly schedule: Schedule } {
   const { rootKey, random } = rootOf(seed)
   const basis = drawBasis(seed, options, workload, random)
   const { features, cluster, draft } = basis
@@ -34,7 +43,7 @@ export function generatePlan(seed: string, options: GenerateOptions, workload: W
   const buggify = drawBuggify(schedule.isAimed, random)
   const network = drawOne(fc.constantFrom('drawn' as const, 'drawn' as const, 'per-path' as const), random)
   const compressed = drawOne(compression(additions.clients, draft.topics, draft.codecs), random)
-  return {
+  const plan: Plan = {
     format: PLAN_FORMAT,
     workload: workload.name,
     seed,
@@ -68,6 +77,7 @@ export function generatePlan(seed: string, options: GenerateOptions, workload: W
       ...additions.words,
     ],
   }
+  return { plan, schedule }
 }
 
 /** Half of the plans with aimed faults (`Schedule.isAimed`) force rare choices, and a third of all others. */

@@ -9,6 +9,7 @@
 import fc, { type Arbitrary } from 'fast-check'
 import { definitionOf, FAULT_FAMILIES, type FaultKind } from '../nemesis/fault.ts'
 import type { GenerateOptions, PinnedConfig } from './generate-options.ts'
+import { drawOne, rootOf } from './seed-random.ts'
 
 const often = (percent: number): Arbitrary<boolean> => fc.integer({ min: 0, max: 99 }).map(n => n < percent)
 
@@ -58,6 +59,11 @@ const CLOSE_UPS = 55
 
 export function swarm(options: GenerateOptions, pinned: PinnedConfig): Arbitrary<Swarm> {
   return often(CLOSE_UPS).chain(closeUp => (closeUp ? closeUpSwarm(options, pinned) : wideSwarm(options, pinned)))
+}
+
+/** The size is the first thing that a seed draws, so it does not depend on the options or the workload. */
+export function isCloseUpSeed(seed: string): boolean {
+  return drawOne(often(CLOSE_UPS), rootOf(seed).random)
 }
 
 function wideSwarm(options: GenerateOptions, pinned: PinnedConfig): Arbitrary<Swarm> {

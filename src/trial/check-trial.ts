@@ -110,7 +110,7 @@ function livePartition(trial: RunningTrial, topic: string, partition: number): L
 
 /** @throws TrialError('config') when Kafka's clients rejected a configuration of the user */
 export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], drained: boolean): TrialResult {
-  const { simulation, guarantees, coverage, nemesis } = trial
+  const { simulation, guarantees, coverage, nemesis, situations } = trial
   const { history } = trial.recorder
   rejectMistakes(trial)
   const results = simulation.crashes.length === 0 ? checked : withOwnErrors(trial, checked)
@@ -126,6 +126,7 @@ export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], d
     digests: { events: simulation.digest.events, history: history.digest, eventCount: simulation.digest.count },
     checkpoints: simulation.digest.checkpoints,
     marks: coverage.counts,
+    ...(situations === undefined ? {} : { reached: situations.reached }),
     faults: nemesis?.fired ?? [],
     skippedFaults: nemesis?.skipped ?? [],
     choicesFired: simulation.choicesFired,

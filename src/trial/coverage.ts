@@ -5,6 +5,7 @@
 import { partitionName } from '../base/partition-name.ts'
 import { EPOCH_MS, type Micros, US_PER_SECOND, usToMs } from '../base/time.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../env/observation.ts'
+import type { SituationRecorder } from './search/situations.ts'
 
 /** Marks that every campaign prints, whether reached or not. */
 export const CORE_MARKS = [
@@ -47,12 +48,29 @@ export class Coverage implements Observer {
   /** Since when a coordinator's state partition has had no leader. */
   private readonly awaySince = new Map<string, Micros>()
 
+  private readonly situations: SituationRecorder | undefined
+  /** Node and time of the event that is being observed. */
+  private node = ''
+  private time: Micros = 0
+
+  /** `situations` learns where and when each mark is reached. */
+  constructor(situations?: SituationRecorder) {
+    this.situations = situations
+  }
+
   /** No mark counts these two kinds, and they are frequent. */
   wants(kind: ObservationKind): boolean {
     return kind !== 'request-sent' && kind !== 'high-watermark'
   }
 
-  observe(event: Observation, _node: string, _incarnation: number, time: number): void {
+  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+    this.node = node
+    this.time = time
+    if (event.kind === 'fault' && event.phase === 'start') this.situations?.fault(event.id, event.fault, time)
+    this.count(event, time)
+  }
+
+  private count(event: Observation, time: Micros): void {
     switch (event.kind) {
       case 'mark':
         return this.hit(event.name)
@@ -133,6 +151,7 @@ export class Coverage implements Observer {
 
   private hit(mark: string): void {
     this.counts[mark] = (this.counts[mark] ?? 0) + 1
+    this.situations?.mark(mark, this.node, this.time)
   }
 }
 

@@ -4,6 +4,7 @@ import type { Workload } from '../../workloads/contract.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { leaveOut, type Means } from '../plan/leave-out.ts'
+import type { Plan } from '../plan/plan.ts'
 import { runExcused } from './excuse-findings.ts'
 import { type Failure, shrinkFailure, type ShrinkFailureOptions, unshrunk } from './shrink-failure.ts'
 import { firstBad, type TrialResult } from './trial-result.ts'
@@ -17,14 +18,22 @@ export interface JudgeOptions extends ShrinkFailureOptions {
   readonly mayShrink?: (result: TrialResult, failure: Failure) => Promise<boolean>
 }
 
+export interface Judged {
+  readonly result: TrialResult
+  readonly failure: Failure | undefined
+}
+
 export async function judgeSeed(
   seed: string,
   options: GenerateOptions,
   workload: Workload,
   judge: JudgeOptions,
-): Promise<{ result: TrialResult; failure: Failure | undefined }> {
+): Promise<Judged> {
+  return judgePlan(generatePlan(seed, options, workload), workload, judge)
+}
+
+export async function judgePlan(drawn: Plan, workload: Workload, judge: JudgeOptions): Promise<Judged> {
   const { without, select = firstBad } = judge
-  const drawn = generatePlan(seed, options, workload)
   const plan = without === undefined ? drawn : leaveOut(drawn, without)
   const result = await runExcused(plan, workload, judge)
   const finding = select(result)

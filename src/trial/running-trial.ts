@@ -27,6 +27,7 @@ import { LogEnds } from './log-ends.ts'
 import { OutsideClients } from './outside-clients.ts'
 import { guaranteeConfigOf, lossyBudget } from './plan-guarantees.ts'
 import { ObservedTopics } from './observed-topics.ts'
+import { SituationRecorder } from './search/situations.ts'
 import { SessionGuarantees } from './session-guarantees.ts'
 import { ServiceCoverage } from './service-coverage.ts'
 import { sessionHistory, withOwed } from './session-history.ts'
@@ -40,6 +41,8 @@ export interface RunOptions {
   readonly observers?: readonly Observer[]
   /** False: the run does not count rare events (marks); absent: it counts them. */
   readonly coverage?: boolean
+  /** True: the result says which situations the run has reached, for the search that learns. */
+  readonly situations?: boolean
   /** For tests of the digest: inverts one bit of the n-th frame hash, disk write or draw. */
   readonly flip?: { readonly kind: 'frame' | 'disk' | 'draw'; readonly nth: number }
 }
@@ -49,7 +52,8 @@ export class RunningTrial {
   readonly workload: Workload
   readonly guarantees: GuaranteeSet
   readonly checkers: SelectedCheckers
-  readonly coverage = new Coverage()
+  readonly situations: SituationRecorder | undefined
+  readonly coverage: Coverage
   /** Leaders, replicas and ISRs, as the observations show them. */
   readonly view: ObservedCluster
   readonly invariants: Invariants
@@ -83,6 +87,9 @@ export class RunningTrial {
   constructor(plan: Plan, workload: Workload, options: RunOptions) {
     this.plan = plan
     this.workload = workload
+    const servers = plan.cluster.servers.map(({ host }) => host)
+    this.situations = options.situations === true ? new SituationRecorder(servers) : undefined
+    this.coverage = new Coverage(this.situations)
     this.recorder = new HistoryRecorder(() => this.simulation.now, plan.served !== undefined)
     this.view = new ObservedCluster(plan.cluster.servers)
     this.observedTopics = new ObservedTopics(plan.cluster.server)
@@ -143,6 +150,7 @@ export class RunningTrial {
             },
             beyond,
           }
+    this.situations?.begin(world.now, plan.timing.chaosUs)
     this.nemesis = new Nemesis(world, view, plan.faults, budget)
     this.nemesis.activate()
   }

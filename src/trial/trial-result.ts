@@ -3,6 +3,7 @@ import type { CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
 import type { Operation } from '../history/operation.ts'
 import type { FiredFault } from '../nemesis/struck-faults.ts'
 import type { MarkCounts } from './coverage.ts'
+import type { Reached } from './search/situations.ts'
 
 export interface Digests {
   /** Over every kernel event. */
@@ -25,6 +26,8 @@ export interface TrialResult {
   readonly checkpoints: readonly string[]
   /** How often the trial reached rare events, by name. */
   readonly marks: MarkCounts
+  /** Only with `RunOptions.situations`. */
+  readonly reached?: Reached
   readonly faults: readonly FiredFault[]
   /** Faults that could not strike, for instance because their target was down already. */
   readonly skippedFaults: readonly { readonly id: number; readonly why: string }[]

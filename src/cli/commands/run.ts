@@ -4,9 +4,11 @@ import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
 import { pruneRuns } from '../../artifacts/prune-runs.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { DEFAULT_OUT, prepareOut } from '../../artifacts/write-artifacts.ts'
+import { checkWritable } from '../../artifacts/write-file.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import { trialSeed } from '../../plan/seed-random.ts'
 import { runCampaign } from '../../trial/campaign/campaign.ts'
+import type { Recipe } from '../../trial/search/knowledge.ts'
 import { runAction } from '../command-context.ts'
 import type { ExitCode } from '../exit-code.ts'
 import { withGenerateFlags } from '../generate-flags.ts'
@@ -16,6 +18,7 @@ import { createReporters, isReporter, REPORTER_NAMES } from '../reporters/index.
 import { CampaignRecord } from '../run/campaign-record.ts'
 import { type CampaignRequest, campaignRequestOf, type RunFlags } from '../run/campaign-request.ts'
 import { pruneCampaigns } from '../run/campaign-state.ts'
+import { writeCorpus } from '../run/corpus-file.ts'
 import { printOutcome } from '../run/print-outcome.ts'
 import { listTrials, printConfig, printHeader } from '../run/print-request.ts'
 import { seedOfWatch, watchRuns } from '../run/watch-runs.ts'
@@ -32,6 +35,9 @@ export function defineRun(command: Command): void {
     .option('-x, --max-failures <N>', 'stop after N failing trials')
     .option('--jobs <N>', 'worker threads, a number or a percentage of the processors; default: all')
     .option('--shard <I/N>', 'run the I-th of N parts of the same campaign')
+    .option('--search <KIND>', 'learning or random; default: learning, but random for up to 1000 trials')
+    .option('--corpus <FILE>', 'plans of an earlier campaign, with which the search that learns begins')
+    .option('--save-corpus <FILE>', 'write the plans that have reached the rarest situations')
     .addOption(
       new ValueOption(
         '--checkers <NAMES...>',
@@ -97,13 +103,17 @@ async function run(command: Command, names: readonly string[], given: RunFlags, 
 
   if (flags.printConfig === true) return printConfig(request, output)
   if (flags.list === true) return listTrials(request, output)
+  if (flags.saveCorpus !== undefined) checkWritable(flags.saveCorpus)
   if (reporters.some(({ isData }) => isData === true)) output.keepForData()
   printHeader(request, output)
 
   const record = new CampaignRecord(request, reporters, output, given.verbose === true)
   const interrupt = onInterrupt(output)
-  await runTrials(request, record, interrupt.signal).finally(() => interrupt.done())
+  const corpus = await runTrials(request, record, interrupt.signal).finally(() => interrupt.done())
   const outcome = await record.finish(interrupt.code !== undefined)
+  const { saveCorpus } = flags
+  // An interrupted campaign writes none: it may have begun with the same file, and needs it unchanged to go on.
+  if (saveCorpus !== undefined && outcome.ended !== 'interrupted') output.attempt(() => writeCorpus(saveCorpus, corpus))
   if (writesReports) for (const sentence of pruneOut(flags.out)) output.warn(sentence)
   if (outcome.ended === 'interrupted' && writesReports) output.note(`to go on: ${trialCommand('run', '--resume')}`)
   printOutcome(outcome, flags.marks === true, reporters, output)
@@ -111,9 +121,15 @@ async function run(command: Command, names: readonly string[], given: RunFlags, 
   return interrupt.code ?? code
 }
 
-async function runTrials(request: CampaignRequest, record: CampaignRecord, signal: AbortSignal): Promise<void> {
+/** @returns the corpus for a later campaign */
+async function runTrials(
+  request: CampaignRequest,
+  record: CampaignRecord,
+  signal: AbortSignal,
+): Promise<readonly Recipe[]> {
   const { generate, shrinkBudget, verifyEvery, baseSeed, trials, jobs, timeMs, maxFailures } = request
-  const { workloads, shard, checkers, configFile, stored } = request
+  const { workloads, shard, checkers, configFile, stored, search, corpus } = request
+  let learned = corpus
   await runCampaign({
     generate,
     shrinkBudget,
@@ -125,8 +141,11 @@ async function runTrials(request: CampaignRequest, record: CampaignRecord, signa
     timeMs: timeMs === 0 ? 0 : Math.max(1, timeMs - (stored?.elapsedMs ?? 0)),
     maxFailures,
     mergesFailures: true,
-    earlier: (stored?.trials ?? []).map(({ index, failure }) => ({
-      index,
+    search,
+    corpus,
+    onCorpus: recipes => (learned = recipes),
+    earlier: (stored?.trials ?? []).map(({ failure, reason: _whyUndecided, ...trial }) => ({
+      ...trial,
       isFailed: failure !== undefined,
       ...(failure === undefined || failure.isRepeated ? {} : { reason: failure.reason }),
     })),
@@ -138,6 +157,7 @@ async function runTrials(request: CampaignRequest, record: CampaignRecord, signa
     onShrinking: (job, executions) => record.shrinks(job, executions),
     onResult: summary => record.add(summary),
   })
+  return learned
 }
 
 function pruneOut(out: string): string[] {

@@ -60,7 +60,8 @@ function jsonLines({ output, path }: Destination): Reporter {
     onResult: (trial, campaign) => write(JSON.stringify(valueOf(trial, campaign))),
     onEnd: ({ ended, totals: { trials }, planned, campaign }) => {
       const end: EndRecord = { ended, trials, planned, campaign }
-      if (ended !== 'complete') write(JSON.stringify(end))
+      // An empty file would look like that of a shard that was killed.
+      if (ended !== 'complete' || (planned === 0 && campaign.search === 'learning')) write(JSON.stringify(end))
       attempt(open => open.close())
     },
   }

@@ -20,7 +20,7 @@ import { type ExitCode, exitCodeOf } from '../exit-code.ts'
 import type { Output } from '../output.ts'
 import type { Reporter } from '../reporters/reporter.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
-import { campaignNameOf, type CampaignRequest, plannedTrials } from './campaign-request.ts'
+import { campaignNameOf, type CampaignRequest, isShardWithoutBlock, plannedTrials } from './campaign-request.ts'
 import { CampaignState } from './campaign-state.ts'
 import { CampaignTally } from './campaign-tally.ts'
 import { progressLine } from './progress-line.ts'
@@ -45,7 +45,7 @@ export class CampaignRecord {
     this.reporters = reporters
     this.output = output
     this.isVerbose = isVerbose
-    this.tally = new CampaignTally(request.unknown === 'fail')
+    this.tally = new CampaignTally(request.unknown === 'fail', isShardWithoutBlock(request))
     this.campaign = campaignNameOf(request)
     for (const trial of stored?.trials ?? []) this.pass(trial)
     this.state = writesReports ? new CampaignState(flags.out, toResume, stored, output) : undefined
@@ -111,7 +111,7 @@ export class CampaignRecord {
   }
 
   /** Counts a trial and passes it to the reporters; also used for the stored trials of a resumed campaign. */
-  private pass(trial: TrialRecord): void {
+  private pass({ reached: _onlyForSearch, ...trial }: TrialRecord): void {
     this.tally.add(trial)
     for (const reporter of this.reporters) reporter.onResult?.(trial, this.campaign)
   }

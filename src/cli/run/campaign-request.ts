@@ -14,10 +14,13 @@ import type { GenerateOptions } from '../../plan/generate-options.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { defaultJobs } from '../../trial/campaign/campaign.ts'
 import type { MarkCounts } from '../../trial/coverage.ts'
+import { defaultSearch, type Search, SEARCHES, type Shard, trialsOfShard, WHOLE } from '../../trial/search/blocks.ts'
+import type { Recipe } from '../../trial/search/knowledge.ts'
 import type { CommonFlags } from '../command-context.ts'
 import { type LoadedConfig, loadWorkloads } from '../load-workloads.ts'
 import { type GenerateFlags, generateOptionsOf } from '../generate-flags.ts'
 import { chooseWorkloads } from './choose-workloads.ts'
+import { readCorpus } from './corpus-file.ts'
 import { seedOfWatch } from './watch-runs.ts'
 import { mergeSettings } from '../settings.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
@@ -35,6 +38,9 @@ export interface RunFlags extends CommonFlags, GenerateFlags {
   readonly maxFailures?: string
   readonly jobs?: string
   readonly shard?: string
+  readonly search?: string
+  readonly corpus?: string
+  readonly saveCorpus?: string
   readonly checkers?: string[]
   readonly shrink: boolean
   readonly shrinkBudget: string
@@ -56,12 +62,6 @@ export interface RunFlags extends CommonFlags, GenerateFlags {
 
 export const UNKNOWN_MEANINGS = ['fail', 'warn', 'ignore'] as const
 
-export interface Shard {
-  /** From 0. */
-  readonly index: number
-  readonly of: number
-}
-
 export interface CampaignRequest {
   /** The merged flags. */
   readonly flags: RunFlags
@@ -78,6 +78,9 @@ export interface CampaignRequest {
   readonly maxFailures: number
   readonly baseSeed: string
   readonly shard: Shard | undefined
+  readonly search: Search
+  /** The plans of `--corpus` that belong to the workloads of this campaign. */
+  readonly corpus: readonly Recipe[]
   readonly jobs: number
   /** Undefined: all. */
   readonly checkers: readonly string[] | undefined
@@ -120,17 +123,22 @@ function requestOf(
 ): CampaignRequest {
   const { workloads, isOwn } = chooseWorkloads(names, flags.workload, loaded)
   const baseSeed = baseSeedOf(flags.seed)
+  const trials = trialsOf(flags, hasDefaultSeeds)
+  const search = searchOf(flags, trials)
+  const corpus = flags.corpus === undefined ? [] : readCorpus(flags.corpus, flags.corpus === flags.saveCorpus)
   return {
     flags,
     configFile: loaded.file,
     workloads,
     isOwn,
     generate: generateOptionsOf(flags, workloads[0]!.name),
-    trials: trialsOf(flags, hasDefaultSeeds),
+    trials,
     timeMs: flags.time === undefined ? 0 : duration('--time', flags.time),
     maxFailures: maxFailuresOf(flags),
     baseSeed,
     shard: shardOf(flags.shard),
+    search,
+    corpus: corpus.filter(recipe => workloads.some(({ name }) => name === recipe.workload)),
     jobs: jobsOf(flags.jobs),
     checkers: checkersOf(flags.checkers),
     floors: flags.requireMarks === undefined ? {} : readFloors(flags.requireMarks),
@@ -139,25 +147,33 @@ function requestOf(
     keepsTraces: oneOf('kind of trace', flags.trace, ['full', 'off'] as const) === 'full',
     shrinkBudget: flags.shrink ? wholeNumber('--shrink-budget', flags.shrinkBudget, 0, 1_000_000) : 0,
     verifyEvery: verifyEveryOf(flags.verifyDeterminism),
-    toResume: { names, flags: { ...flags, seed: baseSeed }, hasDefaultSeeds },
+    toResume: { names, flags: { ...flags, seed: baseSeed, search }, hasDefaultSeeds },
     stored: undefined,
   }
 }
 
 /** Trials of the whole campaign or of its shard, including those that ran before `--resume`; null: until stopped. */
-export function plannedTrials({ trials, shard = { index: 0, of: 1 } }: CampaignRequest): number | null {
-  return Number.isFinite(trials) ? Math.max(0, Math.ceil((trials - shard.index) / shard.of)) : null
+export function plannedTrials({ trials, search, shard = WHOLE }: CampaignRequest): number | null {
+  return Number.isFinite(trials) ? trialsOfShard(trials, search, shard) : null
+}
+
+/** The search that learns has fewer blocks than there are shards, and this shard gets none. That is no error. */
+export function isShardWithoutBlock(request: CampaignRequest): boolean {
+  return request.search === 'learning' && request.trials > 0 && plannedTrials(request) === 0
 }
 
 export function campaignNameOf(request: CampaignRequest): CampaignName {
-  const { baseSeed, trials, shard, workloads, generate, checkers = null } = request
-  const settings = JSON.stringify([workloads.map(({ name }) => name), generate, checkers])
+  const { baseSeed, trials, shard, workloads, generate, checkers = null, search, corpus } = request
+  const isLearning = search === 'learning'
+  const names = workloads.map(({ name }) => name)
+  const settings = JSON.stringify([names, generate, checkers, ...(isLearning ? [search, corpus] : [])])
   return {
     baseSeed,
     settings: createHash('sha256').update(settings).digest('hex').slice(0, 12),
     trials: Number.isFinite(trials) ? trials : null,
     shard: shard === undefined ? null : `${shard.index + 1}/${shard.of}`,
     build: buildId(),
+    ...(isLearning ? { search } : {}),
   }
 }
 
@@ -170,6 +186,14 @@ function withSeed(flags: RunFlags): RunFlags {
 function trialsOf(flags: RunFlags, hasDefaultSeeds: boolean): number {
   const isUnlimited = flags.untilFailure === true || (flags.time !== undefined && hasDefaultSeeds)
   return isUnlimited ? Number.POSITIVE_INFINITY : wholeNumber('--seeds', flags.seeds, 0, 1_000_000_000)
+}
+
+function searchOf({ search, corpus, saveCorpus }: RunFlags, trials: number): Search {
+  const hasCorpus = corpus !== undefined || saveCorpus !== undefined
+  if (search === undefined) return hasCorpus ? 'learning' : defaultSearch(trials)
+  if (search === 'random' && hasCorpus)
+    throw new TrialError('usage', 'a random search has no corpus', 'leave out --search random, or the corpus')
+  return oneOf('search', search, SEARCHES)
 }
 
 /** 0: no limit. */

@@ -13,13 +13,16 @@ export class CampaignTally {
   mistake: TrialRecord['mistake']
   /** True if trials with the verdict `unknown` make the campaign fail (`--unknown fail`). */
   private readonly isUnknownFailing: boolean
+  private readonly mayBeEmpty: boolean
   private readonly found: FoundFailure[] = []
   private readonly undecided: UndecidedTrial[] = []
   private readonly known: KnownBehaviour[] = []
   /** Exit code for errors of the harness; `Valid`: there was none. */
   private harnessError: ExitCode = ExitCode.Valid
 
-  constructor(isUnknownFailing: boolean) {
+  /** `mayBeEmpty`: it is no problem if no trial runs. */
+  constructor(isUnknownFailing: boolean, mayBeEmpty = false) {
+    this.mayBeEmpty = mayBeEmpty
     this.isUnknownFailing = isUnknownFailing
   }
 
@@ -59,7 +62,7 @@ export class CampaignTally {
   get problems(): string[] {
     const { trials, nondeterminism } = this.totals
     return [
-      ...(trials === 0 ? ['no trial ran'] : []),
+      ...(trials === 0 && !this.mayBeEmpty ? ['no trial ran'] : []),
       ...(nondeterminism === 0 ? [] : [`${nondeterminism} trials gave other digests when they ran again`]),
     ]
   }
@@ -78,7 +81,7 @@ export class CampaignTally {
       invalid > unsteady ? ExitCode.Invalid : ExitCode.Valid,
       nondeterminism > 0 ? ExitCode.Determinism : ExitCode.Valid,
       unknown > 0 && this.isUnknownFailing ? ExitCode.Unknown : ExitCode.Valid,
-      trials === 0 || isIncomplete ? ExitCode.NothingRun : ExitCode.Valid,
+      (trials === 0 && !this.mayBeEmpty) || isIncomplete ? ExitCode.NothingRun : ExitCode.Valid,
     )
   }
 }

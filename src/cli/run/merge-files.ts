@@ -6,6 +6,7 @@ import { partsOf } from '../../artifacts/descriptors.ts'
 import { isSystemError, reasonOf } from '../../artifacts/write-file.ts'
 import { decodeParts } from '../../base/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
+import { trialsOfShard } from '../../trial/search/blocks.ts'
 import { type CampaignName, type EndRecord, HINT, isEnd, readRecord, type ReadRecord } from './trial-record.ts'
 
 /** One shard, or a whole campaign. */
@@ -122,10 +123,10 @@ const titleOf = ({ baseSeed, shard }: CampaignName): string =>
     ? `the campaign with base seed ${baseSeed}`
     : `shard ${shard} of the campaign with base seed ${baseSeed}`
 
-function plannedOf({ trials, shard }: CampaignName): number | null {
+function plannedOf({ trials, shard, search = 'random' }: CampaignName): number | null {
   if (trials === null) return null
   const [index, of] = (shard ?? '1/1').split('/').map(Number) as [number, number]
-  return Math.max(0, Math.ceil((trials - index + 1) / of))
+  return trialsOfShard(trials, search, { index: index - 1, of })
 }
 
 /**

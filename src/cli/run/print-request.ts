@@ -1,12 +1,12 @@
 /** Prints what `trial run` is about to do: its settings, its first trials, or the lines above a campaign. */
 import { pathHere, withCommandName } from '../../artifacts/shell-command.ts'
-import { generatePlan } from '../../plan/generate-plan.ts'
-import { trialSeed } from '../../plan/seed-random.ts'
 import { buildId } from '../../trial/build-id.ts'
+import { plannedJobs, planOfJob } from '../../trial/campaign/jobs.ts'
+import { BLOCK_TRIALS } from '../../trial/search/blocks.ts'
 import { packageVersion } from '../command-context.ts'
 import { ExitCode } from '../exit-code.ts'
 import type { Output } from '../output.ts'
-import type { CampaignRequest } from './campaign-request.ts'
+import { type CampaignRequest, isShardWithoutBlock } from './campaign-request.ts'
 
 const MOST_LISTED = 1_000
 
@@ -20,6 +20,7 @@ export function printConfig(request: CampaignRequest, output: Output): ExitCode 
     timeMs,
     jobs,
     shard,
+    search: request.search,
     checkers: checkers ?? ['all'],
     shrinkBudget,
     verifyEvery,
@@ -33,29 +34,29 @@ export function printConfig(request: CampaignRequest, output: Output): ExitCode 
 
 /** `--list`. */
 export function listTrials(request: CampaignRequest, output: Output): ExitCode {
-  const { baseSeed, trials, workloads, generate, shard = { index: 0, of: 1 } } = request
+  const { workloads, generate, search } = request
   let listed = 0
-  for (let index = shard.index; index < trials; index += shard.of) {
+  for (const job of plannedJobs({ ...request, workloads: workloads.map(({ name }) => name) })) {
     if (listed++ === MOST_LISTED) {
       output.warn(`the first ${MOST_LISTED} trials are listed`)
       break
     }
-    const workload = workloads[index % workloads.length]!
-    const seed = trialSeed(baseSeed, index)
-    const plan = generatePlan(seed, { ...generate, workload: workload.name }, workload)
+    const { seed } = job
+    const workload = workloads.find(({ name }) => name === job.workload)!
+    const plan = planOfJob(job, { ...generate, workload: workload.name }, workload)
     output.line(
       `${seed} ${workload.name}: ${plan.operations.length} operations, ${plan.faults.length} faults; ` +
         `${plan.swarm.join(', ')}`,
     )
   }
+  if (search === 'learning')
+    output.warn('further trials depend on the results of these; with --search random all are known in advance')
   return listed === 0 ? ExitCode.NothingRun : ExitCode.Valid
 }
 
 /** The lines above a campaign: what is needed to run the same one again. */
-export function printHeader(
-  { baseSeed, trials, workloads, isOwn, jobs, shard, generate, configFile, flags, stored }: CampaignRequest,
-  output: Output,
-): void {
+export function printHeader(request: CampaignRequest, output: Output): void {
+  const { baseSeed, trials, workloads, isOwn, jobs, shard, generate, configFile, flags, stored } = request
   const count = Number.isFinite(trials) ? `${trials} trials` : 'until stopped'
   const part = shard === undefined ? '' : `; shard ${shard.index + 1} of ${shard.of}`
   const { families, faultRate, profile, defects, mends, wire, beyondBudget } = generate
@@ -77,7 +78,16 @@ export function printHeader(
       ...(beyondBudget ? ['beyond the survivability budget'] : []),
     ].join('; '),
   )
+  if (request.search === 'learning') printSearch(request, output)
   if (stored !== undefined) output.note(`going on after ${stored.trials.length} finished trials`)
   else if (flags.resume === true)
     output.note(`'${flags.out}' holds no such campaign to go on with, so this one begins at its first trial`)
+}
+
+function printSearch(request: CampaignRequest, output: Output): void {
+  const { corpus, flags } = request
+  const start = flags.corpus === undefined ? '' : `, beginning with ${corpus.length} plans of '${flags.corpus}'`
+  output.note(`the search learns in blocks of ${BLOCK_TRIALS} trials${start}`)
+  if (isShardWithoutBlock(request))
+    output.warn('this shard has no block to run; take fewer shards, more trials, or --search random')
 }

@@ -6,6 +6,7 @@ import type { ReportedFailure } from '../../artifacts/report-failure.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { TrialSummary } from '../../trial/campaign/campaign.ts'
+import type { Search } from '../../trial/search/blocks.ts'
 import type { ExitCode } from '../exit-code.ts'
 
 export interface TrialRecord extends Omit<TrialSummary, 'failure' | 'isRepeated'> {
@@ -31,6 +32,8 @@ export interface CampaignName {
   /** `1/4`; null: the whole campaign. */
   readonly shard: string | null
   readonly build: string
+  /** Absent: `random`. */
+  readonly search?: Search
 }
 
 /**

@@ -5,7 +5,7 @@
 import fc, { type Random } from 'fast-check'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
-import { clockSkews, faultSchedule } from '../../nemesis/draw-faults.ts'
+import { clockSkews, type FaultBounds, faultSchedule } from '../../nemesis/draw-faults.ts'
 import type { Fault, FaultKind } from '../../nemesis/fault.ts'
 import type { FaultRate } from '../generate-options.ts'
 import type { PlanBasis } from '../plan-basis.ts'
@@ -17,6 +17,8 @@ export interface Schedule {
   readonly maxFaults: number
   /** Some faults follow attack patterns, or wait until a replica without all committed records may be elected. */
   readonly isAimed: boolean
+  /** What the faults were drawn from. */
+  readonly bounds: FaultBounds
 }
 
 export const MAX_FAULTS: { readonly [R in FaultRate]: number } = { low: 3, normal: 9, high: 18 }
@@ -28,33 +30,32 @@ export const WIDE_RUNS = { shortest: 2, longest: 4, share: 4, mostGroups: Number
 const CLOSE_UP_RUNS = { shortest: 3, longest: 6, share: 8, mostGroups: 2 }
 
 export function drawSchedule(basis: PlanBasis, random: Random): Schedule {
-  const { seed, options, features, shape, draft, coordinators } = basis
+  const { seed, options, pinned, features, shape, draft, coordinators } = basis
   const kinds = kindsOf(basis)
   const maxFaults = MAX_FAULTS[options.faultRate]
   const isAimed = drawOne(fc.boolean(), rootOf(`${seed}/aimed`).random)
   const skews = isSkewed(basis, kinds) ? drawOne(clockSkews(hostsOf(basis), shape.chaosUs), random) : []
   // Leaves room for at least one other fault.
   const keptSkews = skews.slice(0, maxFaults - 1)
-  const canLoseBroker = features.permanent && !features.combined && spareReplicas(basis) > 0
-  const scheduled = drawOne(
-    faultSchedule({
-      kinds,
-      chaosUs: shape.chaosUs,
-      topics: draft.topics.map(topic => ({ name: topic.name, partitions: topic.partitions })),
-      minFaults: kinds.length === 0 ? 0 : 1,
-      maxFaults: kinds.length === 0 ? 0 : maxFaults - keptSkews.length,
-      coordinators,
-      voters: features.controllers,
-      runs: { ...(features.closeUp ? CLOSE_UP_RUNS : WIDE_RUNS), hasPatterns: isAimed },
-      maxOutageUs: maxOutageUs(basis.cluster.server),
-      machineCrashes: features.machineCrashes,
-      underTest: draft.operations.flatMap(({ f, client }) => (f === 'run' ? [client] : [])),
-      expendable: canLoseBroker ? shape.brokers.map(({ host }) => host) : [],
-    }),
-    random,
-  )
+  const mayCrash = (pinned.families ?? options.families).includes('crash')
+  const canLoseBroker = mayCrash && features.permanent && !features.combined && spareReplicas(basis) > 0
+  const bounds: FaultBounds = {
+    kinds,
+    chaosUs: shape.chaosUs,
+    topics: draft.topics.map(topic => ({ name: topic.name, partitions: topic.partitions })),
+    minFaults: kinds.length === 0 ? 0 : 1,
+    maxFaults: kinds.length === 0 ? 0 : maxFaults - keptSkews.length,
+    coordinators,
+    voters: features.controllers,
+    runs: { ...(features.closeUp ? CLOSE_UP_RUNS : WIDE_RUNS), hasPatterns: isAimed },
+    maxOutageUs: maxOutageUs(basis.cluster.server),
+    machineCrashes: features.machineCrashes,
+    underTest: draft.operations.flatMap(({ f, client }) => (f === 'run' ? [client] : [])),
+    expendable: canLoseBroker ? shape.brokers.map(({ host }) => host) : [],
+  }
+  const scheduled = drawOne(faultSchedule(bounds), random)
   const clockFaults = keptSkews.map((skew, index): Fault => ({ ...skew, id: scheduled.length + index }))
-  return { faults: [...scheduled, ...clockFaults], maxFaults, isAimed }
+  return { faults: [...scheduled, ...clockFaults], maxFaults, isAimed, bounds }
 }
 
 /** The measure for durations of faults: twice the session timeout. Some faults last longer (`FaultChoices.long`). */

@@ -8,9 +8,9 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { sourceStack } from '../../base/source-stack.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Observer } from '../../env/observation.ts'
-import { generatePlan } from '../../plan/generate-plan.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
-import { judgeSeed, type JudgeOptions } from '../judge-trial.ts'
+import { planOfJob } from './jobs.ts'
+import { judgePlan, type JudgeOptions } from '../judge-trial.ts'
 import { loadConfiguredWorkloads } from '../load-config.ts'
 import { runTrial } from '../run-plan.ts'
 import type { Failure } from '../shrink-failure.ts'
@@ -50,6 +50,7 @@ export async function createTrialRunner(
   const judge: JudgeOptions = {
     shrinkBudget: options.shrinkBudget,
     onExecution: host.onExecution,
+    situations: options.search === 'learning',
     ...(interrupted === undefined ? {} : { isInterrupted: () => Atomics.load(new Int32Array(interrupted), 0) === 1 }),
     ...(progress === undefined ? {} : { observers: [progressObserver(progress)] }),
     ...(options.checkers === undefined ? {} : { checkers: options.checkers }),
@@ -90,11 +91,10 @@ async function runJob(
     return !isRepeated
   }
   try {
-    const { result, failure } = await judgeSeed(job.seed, options.generate, workload, { ...judge, mayShrink })
+    const draw = () => planOfJob(job, options.generate, workload)
+    const { result, failure } = await judgePlan(draw(), workload, { ...judge, mayShrink })
     const isVerified = options.verifyEvery > 0 && job.index % options.verifyEvery === 0
-    const nondeterminism = isVerified
-      ? differenceOf(result, await runTrial(generatePlan(job.seed, options.generate, workload), workload, judge))
-      : undefined
+    const nondeterminism = isVerified ? differenceOf(result, await runTrial(draw(), workload, judge)) : undefined
     return {
       ...job,
       ...summaryOf(result, performance.now() - started),
@@ -133,6 +133,7 @@ function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyo
     events: result.digests.eventCount,
     digest: result.digests.events,
     marks: result.marks,
+    ...(result.reached === undefined ? {} : { reached: result.reached }),
     anomalies,
     known: result.findings.flatMap(finding =>
       finding.known === undefined ? [] : [{ anomaly: finding.anomaly, ...finding.known }],

@@ -1,7 +1,8 @@
 /**
  * Campaigns: run many seeds on worker threads. Summaries arrive in the order in which trials finish, and are reported
  * at once. After an interrupt no trial starts any more, and trials on worker threads have some seconds to finish (see
- * run-jobs.ts). Each trial depends only on the options and its index, never on the number of workers.
+ * run-jobs.ts). Each trial depends only on the options and its index, never on the number of workers, also in the
+ * search that learns (src/trial/search).
  */
 import { availableParallelism } from 'node:os'
 import type { Verdict } from '../../../checkers/contract.ts'
@@ -10,7 +11,11 @@ import { IS_COMPILED } from '../../base/package-folder.ts'
 import type { MendId } from '../../config/mends.ts'
 import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { Means } from '../../plan/leave-out.ts'
+import type { Descent } from '../../plan/vary-plan.ts'
 import { addCounts, type MarkCounts } from '../coverage.ts'
+import type { Search, Shard } from '../search/blocks.ts'
+import type { Recipe } from '../search/knowledge.ts'
+import type { Reached } from '../search/situations.ts'
 import type { Failure } from '../shrink-failure.ts'
 import { type CampaignHost, runJobs } from './run-jobs.ts'
 import { SeedQueue } from './seed-queue.ts'
@@ -20,11 +25,15 @@ export interface CampaignJob {
   readonly index: number
   readonly seed: string
   readonly workload: string
+  /** Set for a varied plan, whose `seed` is only its name. */
+  readonly descent?: Descent
 }
 
 /** Options that a worker gets once, before its first job. */
 export interface WorkerOptions {
   readonly generate: GenerateOptions
+  /** Absent: `random`. */
+  readonly search?: Search
   readonly checkers?: readonly string[]
   /** Limit of executions for shrinking one failure. */
   readonly shrinkBudget: number
@@ -42,10 +51,7 @@ export interface WorkerOptions {
   readonly progress?: SharedArrayBuffer
 }
 
-export interface TrialSummary {
-  readonly index: number
-  readonly seed: string
-  readonly workload: string
+export interface TrialSummary extends CampaignJob {
   readonly verdict: Verdict
   readonly virtualUs: number
   readonly wallMs: number
@@ -53,6 +59,8 @@ export interface TrialSummary {
   readonly digest: string
   /** How often rare events were reached, by the name of their mark. */
   readonly marks: MarkCounts
+  /** Only in the search that learns. */
+  readonly reached?: Reached
   /** Counts by anomaly and status, `lost-write:allowed`. */
   readonly anomalies: { readonly [anomalyAndStatus: string]: number }
   /** Findings that a known behaviour of Kafka excuses. `mend`: the switch that corrects the behaviour. */
@@ -78,8 +86,12 @@ export interface CampaignOptions extends WorkerOptions {
   readonly ownWorkloads?: readonly Workload[]
   /** Trials alternate between these workloads; absent: the workload of `generate`. */
   readonly workloads?: readonly string[]
-  /** This process takes every `of`-th trial, beginning with `index` (from 0). */
-  readonly shard?: { readonly index: number; readonly of: number }
+  /** This process takes every `of`-th trial, or block of trials, beginning with `index`. */
+  readonly shard?: Shard
+  /** Plans with which the search that learns begins. */
+  readonly corpus?: readonly Recipe[]
+  /** Called at the end of a search that learns, with the corpus for a later campaign. */
+  readonly onCorpus?: (corpus: readonly Recipe[]) => void
   /** Number of trials over all shards; Infinity: no limit. */
   readonly trials: number
   readonly jobs: number
@@ -106,8 +118,7 @@ export interface CampaignOptions extends WorkerOptions {
   readonly signal?: AbortSignal
 }
 
-export interface EarlierTrial {
-  readonly index: number
+export interface EarlierTrial extends Pick<TrialSummary, 'index' | 'verdict' | 'events' | 'known' | 'reached'> {
   readonly isFailed: boolean
   /** The reason of its failure, as `reasonOf` names it, if the failure was shrunk and reported. */
   readonly reason?: string
@@ -181,10 +192,14 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignTot
   const workerOptions = workerOptionsOf(options, interrupted)
   // Code that runs from source (our own tests) has no compiled worker. Own workloads contain functions, which cannot be
   // sent to a worker.
-  if (options.ownWorkloads !== undefined || !IS_COMPILED) {
-    await runHere(workerOptions, host, options.ownWorkloads)
-    return totals
-  }
+  if (options.ownWorkloads !== undefined || !IS_COMPILED) await runHere(workerOptions, host, options.ownWorkloads)
+  else await runOnWorkers(options, workerOptions, host)
+  if (seeds.learning !== undefined) options.onCorpus?.(seeds.learning.corpus())
+  return totals
+}
+
+async function runOnWorkers(options: CampaignOptions, workerOptions: WorkerOptions, host: CampaignHost): Promise<void> {
+  const { signal } = options
   const count = Math.min(Math.max(1, options.jobs), options.trials)
   const pool = options.pool ?? new WorkerPool()
   try {
@@ -196,7 +211,6 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignTot
   } finally {
     if (options.pool === undefined) await pool.close()
   }
-  return totals
 }
 
 /** Runs all trials in this thread, one at a time. */
@@ -206,10 +220,10 @@ async function runHere(
   ownWorkloads: readonly Workload[] | undefined,
 ): Promise<void> {
   const { createTrialRunner } = await import('./campaign-trial.ts')
-  let job = host.nextJob()
+  let job = await host.nextJob()
   const onExecution = (executions: number): void => host.onShrinking(job!, executions)
   const runner = await createTrialRunner(options, ownWorkloads, { onFailure: host.onFailure, onExecution })
-  for (; job !== undefined; job = host.nextJob()) {
+  for (; job !== undefined; job = await host.nextJob()) {
     host.onResult(await runner(job))
     // Let Node handle signals and output, which wait while a trial runs in this thread.
     await new Promise(resolve => setImmediate(resolve))
@@ -218,12 +232,13 @@ async function runHere(
 
 /** The part of the options that workers need, as plain data. */
 function workerOptionsOf(options: CampaignOptions, interrupted: SharedArrayBuffer): WorkerOptions {
-  const { generate, shrinkBudget, verifyEvery, checkers, configFile, witnesses, without } = options
+  const { generate, shrinkBudget, verifyEvery, checkers, configFile, witnesses, without, search } = options
   return {
     generate,
     shrinkBudget,
     verifyEvery,
     interrupted,
+    ...(search === undefined ? {} : { search }),
     ...(checkers === undefined ? {} : { checkers }),
     ...(configFile === undefined ? {} : { configFile }),
     ...(witnesses === undefined ? {} : { witnesses }),

@@ -4,7 +4,8 @@ import { DEFAULT_GENERATE_OPTIONS, type FaultRate } from '../../plan/generate-op
 import type { Means } from '../../plan/leave-out.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { findWorkload, WORKLOADS } from '../../../workloads/index.ts'
-import { runCampaign } from './campaign.ts'
+import type { Search } from '../search/blocks.ts'
+import { type EarlierTrial, runCampaign } from './campaign.ts'
 import { runExcused } from '../excuse-findings.ts'
 import type { Failure } from '../shrink-failure.ts'
 import type { WorkerPool } from './worker-pool.ts'
@@ -31,6 +32,8 @@ export interface DetectOptions {
   readonly without?: Means
   /** Absent: the default. */
   readonly faultRate?: FaultRate
+  /** Absent: `learning`. */
+  readonly search?: Search
   readonly onTrial?: (trials: number) => void
 }
 
@@ -53,7 +56,8 @@ export interface Detection {
 export async function detect(defect: DefectId, options: DetectOptions): Promise<Detection> {
   const began = Date.now()
   const unrelated: Failure[] = []
-  let [busyMs, tried, next] = [0, 0, 0]
+  let [busyMs, tried] = [0, 0]
+  let earlier: EarlierTrial[] = []
   for (;;) {
     let first: { index: number; failure: Failure } | undefined
     const totals = await runCampaign({
@@ -64,8 +68,8 @@ export async function detect(defect: DefectId, options: DetectOptions): Promise<
       },
       workloads: TURNS,
       baseSeed: options.baseSeed,
-      // Begins with trial `next`, after the last unrelated failure.
-      shard: { index: next, of: 1 },
+      search: options.search ?? 'learning',
+      earlier,
       trials: options.trials,
       jobs: options.jobs,
       timeMs: options.timeMs === 0 ? 0 : Math.max(1, options.timeMs - (Date.now() - began)),
@@ -77,6 +81,8 @@ export async function detect(defect: DefectId, options: DetectOptions): Promise<
       ...(options.without === undefined ? {} : { without: options.without }),
       onResult: (summary, sums) => {
         busyMs += summary.wallMs
+        const { index, verdict, events, known, reached } = summary
+        earlier.push({ index, verdict, events, known, isFailed: false, ...(reached === undefined ? {} : { reached }) })
         options.onTrial?.(tried + sums.trials)
         // Workers finish out of order: the smallest index counts.
         if (summary.failure !== undefined && (first === undefined || summary.index < first.index))
@@ -90,7 +96,8 @@ export async function detect(defect: DefectId, options: DetectOptions): Promise<
     if (await isFaultOfDefects(failure.plan, options.checkers))
       return { trials: index + 1, tried, anomaly: failure.finding.anomaly, failure, unrelated, busyMs }
     unrelated.push(failure)
-    next = index + 1
+    // The search goes on after the unrelated failure.
+    earlier = earlier.filter(trial => trial.index <= index)
   }
 }
 

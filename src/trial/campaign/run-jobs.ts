@@ -11,7 +11,8 @@ import type { WorkerPool } from './worker-pool.ts'
 
 /** What the worker loops need from their campaign. */
 export interface CampaignHost {
-  readonly nextJob: () => CampaignJob | undefined
+  /** May wait for trials of other workers. */
+  readonly nextJob: () => Promise<CampaignJob | undefined>
   /** Called with a failing trial before it is shrunk. False: it need not be shrunk. */
   readonly onFailure: (summary: TrialSummary) => boolean
   readonly onShrinking: (job: CampaignJob, executions: number) => void
@@ -148,9 +149,13 @@ class WorkerLoop {
   }
 
   private sendNextJob(): void {
+    this.failed = this.job = undefined
+    this.loop.host.nextJob().then(job => this.begin(job), this.reject)
+  }
+
+  private begin(job: CampaignJob | undefined): void {
     this.progress.begin()
-    this.failed = undefined
-    this.job = this.loop.host.nextJob()
+    this.job = job
     if (this.job === undefined) {
       this.leave()
       this.resolve()

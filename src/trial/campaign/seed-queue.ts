@@ -2,18 +2,27 @@
  * Hands out the trials of a campaign until its trials, its time or its failures are used up, and knows which failures
  * are new.
  */
-import { trialSeed } from '../../plan/seed-random.ts'
 import { reasonOf } from '../same-failure.ts'
-import type { CampaignJob, CampaignOptions, CampaignTotals, TrialSummary } from './campaign.ts'
+import { indexInCampaign, WHOLE } from '../search/blocks.ts'
+import { LearningSearch } from '../search/learning-search.ts'
+import type { CampaignJob, CampaignOptions, CampaignTotals, EarlierTrial, TrialSummary } from './campaign.ts'
+import { jobOf } from './jobs.ts'
 
 export class SeedQueue {
+  /** Undefined in a random search. */
+  readonly learning: LearningSearch | undefined
   private readonly options: CampaignOptions
   private readonly totals: CampaignTotals
   private readonly workloads: readonly string[]
   private readonly startedAt = Date.now()
-  private index: number
-  /** Indices of trials that an earlier process of this campaign has finished. */
-  private readonly finished: ReadonlySet<number>
+  /** Trials of this shard that were handed out or skipped. */
+  private taken = 0
+  /** Trials that an earlier process of this campaign has finished, by index. */
+  private readonly finished: ReadonlyMap<number, EarlierTrial>
+  /** Indices of trials from which the search has yet to learn. */
+  private readonly awaited = new Set<number>()
+  /** Workers that wait for the end of another trial. */
+  private readonly waiting: (() => void)[] = []
   /** Indices of failing trials, also of those that are still being shrunk. */
   private readonly failing = new Set<number>()
   /** Reasons of the failures so far, as `reasonOf` gives them. Equal reasons mean equal failures. */
@@ -23,28 +32,42 @@ export class SeedQueue {
 
   /** `totals` are those of the campaign, which change while it runs. */
   constructor(options: CampaignOptions, totals: CampaignTotals) {
-    const { earlier = [], shard, workloads, generate } = options
+    const { earlier = [], workloads = [options.generate.workload], baseSeed, corpus = [], search, signal } = options
     this.options = options
     this.totals = totals
-    this.workloads = workloads ?? [generate.workload]
-    this.index = shard?.index ?? 0
-    this.finished = new Set(earlier.map(({ index }) => index))
+    this.workloads = workloads
+    this.learning = search === 'learning' ? new LearningSearch({ baseSeed, workloads, corpus }) : undefined
+    this.finished = new Map(earlier.map(trial => [trial.index, trial]))
     for (const { index, isFailed } of earlier) if (isFailed) this.failing.add(index)
     this.reasons = new Set(earlier.flatMap(({ reason }) => reason ?? []))
+    signal?.addEventListener('abort', () => this.wake(), { once: true })
   }
 
-  next(): CampaignJob | undefined {
-    const stride = this.options.shard?.of ?? 1
-    while (this.finished.has(this.index)) this.index += stride
-    if (this.isExhausted()) return undefined
-    const { index, workloads } = this
-    this.index += stride
-    return { index, seed: trialSeed(this.options.baseSeed, index), workload: workloads[index % workloads.length]! }
+  async next(): Promise<CampaignJob | undefined> {
+    const { search = 'random', shard = WHOLE } = this.options
+    for (;;) {
+      const index = indexInCampaign(this.taken, search, shard)
+      const earlier = this.finished.get(index)
+      if (index >= this.options.trials || (earlier === undefined && this.isExhausted())) return undefined
+      const job = jobOf(index, this.options.baseSeed, this.workloads, this.learning)
+      if (job === undefined) {
+        if (this.isExhausted()) return undefined
+        await new Promise<void>(resolve => this.waiting.push(resolve))
+        continue
+      }
+      this.taken++
+      this.awaited.add(index)
+      if (earlier === undefined) return job
+      this.learnFrom(earlier)
+    }
   }
 
   /** Counts a failing trial. @returns false when the campaign merges failures and already has an equal failure */
-  isNewFailure({ index, workload, failure }: TrialSummary): boolean {
+  isNewFailure(summary: TrialSummary): boolean {
+    const { index, workload, failure } = summary
     this.failing.add(index)
+    // Shrinking takes long, and other workers need not wait for it.
+    this.learnFrom(summary)
     if (this.options.mergesFailures !== true || failure === undefined) return true
     const reason = reasonOf(workload, failure.finding)
     const isNew = !this.reasons.has(reason)
@@ -52,15 +75,25 @@ export class SeedQueue {
     return isNew
   }
 
-  end({ index, failure, mistake }: TrialSummary): void {
-    if (failure !== undefined) this.failing.add(index)
-    this.isMistaken ||= mistake !== undefined
+  end(summary: TrialSummary): void {
+    if (summary.failure !== undefined) this.failing.add(summary.index)
+    this.isMistaken ||= summary.mistake !== undefined
+    this.learnFrom(summary)
+  }
+
+  private learnFrom({ index, verdict, known, events, reached }: Omit<EarlierTrial, 'isFailed'>): void {
+    if (!this.awaited.delete(index)) return
+    this.learning?.end(index, { events, reached, isValid: verdict === 'valid' && known.length === 0 })
+    this.wake()
+  }
+
+  private wake(): void {
+    for (const resolve of this.waiting.splice(0)) resolve()
   }
 
   private isExhausted(): boolean {
-    const { trials, signal, maxFailures } = this.options
+    const { signal, maxFailures } = this.options
     return (
-      this.index >= trials ||
       signal?.aborted === true ||
       this.isMistaken ||
       this.isTimeUp() ||

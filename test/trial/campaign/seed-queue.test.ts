@@ -2,7 +2,12 @@
 import { expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
-import { type CampaignOptions, emptyTotals, type TrialSummary } from '../../../src/trial/campaign/campaign.ts'
+import {
+  type CampaignOptions,
+  type EarlierTrial,
+  emptyTotals,
+  type TrialSummary,
+} from '../../../src/trial/campaign/campaign.ts'
 import { SeedQueue } from '../../../src/trial/campaign/seed-queue.ts'
 import { reasonOf } from '../../../src/trial/same-failure.ts'
 
@@ -25,9 +30,17 @@ const queue = (options: Partial<CampaignOptions>): SeedQueue =>
     emptyTotals(),
   )
 
-const all = (seeds: SeedQueue): number[] => {
+const finished = (index: number, isFailed: boolean): EarlierTrial => ({
+  index,
+  isFailed,
+  verdict: 'valid',
+  events: 0,
+  known: [],
+})
+
+async function all(seeds: SeedQueue): Promise<number[]> {
   const indices: number[] = []
-  for (let job = seeds.next(); job !== undefined; job = seeds.next()) indices.push(job.index)
+  for (let job = await seeds.next(); job !== undefined; job = await seeds.next()) indices.push(job.index)
   return indices
 }
 
@@ -42,13 +55,13 @@ const LOST: Finding = {
   contradiction: '',
 }
 const failing = (index: number, finding = LOST, workload = 'w'): TrialSummary =>
-  ({ index, workload, failure: { finding } }) as unknown as TrialSummary
+  ({ index, workload, verdict: 'invalid', failure: { finding } }) as unknown as TrialSummary
 
-it('hands out what an earlier process has not finished, in each shard', () => {
-  const earlier = [0, 1, 4].map(index => ({ index, isFailed: false }))
-  expect(all(queue({ earlier }))).toEqual([2, 3, 5])
-  expect(all(queue({ earlier, shard: { index: 0, of: 2 } }))).toEqual([2])
-  expect(all(queue({}))).toEqual([0, 1, 2, 3, 4, 5])
+it('hands out what an earlier process has not finished, in each shard', async () => {
+  const earlier = [0, 1, 4].map(index => finished(index, false))
+  expect(await all(queue({ earlier }))).toEqual([2, 3, 5])
+  expect(await all(queue({ earlier, shard: { index: 0, of: 2 } }))).toEqual([2])
+  expect(await all(queue({}))).toEqual([0, 1, 2, 3, 4, 5])
 })
 
 it('knows equal failures by workload, anomaly and guarantee', () => {
@@ -62,14 +75,14 @@ it('knows equal failures by workload, anomaly and guarantee', () => {
 })
 
 it('takes a failure as known only when an earlier process has reported it', () => {
-  const reported = { index: 0, isFailed: true, reason: reasonOf('w', LOST) }
+  const reported = { ...finished(0, true), reason: reasonOf('w', LOST) }
   expect(queue({ earlier: [reported] }).isNewFailure(failing(1))).toBe(false)
-  expect(queue({ earlier: [{ index: 0, isFailed: true }] }).isNewFailure(failing(1))).toBe(true)
+  expect(queue({ earlier: [finished(0, true)] }).isNewFailure(failing(1))).toBe(true)
 })
 
-it('stops at the limit of failures while the last of them is still being shrunk', () => {
-  const seeds = queue({ maxFailures: 2, earlier: [{ index: 0, isFailed: true }] })
-  expect(seeds.next()?.index).toBe(1)
+it('stops at the limit of failures while the last of them is still being shrunk', async () => {
+  const seeds = queue({ maxFailures: 2, earlier: [finished(0, true)] })
+  expect((await seeds.next())?.index).toBe(1)
   seeds.isNewFailure(failing(1))
-  expect(seeds.next()).toBeUndefined()
+  expect(await seeds.next()).toBeUndefined()
 })

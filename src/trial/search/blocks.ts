@@ -1,0 +1,37 @@
+/**
+ * How the trials of a campaign are divided. The search that learns begins anew with each block of trials, so that
+ * blocks are independent, and a shard takes whole blocks. In a random search each trial is independent.
+ */
+export const SEARCHES = ['learning', 'random'] as const
+export type Search = (typeof SEARCHES)[number]
+
+export const BLOCK_TRIALS = 500
+/** A campaign of up to two blocks has little to learn from, and could hardly be divided among shards. */
+const MOST_RANDOM_TRIALS = 2 * BLOCK_TRIALS
+
+export interface Shard {
+  /** From 0. */
+  readonly index: number
+  readonly of: number
+}
+
+export const WHOLE: Shard = { index: 0, of: 1 }
+
+export function defaultSearch(trials: number): Search {
+  return trials > MOST_RANDOM_TRIALS ? 'learning' : 'random'
+}
+
+const unitOf = (search: Search): number => (search === 'learning' ? BLOCK_TRIALS : 1)
+
+/** The index in the campaign of the n-th trial of a shard, from 0. */
+export function indexInCampaign(nth: number, search: Search, { index, of }: Shard): number {
+  const unit = unitOf(search)
+  return (Math.floor(nth / unit) * of + index) * unit + (nth % unit)
+}
+
+export function trialsOfShard(trials: number, search: Search, { index, of }: Shard): number {
+  const unit = unitOf(search)
+  const turns = Math.floor(trials / (unit * of))
+  const rest = trials - turns * unit * of
+  return turns * unit + Math.min(unit, Math.max(0, rest - index * unit))
+}
