@@ -20,6 +20,7 @@ import type { Json } from '../src/history/operation.ts'
 import { runClient } from './clients/client-script.ts'
 import type { ClientContext, ClientRecorder, DrainContext, DrainResult, Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
+import { begunPartitions, growQueue } from './clients/grow-queue.ts'
 import { plainName, plainPayload, valueOf } from './clients/records.ts'
 import { RecordedAcknowledgements } from './clients/recorded-acknowledgements.ts'
 import {
@@ -175,17 +176,20 @@ interface Worker {
   readonly lockMs: number
   /** `partition@offset` of all records delivered to any worker. */
   readonly delivered: Set<string>
+  /** Partitions with a confirmed acknowledgement of any worker. */
+  readonly begun: Set<string>
 }
 
 /** Processes jobs until `isDone`, which gets the number of records of the last poll. */
 function* work(
-  { env, recorder, name, config, limit, workUs, lockMs, delivered }: Worker,
+  { env, recorder, name, config, limit, workUs, lockMs, delivered, begun }: Worker,
   isDone: (polled: number) => boolean,
 ): Task<void> {
   const acknowledged = new RecordedAcknowledgements(recorder, { group: config.groupId, member: name, limit })
-  const consumer = new ShareConsumer(env, { ...DEFAULT_SHARE_CONSUMER_CONFIG, ...config, clientId: name }, outcome =>
-    acknowledged.settle(outcome),
-  )
+  const consumer = new ShareConsumer(env, { ...DEFAULT_SHARE_CONSUMER_CONFIG, ...config, clientId: name }, outcome => {
+    acknowledged.settle(outcome)
+    if (outcome.error === undefined) begun.add(`${outcome.topic}-${outcome.partition}`)
+  })
   consumer.subscribe([TOPIC])
   for (let polled = 0; !isDone(polled);) {
     const invoked = recorder.invoke('acquire', { group: config.groupId, member: name })
@@ -279,6 +283,7 @@ function* runWorker({ env, spec, recorder, operations, stop, outside }: ClientCo
       workUs: run.workUs ?? 0,
       lockMs: spec.lockMs,
       delivered: deliveredTo(outside),
+      begun: begunPartitions(outside),
     },
     () => stop.isSettled || env.now() >= end,
   )
@@ -308,6 +313,7 @@ function* drain(context: DrainContext): Task<DrainResult> {
         workUs: 0,
         lockMs: spec.lockMs,
         delivered,
+        begun: begunPartitions(outside),
       },
       polled => {
         if (polled > 0) lastAt = env.now()
@@ -316,8 +322,16 @@ function* drain(context: DrainContext): Task<DrainResult> {
       },
     )
   }
+  const added = context.topics[0]?.partitions
+  if ([...missing].some(key => key.startsWith(`${TOPIC}-${added}@`)))
+    env.observe({ kind: 'mark', name: 'added-partition-records-skipped' })
   recorder.invoke('in-log', { group: GROUP }).ok({ group: GROUP, records: byPartition(records) })
   return result
+}
+
+function runAnyClient(context: ClientContext): Task<void> {
+  if (context.spec.kind === 'share') return runWorker(context)
+  return context.spec.kind === 'admin' ? growQueue(context, GROUP) : runClient(context, plainPayload)
 }
 
 export const shareQueue: Workload = {
@@ -326,7 +340,7 @@ export const shareQueue: Workload = {
     'workers of a share group that join, leave, pause and crash: every job is delivered, to one worker at a time, ' +
     'and not again after it is done',
   draw,
-  client: context => (context.spec.kind === 'share' ? runWorker(context) : runClient(context, plainPayload)),
+  client: runAnyClient,
   drain,
   checkers: ['kafka-log', 'share-group'],
   requires: ['no-loss', 'read-stays'],

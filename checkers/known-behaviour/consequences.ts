@@ -103,6 +103,7 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'late-join-fences': new Set(['fenced-living-member']),
   'late-commit-wins': new Set(['commit-regression', 'duplicate-output', 'missing-output']),
   'former-member-commits': new Set(['fenced-commit', 'duplicate-output']),
+  'offsets-by-name': new Set(['missing-output']),
   'withdrawn-partitions-taken': new Set(['double-ownership', 'fenced-commit']),
   'abort-index-hides-next': new Set([
     'aborted-read',
@@ -134,7 +135,8 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   ]),
   'deposed-leader-delivers': new Set(['redelivered-record']),
   'lost-deliveries-count': new Set(['undelivered-record', 'redelivered-record']),
-  'late-initialization-resets': new Set(['redelivered-record', 'decided-record-acquired']),
+  // With share.auto.offset.reset=latest, an emptied state skips records.
+  'late-initialization-resets': new Set(['redelivered-record', 'decided-record-acquired', 'undelivered-record']),
   'KAFKA-20742': new Set(['undelivered-record']),
   'cleaned-before-copied': new Set([
     'aborted-read',

@@ -41,6 +41,7 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
       keys: event.partitions.map(keyOf),
       text: `takes over an assignment that group ${event.groupId} has withdrawn meanwhile,`,
     }),
+    'client-offset-by-name': offsetsByName(registrations),
     'coordinator-read': event => {
       const leaderEpoch = registrations.leaderEpochOf(event)
       if (event.coordinatorEpoch >= leaderEpoch) return undefined
@@ -59,6 +60,25 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
         `answers from ${keyOf(event)} only up to its high watermark, although it has loaded offset ` +
         `${event.loadedOffset}, too: what its predecessor acknowledged last is missing from the answer`,
     }),
+  }
+}
+
+function offsetsByName(registrations: PartitionRegistrations): NonNullable<Detectors['client-offset-by-name']> {
+  /** By group, partition and committed offset: the id of the topic that was read. */
+  const origins = new Map<string, string>()
+  return event => {
+    const { use, groupId, topic, topicId, offset } = event
+    const key = `${groupId} ${keyOf(event)} ${offset}`
+    if (use === 'commit') return void origins.set(key, topicId)
+    const origin = origins.get(key)
+    if (origin === undefined || origin === (use === 'read' ? topicId : registrations.topicIdOf(topic))) return undefined
+    return {
+      mend: 'offsets-by-name',
+      keys: [NO_PARTITION],
+      text:
+        `begins at offset ${offset} of ${keyOf(event)}, which group ${groupId} committed for a deleted topic of that ` +
+        'name,',
+    }
   }
 }
 

@@ -53,6 +53,7 @@ import {
   describeClusterCall,
   describeConfigsCall,
   describeTopicsCall,
+  GROUP_RESOURCE,
   incrementalAlterConfigsCall,
   listOffsetsCall,
 } from './topic-calls.ts'
@@ -135,6 +136,11 @@ export class Admin {
 
   *incrementalAlterConfigs(changes: readonly TopicConfigChange[]): Task<AdminResult[]> {
     return yield* this.caller.run(incrementalAlterConfigsCall(this.metadata), changes)
+  }
+
+  *alterGroupConfigs(groupId: string, entries: TopicConfigChange['entries']): Task<AdminResult> {
+    const call = incrementalAlterConfigsCall(this.metadata, GROUP_RESOURCE)
+    return (yield* this.caller.run(call, [{ topic: groupId, entries }]))[0]!
   }
 
   /** Under read_committed `latest` is the last stable offset. */

@@ -186,7 +186,7 @@ export class Consumer {
       const checkPositionsAt = Math.min(checkGroupAt, this.update())
       // A poll returns either records or an error, so records stay buffered while an error waits to be returned.
       // `advanced`: a position has moved, perhaps only past records that are not returned, such as markers.
-      const { records, advanced, epochChanges } = this.error === undefined ? this.fetcher.collect(this.states) : NOTHING
+      const { records, advanced, epochChanges } = this.error === undefined ? this.collect() : NOTHING
       if (this.commitsUnreturnedRecords) this.group?.commitIfDue()
       const checkFetchesAt = this.fetcher.sendFetches(this.states)
       if (records.length > 0 || advanced) return { records, epochChanges, resets: this.takeResets() }
@@ -199,6 +199,17 @@ export class Consumer {
         return { records, epochChanges, resets: this.takeResets() }
       yield* this.wakeup.waitUntil(Math.min(deadline, checkPositionsAt, checkFetchesAt))
     }
+  }
+
+  /** Takes buffered records, except those of a topic that must be read from its beginning (OffsetOrigins). */
+  private collect(): Collected {
+    const collected = this.fetcher.collect(this.states)
+    const replaced = this.group?.origins.reads(collected.records) ?? []
+    if (replaced.length === 0) return collected
+    for (const { topic, partition } of replaced) this.seekToBeginning(topic, partition)
+    const isKept = (record: TopicPartition): boolean =>
+      !replaced.some(({ topic, partition }) => topic === record.topic && partition === record.partition)
+    return { ...collected, records: collected.records.filter(isKept) }
   }
 
   /**

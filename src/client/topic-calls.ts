@@ -78,6 +78,7 @@ export interface ClusterDescription {
 }
 
 const TOPIC_RESOURCE = 2
+export const GROUP_RESOURCE = 32
 const SET = 0
 const DELETE = 1
 const TIMESTAMPS = { latest: -1, earliest: -2, 'max-timestamp': -3 } as const
@@ -179,7 +180,11 @@ export function describeConfigsCall(metadata: ClusterMetadata): AdminCall<string
   }
 }
 
-export function incrementalAlterConfigsCall(metadata: ClusterMetadata): AdminCall<TopicConfigChange, null> {
+/** With another `resourceType`, the `topic` of a change is the name of that resource. */
+export function incrementalAlterConfigsCall(
+  metadata: ClusterMetadata,
+  resourceType = TOPIC_RESOURCE,
+): AdminCall<TopicConfigChange, null> {
   return {
     apiKey: ApiKey.IncrementalAlterConfigs,
     isChange: true,
@@ -189,7 +194,7 @@ export function incrementalAlterConfigsCall(metadata: ClusterMetadata): AdminCal
     request: items => ({
       validateOnly: false,
       resources: items.map(({ topic, entries }) => ({
-        resourceType: TOPIC_RESOURCE,
+        resourceType,
         resourceName: topic,
         configs: entries.map(({ name, value }) => ({ name, value, configOperation: value === null ? DELETE : SET })),
       })),

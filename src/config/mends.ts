@@ -2,6 +2,8 @@
  * Known behaviours of Kafka 4.3.1 that break a guarantee, each with a switch (`--mend`) that corrects it. A finding
  * counts as `known` only if the trace shows the mechanism, and a replay with the mend removes the anomaly.
  */
+import { GROUP_MENDS } from './group-mends.ts'
+
 export interface Mend {
   readonly id: string
   readonly mechanism: string
@@ -362,27 +364,7 @@ const mends = [
       'coordinator: it rejects producers as unknown, and decides transactions again that ended long ago.',
     link: 'https://github.com/apache/kafka/blob/4.3/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',
   },
-  {
-    id: 'late-initialization-resets',
-    mechanism:
-      'A share coordinator accepts InitializeShareGroupState again with the same state epoch, and writes an empty ' +
-      'state. After a late copy of this request, the next leader delivers records again that were acknowledged.',
-    link: 'https://github.com/apache/kafka/blob/4.3/share-coordinator/src/main/java/org/apache/kafka/coordinator/share/ShareCoordinatorShard.java',
-  },
-  {
-    id: 'KAFKA-20742',
-    mechanism:
-      'A partition that is added to a topic which a share group reads already begins by share.auto.offset.reset. ' +
-      'With the default, latest, the group skips the records that were written before its first fetch there.',
-    link: 'https://issues.apache.org/jira/browse/KAFKA-20742',
-  },
-  {
-    id: 'static-member-locked-out',
-    mechanism:
-      'A static KIP-848 member joins again under its member id, such as after a lost response. The coordinator ' +
-      'answers UNRELEASED_INSTANCE_ID, although the member itself has the instance id, and the consumer stops for good.',
-    link: 'https://github.com/apache/kafka/blob/4.3/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupMetadataManager.java',
-  },
+  ...GROUP_MENDS,
 ] as const satisfies readonly Mend[]
 
 export type MendId = (typeof mends)[number]['id']

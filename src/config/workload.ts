@@ -211,3 +211,6 @@ export interface Period {
   readonly at: Micros
   readonly forUs: Micros
 }
+
+/** Names of the import job that some plans of `rebalance` have. */
+export const IMPORT = { topic: 'imports', group: 'importers', script: 'import' } as const

@@ -124,6 +124,8 @@ export function problemsOf(plan: Plan): string[] {
         `${host} bootstraps from ${server}`,
       )
   }
+  /** By topic, the number of partitions after the operations so far. */
+  const added = new Map<string, number>()
   plan.operations.forEach((operation, index) => {
     const where = `operation ${operation.id} (${operation.f})`
     expect(operation.id === index, `${where} has place ${index}`)
@@ -162,7 +164,8 @@ export function problemsOf(plan: Plan): string[] {
         )
       return
     }
-    const count = partitions.get(operation.topic)
+    if (operation.f === 'create-partitions') added.set(operation.topic, operation.count)
+    const count = Math.max(partitions.get(operation.topic)!, added.get(operation.topic) ?? 0)
     const wanted =
       operation.f === 'consume'
         ? operation.partitions
@@ -170,7 +173,7 @@ export function problemsOf(plan: Plan): string[] {
           ? [operation.partition]
           : []
     for (const partition of wanted)
-      expect(partition >= 0 && partition < count!, `${where} names partition ${partition} of ${count}`)
+      expect(partition >= 0 && partition < count, `${where} names partition ${partition} of ${count}`)
   })
   // The topics of coordinators are created on first use.
   const own = new Map([

@@ -239,3 +239,12 @@ describe('survivability', () => {
     expect(lossyBudget(plan('3', false))).toBe(0)
   })
 })
+
+it('draws both group protocols for offsets without group metadata (KAFKA-18060)', () => {
+  const workload = findWorkload('copy-exactly-once')!
+  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name, profile: 'no-group-metadata' } as const
+  const protocols = Array.from({ length: 12 }, (_, seed) => generatePlan(`p${seed}`, options, workload).clients)
+    .flat()
+    .flatMap(client => (client.kind === 'app' && client.withoutGroupMetadata ? [client.consumer.groupProtocol] : []))
+  expect(new Set(protocols)).toEqual(new Set(['classic', 'consumer']))
+})

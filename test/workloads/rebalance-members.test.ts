@@ -4,7 +4,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { runTrial } from '../../src/trial/run-plan.ts'
+import { runExcused } from '../../src/trial/excuse-findings.ts'
 import { rebalance } from '../../workloads/pipeline-workload.ts'
 
 const OPTIONS = { ...DEFAULT_GENERATE_OPTIONS, workload: rebalance.name, families: [] }
@@ -27,7 +27,7 @@ it.each([
 ])('a plan with "%s" (%s protocol) reaches %s', async (word, protocol, mark) => {
   let reached = 0
   for (const plan of plansWith(word, protocol)) {
-    const { verdict, marks } = await runTrial(plan, rebalance, {})
+    const { verdict, marks } = await runExcused(plan, rebalance, {})
     expect(verdict).toBe('valid')
     reached = marks[mark] ?? 0
     if (reached > 0) break

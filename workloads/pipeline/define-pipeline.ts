@@ -4,7 +4,8 @@
  * outputs back for the checkers, which compare them.
  */
 import type { Task } from '../../src/base/task.ts'
-import type { TopicSpec } from '../../src/config/workload.ts'
+import type { ConsumerRecord } from '../../src/client/completed-fetch.ts'
+import { IMPORT, type TopicSpec } from '../../src/config/workload.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { runClient } from '../clients/client-script.ts'
 import { drainTopics } from '../clients/drain.ts'
@@ -12,6 +13,7 @@ import { plainName, plainPayload } from '../clients/records.ts'
 import type { ClientContext, DrainContext, DrainResult, Workload } from '../contract.ts'
 import { inputOf } from './copy-sink.ts'
 import { drawPipeline, type PipelinePlans } from './draw-pipeline.ts'
+import { finishImport, runImportJob } from './import-job.ts'
 import { Interruptions } from './interruptions.ts'
 import { inputKey, type Instance, runInstance, type Sink, untilProcessed } from './pipeline.ts'
 
@@ -47,6 +49,7 @@ function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<voi
   const { env, spec, recorder, stop, outside, topics } = context
   const run = context.operations.find(({ f }) => f === 'run')
   if (spec.kind !== 'app' || run?.f !== 'run') return
+  if (run.script === IMPORT.script) return yield* runImportJob(context, spec, run)
   const interruptions = new Interruptions(env, run)
   if (run.at > 0) yield* env.sleep(run.at).wait()
   const end = run.forUs === undefined ? Number.POSITIVE_INFINITY : env.now() + run.forUs
@@ -119,11 +122,14 @@ function* drain(pipeline: PipelineDefinition, context: DrainContext): Task<Drain
   const { recorder } = context
   const inputs = new Set<string>()
   const outputs: Json[] = []
+  const imported: ConsumerRecord[] = []
   const result = yield* drainTopics(context, plainName, 'read_committed', record => {
     const from = inputOf(record)
     if (record.topic === pipeline.input) inputs.add(JSON.stringify(inputKey(record)))
+    else if (record.topic === IMPORT.topic) imported.push(record)
     else if (from !== undefined) outputs.push(from)
   })
+  for (const key of yield* finishImport(context, imported)) inputs.add(JSON.stringify(key))
   for (const key of inputs) recorder.invoke('input', JSON.parse(key) as Json).ok(JSON.parse(key) as Json)
   recorder.invoke('read-outputs', null).ok(pipeline.outputsAtLast(context, outputs).slice())
   return result

@@ -29,7 +29,7 @@ import { byTopic, nameOf } from '../topic-partition.ts'
 import type { TopicPartition } from '../topic-partition.ts'
 import type { Wakeup } from '../wakeup.ts'
 import type { GroupCoordinator } from './group-coordinator.ts'
-import { offsetsVersion } from './offset-commits.ts'
+import type { OffsetOrigins } from './offset-origins.ts'
 
 export interface CommittedOffset {
   readonly offset: number
@@ -55,6 +55,7 @@ export class CommittedOffsets {
   private readonly config: ConsumerConfig
   private readonly coordinator: GroupCoordinator
   private readonly metadata: ClusterMetadata
+  private readonly origins: OffsetOrigins
   private readonly client: PollingClient
   private readonly wakeup: Wakeup
   private readonly member: () => { readonly memberId: string | null; readonly memberEpoch: number }
@@ -70,12 +71,14 @@ export class CommittedOffsets {
   constructor(
     { env, config, metadata, client, wakeup, onError }: ConsumerContext,
     coordinator: GroupCoordinator,
+    origins: OffsetOrigins,
     member: () => { readonly memberId: string | null; readonly memberEpoch: number },
   ) {
     this.env = env
     this.config = config
     this.coordinator = coordinator
     this.metadata = metadata
+    this.origins = origins
     this.client = client
     this.wakeup = wakeup
     this.member = member
@@ -85,7 +88,9 @@ export class CommittedOffsets {
 
   /** Sets the positions of new partitions to their committed offsets. Returns when to call it again at the latest. */
   initialize(states: ReadonlyMap<string, FetchState>): Micros {
-    const initializing = [...states.values()].filter(state => state.shouldInitialize && state.awaitsCommitted)
+    const initializing = [...states.values()].filter(
+      state => state.shouldInitialize && state.awaitsCommitted && this.origins.mayFetchOffset(state.topic),
+    )
     if (initializing.length === 0 || this.isInFlight) return Infinity
     if (this.coordinator.node === undefined) return this.coordinator.find()
     if (this.env.now() < this.nextFetchAt) return this.nextFetchAt
@@ -94,14 +99,16 @@ export class CommittedOffsets {
       this.pending = { key, deadline: this.env.now() + msToUs(this.config.defaultApiTimeoutMs) }
     const { deadline } = this.pending
     this.isInFlight = true
+    const topicIds = initializing.map(({ topic }) => this.metadata.topicId(topic))
     this.fetch(initializing, fetched => {
       this.isInFlight = false
       const offsets = fetched.ok ? fetched.offsets : this.retryInitializing(fetched, deadline)
       if (offsets === undefined) return
       this.failures = 0
       this.pending = undefined
-      for (const state of initializing)
-        if (states.get(state.key) === state && state.shouldInitialize) this.startAt(state, offsets.get(state.key))
+      for (const [index, state] of initializing.entries())
+        if (states.get(state.key) === state && state.shouldInitialize)
+          this.startAt(state, offsets.get(state.key), topicIds[index]!)
     })
     return Infinity
   }
@@ -118,10 +125,11 @@ export class CommittedOffsets {
     return undefined
   }
 
-  private startAt(state: FetchState, committed: CommittedOffset | null | undefined): void {
+  private startAt(state: FetchState, committed: CommittedOffset | null | undefined, topicId: string): void {
     state.awaitsCommitted = false
     // Without a committed offset, auto.offset.reset decides (PositionResolver).
     if (committed === undefined || committed === null) return
+    this.origins.startsAt({ topic: state.topic, partition: state.partition, offset: committed.offset }, topicId)
     if (committed.leaderEpoch >= 0)
       this.metadata.observeLeaderEpoch(state.topic, state.partition, committed.leaderEpoch)
     state.seekUnvalidated({
@@ -193,7 +201,7 @@ export class CommittedOffsets {
           return onFetched({ ok: false, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR })
         onFetched(fetched)
       },
-      offsetsVersion(this.config, topics),
+      this.origins.versionFor(topics),
     )
   }
 }

@@ -16,11 +16,13 @@ import { GroupCoordinator } from './group-coordinator.ts'
 import type { GroupMembership } from './group-membership.ts'
 import type { GroupMetadata } from './group-metadata.ts'
 import { OffsetCommits, noMember } from './offset-commits.ts'
+import { OffsetOrigins } from './offset-origins.ts'
 import type { Subscription } from './subscription.ts'
 
 export class GroupConsumer {
   readonly commits: OffsetCommits
   readonly committed: CommittedOffsets
+  readonly origins: OffsetOrigins
   private readonly context: GroupContext
   private membership: GroupMembership | undefined = undefined
 
@@ -29,9 +31,10 @@ export class GroupConsumer {
     if (config.groupProtocol === 'classic' && config.heartbeatIntervalMs >= config.sessionTimeoutMs)
       throw new TrialError('config', 'heartbeat.interval.ms must be lower than session.timeout.ms.')
     const coordinator = new GroupCoordinator(consumer, groupId)
-    this.commits = new OffsetCommits(consumer, coordinator, () => this.membership)
+    this.origins = new OffsetOrigins(consumer, groupId)
+    this.commits = new OffsetCommits(consumer, coordinator, this.origins, () => this.membership)
     const autoCommit = new AutoCommit(env, config, this.commits, assignment)
-    this.committed = new CommittedOffsets(consumer, coordinator, () => this.reader)
+    this.committed = new CommittedOffsets(consumer, coordinator, this.origins, () => this.reader)
     this.context = { ...consumer, coordinator, assignment, commits: this.commits, autoCommit }
   }
 

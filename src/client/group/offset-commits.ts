@@ -6,22 +6,21 @@
  */
 import type { Micros } from '../../base/time.ts'
 import type { Task } from '../../base/task.ts'
-import type { ConsumerConfig } from '../../config/client.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import type { OffsetCommitResponse } from '../../protocol/generated/types.ts'
-import { ZERO_UUID } from '../../protocol/uuid.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
 import type { PollingClient } from '../polling-client.ts'
 import { Backoff } from '../backoff.ts'
-import type { BrokerNode, ClusterMetadata } from '../cluster-metadata.ts'
+import type { BrokerNode } from '../cluster-metadata.ts'
 import type { ConsumerContext } from '../consumer-context.ts'
 import { byTopic } from '../topic-partition.ts'
 import type { Wakeup } from '../wakeup.ts'
 import type { GroupCoordinator } from './group-coordinator.ts'
 import type { GroupMembership } from './group-membership.ts'
 import type { GroupMetadata, OffsetToCommit } from './group-metadata.ts'
+import type { OffsetOrigins } from './offset-origins.ts'
 
 export type CommitOutcome =
   | { readonly ok: true }
@@ -40,26 +39,10 @@ export function noMember(groupId: string): GroupMetadata {
   return { groupId, generationId: -1, memberId: '', groupInstanceId: null }
 }
 
-/** Newest version of OffsetCommit and OffsetFetch with topic names; later versions have topic ids only. */
-const NAMES_VERSION = 9
-
-/**
- * Chooses between topic names and ids for OffsetCommit and OffsetFetch. The classic consumer always uses names, so its
- * offsets of a deleted topic may count for a new topic of that name.
- */
-export function offsetsVersion(
-  { groupProtocol }: ConsumerConfig,
-  topics: readonly { readonly topicId: string }[],
-): { readonly version: number } | undefined {
-  const usesNames = groupProtocol === 'classic' || topics.some(({ topicId }) => topicId === ZERO_UUID)
-  return usesNames ? { version: NAMES_VERSION } : undefined
-}
-
 export class OffsetCommits {
   private readonly env: Env
-  private readonly config: ConsumerConfig
   private readonly coordinator: GroupCoordinator
-  private readonly metadata: ClusterMetadata
+  private readonly origins: OffsetOrigins
   private readonly client: PollingClient
   private readonly wakeup: Wakeup
   private readonly membership: () => GroupMembership | undefined
@@ -72,14 +55,14 @@ export class OffsetCommits {
 
   /** `membership`: undefined while the application assigns partitions itself. */
   constructor(
-    { env, config, metadata, client, wakeup }: ConsumerContext,
+    { env, config, client, wakeup }: ConsumerContext,
     coordinator: GroupCoordinator,
+    origins: OffsetOrigins,
     membership: () => GroupMembership | undefined,
   ) {
     this.env = env
-    this.config = config
     this.coordinator = coordinator
-    this.metadata = metadata
+    this.origins = origins
     this.client = client
     this.wakeup = wakeup
     this.membership = membership
@@ -148,9 +131,10 @@ export class OffsetCommits {
       committedOffset: offset,
       committedLeaderEpoch: leaderEpoch,
       committedMetadata: metadata,
-    })).map(([name, partitions]) => ({ name, topicId: this.metadata.topicId(name), partitions }))
+    })).map(([name, partitions]) => ({ name, topicId: this.origins.committedId(name), partitions }))
     const { groupId, generationId, memberId, groupInstanceId } = sender
     const request = { groupId, generationIdOrMemberEpoch: generationId, memberId, groupInstanceId, topics }
+    this.origins.commits(offsets)
     this.inFlight++
     this.client.sendToCoordinator(
       node,
@@ -160,7 +144,7 @@ export class OffsetCommits {
         this.inFlight--
         onDone(this.outcomeOf(node, membership, sender, offsets, result))
       },
-      offsetsVersion(this.config, topics),
+      this.origins.versionFor(topics),
     )
   }
 

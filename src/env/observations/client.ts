@@ -185,6 +185,19 @@ export type ClientObservation =
       readonly found: number
       readonly endOffset: number
     }
+  /**
+   * Known behaviour offsets-by-name: a classic consumer commits an offset of the topic with this id (`commit`), takes a
+   * committed offset as its position (`start`), or gets its first records behind it from a topic with this id (`read`).
+   */
+  | {
+      readonly kind: 'client-offset-by-name'
+      readonly use: 'commit' | 'start' | 'read'
+      readonly groupId: string
+      readonly topic: string
+      readonly topicId: string
+      readonly partition: number
+      readonly offset: number
+    }
   /** A KIP-848 member takes over partitions that its newest assignment no longer has. */
   | {
       readonly kind: 'client-took-withdrawn'

@@ -15,7 +15,9 @@ import { drawDeparture } from './draw-departure.ts'
 import { drawExposure } from './draw-exposure.ts'
 import { drawFailingWork } from './draw-failing-work.ts'
 import { drawGroups } from './draw-groups.ts'
+import { drawGrowth } from './draw-growth.ts'
 import { drawHasty } from './draw-hasty.ts'
+import { drawImport } from './draw-import.ts'
 import { drawLateMessages } from './draw-late-messages.ts'
 import { drawLogDirs } from './draw-log-dirs.ts'
 import { drawMembers } from './draw-members.ts'
@@ -25,14 +27,15 @@ import { drawQuorum } from './draw-quorum.ts'
 import { drawQuotas } from './draw-quotas.ts'
 import { drawRepeatedReassignments } from './draw-reassignments.ts'
 import { drawRecovery } from './draw-recovery.ts'
-import { drawRecreation, type Recreation } from './draw-recreation.ts'
+import { drawRecreation } from './draw-recreation.ts'
 import { drawRolling } from './draw-rolling.ts'
 import { maxOutageUs, type Schedule, spareReplicas } from './draw-schedule.ts'
 import { drawServices } from './draw-services.ts'
 import { drawTakeover } from './draw-takeover.ts'
 import { drawTransactions } from './draw-transactions.ts'
+import type { Extension } from './extension.ts'
 
-export interface DrawnAdditions extends Required<Omit<Recreation, 'wordsOfFaults'>> {
+export interface DrawnAdditions extends Required<Omit<Extension, 'wordsOfFaults'>> {
   /** All faults of the plan, also those of its schedule. */
   readonly faults: readonly Fault[]
   /** The clients and operations of the workload, changed by the additions. */
@@ -75,11 +78,24 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
   return { ...changed, faults, words: added.describe(faults), server: added.server, clients, settleMs, longerUs }
 }
 
-/** Additions for the members of the `rebalance` workload. */
-function changeGroup(added: Additions, workload: string, drawn: readonly PlanOperation[]): Recreation {
+/** Additions for the groups of the `rebalance` and `share-queue` workloads. */
+function changeGroup(added: Additions, workload: string, drawn: readonly PlanOperation[]): Extension {
+  if (workload === 'share-queue')
+    return added.add('growth', (bounds, random) => drawGrowth({ ...bounds, operations: drawn }, random))
   if (workload !== 'rebalance') return { operations: drawn, addedTopics: [], addedClients: [] }
   const { operations } = added.add('members', (bounds, random) => drawMembers({ ...bounds, operations: drawn }, random))
-  return added.add('recreation', (bounds, random) => drawRecreation({ ...bounds, operations }, random))
+  const first = added.add('recreation', (bounds, random) => drawRecreation({ ...bounds, operations }, random))
+  const second = added.add('import', (bounds, random) =>
+    drawImport(
+      { ...bounds, operations: first.operations, clients: [...bounds.clients, ...first.addedClients] },
+      random,
+    ),
+  )
+  return {
+    operations: second.operations,
+    addedTopics: [...first.addedTopics, ...second.addedTopics],
+    addedClients: [...first.addedClients, ...second.addedClients],
+  }
 }
 
 function surroundingsOf(basis: PlanBasis, clocksFail: boolean): Surroundings {

@@ -5,15 +5,10 @@
  * These draws have their own random stream, see `additions.ts`.
  */
 import fc, { type Random } from 'fast-check'
-import type { ClientSpec, PlanOperation, TopicSpec } from '../../config/workload.ts'
-import type { Addition, Surroundings } from '../additions.ts'
+import type { OperationDraft } from '../../config/workload.ts'
+import type { Surroundings } from '../additions.ts'
 import { drawOne } from '../seed-random.ts'
-
-export interface Recreation extends Addition {
-  readonly operations: readonly PlanOperation[]
-  readonly addedTopics: readonly TopicSpec[]
-  readonly addedClients: readonly ClientSpec[]
-}
+import { type Extension, nextHosts, withDrafts } from './extension.ts'
 
 /** Percentage of plans with such a topic. */
 const SHARE = 25
@@ -22,7 +17,7 @@ const TOPIC = 'experiments'
 export function drawRecreation(
   { topics, clients, operations, chaosUs }: Pick<Surroundings, 'topics' | 'clients' | 'operations' | 'chaosUs'>,
   random: Random,
-): Recreation {
+): Extension {
   const { share, partitions, times } = drawOne(
     fc.record({
       share: fc.integer({ min: 0, max: 99 }),
@@ -35,20 +30,13 @@ export function drawRecreation(
   const app = clients.find(client => client.kind === 'app')
   if (share >= SHARE || input === undefined || app === undefined)
     return { operations, addedTopics: [], addedClients: [] }
-  const client = `client-${clients.length + 1}`
-  const firstId = Math.max(...operations.map(({ id }) => id)) + 1
-  const recreations = times.map((at, index): PlanOperation => ({
-    at,
-    client,
-    f: 'recreate-topic',
-    topic: TOPIC,
-    id: firstId + index,
-  }))
+  const [client] = nextHosts(clients)
+  const recreations = times.map((at): OperationDraft => ({ at, client, f: 'recreate-topic', topic: TOPIC }))
   const subscribed = operations.map(operation =>
     operation.f === 'run' ? { ...operation, alsoSubscribes: TOPIC } : operation,
   )
   return {
-    operations: [...subscribed, ...recreations].sort((a, b) => a.at - b.at),
+    operations: withDrafts(subscribed, recreations),
     addedTopics: [{ ...input, name: TOPIC, partitions }],
     addedClients: [{ host: client, kind: 'admin', config: app.config }],
     words: ['topic created again'],

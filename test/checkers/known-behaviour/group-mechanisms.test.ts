@@ -74,3 +74,25 @@ it.each([
     mendsThatCouldExcuse({ ...nowhere, anomaly: 'duplicate-output' }, recorded.seen),
   ]).toEqual([[mend], []])
 })
+
+it.each([
+  ['start', 'old', 'new', 3, true],
+  ['start', 'old', 'old', 3, false],
+  ['start', 'old', 'new', 4, false],
+  ['read', 'new', 'new', 3, true],
+  ['read', 'old', 'new', 3, false],
+] as const)(
+  'offset 3 of the old topic, then %s with id %s (now %s) at %i: %s',
+  (use, topicId, now, offset, isKnown) => {
+    const where = { topic: 'orders', partition: 0 }
+    const byName = { kind: 'client-offset-by-name', groupId: 'billing', ...where } as const
+    const recorded = new Recorded()
+      .see({ ...byName, use: 'commit', topicId: 'old', offset: 3 })
+      .see(ledIn(0, { ...where, topicId: now }))
+      .see({ ...byName, use, topicId, offset })
+    const { key: _, ...nowhere } = DUPLICATE
+    expect(mendsThatCouldExcuse({ ...nowhere, anomaly: 'missing-output' }, recorded.seen)).toEqual(
+      isKnown ? ['offsets-by-name'] : [],
+    )
+  },
+)

@@ -1,0 +1,91 @@
+/**
+ * Known behaviour offsets-by-name: the classic consumer knows the topic of an offset only by its name, so an offset of
+ * a deleted topic counts for a new topic of that name. This class notes the topic id that each position belongs to, for
+ * the trace. With `--mend offsets-by-name` the consumer uses these ids, and begins a new topic at its first record.
+ */
+import { partitionName } from '../../base/partition-name.ts'
+import type { Env } from '../../env/env.ts'
+import { ZERO_UUID } from '../../protocol/uuid.ts'
+import type { ClusterMetadata } from '../cluster-metadata.ts'
+import type { ConsumerRecord } from '../completed-fetch.ts'
+import type { ConsumerContext } from '../consumer-context.ts'
+import type { TopicPartition } from '../topic-partition.ts'
+
+/** Newest version of OffsetCommit and OffsetFetch with topic names; later versions have topic ids only. */
+const NAMES_VERSION = 9
+
+type Offset = TopicPartition & { readonly offset: number }
+
+export class OffsetOrigins {
+  private readonly env: Env
+  private readonly metadata: ClusterMetadata
+  private readonly groupId: string
+  private readonly isClassic: boolean
+  private readonly isMended: boolean
+  /** By topic: the id of the last record that was returned. */
+  private readonly readIds = new Map<string, string>()
+  /** By partition: the committed offset that it began at, until its first record is returned. */
+  private readonly starts = new Map<string, { readonly offset: number; readonly topicId: string }>()
+
+  constructor({ env, config, metadata }: ConsumerContext, groupId: string) {
+    this.env = env
+    this.metadata = metadata
+    this.groupId = groupId
+    this.isClassic = config.groupProtocol === 'classic'
+    this.isMended = this.isClassic && env.mends.has('offsets-by-name')
+  }
+
+  /** Chooses between topic names and ids for OffsetCommit and OffsetFetch. */
+  versionFor(topics: readonly { readonly topicId: string }[]): { readonly version: number } | undefined {
+    const usesNames = (this.isClassic && !this.isMended) || topics.some(({ topicId }) => topicId === ZERO_UUID)
+    return usesNames ? { version: NAMES_VERSION } : undefined
+  }
+
+  /** With the mend, a partition waits for the id of its topic before its committed offset is fetched. */
+  mayFetchOffset(topic: string): boolean {
+    return !this.isMended || this.metadata.topicId(topic) !== ZERO_UUID
+  }
+
+  /** The topic id for a commit. */
+  committedId(topic: string): string {
+    return (this.isMended ? this.readIds.get(topic) : undefined) ?? this.metadata.topicId(topic)
+  }
+
+  commits(offsets: readonly Offset[]): void {
+    for (const one of offsets) {
+      const topicId = this.readIds.get(one.topic)
+      if (topicId !== undefined) this.observe('commit', one, topicId)
+    }
+  }
+
+  /** `topicId`: as the metadata had it when the offset was requested. */
+  startsAt(start: Offset, topicId: string): void {
+    if (!this.isClassic) return
+    this.starts.set(partitionName(start.topic, start.partition), { offset: start.offset, topicId })
+    this.observe('start', start, topicId)
+  }
+
+  /**
+   * Notes the records of a poll. Returns the partitions that must begin again, and whose records must not be returned:
+   * none without the mend.
+   */
+  reads(records: readonly ConsumerRecord[]): readonly TopicPartition[] {
+    const replaced: TopicPartition[] = []
+    for (const { topic, topicId, partition } of this.isClassic ? records : []) {
+      this.readIds.set(topic, topicId)
+      const key = partitionName(topic, partition)
+      const start = this.starts.get(key)
+      if (start === undefined) continue
+      this.starts.delete(key)
+      if (start.topicId === topicId) continue
+      this.observe('read', { topic, partition, offset: start.offset }, topicId)
+      if (this.isMended) replaced.push({ topic, partition })
+    }
+    return replaced
+  }
+
+  private observe(use: 'commit' | 'start' | 'read', { topic, partition, offset }: Offset, topicId: string): void {
+    if (this.isMended) return
+    this.env.observe({ kind: 'client-offset-by-name', use, groupId: this.groupId, topic, topicId, partition, offset })
+  }
+}

@@ -1,0 +1,20 @@
+/** Additions (`additions.ts`) that bring topics, clients and operations of their own. */
+import type { ClientSpec, OperationDraft, PlanOperation, TopicSpec } from '../../config/workload.ts'
+import type { Addition } from '../additions.ts'
+
+export interface Extension extends Addition {
+  /** All operations of the plan. */
+  readonly operations: readonly PlanOperation[]
+  readonly addedTopics: readonly TopicSpec[]
+  readonly addedClients: readonly ClientSpec[]
+}
+
+/** Host names for further clients. */
+export function nextHosts({ length }: readonly ClientSpec[]): readonly [string, string, string] {
+  return [`client-${length + 1}`, `client-${length + 2}`, `client-${length + 3}`]
+}
+
+/** Sorts the drafts in by time. The id of each operation is its place, as in every drawn plan. */
+export function withDrafts(operations: readonly PlanOperation[], drafts: readonly OperationDraft[]): PlanOperation[] {
+  return [...operations, ...drafts].sort((a, b) => a.at - b.at).map((operation, id) => ({ ...operation, id }))
+}
