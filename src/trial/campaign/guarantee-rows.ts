@@ -194,7 +194,7 @@ export const GUARANTEE_ROWS: readonly GuaranteeRow[] = [
     families: ['crash', 'partition', 'network'],
     claim:
       'At least once: a consumer that commits after it has processed loses nothing; after a crash or rebalance ' +
-      'records are processed again.',
+      'records are processed again. Known exception: a topic that is deleted and created again.',
     witnesses: ['duplicate-output'],
     marks: [],
     expected: 'records processed twice witnessed, none lost',
