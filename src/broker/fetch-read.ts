@@ -144,6 +144,7 @@ export function* readAndRecord(
     const seenHighWatermark = context.env.defects.has('KAFKA-9807')
       ? yield* readWatermarkFirst(context, target)
       : undefined
+    if (params.isolation === 'committed') yield* context.env.pause('fetch-stable-offset')
     const { result, partition, logEndOffset } = readTarget(context, params, target, allowance, seenHighWatermark)
     results.push(result)
     if (!isFromFollower(params) || partition === undefined || result.errorCode !== ErrorCode.NONE) continue

@@ -59,8 +59,8 @@ export interface Env {
    */
   spawn(name: string, task: Task<void>): void
   /**
-   * A point where a thread could be descheduled. Has no effect when interleaving is off. Otherwise the scheduler may
-   * run other tasks and events of this node first.
+   * A point where a thread could be descheduled. With interleaving, the scheduler may run other tasks and events of
+   * this node first. The fault `stall` holds the task here for long (config/pause-points.ts).
    */
   pause(label: string): Task<void>
   /**

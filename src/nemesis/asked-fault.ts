@@ -21,6 +21,7 @@ const PLAIN: Readonly<Record<string, unknown>> = {
   durationUs: UNTIL_HEALED,
   pick: 0,
   machine: false,
+  point: 'produce',
   shape: 'one',
   direction: 'both',
   scope: 'all',

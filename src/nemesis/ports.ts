@@ -62,6 +62,8 @@ export interface MachinePort {
   crashMachine(): void
   pause(): void
   resume(): void
+  /** Holds the next thread at a pause point; with `eachUs` every thread, for that long. Returns how to end that. */
+  stall(point: string, eachUs: Micros | undefined): () => void
   /** Replaces the disk with index `only` by an empty one; without it, all disks. */
   replaceDisk(only?: number): void
   readonly disk: DiskPort

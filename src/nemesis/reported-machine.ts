@@ -59,6 +59,13 @@ export class ReportedMachine implements MachinePort {
     this.report('resumed', () => this.machine.resume())
   }
 
+  stall(point: string, eachUs: Micros | undefined): () => void {
+    const end = this.disturb(this.host, { kind: 'host-disturbed', how: 'stalled' }, () =>
+      this.machine.stall(point, eachUs),
+    )
+    return () => this.report('released', end)
+  }
+
   /**
    * `only`: index of the disk; absent: all disks. Every replaced disk is reported before the first is replaced. Since
    * `disturb` makes a report and then calls `change`, the calls are nested: each `change` makes the next report, and

@@ -64,6 +64,10 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
   'database-commit': ({ phase }) => databaseCommit(phase),
   'transaction-state': ({ state }) => words(`transaction in state ${state}`, `moved a transaction to state ${state}`),
   'group-state': () => words('change of a consumer group', 'changed the state of a consumer group'),
+  'thread-stalled': () => words('stall of a thread', 'had a thread stalled'),
+  'broker-started': () => words('start of a broker', 'started'),
+  'process-started': () => words('start of a process', 'started'),
+  'log-loaded': ({ of }) => words(`loading of a log${of}`, `loaded its log${of}`),
   fault: () => words('start or end of a fault', 'been hit by a fault'),
   exposed: () => words('electable replica without all committed records', 'lacked committed records'),
 }

@@ -32,6 +32,8 @@ export interface TriggerEvent {
   readonly state?: string
   /** Only for client-rebalance and isr-proposed. */
   readonly change?: string
+  /** Only for thread-stalled: the pause point. */
+  readonly point?: string
 }
 
 export interface Occurrence {
@@ -61,6 +63,7 @@ export const isOccurrence = isShaped({
     phase: isOptional(isText),
     state: isOptional(isText),
     change: isOptional(isText),
+    point: isOptional(isText),
   }),
   nth: isWholeWithin(1),
   after: isCount,
@@ -79,6 +82,7 @@ export function matches(on: TriggerEvent, event: Observation, node: string): boo
   if (on.phase !== undefined && (!('phase' in event) || event.phase !== on.phase)) return false
   if (on.state !== undefined && (event.kind !== 'transaction-state' || event.state !== on.state)) return false
   if (on.change !== undefined && (!('change' in event) || event.change !== on.change)) return false
+  if (on.point !== undefined && (event.kind !== 'thread-stalled' || event.point !== on.point)) return false
   if (on.topic !== undefined && (!('topic' in event) || event.topic !== on.topic)) return false
   return on.partition === undefined || ('partition' in event && event.partition === on.partition)
 }

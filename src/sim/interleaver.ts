@@ -3,6 +3,7 @@
  * run. It counts the visits of each label over all incarnations, so that a recorded choice identifies the n-th visit.
  */
 import { below, draw32 } from '../base/random.ts'
+import { ONLY_FOR_STALLS } from '../config/pause-points.ts'
 import type { Kernel } from './kernel.ts'
 
 /** Delays are 50 us times a power of two, up to 3.2 ms (25.6 ms with stalled threads), plus up to half of that. */
@@ -48,6 +49,7 @@ export class Interleaver {
 
   /** Microseconds to wait at this visit; 0: continue at once. */
   delayAt(label: string): number {
+    if (ONLY_FOR_STALLS.has(label)) return 0
     const visit = (this.visits.get(label) ?? 0) + 1
     this.visits.set(label, visit)
     const { choices } = this.kernel

@@ -7,6 +7,7 @@
  */
 import { invariant } from '../base/assert.ts'
 import { draw32 } from '../base/random.ts'
+import type { Micros } from '../base/time.ts'
 import type { Env } from '../env/env.ts'
 import { MachineClock } from './clock.ts'
 import { DigestKind } from './digest.ts'
@@ -15,6 +16,7 @@ import { Interleaver } from './interleaver.ts'
 import type { Kernel } from './kernel.ts'
 import type { ProcessNetwork } from './network.ts'
 import { Process } from './process.ts'
+import { Stalls } from './stalls.ts'
 
 /** An action for a process that is deferred while the process is paused. */
 export interface Deferrable {
@@ -44,6 +46,8 @@ export class Machine {
   readonly drawKey: number
   /** Delays tasks at pause points; undefined: never. */
   readonly interleaver: Interleaver | undefined
+  /** Undefined until a fault stalls a task. */
+  stalls: Stalls | undefined = undefined
   /** Whether the operating system responds. */
   isPowered = true
   isPaused = false
@@ -153,6 +157,11 @@ export class Machine {
     this.kernel.trace?.process('resumed', this.kernel.now, this.host, this.incarnation, '')
     // Actions that arrive before `catchUp` runs are queued after the deferred actions.
     this.kernel.schedule(0, () => this.catchUp())
+  }
+
+  /** See Stalls#begin. */
+  stall(point: string, eachUs: Micros | undefined): () => void {
+    return (this.stalls ??= new Stalls()).begin(point, eachUs, this.kernel.cause)
   }
 
   defer(item: Deferrable): void {

@@ -137,7 +137,9 @@ export class Process implements Env {
   }
 
   pause(label: string): Task<void> {
-    const { interleaver } = this.machine
+    const { interleaver, stalls } = this.machine
+    const stalled = stalls?.hold(this, label)
+    if (stalled !== undefined) return stalled.wait()
     const delay = interleaver === undefined ? 0 : interleaver.delayAt(label)
     if (delay > 0) return this.sleep(delay).wait()
     this.kernel.freePause()

@@ -102,6 +102,8 @@ export class Coverage implements Observer {
       case 'machine-crash-loss':
         if (event.bytesDropped > 0) this.hit('lossy-crash-bytes-dropped')
         return
+      case 'thread-stalled':
+        return this.hit(`stalled-at-${event.point}`)
       case 'duplicate-batch':
         return this.hit('retry-after-append')
       case 'isr-proposal-forgotten':

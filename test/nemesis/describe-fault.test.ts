@@ -79,6 +79,14 @@ const CASES: readonly (readonly [string, FaultAction])[] = [
   ],
   ['the disk of broker-2 is full for 0.25 s', { kind: 'disk-full', target: HOST, durationUs }],
   ['fsync fails on broker-2 for 0.25 s', { kind: 'fsync-error', target: HOST, durationUs }],
+  [
+    'a thread of broker-2 stalls for 0.25 s before it reads for a fetch',
+    { kind: 'stall', target: HOST, point: 'fetch', durationUs },
+  ],
+  [
+    'for 0.25 s, every thread of broker-2 stalls for 40 ms before it reads for a fetch',
+    { kind: 'stall', target: HOST, point: 'fetch', eachUs: 40_000, durationUs },
+  ],
   ['fsync on broker-2 takes 40 ms longer for 0.25 s', { kind: 'disk-slow', target: HOST, extraUs: 40_000, durationUs }],
   [
     'a bit flips on the disk of broker-2 under a CRC; the disk is replaced after 0.25 s',

@@ -32,7 +32,7 @@ export type FaultEffect =
     })
   | (Effect & {
       readonly kind: 'host-disturbed'
-      readonly how: 'killed' | 'power-cut' | 'paused' | 'resumed' | 'shut-down' | 'started'
+      readonly how: 'killed' | 'power-cut' | 'paused' | 'resumed' | 'shut-down' | 'started' | 'stalled' | 'released'
     })
   /** `disk` counts from 1. `extraUs`: by how much an fsync takes longer, for `slow`. */
   | (Effect & {

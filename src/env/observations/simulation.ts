@@ -24,4 +24,6 @@ export type SimulationObservation =
       readonly fault: string
       readonly text: string
     }
+  /** A fault holds a task at this pause point. */
+  | { readonly kind: 'thread-stalled'; readonly point: string }
   | { readonly kind: 'request-sent'; readonly apiKey: number; readonly to: string; readonly correlationId: number }

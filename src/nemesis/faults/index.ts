@@ -19,6 +19,7 @@ import { replaceDisk } from './replace-disk.ts'
 import { restart } from './restart.ts'
 import { rollingRestart } from './rolling-restart.ts'
 import { slow } from './slow.ts'
+import { stall } from './stall.ts'
 import { swizzle } from './swizzle.ts'
 import { removeVoter, replaceVoter } from './voters.ts'
 
@@ -33,6 +34,7 @@ export const FAULTS = [
   pause,
   restart,
   outage,
+  stall,
   replaceDisk,
   diskFull,
   fsyncError,

@@ -51,6 +51,8 @@ const HOST = {
   resumed: 'is resumed',
   'shut-down': 'is shut down',
   started: 'is started again',
+  stalled: 'has threads stalled',
+  released: 'has its stalled threads released',
 } as const
 
 const DISK = {

@@ -1,4 +1,5 @@
 /** Faults, what they do to processes and disks, and marks: rare steps that coverage is measured by. */
+import { STALL_POINTS, type StallPoint } from '../../config/pause-points.ts'
 import type { Observation } from '../../env/observation.ts'
 import type { SimulationObservation } from '../../env/observations/simulation.ts'
 import { apiName } from '../../protocol/api-keys.ts'
@@ -44,6 +45,12 @@ export const FAULT_WORDS: WordsFor<SimulationObservation | Extract<Observation, 
       about: [fault],
     }
   },
+  'thread-stalled': ({ point }) => ({
+    kind: 'note',
+    weight: 1,
+    text: `has a thread that stalls ${STALL_POINTS[point as StallPoint] ?? `at ${point}`}`,
+    label: 'a thread stalls',
+  }),
   // The trace also contains the message that was sent, and reports describe that one.
   'request-sent': ({ apiKey, to }) => unlisted(() => `sends ${apiName(apiKey)} to ${to}`),
   mark: ({ name }) => {

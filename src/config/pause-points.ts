@@ -1,0 +1,35 @@
+/**
+ * The pause points (`Env#pause`) at which a fault may stall a thread for long, with what the thread does there. At each
+ * of them a thread of Kafka holds no lock that the simulation leaves out, so any delay is legal.
+ */
+export const STALL_POINTS = {
+  produce: 'before it appends a produce request',
+  'produce-appended': 'between an append and the wait for its replicas',
+  verified: 'between the verification of a transaction and the append',
+  fetch: 'before it reads for a fetch',
+  'fetch-stable-offset': 'while it determines the last stable offset for a fetch',
+  'fetch-read': 'between the read for a follower and the note of its position',
+  'fetch-park': 'before it lets a fetch wait for records',
+  'fetch-response': 'before it appends what it has fetched from a leader',
+  'high-watermark-moved': 'between an advance of the high watermark and the responses that wait for it',
+  'isr-expand': 'between its two checks of a follower that has caught up',
+  'isr-shrink': 'between its two checks of followers that lag',
+  'isr-submit': 'before it sends an ISR change to the controller',
+  'metadata-publish': 'before it applies committed metadata',
+  'log.load': 'before it loads a log',
+  'log.flush': 'before it flushes a rolled segment',
+  'write-marker': 'before it writes a transaction marker',
+  'markers-written': 'between the write of transaction markers and the wait for their replicas',
+  'apply-marker': 'between the write of a transaction marker and its effect on committed offsets',
+  'send-markers': 'before it sends transaction markers',
+  'complete-transaction': 'before it writes that a transaction is complete',
+  'coordinator-event': 'before the next event of a coordinator',
+  'coordinator-load': 'while it loads the state of a coordinator',
+} as const
+
+export type StallPoint = keyof typeof STALL_POINTS
+
+export const STALL_POINT_NAMES = Object.keys(STALL_POINTS) as readonly StallPoint[]
+
+/** Points at which only faults delay a thread. Interleaving skips them, so that earlier plans keep their timing. */
+export const ONLY_FOR_STALLS: ReadonlySet<string> = new Set<StallPoint>(['fetch-stable-offset'])

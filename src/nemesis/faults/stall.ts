@@ -1,0 +1,42 @@
+/**
+ * One thread stands still between two of its steps, while the other threads of its process go on. The fault holds the
+ * next thread that reaches the pause point until the fault ends. With `eachUs` it holds every thread that does, each
+ * for that long. Other faults can wait until a thread is held: the event is `thread-stalled`.
+ */
+import fc from 'fast-check'
+import { isCount, isOneOf, isOptional } from '../../base/value-checks.ts'
+import { duration } from '../../base/words.ts'
+import { STALL_POINT_NAMES, STALL_POINTS } from '../../config/pause-points.ts'
+import { isTarget } from '../target.ts'
+import { defineFault, HARMLESS } from './define-fault.ts'
+
+const fields = {
+  target: isTarget,
+  point: isOneOf(...STALL_POINT_NAMES),
+  eachUs: isOptional(isCount),
+  durationUs: isCount,
+}
+
+export const stall = defineFault('stall', fields, {
+  family: 'crash',
+  summary: 'one thread stands still between two steps, while the rest of its process goes on',
+  describe: ({ point, eachUs, durationUs }, { target, lasting }) =>
+    eachUs === undefined || eachUs >= durationUs
+      ? `${eachUs === undefined ? 'a' : 'every'} thread of ${target} stalls ${lasting} ${STALL_POINTS[point]}`
+      : `${lasting}, every thread of ${target} stalls for ${duration(eachUs)} ${STALL_POINTS[point]}`,
+
+  schedule: 'apart',
+  weight: 1,
+  draw: sources => ({
+    target: sources.broker(),
+    point: fc.constantFrom(...STALL_POINT_NAMES),
+    durationUs: sources.outageUs(),
+  }),
+
+  // The host may be down: the stall then waits for the next process.
+  strike(context, { target, point, eachUs }) {
+    const host = context.hostOf(target)
+    return { hosts: [host], heal: context.world.machine(host).stall(point, eachUs) }
+  },
+  cost: () => HARMLESS,
+})

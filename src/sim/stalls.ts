@@ -1,0 +1,42 @@
+/** Holds the tasks of one machine at pause points, for as long as a fault says. A stall outlasts restarts. */
+import { Future } from '../base/task.ts'
+import type { Micros } from '../base/time.ts'
+import type { Process } from './process.ts'
+
+interface Stall {
+  readonly point: string
+  readonly eachUs: Micros | undefined
+  readonly held: Future<void>[]
+  /** See Kernel#cause. */
+  readonly cause: number
+}
+
+export class Stalls {
+  private stalls: readonly Stall[] = []
+
+  /**
+   * Holds the next task that reaches `point`; with `eachUs` every task, each for that long at most. Returns the function
+   * that ends the stall and lets all held tasks go on.
+   */
+  begin(point: string, eachUs: Micros | undefined, cause: number): () => void {
+    const stall: Stall = { point, eachUs, held: [], cause }
+    this.stalls = [...this.stalls, stall]
+    return () => {
+      this.stalls = this.stalls.filter(other => other !== stall)
+      for (const task of stall.held) task.complete()
+    }
+  }
+
+  /** What a task of `process` must wait for at this point; undefined: nothing. */
+  hold(process: Process, point: string): Future<void> | undefined {
+    const stall = this.stalls.find(one => one.point === point && (one.eachUs !== undefined || one.held.length === 0))
+    if (stall === undefined) return undefined
+    const goesOn = stall.eachUs === undefined ? new Future<void>() : process.sleep(stall.eachUs)
+    stall.held.push(goesOn)
+    const { cause } = process
+    process.cause = stall.cause
+    process.observe({ kind: 'thread-stalled', point })
+    process.cause = cause
+    return goesOn
+  }
+}

@@ -1,0 +1,41 @@
+/** The fault that holds threads at a pause point. */
+import { expect, it } from 'vitest'
+import type { Fault, FaultAction } from '../../src/nemesis/fault.ts'
+import { at, fault, SmallWorld } from './small-world.ts'
+
+const MS = 1_000
+const STALL = { kind: 'stall', target: at('broker-1'), point: 'fetch', durationUs: 50 * MS } as const
+
+/** Lets a thread reach each of the points, 10 ms apart, and returns when they went on. */
+function passed(action: FaultAction, points: readonly string[], ...others: Fault[]) {
+  const world = new SmallWorld([fault(action), ...others])
+  const times: number[] = []
+  world.nemesis.activate()
+  const start = world.now
+  for (const [index, point] of points.entries()) {
+    world.run(10)
+    const env = world.envs.get('broker-1')!
+    env.spawn(
+      'thread',
+      (function* () {
+        yield* env.pause(point)
+        times[index] = (world.now - start) / MS
+      })(),
+    )
+  }
+  world.run(100)
+  return times
+}
+
+it('holds the first thread at its point until it ends, and no other', () => {
+  expect(passed(STALL, ['produce', 'fetch', 'fetch'])).toEqual([10, 50, 30])
+})
+
+it('holds every thread for `eachUs`, but none beyond its end', () => {
+  expect(passed({ ...STALL, eachUs: 25 * MS }, ['fetch', 'fetch', 'fetch'])).toEqual([35, 45, 50])
+})
+
+it('holds a thread of the next process', () => {
+  const crash = fault({ kind: 'crash', machine: false, target: at('broker-1'), durationUs: MS }, { id: 1 })
+  expect(passed(STALL, ['fetch'], crash)).toEqual([50])
+})
