@@ -41,13 +41,16 @@ export class TopicCreation {
   createFor(clientId: string | null, topics: readonly string[]): void {
     const names = this.begin(topics)
     if (names.length === 0) return
-    const envelope = encodeEnvelope({
-      apiKey: ApiKey.CreateTopics,
-      apiVersion: apiVersions(ApiKey.CreateTopics).max,
-      correlationId: 0,
-      clientId,
-      body: this.requestFor(names),
-    })
+    const envelope = encodeEnvelope(
+      {
+        apiKey: ApiKey.CreateTopics,
+        apiVersion: apiVersions(ApiKey.CreateTopics).max,
+        correlationId: 0,
+        clientId,
+        body: this.requestFor(names),
+      },
+      this.server.exactResponses,
+    )
     this.end(names, this.channel.send(ApiKey.Envelope, envelope))
   }
 

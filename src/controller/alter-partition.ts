@@ -35,6 +35,7 @@ import type { ControllerContext, Decision } from './decision.ts'
 import type { PartitionImage, TopicImage } from './metadata-image.ts'
 import { mergePartition, NO_LEADER_CHANGE, recoveryStateOf, recoveryStateValue } from './partition-image.ts'
 import { changePartition } from './partition-updates.ts'
+import { UnexpectedError } from './unexpected-error.ts'
 
 /** Sent by brokers that do not know their followers' epochs. It is not checked. */
 const UNKNOWN_BROKER_EPOCH = -1
@@ -45,7 +46,7 @@ export function alterPartition(
   context: ControllerContext,
   request: AlterPartitionRequest,
 ): Decision<AlterPartitionResponse> {
-  checkBrokerEpoch(state, context.defects, request.brokerId, request.brokerEpoch)
+  if (request.topics.length > 0) checkBrokerEpoch(state, context.defects, request.brokerId, request.brokerEpoch)
   const draft = new DecisionDraft()
   const alterOne = (
     topic: TopicImage,
@@ -123,6 +124,8 @@ function validateAlterPartition(
   if (new Set(isr).size !== isr.length || isr.some(id => !partition.replicas.includes(id)))
     return ErrorCode.INVALID_REQUEST
   if (!isr.includes(partition.leader)) return ErrorCode.INVALID_REQUEST
+  if (recoveryStateValue(recoveryStateOf(data.leaderRecoveryState)) !== data.leaderRecoveryState)
+    throw new UnexpectedError(`${data.leaderRecoveryState} is no leader recovery state`)
   const recovering = recoveryStateOf(data.leaderRecoveryState) === 'RECOVERING'
   if (recovering && isr.length > 1) return ErrorCode.INVALID_REQUEST
   if (recovering && partition.leaderRecoveryState === 'RECOVERED') return ErrorCode.INVALID_REQUEST

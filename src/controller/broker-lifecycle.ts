@@ -10,7 +10,7 @@
  *   unfenced                                    | RegistrationChange; elections for partitions without leader
  *   session expired, wants fence, may exit      | removal from leaderships and ISRs; RegistrationChange
  *   wants a controlled shutdown                 | RegistrationChange; removal from leaderships and ISRs
- *   has log directories offline                 | see log-directories.ts
+ *   has log directories offline or cordoned     | see log-directories.ts
  *
  * A shutdown was clean if the epoch in the broker's clean-shutdown file is the registered epoch. The new broker epoch
  * is the offset of the first record in the batch, not of the registration record.
@@ -32,7 +32,7 @@ import type { ControllerState } from './controller-state.ts'
 import { DecisionDraft } from './decision.ts'
 import type { ControllerContext, Decision } from './decision.ts'
 import { checkBrokerFeatures } from './features.ts'
-import { removeReplicasIn, unregisterDirectories } from './log-directories.ts'
+import { cordonDirectories, removeReplicasIn, unregisterDirectories } from './log-directories.ts'
 import type { BrokerRegistration } from './metadata-image.ts'
 import {
   partitionsWithInElr,
@@ -40,13 +40,15 @@ import {
   partitionsWithoutLeader,
   updateLeadersAndIsrs,
 } from './partition-updates.ts'
+import { checkListeners } from './unexpected-error.ts'
 
 /** Values of `fenced` in a BrokerRegistrationChangeRecord. */
 const FENCE = 1
 const UNFENCE = -1
 
 /**
- * @throws ApiError INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION, INVALID_REGISTRATION, UNSUPPORTED_VERSION
+ * @throws ApiError INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION, INVALID_REGISTRATION, UNSUPPORTED_VERSION,
+ * BROKER_ID_NOT_REGISTERED for a broker that migrates from ZooKeeper
  */
 export function registerBroker(
   state: ControllerState,
@@ -64,8 +66,10 @@ export function registerBroker(
   ) {
     throw new ApiError(ErrorCode.DUPLICATE_BROKER_REGISTRATION)
   }
+  if (request.isMigratingZkBroker) throw new ApiError(ErrorCode.BROKER_ID_NOT_REGISTERED)
   checkLogDirs(state, request)
-  checkBrokerFeatures(state.image.features, request.features)
+  checkListeners(request.listeners)
+  checkBrokerFeatures(state.image.features, request.features, context.server.quorumKraftVersion)
 
   const draft = new DecisionDraft()
   let brokerEpoch = context.nextWriteOffset
@@ -155,11 +159,13 @@ export function processHeartbeat(
   heartbeats.touch(brokerId, fenced, currentMetadataOffset)
   const failed = broker.logDirs.filter(directory => request.offlineLogDirs.includes(directory))
   if (failed.length > 0) {
-    // A broker that was just fenced or shuts down has left all leaderships and ISRs. Kafka writes these changes twice.
+    // A broker that was just fenced or shuts down has left all leaderships and ISRs. Kafka writes these changes twice,
+    // which shows in the epochs of the partitions.
     const hasLeft = next !== current && next !== 'unfenced'
-    if (!hasLeft) removeReplicasIn(state, context, draft, brokerId, failed)
+    if (!hasLeft || context.server.exactResponses === true) removeReplicasIn(state, context, draft, brokerId, failed)
     unregisterDirectories(draft, broker, failed)
   }
+  if (request.cordonedLogDirs !== null) cordonDirectories(state, draft, broker, request.cordonedLogDirs)
   const decision = draft.decide({
     throttleTimeMs: 0,
     errorCode: ErrorCode.NONE,

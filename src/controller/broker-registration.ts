@@ -14,6 +14,8 @@ export interface BrokerRegistration {
   readonly fenced: boolean
   readonly inControlledShutdown: boolean
   readonly logDirs: readonly string[]
+  /** Directories that take no new replicas; null until the broker has reported them. */
+  readonly cordonedLogDirs: readonly string[] | null
   /** Supported levels of each feature. */
   readonly features: readonly {
     readonly name: string
@@ -34,6 +36,7 @@ export function brokerFromRecord(record: RegisterBrokerRecord): BrokerRegistrati
     fenced: record.fenced,
     inControlledShutdown: record.inControlledShutdown,
     logDirs: record.logDirs,
+    cordonedLogDirs: record.cordonedLogDirs,
     features: record.features,
   }
 }
@@ -47,6 +50,11 @@ export function mayJoinIsr(defects: Defects, broker: BrokerRegistration): boolea
   return !broker.fenced && !broker.inControlledShutdown
 }
 
+/** Whether the broker has a directory that is not cordoned. */
+export function takesNewReplicas({ logDirs, cordonedLogDirs }: BrokerRegistration): boolean {
+  return cordonedLogDirs === null || logDirs.some(directory => !cordonedLogDirs.includes(directory))
+}
+
 /**
  * Merges a change into a registration. `fenced` is -1 for unfenced, 0 for unchanged, 1 for fenced. A controlled
  * shutdown cannot be revoked.
@@ -57,5 +65,6 @@ export function mergeBroker(old: BrokerRegistration, change: BrokerRegistrationC
     fenced: change.fenced === 0 ? old.fenced : change.fenced === 1,
     inControlledShutdown: old.inControlledShutdown || change.inControlledShutdown === 1,
     logDirs: change.logDirs.length === 0 ? old.logDirs : change.logDirs,
+    cordonedLogDirs: change.cordonedLogDirs ?? old.cordonedLogDirs,
   }
 }

@@ -218,7 +218,7 @@ function minIsrProblem(
  * still have all committed records. With `--mend elr-cleared-without-leader`, the controller clears the ELR only if
  * the ISR is large enough.
  */
-function clearElr(
+export function clearElr(
   state: ControllerState,
   { defects, mends }: Pick<ControllerContext, 'defects' | 'mends'>,
   altered: readonly MetadataRecord[],

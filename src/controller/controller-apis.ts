@@ -27,14 +27,13 @@ import type {
   UpdateFeaturesRequest,
 } from '../protocol/generated/types.ts'
 import { KRAFT_VERSION_FEATURE } from '../raft/voter-changes.ts'
-import { SUPPORTED_KRAFT_VERSIONS } from '../raft/voter-set.ts'
 import { alterPartition } from './alter-partition.ts'
 import { processHeartbeat, registerBroker, unregisterBroker } from './broker-lifecycle.ts'
 import { alterClientQuotas } from './client-quotas.ts'
 import { incrementalAlterConfigs, legacyAlterConfigs } from './configs.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { supportedFeatures } from './features.ts'
+import { featuresOfController } from './features.ts'
 import { electLeaders } from './leader-elections.ts'
 import { assignReplicasToDirs } from './log-directories.ts'
 import type { MetadataImage } from './metadata-image.ts'
@@ -157,11 +156,17 @@ export const CONTROLLER_APIS: ReadonlyMap<number, ControllerApi> = new Map<numbe
   ],
   [
     ApiKey.AlterPartitionReassignments,
-    api<AlterPartitionReassignmentsRequest>(alterPartitionReassignments, (_, errorCode) => ({
-      errorCode,
-      errorMessage: null,
-      responses: [],
-    })),
+    api<AlterPartitionReassignmentsRequest>(
+      alterPartitionReassignments,
+      ({ topics }, errorCode, { exactResponses }) => ({
+        errorCode,
+        errorMessage: null,
+        responses: (exactResponses === true ? topics : []).map(({ name, partitions }) => ({
+          name,
+          partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, errorMessage: null })),
+        })),
+      }),
+    ),
   ],
   [
     ApiKey.ListPartitionReassignments,
@@ -207,13 +212,11 @@ export function controllerApiVersions(
       return { apiKey, minVersion: min, maxVersion: max }
     }),
     throttleTimeMs: 0,
-    supportedFeatures: [...supportedFeatures(server), { name: KRAFT_VERSION_FEATURE, ...SUPPORTED_KRAFT_VERSIONS }].map(
-      ({ name, minSupportedVersion, maxSupportedVersion }) => ({
-        name,
-        minVersion: minSupportedVersion,
-        maxVersion: maxSupportedVersion,
-      }),
-    ),
+    supportedFeatures: featuresOfController(server).map(({ name, minSupportedVersion, maxSupportedVersion }) => ({
+      name,
+      minVersion: minSupportedVersion,
+      maxVersion: maxSupportedVersion,
+    })),
     finalizedFeaturesEpoch: image.offset,
     finalizedFeatures: Array.from(
       [...image.features, ...(kraftVersion === 0 ? [] : [[KRAFT_VERSION_FEATURE, kraftVersion] as const])],

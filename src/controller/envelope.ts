@@ -2,8 +2,10 @@
  * Envelopes (KIP-590): a broker forwards a client's request to the active controller as bytes with header and body, and
  * decodes the response in the same way (Kafka: EnvelopeUtils, RequestContext#buildResponseEnvelopePayload).
  */
+import { ApiError } from '../protocol/api-error.ts'
 import { apiDescription, ApiKey } from '../protocol/api-keys.ts'
 import { compiledMessage, encodeMessage, messageTable } from '../protocol/codec.ts'
+import { ErrorCode } from '../protocol/errors.ts'
 import type { EnvelopeRequest, EnvelopeResponse, RequestHeader } from '../protocol/generated/types.ts'
 import { within } from '../protocol/schema.ts'
 import { DecodeError, Reader } from '../protocol/wire.ts'
@@ -20,8 +22,17 @@ const NO_BYTES = new Uint8Array(0)
 /** Placeholder for the client's address, which is not used. */
 const NO_ADDRESS = new Uint8Array(4)
 
-/** The body of an Envelope request. Fields that `body` lacks get their defaults. */
-export function encodeEnvelope(request: EnvelopedRequest): EnvelopeRequest {
+/** IPv4 and IPv6. */
+const ADDRESS_LENGTHS = [4, 16]
+const compact = (text: string): number[] => [text.length + 1, ...new TextEncoder().encode(text)]
+/** Version 0 of DefaultPrincipalData: type, name, no delegation token, no tagged fields. */
+const ANONYMOUS = Uint8Array.of(0, 0, ...compact('User'), ...compact('ANONYMOUS'), 0, 0)
+
+/**
+ * The body of an Envelope request. Fields that `body` lacks get their defaults.
+ * @param hasPrincipal the `exactResponses` of the cluster, with which controllers ask for a principal
+ */
+export function encodeEnvelope(request: EnvelopedRequest, hasPrincipal = false): EnvelopeRequest {
   const { apiKey, apiVersion, correlationId, clientId, body } = request
   const header = encodeMessage('RequestHeader', requestHeaderVersion(apiKey, apiVersion), {
     requestApiKey: apiKey,
@@ -31,23 +42,68 @@ export function encodeEnvelope(request: EnvelopedRequest): EnvelopeRequest {
   })
   return {
     requestData: concat(header, encodeMessage(apiDescription(apiKey).request, apiVersion, body)),
-    requestPrincipal: NO_BYTES,
+    requestPrincipal: hasPrincipal ? ANONYMOUS : NO_BYTES,
     clientHostAddress: NO_ADDRESS,
   }
 }
 
-/** @throws DecodeError for bytes that are not a request, RangeError for an unknown API or version */
-export function decodeEnvelope({ requestData }: EnvelopeRequest): EnvelopedRequest {
-  if (requestData.length < 4) throw new DecodeError('an envelope without a request header')
-  const apiKey = (requestData[0]! << 8) | requestData[1]!
-  const apiVersion = (requestData[2]! << 8) | requestData[3]!
+/** The APIs that a controller serves in an envelope (ApiKeys#forwardable). */
+const FORWARDABLE: readonly number[] = [
+  ApiKey.CreateTopics,
+  ApiKey.DeleteTopics,
+  ApiKey.CreatePartitions,
+  ApiKey.AlterConfigs,
+  ApiKey.IncrementalAlterConfigs,
+  ApiKey.ElectLeaders,
+  ApiKey.AlterPartitionReassignments,
+  ApiKey.ListPartitionReassignments,
+  ApiKey.AlterClientQuotas,
+  ApiKey.AlterUserScramCredentials,
+  ApiKey.UpdateFeatures,
+  ApiKey.UnregisterBroker,
+  ApiKey.AllocateProducerIds,
+  ApiKey.DescribeQuorum,
+  ApiKey.AddRaftVoter,
+  ApiKey.RemoveRaftVoter,
+]
+
+/**
+ * Returns the request in an envelope. As in Kafka, bytes after its end are ignored.
+ * @throws ApiError with the error of the envelope
+ */
+export function decodeEnvelope(envelope: EnvelopeRequest, needsPrincipal = false): EnvelopedRequest {
+  const { requestData, requestPrincipal, clientHostAddress } = envelope
+  if (needsPrincipal) readOrFail(ErrorCode.PRINCIPAL_DESERIALIZATION_FAILURE, () => skipPrincipal(requestPrincipal))
+  if (!ADDRESS_LENGTHS.includes(clientHostAddress.length)) throw new ApiError(ErrorCode.INVALID_REQUEST)
   const reader = new Reader(requestData)
-  const header = compiledMessage('RequestHeader', requestHeaderVersion(apiKey, apiVersion)).decode(
-    reader,
-  ) as RequestHeader
-  const body = compiledMessage(apiDescription(apiKey).request, apiVersion).decode(reader)
-  if (reader.left !== 0) throw new DecodeError(`${reader.left} bytes left over in an envelope`)
-  return { apiKey, apiVersion, correlationId: header.correlationId, clientId: header.clientId, body }
+  const header = readOrFail(ErrorCode.UNSUPPORTED_VERSION, () => {
+    const start = new Reader(requestData)
+    return compiledMessage('RequestHeader', requestHeaderVersion(start.int16(), start.int16())).decode(reader)
+  })
+  const { requestApiKey: apiKey, requestApiVersion: apiVersion, correlationId, clientId } = header as RequestHeader
+  if (!FORWARDABLE.includes(apiKey)) throw new ApiError(ErrorCode.INVALID_REQUEST)
+  const body = readOrFail(ErrorCode.UNSUPPORTED_VERSION, () =>
+    compiledMessage(apiDescription(apiKey).request, apiVersion).decode(reader),
+  )
+  return { apiKey, apiVersion, correlationId, clientId, body }
+}
+
+/** A RangeError stands for an unknown API or version. */
+function readOrFail<T>(errorCode: number, read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    throw error instanceof DecodeError || error instanceof RangeError ? new ApiError(errorCode, error.message) : error
+  }
+}
+
+/** Nothing is authorized, so the principal only has to be well formed. */
+function skipPrincipal(bytes: Uint8Array | null): void {
+  const reader = new Reader(bytes ?? NO_BYTES)
+  if (reader.int16() !== 0) throw new DecodeError('a principal of an unknown version')
+  for (const _ of ['type', 'name']) for (let left = reader.uvarint() - 1; left > 0; left--) reader.int8()
+  reader.bool()
+  reader.uvarint()
 }
 
 /** The body of an Envelope response that contains the response to the inner request. */

@@ -11,6 +11,8 @@ import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
+import { KRAFT_VERSION_FEATURE } from '../raft/voter-changes.ts'
+import { SUPPORTED_KRAFT_VERSIONS } from '../raft/voter-set.ts'
 import { ELR_FEATURE } from './controller-state.ts'
 import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from './effective-config.ts'
 import { BROKER_RESOURCE } from './metadata-image.ts'
@@ -43,6 +45,11 @@ export function supportedFeatures(server: ServerConfig): readonly FeatureRange[]
       ? [{ name: 'share.version', minSupportedVersion: 0, maxSupportedVersion: 1 }]
       : []),
   ]
+}
+
+/** Controllers also name kraft.version. */
+export function featuresOfController(server: ServerConfig): readonly FeatureRange[] {
+  return [...supportedFeatures(server), { name: KRAFT_VERSION_FEATURE, ...SUPPORTED_KRAFT_VERSIONS }]
 }
 
 /**
@@ -80,13 +87,17 @@ function bornWith(server: ServerConfig, feature: string): number | undefined {
  * @throws ApiError INVALID_REGISTRATION without metadata.version, UNSUPPORTED_VERSION for an unsupported finalized
  * level
  */
-export function checkBrokerFeatures(finalized: ReadonlyMap<string, number>, supported: readonly FeatureRange[]): void {
-  if (!supported.some(feature => feature.name === METADATA_VERSION_FEATURE))
-    throw new ApiError(ErrorCode.INVALID_REGISTRATION)
-  for (const [name, level] of finalized) {
-    const range = supported.find(feature => feature.name === name)
-    if (level < (range?.minSupportedVersion ?? 0) || level > (range?.maxSupportedVersion ?? 0)) {
-      throw new ApiError(ErrorCode.UNSUPPORTED_VERSION)
-    }
+export function checkBrokerFeatures(
+  finalized: ReadonlyMap<string, number>,
+  supported: readonly FeatureRange[],
+  kraftVersion: number,
+): void {
+  for (const { name, minSupportedVersion, maxSupportedVersion } of supported) {
+    const level = name === KRAFT_VERSION_FEATURE ? kraftVersion : (finalized.get(name) ?? 0)
+    if (level < minSupportedVersion || level > maxSupportedVersion) throw new ApiError(ErrorCode.UNSUPPORTED_VERSION)
   }
+  const isMissing = (name: string): boolean => !supported.some(feature => feature.name === name)
+  if (isMissing(METADATA_VERSION_FEATURE)) throw new ApiError(ErrorCode.INVALID_REGISTRATION)
+  for (const [name, level] of finalized)
+    if (level > 0 && isMissing(name)) throw new ApiError(ErrorCode.UNSUPPORTED_VERSION)
 }

@@ -50,6 +50,7 @@ function brokerRecord(broker: BrokerRegistration): MetadataRecord {
     fenced,
     inControlledShutdown,
     logDirs: [...broker.logDirs],
+    cordonedLogDirs: broker.cordonedLogDirs,
   })
 }
 

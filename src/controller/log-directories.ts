@@ -9,7 +9,10 @@
  *   that is offline                            | and ISR
  *   a heartbeat reports offline directories    | removal of their replicas from leaderships and ISRs;
  *                                              | RegistrationChange with the remaining directories
+ *   a heartbeat reports other cordoned         | RegistrationChange with these directories
+ *   directories than before (KIP-1066)         |
  */
+import { isOnlineDirectory } from '../protocol/directory-id.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
 import type { AssignReplicasToDirsRequest, AssignReplicasToDirsResponse } from '../protocol/generated/types.ts'
@@ -18,8 +21,12 @@ import type { BrokerRegistration } from './broker-registration.ts'
 import type { ControllerState, LocatedPartition } from './controller-state.ts'
 import { DecisionDraft } from './decision.ts'
 import type { ControllerContext, Decision } from './decision.ts'
+import { METADATA_VERSION_FEATURE } from './features.ts'
 import { directoryOf } from './partition-image.ts'
 import { changePartition, updateLeadersAndIsrs } from './partition-updates.ts'
+
+/** 4.3-IV0, the first metadata.version with cordoned directories. */
+const FIRST_WITH_CORDONS = 30
 
 /** @throws ApiError STALE_BROKER_EPOCH */
 export function assignReplicasToDirs(
@@ -44,7 +51,7 @@ export function assignReplicasToDirs(
       election: 'online',
     })
     if (change !== undefined) draft.addPartitionChange(located, change)
-    if (!broker.logDirs.includes(directory)) offline.push(located)
+    if (!isOnlineDirectory(directory, broker.logDirs)) offline.push(located)
     return ErrorCode.NONE
   }
   const directories = request.directories.map(({ id, topics }) => ({
@@ -86,6 +93,18 @@ export function unregisterDirectories(
     }),
   )
   draft.observations.push({ kind: 'log-dirs-offline', brokerId, brokerEpoch, directories: failed })
+}
+
+/** Records the directories in which the broker wants no new replicas. */
+export function cordonDirectories(
+  { image }: ControllerState,
+  draft: DecisionDraft,
+  { brokerId, brokerEpoch, cordonedLogDirs: before }: BrokerRegistration,
+  cordonedLogDirs: readonly string[],
+): void {
+  const isSame = before?.every(id => cordonedLogDirs.includes(id)) && cordonedLogDirs.every(id => before.includes(id))
+  if (isSame === true || (image.features.get(METADATA_VERSION_FEATURE) ?? 0) < FIRST_WITH_CORDONS) return
+  draft.records.push(metadataRecord('BrokerRegistrationChangeRecord', { brokerId, brokerEpoch, cordonedLogDirs }))
 }
 
 function* partitionsIn(

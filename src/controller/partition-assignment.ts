@@ -13,6 +13,7 @@ import type {
   CreatePartitionsRequestCreatePartitionsTopic,
   CreatePartitionsResponse,
 } from '../protocol/generated/types.ts'
+import { takesNewReplicas } from './broker-registration.ts'
 import { defaultDirectory } from './default-directory.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
@@ -83,10 +84,10 @@ export function placeOnBrokers(
   partitions: number,
   replicationFactor: number,
 ): number[][] {
-  const usable = Array.from(context.heartbeats.usable(), broker => ({
-    ...broker,
-    rack: state.image.brokers.get(broker.brokerId)?.rack ?? null,
-  }))
+  const usable = [...context.heartbeats.usable()].flatMap(broker => {
+    const registration = state.image.brokers.get(broker.brokerId)!
+    return takesNewReplicas(registration) ? [{ ...broker, rack: registration.rack }] : []
+  })
   const assignments = placeReplicas(usable, partitions, replicationFactor, n => context.draw(`placement:${topic}`, n))
   if (assignments.some(replicas => !replicas.some(replica => state.image.isActive(replica)))) {
     throw new ApiError(

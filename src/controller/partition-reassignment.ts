@@ -12,7 +12,7 @@ export interface ReassignmentState {
 /**
  * Returns the final replicas and ISR when the reassignment can complete, otherwise undefined. At least one target
  * replica must be in sync, and all added replicas. If the replication factor decreases, all target replicas must be in
- * sync.
+ * sync. So a reassignment cannot complete while a replica is both added and removed.
  */
 export function completeReassignment(
   state: ReassignmentState,
@@ -22,7 +22,7 @@ export function completeReassignment(
   const replicas = state.replicas.filter(replica => !removing.includes(replica))
   const isr = state.isr.filter(replica => !removing.includes(replica))
   if (replicas.length === 0 || isr.length === 0) return undefined
-  const mustBeInSync = removing.length > adding.length ? replicas : adding
+  const mustBeInSync = removing.length > adding.length ? [...adding, ...replicas] : adding
   return mustBeInSync.every(replica => isr.includes(replica)) ? { replicas, isr } : undefined
 }
 

@@ -12,7 +12,7 @@
  *            |                            | response waits for the high watermark (a read: for all pending records)
  *   active   | batches committed          | applied to the committed state, too; responses up to that offset are sent
  *   active   | operation fails with       | standby, and raft gives up leadership; UNKNOWN_SERVER_ERROR
- *            | UnassignedReplica          |
+ *            | UnexpectedError            |
  *   active   | this node loses leadership | standby: pending operations fail with NOT_CONTROLLER, uncommitted state
  *            |                            | is dropped
  *
@@ -41,6 +41,7 @@ import { PERIODIC_TASKS } from './periodic-tasks.ts'
 import type { PeriodicTask } from './periodic-tasks.ts'
 import type { SnapshotGenerator } from './snapshot-generator.ts'
 import { UnassignedReplica } from './unassigned-replica.ts'
+import { UnexpectedError } from './unexpected-error.ts'
 
 /** The part of the raft client that a controller needs. */
 export interface ControllerRaft {
@@ -208,11 +209,11 @@ export class QuorumController {
   }
 
   /**
-   * Gives up leadership after an operation has considered a broker that is not a replica, because another controller
-   * may succeed. Kafka does this after every unexpected error (QuorumController#handleEventException).
+   * Gives up leadership after an unexpected error, because another controller may succeed
+   * (QuorumController#handleEventException).
    */
-  private stepDown(claim: Claim, { where }: UnassignedReplica): void {
-    this.env.observe({ kind: 'unassigned-replica-considered', ...where })
+  private stepDown(claim: Claim, error: UnexpectedError): void {
+    if (error instanceof UnassignedReplica) this.env.observe({ kind: 'unassigned-replica-considered', ...error.where })
     this.renounce(claim)
     this.options.raft.resign(claim.epoch)
   }
@@ -232,7 +233,7 @@ export class QuorumController {
       decision = operation(claim.state, this.contextOf(claim))
     } catch (error) {
       if (!(error instanceof ApiError)) throw error
-      if (error instanceof UnassignedReplica) this.stepDown(claim, error)
+      if (error instanceof UnexpectedError) this.stepDown(claim, error)
       future.fail(error)
       return
     }

@@ -155,6 +155,7 @@ function cancellation(
   const isr = partition.isr.filter(stays)
   const replicas = partition.replicas.filter(stays)
   if (isr.length > 0) return { isr, replicas, adding: [], removing: [] }
+  if (replicas.length === 0) throw new ApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, 'No original replica is left.')
   if (!isUncleanEnabled(state, context, topic.name)) {
     throw new ApiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, 'Reverting would require an unclean leader election.')
   }

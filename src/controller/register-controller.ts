@@ -11,6 +11,7 @@ import type { ControllerState } from './controller-state.ts'
 import type { Decision } from './decision.ts'
 import { METADATA_VERSION_FEATURE } from './features.ts'
 import type { MetadataImage } from './metadata-image.ts'
+import { checkListeners } from './unexpected-error.ts'
 
 /** 3.7-IV0, the first metadata.version with registrations of controllers. */
 const OLDEST_METADATA_VERSION = 15
@@ -27,6 +28,7 @@ export function registerController(
 ): Decision<ControllerRegistrationResponse> {
   if (!controllersRegister(image)) throw new ApiError(ErrorCode.UNSUPPORTED_VERSION)
   const { controllerId, incarnationId, listeners, features } = request
+  checkListeners(listeners)
   return {
     records: [
       metadataRecord('RegisterControllerRecord', {

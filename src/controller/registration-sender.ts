@@ -19,7 +19,7 @@ import { uuidFromDraws } from '../protocol/uuid.ts'
 import { LISTENER_NAME } from '../raft/voter-set.ts'
 import type { ControllerChannel } from './controller-channel.ts'
 import type { ControllerRegistration } from './controller-registration.ts'
-import { METADATA_VERSION_FEATURE, supportedFeatures } from './features.ts'
+import { featuresOfController, METADATA_VERSION_FEATURE, supportedFeatures } from './features.ts'
 import type { MetadataImage } from './metadata-image.ts'
 import { controllersRegister } from './register-controller.ts'
 
@@ -79,7 +79,8 @@ export class RegistrationSender {
         incarnationId: this.incarnationId,
         zkMigrationReady: false,
         listeners: [{ name: LISTENER_NAME, host, port: CONTROLLER_PORT, securityProtocol: 0 }],
-        features: supportedFeatures(this.server),
+        features:
+          this.server.exactResponses === true ? featuresOfController(this.server) : supportedFeatures(this.server),
       })
       .wait()
     this.isSending = false

@@ -11,7 +11,6 @@ import { ApiError } from '../protocol/api-error.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { BrokerHeartbeatRequest, EnvelopeRequest } from '../protocol/generated/types.ts'
-import { DecodeError } from '../protocol/wire.ts'
 import type { RaftClient } from '../raft/raft-client.ts'
 import { RpcServer } from '../rpc/rpc-server.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
@@ -106,10 +105,10 @@ function serveEnvelope(apis: ControllerApis, request: RpcRequest): void {
   const respond = (response: object): void => request.respond(response)
   let inner: EnvelopedRequest
   try {
-    inner = decodeEnvelope(request.body as EnvelopeRequest)
+    inner = decodeEnvelope(request.body as EnvelopeRequest, apis.server.exactResponses)
   } catch (error) {
-    if (!(error instanceof DecodeError) && !(error instanceof RangeError)) throw error
-    respond({ responseData: null, errorCode: ErrorCode.INVALID_REQUEST })
+    if (!(error instanceof ApiError)) throw error
+    respond({ responseData: null, errorCode: error.code })
     return
   }
   if (ENVELOPED_RAFT_APIS.includes(inner.apiKey)) {
@@ -132,12 +131,11 @@ function serveEnvelope(apis: ControllerApis, request: RpcRequest): void {
   }
   // Do not throttle the connection of the forwarding broker. The broker throttles its client instead
   // (RequestHandlerHelper).
-  const isHandled = handleRequest(apis, inner, response => {
+  handleRequest(apis, inner, response => {
     // As the error of the envelope, NOT_CONTROLLER makes the broker look for the active controller and forward again.
     if (saysNotController(response)) respond({ responseData: null, errorCode: ErrorCode.NOT_CONTROLLER })
     else respond(encodeEnvelopeResponse(inner, response))
   })
-  if (!isHandled) respond({ responseData: null, errorCode: ErrorCode.INVALID_REQUEST })
 }
 
 /**

@@ -19,7 +19,7 @@ import type {
 } from '../protocol/generated/types.ts'
 import { uuidFromDraws, ZERO_UUID } from '../protocol/uuid.ts'
 import { effectiveTopicConfig } from './effective-config.ts'
-import { configRecordsOfNewTopic } from './configs.ts'
+import { clearElr, configRecordsOfNewTopic } from './configs.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
 import { checkManualAssignment, newPartitionRecord, placeOnBrokers } from './partition-assignment.ts'
@@ -78,6 +78,8 @@ function createTopic(
   const configError = configRecordsOfNewTopic(context.server, name, topic.configs, drafted)
   if (configError.errorCode !== ErrorCode.NONE)
     throw new ApiError(configError.errorCode, configError.errorMessage ?? undefined)
+  // A new topic has no ELR, so this record of Kafka shows only in the metadata log.
+  if (context.server.exactResponses === true) drafted.push(...clearElr(state, context, drafted).records)
   const assignments =
     topic.assignments.length > 0 ? manualAssignments(state, topic) : drawnAssignments(state, context, topic)
   context.chargePartitions(assignments.length)

@@ -3,11 +3,10 @@
  * expect (PartitionRegistration#directory). A reassignment returns the error for its partition. Any other event fails
  * completely, and the controller gives up leadership.
  */
-import { ApiError } from '../protocol/api-error.ts'
-import { ErrorCode } from '../protocol/errors.ts'
 import type { TopicImage } from './metadata-image.ts'
+import { UnexpectedError } from './unexpected-error.ts'
 
-export class UnassignedReplica extends ApiError {
+export class UnassignedReplica extends UnexpectedError {
   readonly where: {
     readonly topicId: string
     readonly topic: string
@@ -16,7 +15,7 @@ export class UnassignedReplica extends ApiError {
   }
 
   constructor({ id, name }: TopicImage, partition: number, broker: number) {
-    super(ErrorCode.UNKNOWN_SERVER_ERROR, `broker ${broker} is no replica of ${name}-${partition}`)
+    super(`broker ${broker} is no replica of ${name}-${partition}`)
     this.where = { topicId: id, topic: name, partition, broker }
   }
 }

@@ -22,6 +22,9 @@ export function isOnlineDirectory(directory: string, online: readonly string[]):
   return online.includes(directory)
 }
 
+/** The numbers from 0 to 99 in Base64: its last two characters hold the last byte. */
+const RESERVED = /^A{20}[A-Y][AQgw]$/
+
 export function isReservedDirectory(directory: string): boolean {
-  return directory === DirectoryId.MIGRATING || directory === DirectoryId.UNASSIGNED || directory === DirectoryId.LOST
+  return RESERVED.test(directory)
 }

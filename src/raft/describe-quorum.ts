@@ -9,9 +9,11 @@ import type {
   DescribeQuorumResponsePartitionData as PartitionData,
   DescribeQuorumResponseReplicaState as ReplicaState,
 } from '../protocol/generated/types.ts'
-import type { LeaderProgress, ReplicaProgress } from './leader-progress.ts'
+import type { ReplicaProgress } from './leader-progress.ts'
 import { type Quorum, TOPIC_NAME } from './quorum.ts'
 import { LISTENER_NAME } from './voter-set.ts'
+
+type Replicas = Iterable<readonly [id: number, replica: ReplicaProgress]>
 
 const NEVER = -1
 /** An observer that has not fetched for this long is left out (LeaderState#OBSERVER_SESSION_TIMEOUT_MS). */
@@ -37,14 +39,16 @@ export function describeQuorum(
   if (role.kind !== 'leader') return answer({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, leaderId, leaderEpoch })
   const { voters } = role.progress
   const silentSince = quorum.env.now() - OBSERVER_SESSION_US
-  const observers = new Map([...role.progress.observers].filter(([, { lastFetch }]) => lastFetch > silentSince))
   const isExact = quorum.options.config.exactResponses === true
+  const observers = [...role.progress.observers, ...(isExact ? role.progress.replacedObservers.values() : [])].filter(
+    ([, { lastFetch }]) => lastFetch > silentSince,
+  )
   if (!isExact) {
-    const ends = (replicas: LeaderProgress['voters']): Draft<ReplicaState>[] =>
+    const ends = (replicas: Replicas): Draft<ReplicaState>[] =>
       [...replicas].map(([replicaId, { endOffset }]) => ({ replicaId, logEndOffset: endOffset }))
     return answer({ leaderId, leaderEpoch, highWatermark, currentVoters: ends(voters), observers: ends(observers) })
   }
-  const states = (replicas: LeaderProgress['voters']): Draft<ReplicaState>[] =>
+  const states = (replicas: Replicas): Draft<ReplicaState>[] =>
     [...replicas].map(([replicaId, replica]) => stateOf(quorum, replicaId, replica))
   return {
     ...answer({ leaderId, leaderEpoch, highWatermark, currentVoters: states(voters), observers: states(observers) }),

@@ -14,6 +14,7 @@ import type { RpcRequest } from '../rpc/rpc-server.ts'
 import type { LeaderReplication } from './leader-replication.ts'
 import { LeaderProgress } from './leader-progress.ts'
 import { type Quorum, TOPIC_NAME } from './quorum.ts'
+import { errorForVoter, metadataPartitionOf, respondToVoter } from './request-checks.ts'
 import { type Candidate, isLost, isMajority, type Prospective } from './roles.ts'
 import type { ReplicaKey, Voter } from './voter-set.ts'
 
@@ -175,51 +176,30 @@ export class Elections {
 
   *handleVote(request: RpcRequest): Task<void> {
     const body = request.body as VoteRequest
-    const partitionRequest = body.topics[0]?.partitions[0]
-    const respond = (errorCode: number, voteGranted: boolean): void =>
-      request.respond({
-        topics: [
-          {
-            topicName: TOPIC_NAME,
-            partitions: [
-              {
-                partitionIndex: 0,
-                errorCode,
-                leaderId: this.quorum.leaderId,
-                leaderEpoch: this.quorum.epoch,
-                voteGranted,
-              },
-            ],
-          },
-        ],
-      } satisfies Draft<VoteResponse>)
     // `isVoter` is false for a server without the controller role. No candidate of its own cluster asks it for a vote,
     // so this request must come from another cluster.
-    if (
-      partitionRequest === undefined ||
-      !this.quorum.options.isVoter ||
-      (body.clusterId !== null && body.clusterId !== this.quorum.options.clusterId)
-    ) {
-      request.respond({
-        errorCode: partitionRequest === undefined ? ErrorCode.INVALID_REQUEST : ErrorCode.INCONSISTENT_CLUSTER_ID,
-      })
-      return
-    }
-    if (partitionRequest.replicaEpoch < this.quorum.epoch) return respond(ErrorCode.FENCED_LEADER_EPOCH, false)
+    if (!this.quorum.options.isVoter) return request.respond({ errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID })
+    const partitionRequest = metadataPartitionOf(this.quorum, request, body)
+    if (partitionRequest === undefined) return
+    const respond = (errorCode: number, voteGranted: boolean): void =>
+      respondToVoter(this.quorum, request, { errorCode, voteGranted })
+    const { replicaId, replicaEpoch, lastOffset, lastOffsetEpoch, preVote } = partitionRequest
+    // A candidate has no record of the epoch that it asks for. A pre-vote names the epoch before that one.
+    if (lastOffset < 0 || lastOffsetEpoch < 0 || lastOffsetEpoch > (preVote ? replicaEpoch : replicaEpoch - 1))
+      return respond(ErrorCode.INVALID_REQUEST, false)
+    const errorCode = errorForVoter(this.quorum, replicaId, replicaEpoch)
+    if (errorCode !== ErrorCode.NONE) return respond(errorCode, false)
     // In the candidate's newer epoch this node knows no leader (-1) and has not voted (undefined).
-    if (partitionRequest.replicaEpoch > this.quorum.epoch)
-      yield* this.quorum.becomeUnattached(partitionRequest.replicaEpoch, -1, undefined)
+    if (replicaEpoch > this.quorum.epoch) yield* this.quorum.becomeUnattached(replicaEpoch, -1, undefined)
     // The request is addressed to another voter id, or to an earlier disk of this voter. That disk may have voted for
     // another candidate in this epoch, so this server must not vote in its place.
     if (!this.quorum.isForMe(body.voterId, partitionRequest.voterDirectoryId))
       return respond(ErrorCode.INVALID_VOTER_KEY, false)
-    const upToDate =
-      partitionRequest.lastOffsetEpoch > this.quorum.log.lastEpoch ||
-      (partitionRequest.lastOffsetEpoch === this.quorum.log.lastEpoch &&
-        partitionRequest.lastOffset >= this.quorum.log.endOffset)
-    const candidate = { id: partitionRequest.replicaId, directoryId: partitionRequest.replicaDirectoryId }
-    const granted = partitionRequest.preVote ? this.grantsPreVote(upToDate) : this.grantsVote(candidate, upToDate)
-    if (granted && !partitionRequest.preVote && this.quorum.votedFor === undefined) yield* this.voteFor(candidate)
+    const { lastEpoch, endOffset } = this.quorum.log
+    const upToDate = lastOffsetEpoch > lastEpoch || (lastOffsetEpoch === lastEpoch && lastOffset >= endOffset)
+    const candidate = { id: replicaId, directoryId: partitionRequest.replicaDirectoryId }
+    const granted = preVote ? this.grantsPreVote(upToDate) : this.grantsVote(candidate, upToDate)
+    if (granted && !preVote && this.quorum.votedFor === undefined) yield* this.voteFor(candidate)
     respond(ErrorCode.NONE, granted)
   }
 

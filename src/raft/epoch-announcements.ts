@@ -15,8 +15,9 @@ import type {
 } from '../protocol/generated/types.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import { type Quorum, TOPIC_NAME } from './quorum.ts'
+import { errorForVoter, metadataPartitionOf, respondToVoter } from './request-checks.ts'
 import type { Leader } from './roles.ts'
-import type { Voter } from './voter-set.ts'
+import { LISTENER_NAME, type Voter } from './voter-set.ts'
 
 export class EpochAnnouncements {
   private readonly quorum: Quorum
@@ -71,28 +72,25 @@ export class EpochAnnouncements {
 
   *handleBeginQuorumEpoch(request: RpcRequest): Task<void> {
     const body = request.body as BeginQuorumEpochRequest
-    const partitionRequest = body.topics[0]?.partitions[0]
-    const errorCode =
-      partitionRequest === undefined
-        ? ErrorCode.INVALID_REQUEST
-        : partitionRequest.leaderEpoch < this.quorum.epoch
-          ? ErrorCode.FENCED_LEADER_EPOCH
-          : this.quorum.isForMe(body.voterId, partitionRequest.voterDirectoryId)
-            ? ErrorCode.NONE
-            : ErrorCode.INVALID_VOTER_KEY
+    const partitionRequest = metadataPartitionOf(this.quorum, request, body)
+    if (partitionRequest === undefined) return
     // A request that is meant for an earlier disk of this voter is refused, but it names the leader all the same.
-    if (partitionRequest !== undefined && partitionRequest.leaderId !== this.quorum.options.nodeId)
-      yield* this.quorum.learn(partitionRequest.leaderEpoch, partitionRequest.leaderId)
-    request.respond({
-      topics: [
-        {
-          topicName: TOPIC_NAME,
-          partitions: [
-            { partitionIndex: 0, errorCode, leaderId: this.quorum.leaderId, leaderEpoch: this.quorum.epoch },
-          ],
-        },
-      ],
-    } satisfies Draft<BeginQuorumEpochResponse>)
+    let errorCode = errorForVoter(this.quorum, partitionRequest.leaderId, partitionRequest.leaderEpoch)
+    if (errorCode === ErrorCode.NONE) {
+      if (partitionRequest.leaderId !== this.quorum.options.nodeId) yield* this.learn(partitionRequest, body)
+      if (!this.quorum.isForMe(body.voterId, partitionRequest.voterDirectoryId)) errorCode = ErrorCode.INVALID_VOTER_KEY
+    }
+    respondToVoter(this.quorum, request, { errorCode })
+  }
+
+  /** The address in the request counts for a leader that this node does not know as a voter. */
+  private learn(
+    { leaderId, leaderEpoch }: { readonly leaderId: number; readonly leaderEpoch: number },
+    { leaderEndpoints }: BeginQuorumEpochRequest | EndQuorumEpochRequest,
+  ): Task<void> {
+    const endpoint = leaderEndpoints.find(({ name }) => name === LISTENER_NAME)
+    if (endpoint !== undefined) this.quorum.announcedHosts.set(leaderId, endpoint.host)
+    return this.quorum.learn(leaderEpoch, leaderId)
   }
 
   /**
@@ -146,15 +144,12 @@ export class EpochAnnouncements {
   }
 
   *handleEndQuorumEpoch(request: RpcRequest): Task<void> {
-    const partitionRequest = (request.body as EndQuorumEpochRequest).topics[0]?.partitions[0]
-    const errorCode =
-      partitionRequest === undefined
-        ? ErrorCode.INVALID_REQUEST
-        : partitionRequest.leaderEpoch < this.quorum.epoch
-          ? ErrorCode.FENCED_LEADER_EPOCH
-          : ErrorCode.NONE
-    if (partitionRequest !== undefined && errorCode === ErrorCode.NONE) {
-      yield* this.quorum.learn(partitionRequest.leaderEpoch, partitionRequest.leaderId)
+    const body = request.body as EndQuorumEpochRequest
+    const partitionRequest = metadataPartitionOf(this.quorum, request, body)
+    if (partitionRequest === undefined) return
+    const errorCode = errorForVoter(this.quorum, partitionRequest.leaderId, partitionRequest.leaderEpoch)
+    if (errorCode === ErrorCode.NONE) {
+      yield* this.learn(partitionRequest, body)
       const { role } = this.quorum
       if (role.kind === 'follower' && role.leaderId === partitionRequest.leaderId && this.quorum.isVoter) {
         const candidates =
@@ -166,16 +161,7 @@ export class EpochAnnouncements {
           this.successionBackoff(candidates.indexOf(this.quorum.options.nodeId), candidates.length)
       }
     }
-    request.respond({
-      topics: [
-        {
-          topicName: TOPIC_NAME,
-          partitions: [
-            { partitionIndex: 0, errorCode, leaderId: this.quorum.leaderId, leaderEpoch: this.quorum.epoch },
-          ],
-        },
-      ],
-    } satisfies Draft<EndQuorumEpochResponse>)
+    respondToVoter(this.quorum, request, { errorCode })
   }
 
   /**

@@ -43,6 +43,8 @@ export class LeaderProgress {
   readonly epochStart: number
   readonly voters = new Map<number, ReplicaProgress>()
   readonly observers = new Map<number, ReplicaProgress>()
+  /** Observers whose id has since fetched with another directory, by id and directory. DescribeQuorum lists them. */
+  readonly replacedObservers = new Map<string, readonly [id: number, observer: ReplicaProgress]>()
   private readonly self: ReplicaKey
   private readonly defects: Defects
   /** Other voters that have fetched since the check-quorum deadline was last extended. */
@@ -113,10 +115,7 @@ export class LeaderProgress {
   updateReplica(key: ReplicaKey, endOffset: number, now: Micros, checkQuorumUs: Micros): boolean {
     if (key.id < 0 || key.id === this.self.id) return false
     if (!this.current.isVoter(key)) {
-      const existing = this.observers.get(key.id)
-      const observer = existing?.directoryId === key.directoryId ? existing : startingAt(key)
-      this.observers.set(key.id, observer)
-      this.follow(observer, endOffset, now)
+      this.follow(this.observerOf(key), endOffset, now)
       return false
     }
     const voter = this.voters.get(key.id)!
@@ -144,6 +143,17 @@ export class LeaderProgress {
       .filter(([id]) => id !== this.self.id)
       .sort(([a, x], [b, y]) => y.endOffset - x.endOffset || a - b)
       .map(([id]) => id)
+  }
+
+  private observerOf(key: ReplicaKey): ReplicaProgress {
+    const { id, directoryId } = key
+    const latest = this.observers.get(id)
+    if (latest?.directoryId === directoryId) return latest
+    if (latest !== undefined) this.replacedObservers.set(`${id} ${latest.directoryId}`, [id, latest])
+    const observer = this.replacedObservers.get(`${id} ${directoryId}`)?.[1] ?? startingAt(key)
+    this.replacedObservers.delete(`${id} ${directoryId}`)
+    this.observers.set(id, observer)
+    return observer
   }
 
   private follow(replica: ReplicaProgress, endOffset: number, now: Micros): void {

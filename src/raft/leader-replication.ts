@@ -16,6 +16,10 @@ import { METADATA_TOPIC_ID } from '../protocol/uuid.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import { describeQuorum } from './describe-quorum.ts'
 import type { Quorum } from './quorum.ts'
+import { errorForLeader, isOfOtherCluster, leaderEndpoints, only } from './request-checks.ts'
+
+/** Version 16 of Fetch has the field, too, but only brokers fill it. */
+const FIRST_WITH_ENDPOINTS = 17
 
 interface ParkedFetch {
   readonly request: RpcRequest
@@ -49,29 +53,25 @@ export class LeaderReplication {
 
   handleFetch(request: RpcRequest): undefined {
     const body = request.body as FetchRequest
-    const partitionRequest = body.topics[0]?.partitions[0]
-    if (partitionRequest === undefined || body.topics[0]?.topicId !== METADATA_TOPIC_ID) {
-      request.respond({ errorCode: ErrorCode.INVALID_REQUEST })
-      return
-    }
-    if (body.clusterId !== null && body.clusterId !== this.quorum.options.clusterId) {
+    if (isOfOtherCluster(this.quorum, body.clusterId)) {
       request.respond({ errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID })
       return
     }
-    const error =
-      partitionRequest.currentLeaderEpoch < this.quorum.epoch
-        ? ErrorCode.FENCED_LEADER_EPOCH
-        : partitionRequest.currentLeaderEpoch > this.quorum.epoch
-          ? ErrorCode.UNKNOWN_LEADER_EPOCH
-          : this.quorum.role.kind === 'leader'
-            ? ErrorCode.NONE
-            : ErrorCode.NOT_LEADER_OR_FOLLOWER
-    if (error !== ErrorCode.NONE || this.quorum.role.kind !== 'leader') {
-      this.respondToFetch(request, { errorCode: error })
+    const topic = only(body.topics)
+    const partitionRequest = only(topic?.partitions)
+    if (topic?.topicId !== METADATA_TOPIC_ID || partitionRequest?.partition !== 0) {
+      request.respond({ errorCode: ErrorCode.INVALID_REQUEST })
       return
     }
-    const replicaId = body.replicaState.replicaId
-    const check = this.quorum.log.checkFetch(partitionRequest.fetchOffset, partitionRequest.lastFetchedEpoch)
+    const { fetchOffset, lastFetchedEpoch, currentLeaderEpoch } = partitionRequest
+    const isValid =
+      Math.min(body.maxWaitMs, fetchOffset, lastFetchedEpoch) >= 0 && lastFetchedEpoch <= currentLeaderEpoch
+    const errorCode = isValid ? errorForLeader(this.quorum, currentLeaderEpoch) : ErrorCode.INVALID_REQUEST
+    if (errorCode !== ErrorCode.NONE || this.quorum.role.kind !== 'leader') {
+      return this.refuseFetch(request, errorCode)
+    }
+    const replicaId = body.replicaId === -1 ? body.replicaState.replicaId : body.replicaId
+    const check = this.quorum.log.checkFetch(fetchOffset, lastFetchedEpoch)
     if (check.kind !== 'valid') {
       this.respondToFetch(
         request,
@@ -81,11 +81,13 @@ export class LeaderReplication {
       )
       return
     }
+    // Kafka does not expect a fetch under the id of the leader.
+    if (replicaId === this.quorum.options.nodeId) return this.refuseFetch(request, ErrorCode.UNKNOWN_SERVER_ERROR)
     const { progress } = this.quorum.role
     if (
       progress.updateReplica(
         { id: replicaId, directoryId: partitionRequest.replicaDirectoryId },
-        partitionRequest.fetchOffset,
+        fetchOffset,
         this.quorum.env.now(),
         this.quorum.checkQuorumUs,
       )
@@ -96,7 +98,7 @@ export class LeaderReplication {
     const parked: ParkedFetch = {
       request,
       replicaId,
-      fetchOffset: partitionRequest.fetchOffset,
+      fetchOffset,
       highWatermark: partitionRequest.highWatermark,
       expiresAt:
         this.quorum.env.now() + msToUs(Math.min(body.maxWaitMs, this.quorum.options.config.quorumFetchMaxWaitMs)),
@@ -117,7 +119,10 @@ export class LeaderReplication {
     else
       this.respondToFetch(parked.request, {
         // A limit of 1 byte gives a single batch, because `read` returns at least one.
-        records: this.quorum.log.read(parked.fetchOffset, this.isShort(parked) ? 1 : undefined),
+        records: this.quorum.log.read(
+          parked.fetchOffset,
+          this.isShort(parked) ? 1 : (parked.request.body as FetchRequest).maxBytes,
+        ),
       })
     return true
   }
@@ -141,8 +146,7 @@ export class LeaderReplication {
   }
 
   failParked(): void {
-    for (const { request } of this.parked.splice(0))
-      this.respondToFetch(request, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+    for (const { request } of this.parked.splice(0)) this.refuseFetch(request, ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }
 
   /**
@@ -159,6 +163,11 @@ export class LeaderReplication {
       }
     }
     return next
+  }
+
+  private refuseFetch(request: RpcRequest, errorCode: number): undefined {
+    const isExact = this.quorum.options.config.exactResponses === true
+    this.respondToFetch(request, { errorCode, ...(isExact && { highWatermark: -1 }) })
   }
 
   private respondToFetch(request: RpcRequest, partition: Draft<FetchResponsePartitionData>): void {
@@ -178,6 +187,7 @@ export class LeaderReplication {
           ],
         },
       ],
+      nodeEndpoints: request.apiVersion >= FIRST_WITH_ENDPOINTS ? leaderEndpoints(this.quorum) : [],
     } satisfies Draft<FetchResponse>)
   }
 

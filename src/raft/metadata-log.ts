@@ -192,7 +192,7 @@ export class MetadataLog {
 
   /** Returns the first batch even if it is larger than `maxBytes`; nothing at the end of the log. */
   read(offset: number, maxBytes = READ_BYTES): Uint8Array {
-    return this.log.read(offset, maxBytes, this.endOffset, true)
+    return this.log.read(offset, Math.min(maxBytes, READ_BYTES), this.endOffset, true)
   }
 
   *flush(): Task<void> {

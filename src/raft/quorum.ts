@@ -52,6 +52,8 @@ export class Quorum {
   readonly options: RaftOptions
   readonly store: QuorumStateStore
   readonly listeners = new CommitListeners(this)
+  /** Hosts that leaders have named as theirs, by id. */
+  readonly announcedHosts = new Map<number, string>()
   log!: MetadataLog
   role!: Role
   epoch = 0
@@ -111,18 +113,20 @@ export class Quorum {
 
   /** Host of a node of the quorum, even if it is no longer a voter. */
   hostOf(id: number): string | undefined {
-    return this.voters.find(id)?.host ?? this.options.voters.find(voter => voter.id === id)?.host
+    return (
+      this.voters.find(id)?.host ??
+      this.options.voters.find(voter => voter.id === id)?.host ??
+      this.announcedHosts.get(id)
+    )
   }
 
   /**
-   * True if a request that is addressed to this voter id and directory is meant for this server. An id below 0 and the
-   * zero Uuid match every server.
+   * True if a request that is addressed to this voter id and directory is meant for this server. An id below 0 matches
+   * every server, and the zero Uuid every directory.
    */
   isForMe(voterId: number, directoryId: string): boolean {
-    return (
-      (voterId < 0 || voterId === this.options.nodeId) &&
-      (directoryId === ZERO_UUID || directoryId === this.options.directoryId)
-    )
+    if (voterId < 0) return true
+    return voterId === this.options.nodeId && (directoryId === ZERO_UUID || directoryId === this.options.directoryId)
   }
 
   // ---- events, one at a time ----

@@ -8,8 +8,8 @@
  * its flushed end offset; the high watermark needs a majority and covers the first record of the leader's epoch.
  *
  * Unlike Kafka: batches are appended at once, without an accumulator and its linger time. The endpoints of the servers
- * are configured, so responses need not contain them. If the log begins after a snapshot, a node passes its latest
- * snapshot to the listeners as soon as it starts, and does not wait for a high watermark from the leader.
+ * are configured, so nodes do not read them from responses. If the log begins after a snapshot, a node passes its
+ * latest snapshot to the listeners as soon as it starts, and does not wait for a high watermark from the leader.
  */
 import { Future, type Task } from '../base/task.ts'
 import { type Micros, msToUs } from '../base/time.ts'

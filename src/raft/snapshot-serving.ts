@@ -2,6 +2,9 @@
  * FetchSnapshot on the leader's side (KIP-630, KafkaRaftClient#handleFetchSnapshotRequest): returns a chunk of a
  * snapshot file from the given position. If the snapshot has been deleted meanwhile, the response is SNAPSHOT_NOT_FOUND
  * and the follower starts over with a fetch.
+ *
+ * Kafka 4.3.1 cannot serialize a partition without records, and sends UNKNOWN_SERVER_ERROR instead of each error of the
+ * partition. The follower then starts over after its fetch timeout. Only exact responses do the same.
  */
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
@@ -12,40 +15,37 @@ import type {
 } from '../protocol/generated/types.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import { type Quorum, TOPIC_NAME } from './quorum.ts'
+import { errorForLeader, isOfOtherCluster, leaderEndpoints } from './request-checks.ts'
 import { BOOTSTRAP_SNAPSHOT } from './snapshot-content.ts'
 import { isSameSnapshot } from './snapshot-store.ts'
 
 export function handleFetchSnapshot(quorum: Quorum, request: RpcRequest): undefined {
   const body = request.body as FetchSnapshotRequest
-  const topic = body.topics[0]
-  const partitionRequest = topic?.partitions[0]
-  if (body.clusterId !== null && body.clusterId !== quorum.options.clusterId)
+  if (isOfOtherCluster(quorum, body.clusterId))
     return void request.respond({ errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID })
-  if (topic === undefined || partitionRequest === undefined)
+  const [topic, ...others] = body.topics
+  const first = topic?.partitions[0]
+  // Kafka refuses several topics only if the first has several partitions, too.
+  if (topic === undefined || first === undefined || (others.length > 0 && topic.partitions.length > 1))
     return void request.respond({ errorCode: ErrorCode.INVALID_REQUEST })
+  const respondAbout = (name: string, partition: Draft<FetchSnapshotResponsePartitionSnapshot>): void => {
+    const response: Draft<FetchSnapshotResponse> = {
+      topics: [{ name, partitions: [partition] }],
+      nodeEndpoints: leaderEndpoints(quorum),
+    }
+    const isLost = partition.unalignedRecords === undefined && quorum.options.config.exactResponses === true
+    request.respond(isLost ? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR } : response)
+  }
+  const partitionRequest = body.topics
+    .flatMap(({ name, partitions }) => (name === TOPIC_NAME ? partitions : []))
+    .find(({ partition }) => partition === 0)
+  if (partitionRequest === undefined)
+    return void respondAbout(topic.name, { index: first.partition, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION })
+  const { role, log, leaderId, epoch: leaderEpoch } = quorum
   const respond = (partition: Draft<FetchSnapshotResponsePartitionSnapshot>): void =>
-    request.respond({
-      topics: [
-        {
-          name: topic.name,
-          partitions: [
-            {
-              index: partitionRequest.partition,
-              currentLeader: { leaderId: quorum.leaderId, leaderEpoch: quorum.epoch },
-              ...partition,
-            },
-          ],
-        },
-      ],
-    } satisfies Draft<FetchSnapshotResponse>)
-  if (topic.name !== TOPIC_NAME || partitionRequest.partition !== 0)
-    return void respond({ errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION })
-  const { role, log } = quorum
-  if (partitionRequest.currentLeaderEpoch < quorum.epoch)
-    return void respond({ errorCode: ErrorCode.FENCED_LEADER_EPOCH })
-  if (partitionRequest.currentLeaderEpoch > quorum.epoch)
-    return void respond({ errorCode: ErrorCode.UNKNOWN_LEADER_EPOCH })
-  if (role.kind !== 'leader') return void respond({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
+    respondAbout(TOPIC_NAME, { index: 0, currentLeader: { leaderId, leaderEpoch }, ...partition })
+  const errorCode = errorForLeader(quorum, partitionRequest.currentLeaderEpoch)
+  if (errorCode !== ErrorCode.NONE || role.kind !== 'leader') return void respond({ errorCode })
   const { snapshotId, position } = partitionRequest
   // The bootstrap snapshot is never served: it contains only the first voters, which are also in the log, because the
   // first leader writes them there.

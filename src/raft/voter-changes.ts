@@ -28,6 +28,7 @@ import type { RpcRequest } from '../rpc/rpc-server.ts'
 import type { EpochAnnouncements } from './epoch-announcements.ts'
 import type { LeaderReplication } from './leader-replication.ts'
 import type { Quorum } from './quorum.ts'
+import { errorForLeader, isOfOtherCluster, leaderEndpoints } from './request-checks.ts'
 import type { Leader } from './roles.ts'
 import { LISTENER_NAME, type Voter, type VoterSet } from './voter-set.ts'
 
@@ -113,27 +114,27 @@ export class VoterChanges {
       leaderId: this.quorum.leaderId,
       leaderEpoch: this.quorum.epoch,
       host: this.quorum.hostOf(this.quorum.leaderId) ?? '',
-      port: 0,
+      port: leaderEndpoints(this.quorum)[0]?.port ?? 0,
     }
     const respond = (errorCode: number): void => request.respond({ errorCode, currentLeader })
     const { role } = this.quorum
-    if (body.clusterId !== null && body.clusterId !== this.quorum.options.clusterId)
-      return respond(ErrorCode.INCONSISTENT_CLUSTER_ID)
-    if (role.kind !== 'leader') return respond(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-    if (body.currentLeaderEpoch !== this.quorum.epoch)
-      return respond(
-        body.currentLeaderEpoch < this.quorum.epoch ? ErrorCode.FENCED_LEADER_EPOCH : ErrorCode.UNKNOWN_LEADER_EPOCH,
-      )
-    const endpoint = body.listeners.find(({ name }) => name === LISTENER_NAME)
-    if (endpoint === undefined) return respond(ErrorCode.INVALID_REQUEST)
-    if (this.whyNot(role) !== undefined) return respond(ErrorCode.REQUEST_TIMED_OUT)
-    const { kRaftVersionFeature: range } = body
+    if (isOfOtherCluster(this.quorum, body.clusterId)) return respond(ErrorCode.INCONSISTENT_CLUSTER_ID)
+    const errorCode = errorForLeader(this.quorum, body.currentLeaderEpoch)
+    if (errorCode !== ErrorCode.NONE || role.kind !== 'leader') return respond(errorCode)
     const key = { id: body.voterId, directoryId: body.voterDirectoryId }
-    const without = this.quorum.voters.without(key)
-    const { kraftVersion } = this.quorum.log.voters
-    if (without === undefined) return respond(ErrorCode.VOTER_NOT_FOUND)
-    if (kraftVersion < range.minSupportedVersion || kraftVersion > range.maxSupportedVersion)
+    const endpoint = body.listeners.find(({ name }) => name === LISTENER_NAME)
+    const { minSupportedVersion: min, maxSupportedVersion: max } = body.kRaftVersionFeature
+    if (key.id < 0 || key.directoryId === ZERO_UUID || endpoint === undefined || min < 0 || max < min)
       return respond(ErrorCode.INVALID_REQUEST)
+    const { kraftVersion } = this.quorum.log.voters
+    const isReady = kraftVersion === 0 ? role.progress.highWatermark !== undefined : this.whyNot(role) === undefined
+    if (!isReady) return respond(ErrorCode.REQUEST_TIMED_OUT)
+    if (kraftVersion < min || kraftVersion > max) return respond(ErrorCode.INVALID_REQUEST)
+    // Kafka remembers a configured voter only for an upgrade of kraft.version, which is not simulated.
+    if (kraftVersion === 0)
+      return respond(this.quorum.voters.find(key.id) === undefined ? ErrorCode.VOTER_NOT_FOUND : ErrorCode.NONE)
+    const without = this.quorum.voters.without(key)
+    if (without === undefined) return respond(ErrorCode.VOTER_NOT_FOUND)
     if (this.quorum.voters.find(key.id)!.host !== endpoint.host)
       yield* this.record(role, without.with({ ...key, host: endpoint.host })!)
     respond(ErrorCode.NONE)
@@ -178,7 +179,7 @@ export class VoterChanges {
   /** Returns the role if this node leads; otherwise rejects the request and returns undefined. */
   private leading(request: RpcRequest, clusterId: string | null): Leader | undefined {
     const { role } = this.quorum
-    if (clusterId !== null && clusterId !== this.quorum.options.clusterId)
+    if (isOfOtherCluster(this.quorum, clusterId))
       return refuse(request, ErrorCode.INCONSISTENT_CLUSTER_ID, 'another cluster')
     return role.kind === 'leader' ? role : refuse(request, ErrorCode.NOT_LEADER_OR_FOLLOWER, 'not the leader')
   }

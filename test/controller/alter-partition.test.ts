@@ -91,7 +91,7 @@ describe('validation, in this order', () => {
     const request = projectMessage<AlterPartitionRequest>('AlterPartitionRequest', 3, {
       brokerId: 1,
       brokerEpoch: harness.epochOf(1) - 1,
-      topics: [],
+      topics: [{ partitions: [] }],
     })
     expect(() => harness.call((state, context) => alterPartition(state, context, request))).toThrow(
       'STALE_BROKER_EPOCH',

@@ -10,7 +10,6 @@ import {
 import { apiDescription, ApiKey } from '../../src/protocol/api-keys.ts'
 import { projectMessage } from '../../src/protocol/codec.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
-import { DecodeError } from '../../src/protocol/wire.ts'
 
 // Version 4 uses the old header and encoding, version 7 the flexible header and encoding.
 it.each([4, 7])('wraps and unwraps CreateTopics version %i both ways', apiVersion => {
@@ -27,7 +26,9 @@ it.each([4, 7])('wraps and unwraps CreateTopics version %i both ways', apiVersio
   expect(decodeEnvelopeResponse(ApiKey.CreateTopics, apiVersion, encodeEnvelopeResponse(request, response))).toEqual(
     response,
   )
-  expect(() => decodeEnvelope({ ...envelope, requestData: envelope.requestData.slice(0, -1) })).toThrow(DecodeError)
+  expect(() => decodeEnvelope({ ...envelope, requestData: envelope.requestData.slice(0, -1) })).toThrow(
+    expect.objectContaining({ code: ErrorCode.UNSUPPORTED_VERSION }),
+  )
 })
 
 it('every API says NOT_CONTROLLER in a form that its response table takes and that an envelope notices', () => {

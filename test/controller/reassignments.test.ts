@@ -49,6 +49,10 @@ describe('a reassignment on top of another', () => {
     ])
   })
 
+  it('to fewer replicas stays in progress while an added replica is to be removed', () => {
+    expect(after([1, 2, 3, 4], [1]).partition()).toMatchObject({ addingReplicas: [4], removingReplicas: [2, 3, 4] })
+  })
+
   it('has the replication factor of the target in progress', () => {
     const harness = after([1, 2, 3, 4])
     expect(reassign(harness, [1, 2, 5], false)).toBe(ErrorCode.INVALID_REPLICATION_FACTOR)

@@ -43,12 +43,13 @@ describe('the election timeout', () => {
   })
 
   it.each(['unattached', 'prospective'])('begins anew with the vote of a node that is %s', role => {
-    const calm = isolated()
+    const [calm, quorum] = [isolated(), isolated()]
+    // Nobody is elected in epoch 0.
+    for (const each of [calm, quorum]) isGranted(each, 1, true)
     for (let i = 0; i < 2; i++) untilPreVote(calm)
-    const quorum = isolated()
     quorum.run(preVotesOf(calm)[role === 'unattached' ? 0 : 1]! - 50)
     expect(quorum.seen('raft-role', 1).at(-1)!.event.role).toBe(role)
-    expect(isGranted(quorum, 0, false)).toBe(true)
+    expect(isGranted(quorum, 1, false)).toBe(true)
     const changes = quorum.seen('raft-role', 1).length
     expect(quorum.until(() => quorum.seen('raft-role', 1).length > changes)).toBeGreaterThan(TIMEOUT_MS - 5)
   })

@@ -135,7 +135,7 @@ function vote(
     preVote?: boolean
   },
 ) {
-  const { raft } = quorum.node(id)
+  const { epoch = quorum.node(id).raft.leaderAndEpoch.epoch } = o
   const { topics } = quorum.ask<VoteResponse>(id, ApiKey.Vote, {
     clusterId: CLUSTER_ID,
     voterId: id,
@@ -145,10 +145,10 @@ function vote(
         partitions: [
           {
             partitionIndex: 0,
-            replicaEpoch: o.epoch ?? raft.leaderAndEpoch.epoch,
+            replicaEpoch: epoch,
             replicaId: o.candidate ?? 3,
             replicaDirectoryId: o.directory ?? 'CCCCCCCCCCCCCCCCCCCCCQ',
-            lastOffsetEpoch: o.lastEpoch ?? 1_000,
+            lastOffsetEpoch: o.lastEpoch ?? (o.preVote === true ? epoch : epoch - 1),
             lastOffset: o.lastOffset ?? 1_000,
             preVote: o.preVote ?? false,
           },
@@ -194,7 +194,7 @@ describe('a vote', () => {
     expect(vote(quorum, id, { epoch: 60, lastEpoch: epoch, lastOffset: end - 1 }).voteGranted).toBe(false)
     expect(vote(quorum, id, { epoch: 60, lastEpoch: epoch - 1, lastOffset: end + 100 }).voteGranted).toBe(false)
     expect(vote(quorum, id, { epoch: 60, lastEpoch: epoch, lastOffset: end }).voteGranted).toBe(true)
-    expect(vote(quorum, id, { epoch: 59, lastEpoch: 59 })).toMatchObject({
+    expect(vote(quorum, id, { epoch: 59 })).toMatchObject({
       errorCode: ErrorCode.FENCED_LEADER_EPOCH,
       voteGranted: false,
       leaderEpoch: 60,

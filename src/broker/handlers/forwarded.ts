@@ -24,7 +24,10 @@ export function* forward(
   { apiKey, apiVersion, clientId, body }: Pick<RpcRequest, 'apiKey' | 'apiVersion' | 'clientId' | 'body'>,
 ): Task<object | undefined> {
   // Correlation id 0: the envelope has its own, with which its response is recognised.
-  const envelope = encodeEnvelope({ apiKey, apiVersion, correlationId: 0, clientId, body: body as object })
+  const envelope = encodeEnvelope(
+    { apiKey, apiVersion, correlationId: 0, clientId, body: body as object },
+    context.cluster.server.exactResponses,
+  )
   const reply = yield* context.forwarding.send(ApiKey.Envelope, envelope).wait()
   return reply.ok ? decodeEnvelopeResponse(apiKey, apiVersion, reply.body as EnvelopeResponse) : undefined
 }

@@ -76,6 +76,7 @@ export class Fixture {
       fenced: o.fenced ?? false,
       inControlledShutdown: o.inControlledShutdown ?? false,
       logDirs: [],
+      cordonedLogDirs: null,
       features: [],
     })
   }

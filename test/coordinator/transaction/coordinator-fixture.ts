@@ -127,6 +127,7 @@ export class CoordinatorFixture {
         fenced: false,
         inControlledShutdown: false,
         logDirs: [],
+        cordonedLogDirs: null,
         features: [],
       })
       this.image.apply(metadataRecord('TopicRecord', { name, topicId }))
