@@ -1,6 +1,7 @@
 /** What a conversation needs of a cluster, real or simulated, and the settings that both have. */
-import type { ServerConfig } from '../../src/config/cluster.ts'
+import type { ServerConfig, ServerSpec } from '../../src/config/cluster.ts'
 import { type ClusterRequest, servedPlan } from '../../src/serve/served-plan.ts'
+import type { Address } from '../../src/wire/addresses.ts'
 
 export const BROKERS = [1, 2, 3] as const
 /** Leads the internal topics, so it coordinates all groups and transactions. It is the broker that restarts. */
@@ -34,6 +35,25 @@ const REQUEST: ClusterRequest = {
 export const PLAN = servedPlan(REQUEST, Date.now())
 export const SERVER: ServerConfig = PLAN.cluster.server
 
+/** The servers of a cluster. Clients reach the broker of a server, or its controller if it has no broker. */
+export interface Setup {
+  readonly servers: readonly ServerSpec[]
+  readonly server: ServerConfig
+  /** The server that `Cluster#restart` restarts. */
+  readonly restarted: number
+}
+
+export const THREE_BROKERS: Setup = {
+  servers: BROKERS.map(nodeId => ({
+    nodeId,
+    host: `broker-${nodeId}`,
+    roles: nodeId === CONTROLLER ? ['broker', 'controller'] : ['broker'],
+    rack: null,
+  })),
+  server: SERVER,
+  restarted: COORDINATOR,
+}
+
 export interface Socket {
   write(bytes: Uint8Array): void
   close(): void
@@ -53,11 +73,12 @@ export interface Expected {
 export interface Cluster {
   /** Whether `wait` lets real time pass. Conversations with such a cluster run side by side. */
   readonly isReal: boolean
+  addressOf(server: number): Address
   connect(broker: number, events: SocketEvents): Socket
   /** Lets this time pass, or less if `expected` happens. */
   wait(ms: number, expected?: Expected): Promise<void>
   /** Waits until every broker has applied all metadata that the controller has written so far. */
   spreadMetadata(): Promise<void>
-  /** Shuts `COORDINATOR` down in a controlled way, and starts it again. */
+  /** Shuts a server down in a controlled way, and starts it again. */
   restart(): Promise<void>
 }

@@ -17,8 +17,10 @@ export interface Step {
 export interface Conversation {
   readonly seed: string
   readonly theme: string
+  /** It is held with a lone controller, not with the three brokers. */
+  readonly isForController?: boolean
   readonly steps: readonly Step[]
-  /** Steps after a restart of the coordinator; undefined: there is none. */
+  /** Steps after a restart of the coordinator, or of the lone controller; undefined: there is none. */
   readonly afterRestart: readonly Step[] | undefined
 }
 
@@ -26,14 +28,18 @@ const STEPS = [6, 18] as const
 const MALFORMED = 0.01
 const RESTARTS = 0.01
 
+export function drawVersion(dice: Dice, move: Move): number {
+  const { min, max } = apiDescription(move.apiKey)
+  const [least, most] = move.versions ?? [min, max]
+  return dice.pick(most, dice.int(least, most), dice.int(least, most))
+}
+
 export function drawConversation(seed: string, theme: Theme, themes: readonly Theme[]): Conversation {
   const dice = new Dice(seed)
   const moves = theme.moves.flatMap(move => Array<Move>(move.weight).fill(move))
   let count = 0
   const stepOf = (move: Move, client: number, isMalformed: boolean): Step => {
-    const { min, max } = apiDescription(move.apiKey)
-    const [least, most] = move.versions ?? [min, max]
-    const version = dice.pick(most, dice.int(least, most), dice.int(least, most))
+    const version = drawVersion(dice, move)
     return { move, client, version, seed: `${seed}/${count++}`, isMalformed }
   }
   const drawSteps = (): Step[] =>
@@ -41,7 +47,9 @@ export function drawConversation(seed: string, theme: Theme, themes: readonly Th
       stepOf(dice.pick(...moves), dice.pick(0, 0, ...CLIENTS), dice.chance(MALFORMED)),
     )
   const steps = [...theme.opening.map(move => stepOf(move, 0, false)), ...drawSteps()]
-  const share = themes.filter(({ survivesRestart }) => survivesRestart).length / themes.length
+  const alike = themes.filter(({ isForController }) => isForController === theme.isForController)
+  const share = alike.filter(({ survivesRestart }) => survivesRestart).length / alike.length
   const restarts = theme.survivesRestart && dice.chance(RESTARTS / share)
-  return { seed, theme: theme.name, steps, afterRestart: restarts ? drawSteps() : undefined }
+  const isForController = theme.isForController === true
+  return { seed, theme: theme.name, isForController, steps, afterRestart: restarts ? drawSteps() : undefined }
 }

@@ -16,7 +16,7 @@ export class Coverage {
       seen.errors.add(errorName(Number(code)))
   }
 
-  /** A line for each API that was compared, and one for those that were not. */
+  /** A line for each API that was compared, and one for the others, if there are any. */
   get lines(): string[] {
     const apis = ALL_API_KEYS.map(apiDescription)
     const compared = apis.flatMap(({ name, min, max }) => {
@@ -28,6 +28,6 @@ export class Coverage {
       return [`${name.padEnd(30)}${String(seen.count).padStart(6)}  ${versions.padEnd(6)} ${errors}`]
     })
     const others = apis.filter(({ name }) => !this.apis.has(name)).map(({ name }) => name)
-    return [...compared, `not compared: ${others.join(', ')}`]
+    return others.length === 0 ? compared : [...compared, `not compared: ${others.join(', ')}`]
   }
 }

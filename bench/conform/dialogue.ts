@@ -5,7 +5,7 @@ import { type Cluster, CONTROLLER, COORDINATOR } from './cluster.ts'
 import { ask, type Call, Connection } from './connection.ts'
 import type { Conversation, Step } from './conversation.ts'
 import { Dice } from './dice.ts'
-import { writeToGroupLog } from './internal-topics.ts'
+import { awaitCoordinators, writeToGroupLog } from './internal-topics.ts'
 import { Memory } from './memory.ts'
 import type { Asking } from './move.ts'
 import { TOPICS } from './moves/names.ts'
@@ -126,7 +126,7 @@ class Dialogue {
 }
 
 /** Without its last byte, and with the length of what is left. */
-function cut(bytes: Uint8Array): Uint8Array {
+export function cut(bytes: Uint8Array): Uint8Array {
   const shorter = Buffer.from(bytes.subarray(0, -1))
   shorter.writeInt32BE(shorter.length - 4)
   return shorter
@@ -148,6 +148,7 @@ export async function hold(cluster: Cluster, all: readonly Conversation[], pace:
   if (interrupted.length === 0) return transcripts
   for (const [, dialogue] of interrupted) dialogue.hangUp()
   await cluster.restart()
+  await awaitCoordinators(cluster)
   await forEach(interrupted, together, async ([index, dialogue]) => {
     await dialogue.take(all[index]!.afterRestart!)
     const before = all[index]!.steps.length

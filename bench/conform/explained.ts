@@ -26,6 +26,8 @@ const EXPLANATIONS: readonly Explanation[] = [
     reason: 'offsets in the metadata log depend on all that the cluster has done',
     api: /^(?:DescribeQuorum|ApiVersions)$/,
     path: /(?:highWatermark|logEndOffset|leaderEpoch|finalizedFeaturesEpoch)$/,
+    // Those of a lone controller are compared, as texts that count from the beginning of the conversation.
+    when: ({ kafka, simulated }) => typeof kafka === 'number' && typeof simulated === 'number',
   },
   {
     reason: 'assignors take members in order of joining, not in that of a hash table',
@@ -37,8 +39,8 @@ const EXPLANATIONS: readonly Explanation[] = [
   },
   {
     reason: 'the feature streams.version cannot be switched on',
-    api: /^ApiVersions$/,
-    path: /^(?:supported|finalized)Features$/,
+    api: /^(?:ApiVersions|Fetch)$/,
+    path: /^(?:supported|finalized)Features$|RegisterControllerRecord\.features$/,
     when: ({ kafka, simulated }) =>
       isDeepStrictEqual(
         (kafka as readonly { name: string }[]).filter(({ name }) => name !== 'streams.version'),

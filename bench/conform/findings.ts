@@ -50,7 +50,7 @@ export function describe(same: readonly Finding[]): string {
   const exchanges = kafka
     .slice(0, difference.at + 1)
     .flatMap(({ api, version, client, broker, request, answer }, at) => [
-      ...(at === conversation.steps.length ? ['  the coordinator restarts'] : []),
+      ...(at === conversation.steps.length ? ['  the server restarts'] : []),
       `  client ${client} to broker ${broker}: ${api} v${version} ${shown(request)}`,
       `    Kafka: ${shown(answer)}`,
     ])

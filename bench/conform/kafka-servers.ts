@@ -1,13 +1,14 @@
 /** Installs the release of Apache Kafka that `pom.xml` names, and runs its servers in a temporary folder. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { TrialError } from '../../src/base/trial-error.ts'
+import type { ServerSpec } from '../../src/config/cluster.ts'
 import { changedSettings } from '../../src/config/server-properties.ts'
 import { portsFrom } from '../../src/serve/free-ports.ts'
-import { BROKERS, CONTROLLER, PLAN, SERVER } from './cluster.ts'
+import { BROKERS, CONTROLLER, PLAN, type Setup } from './cluster.ts'
 
 export const LOOPBACK = '127.0.0.1'
 /** Relative to the root of the repository, where npm runs its scripts. */
@@ -15,6 +16,8 @@ const POM = 'bench/conform/pom.xml'
 const JARS = '.kafka'
 /** The optimizing compiler costs more than it gives in runs of minutes. */
 const JAVA = ['-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-cp', `${JARS}/*`]
+/** Characters at the end of its log that are shown of a server that has died. */
+const LAST_WORDS = 2_000
 const QUIET = '-Dorg.slf4j.simpleLogger.defaultLogLevel=error'
 /** As in the simulated cluster. */
 const WITHOUT_STREAMS = ['--feature', 'streams.version=0']
@@ -44,32 +47,36 @@ function installKafka(): void {
 
 export class KafkaServers {
   private readonly folder = mkdtempSync(join(tmpdir(), 'kafka-trial-conform-'))
+  private readonly setup: Setup
   /** Those of the brokers, then that of the controller. */
   private readonly ports: readonly number[]
   private readonly processes = new Map<number, ChildProcess>()
 
-  private constructor(ports: readonly number[]) {
+  private constructor(setup: Setup, ports: readonly number[]) {
+    this.setup = setup
     this.ports = ports
   }
 
   /** @throws TrialError('usage') without Java or Maven */
-  static async start(): Promise<KafkaServers> {
+  static async start(setup: Setup): Promise<KafkaServers> {
     installKafka()
-    const servers = new KafkaServers(await portsFrom(0, BROKERS.length + 1))
+    const servers = new KafkaServers(setup, await portsFrom(0, BROKERS.length + 1))
     process.on('exit', () => servers.remove())
     for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130))
-    for (const broker of BROKERS.toReversed()) {
-      servers.format(broker)
-      servers.launch(broker)
+    for (const spec of setup.servers.toReversed()) {
+      servers.format(spec)
+      servers.launch(spec.nodeId)
     }
     return servers
   }
 
-  portOf(broker: number): number {
-    return this.ports[broker - 1]!
+  portOf(server: number): number {
+    const { roles } = this.setup.servers.find(({ nodeId }) => nodeId === server)!
+    return this.ports.at(roles.includes('broker') ? server - 1 : -1)!
   }
 
-  async restart(broker: number): Promise<void> {
+  async restart(): Promise<void> {
+    const broker = this.setup.restarted
     const server = this.processes.get(broker)!
     server.kill('SIGTERM')
     await once(server, 'exit')
@@ -87,16 +94,22 @@ export class KafkaServers {
     return join(this.folder, `broker-${broker}${ending}`)
   }
 
-  private format(broker: number): void {
+  private format({ nodeId: broker, roles }: ServerSpec): void {
     const controller = `${LOOPBACK}:${this.ports.at(-1)}`
-    const listener = `PLAINTEXT://${LOOPBACK}:${this.portOf(broker)}`
+    const listeners = {
+      broker: `PLAINTEXT://${LOOPBACK}:${this.portOf(broker)}`,
+      controller: `CONTROLLER://${controller}`,
+    }
     const settings = {
-      ...Object.fromEntries(changedSettings(SERVER)),
+      ...Object.fromEntries(changedSettings(this.setup.server)),
       ...ONLY_OF_KAFKA,
       'node.id': broker,
-      'process.roles': broker === CONTROLLER ? 'broker,controller' : 'broker',
-      listeners: broker === CONTROLLER ? `${listener},CONTROLLER://${controller}` : listener,
-      'advertised.listeners': listener,
+      'process.roles': roles.join(','),
+      listeners: roles.map(role => listeners[role]).join(','),
+      // A lone controller gets one request after another, and would linger for each.
+      ...(roles.includes('broker')
+        ? { 'advertised.listeners': listeners.broker }
+        : { 'controller.quorum.append.linger.ms': 0 }),
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.voters': `${CONTROLLER}@${controller}`,
       'log.dirs': this.fileOf(broker, ''),
@@ -116,6 +129,12 @@ export class KafkaServers {
     const hosts = this.fileOf(broker, '.hosts')
     writeFileSync(hosts, `${LOOPBACK} localhost ${hostname()}\n`)
     const args = [...JAVA, QUIET, `-Djdk.net.hosts.file=${hosts}`, 'kafka.Kafka', this.fileOf(broker, '.properties')]
-    this.processes.set(broker, spawn('java', args, { stdio: ['ignore', log, log] }))
+    const server = spawn('java', args, { stdio: ['ignore', log, log] })
+    this.processes.set(broker, server)
+    server.on('exit', () => {
+      if (server.killed) return
+      const lastWords = readFileSync(this.fileOf(broker, '.log'), 'utf8').slice(-LAST_WORDS)
+      throw new Error(`server ${broker} of Kafka has stopped by itself:\n${lastWords}`)
+    })
   }
 }

@@ -7,11 +7,9 @@ import { TrialError } from '../../src/base/trial-error.ts'
 import { compare, kindOf } from './compare.ts'
 import type { Conversation } from './conversation.ts'
 import { Coverage } from './coverage.ts'
-import { hold, type Transcript } from './dialogue.ts'
+import type { Transcript } from './dialogue.ts'
 import { CALM, describe, type Finding, shrink } from './findings.ts'
-import { createInternalTopics } from './internal-topics.ts'
-import { KafkaServers } from './kafka-servers.ts'
-import { RealCluster } from './real-cluster.ts'
+import { KafkaSide } from './kafka-side.ts'
 import { readRecording, type Recording, writeRecording } from './recording.ts'
 import { simulate } from './simulated-side.ts'
 import { conversationOf, seedsOf, THEMES } from './themes.ts'
@@ -63,8 +61,8 @@ class Tally {
 }
 
 /** Kafka's answers depend on the timing of its threads, too. Where they differ, it is asked again. */
-async function converse(kafka: RealCluster, conversations: readonly Conversation[], tally: Tally): Promise<Recording> {
-  const answers = await hold(kafka, conversations, QUICK)
+async function converse(kafka: KafkaSide, conversations: readonly Conversation[], tally: Tally): Promise<Recording> {
+  const answers = await kafka.hold(conversations, QUICK)
   const simulated: Transcript[] = []
   for (const conversation of conversations) simulated.push(await simulate(conversation))
   const differing = (): number[] =>
@@ -72,8 +70,7 @@ async function converse(kafka: RealCluster, conversations: readonly Conversation
   const atFirst = differing().length
   for (let run = 0; run < CONFIRMATIONS && options.shrink; run++) {
     const indices = differing()
-    const again = await hold(
-      kafka,
+    const again = await kafka.hold(
       indices.map(at => conversations[at]!),
       CALM,
     )
@@ -89,20 +86,17 @@ async function converse(kafka: RealCluster, conversations: readonly Conversation
 /** @returns the number of conversations */
 async function compareWithKafka(tally: Tally): Promise<number> {
   const all = (options.only ?? seedsOf(options.seed, options.themes, Number(options.conversations))).map(conversationOf)
-  const servers = await KafkaServers.start()
-  const kafka = new RealCluster(servers)
+  const kafka = new KafkaSide()
   try {
-    await createInternalTopics(kafka)
     const recording = new Map<string, Transcript>()
     for (let from = 0; from < all.length; from += ROUND)
       for (const entry of await converse(kafka, all.slice(from, from + ROUND), tally)) recording.set(...entry)
     if (options.record !== undefined) writeRecording(options.record, recording)
     for (const same of options.shrink ? [...tally.findings.values()].slice(0, MOST_SHRUNK) : [])
-      same[0] = await shrink(tries => hold(kafka, tries, CALM), same[0]!)
+      same[0] = await shrink(tries => kafka.hold(tries, CALM), same[0]!)
     return all.length
   } finally {
     kafka.close()
-    servers.remove()
   }
 }
 

@@ -54,4 +54,6 @@ export interface Theme {
   readonly moves: readonly Move[]
   /** Whether a broker may restart in it. */
   readonly survivesRestart: boolean
+  /** Its conversations are held with a lone controller, not with the three brokers. */
+  readonly isForController?: true
 }

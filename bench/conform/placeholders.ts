@@ -24,7 +24,17 @@ const ADDRESSES = new Set(['host', 'port', 'clientHost', 'logDir'])
 /** Their values are free, but for being set. */
 const NUMBERED = new Set(['sessionId', 'subscriptionId', 'totalBytes', 'usableBytes'])
 /** Lists whose order has a meaning. In all others Kafka has the order of a hash table. */
-const ORDERED = new Set(['records', 'replicas', 'replicaNodes', 'synonyms', 'acquiredRecords', 'stateBatches'])
+const ORDERED = new Set([
+  'records',
+  'replicas',
+  'replicaNodes',
+  'synonyms',
+  'acquiredRecords',
+  'stateBatches',
+  'appended',
+  'isr',
+  'directories',
+])
 
 /** @param order sorted: lists are sorted, and lose what belongs to other conversations */
 export function withPlaceholders(message: unknown, memory: Memory, order?: 'sorted'): Plain {

@@ -2,10 +2,10 @@
 import { connect } from 'node:net'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import type { DescribeClientQuotasResponse } from '../../src/protocol/generated/types.ts'
-import { BROKERS, type Cluster, CONTROLLER, COORDINATOR, type Expected, type Socket } from './cluster.ts'
+import type { Address } from '../../src/wire/addresses.ts'
+import { BROKERS, type Cluster, CONTROLLER, type Expected, type Socket } from './cluster.ts'
 import type { SocketEvents } from './cluster.ts'
 import { Connection, PATIENCE_MS, type Request } from './connection.ts'
-import { awaitCoordinators } from './internal-topics.ts'
 import { type KafkaServers, LOOPBACK } from './kafka-servers.ts'
 
 /** A client id whose quota counts the markers of `spreadMetadata`. */
@@ -24,8 +24,12 @@ export class RealCluster implements Cluster {
     this.servers = servers
   }
 
+  addressOf(server: number): Address {
+    return { host: LOOPBACK, port: this.servers.portOf(server) }
+  }
+
   connect(broker: number, events: SocketEvents): Socket {
-    const socket = connect({ host: LOOPBACK, port: this.servers.portOf(broker), noDelay: true })
+    const socket = connect({ ...this.addressOf(broker), noDelay: true })
     socket.on('data', bytes => events.received(bytes))
     socket.on('error', () => {})
     socket.on('close', () => events.closed())
@@ -50,9 +54,8 @@ export class RealCluster implements Cluster {
     await this.passMarker()
   }
 
-  async restart(): Promise<void> {
-    await this.servers.restart(COORDINATOR)
-    await awaitCoordinators(this)
+  restart(): Promise<void> {
+    return this.servers.restart()
   }
 
   close(): void {

@@ -1,6 +1,10 @@
 /** Holds conversations with the simulated cluster. */
+import { THREE_BROKERS } from './cluster.ts'
+import { ControllerDialogues } from './controller/controller-dialogue.ts'
+import { LONE_CONTROLLER } from './controller/lone-controller.ts'
 import type { Conversation } from './conversation.ts'
 import { hold, type Transcript } from './dialogue.ts'
+import { createInternalTopics } from './internal-topics.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 
 /** Longer than any work in the background takes, in virtual time. */
@@ -8,7 +12,10 @@ const PACE = { pauseMs: 200, together: 1 }
 
 /** Each conversation gets a new cluster, so that its answers depend on its seed alone. */
 export async function simulate(conversation: Conversation): Promise<Transcript> {
-  const cluster = await SimulatedCluster.start()
+  if (conversation.isForController)
+    return (await ControllerDialogues.start(new SimulatedCluster(LONE_CONTROLLER))).hold(conversation)
+  const cluster = new SimulatedCluster(THREE_BROKERS)
+  await createInternalTopics(cluster)
   const [transcript] = await hold(cluster, [conversation], PACE)
   // No request may kill a server. An answer tells of it, so that it shows as a difference.
   const [cause] = cluster.crashes

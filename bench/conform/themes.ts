@@ -1,5 +1,7 @@
 /** The themes of conversations, which take turns. */
 import { TrialError } from '../../src/base/trial-error.ts'
+import { BROKER_LIFE, REPLICATED_PARTITIONS } from './controller/moves/brokers.ts'
+import { QUORUM } from './controller/moves/quorum.ts'
 import { type Conversation, drawConversation } from './conversation.ts'
 import type { Theme } from './move.ts'
 import { CLASSIC_GROUPS } from './moves/classic-groups.ts'
@@ -21,6 +23,9 @@ export const THEMES: readonly Theme[] = [
   TOPIC_ADMINISTRATION,
   SETTINGS,
   WHOLE_CLUSTER,
+  BROKER_LIFE,
+  REPLICATED_PARTITIONS,
+  QUORUM,
 ]
 
 /** @param seed such as `base/log/17`: a base seed, the name of a theme, and a number */

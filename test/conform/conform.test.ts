@@ -4,6 +4,7 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { compare, kindOf } from '../../bench/conform/compare.ts'
+import { Coverage } from '../../bench/conform/coverage.ts'
 import type { Exchange } from '../../bench/conform/dialogue.ts'
 import { Memory } from '../../bench/conform/memory.ts'
 import { type Plain, withPlaceholders } from '../../bench/conform/placeholders.ts'
@@ -22,6 +23,12 @@ it.each(THEMES.map(({ name }) => name))('answers conversations about %s as Kafka
     if (difference !== undefined) differences.push(`${seed}: ${kindOf(difference)}`)
   }
   expect(differences).toEqual([])
+})
+
+it('has recorded answers of every API', () => {
+  const coverage = new Coverage()
+  for (const [, transcript] of RECORDED) for (const exchange of transcript) coverage.add(exchange)
+  expect(coverage.lines.filter(line => line.startsWith('not compared'))).toEqual([])
 })
 
 describe('a comparison', () => {
