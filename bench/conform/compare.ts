@@ -27,7 +27,7 @@ export function compare(kafka: Transcript, simulated: Transcript): Comparison {
   for (const [at, exchange] of kafka.entries()) {
     for (const field of differingFields(exchange.answer, simulated[at]!.answer, '')) {
       const difference = { at, exchange, ...field }
-      const explanation = explanationOf(difference, simulated.slice(0, at + 1))
+      const explanation = explanationOf(difference, simulated)
       if (explanation === undefined) return { difference, explained, agreed: at }
       explained.push(explanation.reason)
       if (explanation.partsWays === true) return { difference: undefined, explained, agreed: at }

@@ -32,6 +32,7 @@ export interface Pace {
 
 const MOST_REPETITIONS = 50
 const REPEAT_MS = 40
+const CLOCK_TICK_MS = 2
 let dialogues = 0
 
 interface Asked {
@@ -59,18 +60,33 @@ class Dialogue {
     for (const step of steps) {
       const { move, client, version, seed } = step
       const asking = move.draw({ dice: new Dice(seed), memory: this.memory, client, version })
-      this.asked.push({ step, asking, call: await this.send(step, asking), isLearned: false })
+      const call = await this.send(step, asking)
+      this.asked.push({ step, asking, call, isLearned: false })
+      // Two batches must not get the same log append time in only one of the clusters.
+      if (move.apiKey === ApiKey.Produce) await this.cluster.wait(CLOCK_TICK_MS)
       if (asking.settles === 'metadata') await this.cluster.spreadMetadata()
       if (asking.settles === 'groups') await writeToGroupLog(this.cluster)
-      if (asking.settles === 'background' || this.asked.some(({ call }) => !call.isDone))
-        await this.cluster.wait(this.pace.pauseMs)
+      // A broker ends the sessions of a closed connection in the background.
+      const isAtWork = asking.settles === 'background' || call.answer === 'connection closed'
+      if (isAtWork || this.asked.some(one => !one.call.isDone)) await this.cluster.wait(this.pace.pauseMs)
       this.learn()
     }
   }
 
   /** Requests that still wait get no answer. */
-  hangUp(): void {
+  private hangUp(): void {
     for (const connection of this.opened.splice(0)) connection.close()
+  }
+
+  /**
+   * The broker releases the records of a share session whose connection closes. If the group's last two sessions end at
+   * once, Kafka may drop the share-partition first.
+   */
+  async hangUpInTurn(): Promise<void> {
+    for (const connection of this.opened.splice(0)) {
+      connection.close()
+      await this.cluster.wait(this.pace.pauseMs)
+    }
   }
 
   async end(): Promise<Transcript> {
@@ -146,7 +162,7 @@ export async function hold(cluster: Cluster, all: readonly Conversation[], pace:
     else interrupted.push([index, dialogue])
   })
   if (interrupted.length === 0) return transcripts
-  for (const [, dialogue] of interrupted) dialogue.hangUp()
+  await Promise.all(interrupted.map(([, dialogue]) => dialogue.hangUpInTurn()))
   await cluster.restart()
   await awaitCoordinators(cluster)
   await forEach(interrupted, together, async ([index, dialogue]) => {

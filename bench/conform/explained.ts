@@ -1,22 +1,20 @@
 /** Differences that are meant. Each stands in "Unlike Kafka" of docs/simulation.md. */
 import { isDeepStrictEqual } from 'node:util'
-import type { CreateTopicsRequest } from '../../src/protocol/generated/types.ts'
+import type { CreateTopicsRequest, ShareGroupHeartbeatResponse } from '../../src/protocol/generated/types.ts'
 import type { Difference } from './compare.ts'
-import type { Transcript } from './dialogue.ts'
+import type { Exchange, Transcript } from './dialogue.ts'
 
 export interface Explanation {
   readonly reason: string
   readonly api: RegExp
   readonly path: RegExp
   /** `soFar`: the simulated side of the conversation, up to and including the exchange that differs. */
-  readonly when?: (difference: Difference, soFar: Transcript) => boolean
+  readonly when?: (difference: Difference, soFar: Transcript, rest: Transcript) => boolean
   /** The clusters are in different states afterwards, so the rest of the conversation is not compared. */
   readonly partsWays?: boolean
 }
 
 const EXPLANATIONS: readonly Explanation[] = [
-  { reason: 'Kafka Streams gets classic groups', api: /^StreamsGroup/, path: /./ },
-  { reason: 'telemetry is not simulated', api: /Telemetry/, path: /./ },
   {
     reason: 'Kafka names a broker by chance as its controller',
     api: /^(?:Metadata|DescribeCluster)$/,
@@ -40,7 +38,7 @@ const EXPLANATIONS: readonly Explanation[] = [
   {
     reason: 'the feature streams.version cannot be switched on',
     api: /^(?:ApiVersions|Fetch)$/,
-    path: /^(?:supported|finalized)Features$|RegisterControllerRecord\.features$/,
+    path: /^supportedFeatures$|RegisterControllerRecord\.features$/,
     when: ({ kafka, simulated }) =>
       isDeepStrictEqual(
         (kafka as readonly { name: string }[]).filter(({ name }) => name !== 'streams.version'),
@@ -73,6 +71,39 @@ const EXPLANATIONS: readonly Explanation[] = [
     when: ({ kafka, simulated }) => Array.isArray(kafka) && Array.isArray(simulated) && kafka.length > simulated.length,
   },
   {
+    reason: 'the assignor of share groups shares as few partitions as possible',
+    api: /^ShareGroupHeartbeat$/,
+    path: /^assignment$/,
+    // Only one of the clusters has changed the member's partitions, and so sends them.
+    when: (_, soFar) => shareMembersOf(soFar).size > 1,
+  },
+  {
+    reason: 'when the leader of a classic group leaves, Kafka takes the next one by hashes of random member ids',
+    api: /^JoinGroup$/,
+    path: /^leader$/,
+    when: ({ exchange, kafka, simulated }, soFar, rest) => {
+      const leaders = soFar.slice(0, -1).map(({ answer }) => (answer as { leader?: string }).leader)
+      const former = leaders.findLast(leader => leader !== undefined && ![kafka, simulated, ''].includes(leader))
+      const removesFormer = ({ api, request }: Exchange): boolean =>
+        api === 'LeaveGroup' && JSON.stringify(request).includes(`"${former?.split('-')[0]}`)
+      // A JoinGroup that waits is answered after later requests.
+      return (exchange.answer as { errorCode: number }).errorCode === 0 && [...soFar, ...rest].some(removesFormer)
+    },
+    partsWays: true,
+  },
+  {
+    reason: "the coordinator's epoch counts the restarts of earlier conversations",
+    api: /^DescribeProducers$/,
+    path: /\.coordinatorEpoch$/,
+    when: ({ kafka, simulated }) => isLaterEpoch(kafka as number, simulated as number),
+  },
+  {
+    reason: "the coordinator's epoch counts the restarts of earlier conversations",
+    api: /^Fetch$/,
+    path: /\.records\.value$/,
+    when: ({ kafka, simulated }) => isLaterEpoch(epochOfMarker(kafka), epochOfMarker(simulated)),
+  },
+  {
     reason: 'a broker of Kafka that restarts may give a topic the settings of a deleted topic of that name',
     api: /^(?:Produce|DeleteRecords|Fetch|ListOffsets)$/,
     path: /./,
@@ -80,6 +111,23 @@ const EXPLANATIONS: readonly Explanation[] = [
     partsWays: true,
   },
 ]
+
+/** A restart takes the leader of the state partition away and brings it back: two epochs. */
+const isLaterEpoch = (kafka: number, simulated: number): boolean =>
+  simulated >= 0 && kafka > simulated && (kafka - simulated) % 2 === 0
+
+/** The value of a transaction marker is version 0 and the coordinator's epoch. -1: another value. */
+const epochOfMarker = (value: unknown): number =>
+  typeof value === 'string' && value.length === 6 && value.startsWith('\0\0')
+    ? Buffer.from(value, 'latin1').readInt32BE(2)
+    : -1
+
+function shareMembersOf(soFar: Transcript): Set<string> {
+  const answers = soFar.filter(({ api }) => api === 'ShareGroupHeartbeat').map(({ answer }) => answer)
+  return new Set(
+    (answers as unknown as ShareGroupHeartbeatResponse[]).flatMap(one => (one.errorCode === 0 ? [one.memberId!] : [])),
+  )
+}
 
 /** Whether a topic with settings was deleted before the restart, and one of its name created. */
 function replacesConfiguredTopic(soFar: Transcript): boolean {
@@ -96,9 +144,10 @@ function replacesConfiguredTopic(soFar: Transcript): boolean {
   )
 }
 
-export function explanationOf(difference: Difference, soFar: Transcript): Explanation | undefined {
+export function explanationOf(difference: Difference, simulated: Transcript): Explanation | undefined {
+  const [soFar, rest] = [simulated.slice(0, difference.at + 1), simulated.slice(difference.at + 1)]
   return EXPLANATIONS.find(
     ({ api, path, when }) =>
-      api.test(difference.exchange.api) && path.test(difference.path) && (when?.(difference, soFar) ?? true),
+      api.test(difference.exchange.api) && path.test(difference.path) && (when?.(difference, soFar, rest) ?? true),
   )
 }

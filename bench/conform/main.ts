@@ -18,8 +18,11 @@ const NAMES = THEMES.map(({ name }) => name)
 const QUICK = { pauseMs: 200, together: 24 }
 /** Conversations that share one restart. */
 const ROUND = 2_500
-/** How often Kafka must answer differently, in calm runs, before that counts. */
-const CONFIRMATIONS = 2
+/**
+ * Kafka must answer differently in each of these runs before that counts. The last holds one conversation at a time: a
+ * broker verifies the transactions of several producers in one request, and translates errors for the first of them.
+ */
+const CONFIRMATIONS = [CALM, { ...CALM, together: 1 }]
 const MOST_SHRUNK = 10
 
 const options = new Command('conform')
@@ -68,11 +71,11 @@ async function converse(kafka: KafkaSide, conversations: readonly Conversation[]
   const differing = (): number[] =>
     [...conversations.keys()].filter(at => compare(answers[at]!, simulated[at]!).difference !== undefined)
   const atFirst = differing().length
-  for (let run = 0; run < CONFIRMATIONS && options.shrink; run++) {
+  for (const pace of options.shrink ? CONFIRMATIONS : []) {
     const indices = differing()
     const again = await kafka.hold(
       indices.map(at => conversations[at]!),
-      CALM,
+      pace,
     )
     indices.forEach((at, index) => (answers[at] = again[index]!))
   }

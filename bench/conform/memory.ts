@@ -1,4 +1,5 @@
 /** What the clients of one conversation have learned from one cluster: ids and epochs differ between the clusters. */
+import { ZERO_UUID } from '../../src/protocol/uuid.ts'
 
 /** No topic has it. */
 export const UNKNOWN_ID = 'dW5rbm93bi10b3BpYy1pZA'
@@ -38,6 +39,8 @@ export class Memory {
     sessionEpoch: 0,
     acquired: undefined,
   }))
+  /** Shared by the clients, so that they also meet each other's limits. */
+  telemetry = { clientInstanceId: ZERO_UUID, subscriptionId: 0 }
   private readonly topicIds = new Map<string, string>()
 
   constructor(prefix: string) {

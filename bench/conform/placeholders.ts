@@ -22,7 +22,7 @@ const MADE_UP = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$|(?<=^|^client\d-|^ins
 const FOREIGN = /^q[\da-z]{5}_|^__(?:consumer|transaction|share)|^(?:first|marker)$/
 const ADDRESSES = new Set(['host', 'port', 'clientHost', 'logDir'])
 /** Their values are free, but for being set. */
-const NUMBERED = new Set(['sessionId', 'subscriptionId', 'totalBytes', 'usableBytes'])
+const NUMBERED = new Set(['sessionId', 'totalBytes', 'usableBytes'])
 /** Lists whose order has a meaning. In all others Kafka has the order of a hash table. */
 const ORDERED = new Set([
   'records',
@@ -48,7 +48,7 @@ export function withPlaceholders(message: unknown, memory: Memory, order?: 'sort
   }
   const number = (value: number, field: string): Plain => {
     if (/producerId$/i.test(field) && value >= 0) return idOf(value) ?? '<id>'
-    if (NUMBERED.has(field) && value > 0) return '<number>'
+    if (field === 'subscriptionId' ? value !== 0 : NUMBERED.has(field) && value > 0) return '<number>'
     return /time/i.test(field) && value > RECENT_MS ? '<time>' : value
   }
   const list = (values: readonly unknown[], field: string): Plain => {

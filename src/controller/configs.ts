@@ -119,11 +119,12 @@ function alterResource(
   const isTopic = resourceType === TOPIC_RESOURCE
   const drafted: MetadataRecord[] = []
   try {
-    checkResource(resource)
     const current = state.image.configs.get(resourceKey(resourceType, resourceName))
-    for (const config of configs) {
-      const { name } = config
-      const wanted = changedValue(config, configKeyOf(resourceType, name), current?.get(name))
+    // An operation that does not fit its setting fails before the resource and the values are checked.
+    const values = configs.map(one => changedValue(one, configKeyOf(resourceType, one.name), current?.get(one.name)))
+    checkResource(resource)
+    for (const [index, { name }] of configs.entries()) {
+      const wanted = values[index] ?? null
       if (wanted !== null && wanted.length > MAX_VALUE_LENGTH)
         return invalid('The configuration value exceeds the maximum size')
       const problem =

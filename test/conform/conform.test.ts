@@ -12,7 +12,8 @@ import { readRecording } from '../../bench/conform/recording.ts'
 import { simulate } from '../../bench/conform/simulated-side.ts'
 import { conversationOf, THEMES } from '../../bench/conform/themes.ts'
 
-const RECORDED = [...readRecording(fileURLToPath(new URL('kafka-4.3.1.json.gz', import.meta.url)))]
+const recorded = (file: string) => [...readRecording(fileURLToPath(new URL(file, import.meta.url)))]
+const RECORDED = recorded('kafka-4.3.1.json.gz')
 
 it.each(THEMES.map(({ name }) => name))('answers conversations about %s as Kafka did', async theme => {
   const own = RECORDED.filter(([seed]) => conversationOf(seed).theme === theme)
@@ -31,6 +32,10 @@ it('has recorded answers of every API', () => {
   expect(coverage.lines.filter(line => line.startsWith('not compared'))).toEqual([])
 })
 
+it.each(recorded('once-different.json.gz'))('answers %s, which once differed, as Kafka did', async (seed, kafka) => {
+  expect(compare(kafka, await simulate(conversationOf(seed))).difference).toBeUndefined()
+})
+
 describe('a comparison', () => {
   const said = (api: string, answer: Plain): Exchange[] => [
     { api, version: 1, client: 0, broker: 1, request: {}, answer },
@@ -45,6 +50,12 @@ describe('a comparison', () => {
     const differs = (api: string) => compare(said(api, { controllerId: 1 }), said(api, { controllerId: 2 })).difference
     expect(differs('Metadata')).toBeUndefined()
     expect(differs('Fetch')).toMatchObject({ path: 'controllerId' })
+  })
+
+  it("excuses a coordinator's epoch only if further restarts explain it", () => {
+    const of = (coordinatorEpoch: number) => said('DescribeProducers', { activeProducers: [{ coordinatorEpoch }] })
+    const differs = (kafka: number, simulated: number) => compare(of(kafka), of(simulated)).difference !== undefined
+    expect([differs(6, 2), differs(3, 2), differs(0, 2), differs(1, -1)]).toEqual([false, true, true, true])
   })
 
   it('keeps different ids apart, and leaves out the groups of other conversations', () => {

@@ -76,7 +76,9 @@ const MOVES: readonly Move[] = [
   }),
   move<T.LeaveGroupRequest>('LeaveGroup', 2, turn => {
     const members = turn.dice.some(() => ({ memberId: memberOf(turn).memberId, groupInstanceId: instanceOf(turn) }))
-    return { body: { groupId: groupOf(turn), memberId: memberOf(turn).memberId, members }, broker: coordinatorOf(turn) }
+    const body = { groupId: groupOf(turn), memberId: memberOf(turn).memberId, members }
+    // Without members the rebalance timeout is 0, and a timer ends the rebalance.
+    return { body, broker: coordinatorOf(turn), settles: 'background' }
   }),
   ...GROUP_MOVES,
   CREATE_ANY,

@@ -62,6 +62,8 @@ const shareFetch = move<T.ShareFetchRequest, T.ShareFetchResponse>('ShareFetch',
   return {
     body: { ...head, ...limits, shareAcquireMode: dice.pick(0, 1), isRenewAck: dice.chance(0.03), topics },
     learn,
+    // Kafka responds to the last request of a session before it has released the member's records.
+    ...(head.shareSessionEpoch === -1 && { settles: 'background' }),
   }
 })
 

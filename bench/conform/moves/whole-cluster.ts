@@ -61,8 +61,24 @@ const MOVES: readonly Move[] = [
   fixed('RenewDelegationToken', HMAC),
   fixed('ExpireDelegationToken', HMAC),
   fixed('DescribeDelegationToken', { owners: null }),
-  fixed('GetTelemetrySubscriptions', {}),
-  fixed('PushTelemetry', { clientInstanceId: UNKNOWN_ID }),
+  move<T.GetTelemetrySubscriptionsRequest, T.GetTelemetrySubscriptionsResponse>(
+    'GetTelemetrySubscriptions',
+    3,
+    ({ memory }) => ({
+      body: { clientInstanceId: memory.telemetry.clientInstanceId },
+      learn: ({ errorCode, clientInstanceId, subscriptionId }) =>
+        errorCode === 0 && (memory.telemetry = { clientInstanceId, subscriptionId }),
+    }),
+  ),
+  move<T.PushTelemetryRequest>('PushTelemetry', 4, ({ dice, memory }) => ({
+    body: {
+      clientInstanceId: memory.telemetry.clientInstanceId,
+      subscriptionId: dice.chance(0.75) ? memory.telemetry.subscriptionId : 0,
+      terminating: dice.chance(0.3),
+      compressionType: dice.pick(0, 0, 4, 9),
+      metrics: bytes(dice.pick('', 'metrics')),
+    },
+  })),
 ]
 
 export const WHOLE_CLUSTER: Theme = { name: 'cluster', opening: [], moves: MOVES, survivesRestart: false }

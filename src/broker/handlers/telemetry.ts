@@ -4,6 +4,7 @@
  */
 import { crc32c } from '../../base/crc32c.ts'
 import type { Millis } from '../../base/time.ts'
+import { CompressionError, expand } from '../../protocol/compression/compress.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { GetTelemetrySubscriptionsRequest, PushTelemetryRequest } from '../../protocol/generated/types.ts'
 import { METADATA_TOPIC_ID, uuidFromDraws, uuidToBytes, ZERO_UUID } from '../../protocol/uuid.ts'
@@ -50,7 +51,18 @@ function errorOfPush(instance: ClientInstance, push: PushTelemetryRequest, nowMs
   if (push.subscriptionId !== subscriptionIdOf(push.clientInstanceId)) return ErrorCode.UNKNOWN_SUBSCRIPTION_ID
   if (push.compressionType !== 0 && !COMPRESSION_TYPES.includes(push.compressionType))
     return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
-  return push.metrics.length > MAX_BYTES ? ErrorCode.TELEMETRY_TOO_LARGE : ErrorCode.NONE
+  if (push.metrics.length > MAX_BYTES) return ErrorCode.TELEMETRY_TOO_LARGE
+  return push.metrics.length === 0 || isReadable(push) ? ErrorCode.NONE : ErrorCode.INVALID_RECORD
+}
+
+/** Kafka decompresses metrics even without a plugin that would read them. */
+function isReadable({ compressionType, metrics }: PushTelemetryRequest): boolean {
+  try {
+    return expand(compressionType, metrics).length <= MAX_BYTES
+  } catch (error) {
+    if (!(error instanceof CompressionError)) throw error
+    return false
+  }
 }
 
 /** Depends only on the client, because its subscription never changes. Every broker computes the same id. */

@@ -61,6 +61,10 @@ export class SharePartitions {
     existing?.fence()
     const share = new SharePartition(this.hostOf(groupId), groupId, led)
     this.shares.set(key, share)
+    share.initialized.onSettled(() => {
+      // SharePartitionManager#handleInitializationException
+      if (share.initialized.result() !== ErrorCode.NONE && this.shares.get(key) === share) this.shares.delete(key)
+    })
     share.initialize()
     return share
   }

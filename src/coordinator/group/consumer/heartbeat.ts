@@ -300,7 +300,11 @@ function nextTarget(
   const sinceMs = nowMs - group.assignmentTimestampMs
   // If the wall clock was set back, do not wait for it to catch up.
   const isDue = sinceMs < 0 || sinceMs >= scope.settingsOf(group.groupId).groupConsumerAssignmentIntervalMs
-  if (groupEpoch <= group.assignmentEpoch || !isDue) return { epoch: group.assignmentEpoch, assignment: present }
+  if (groupEpoch <= group.assignmentEpoch || !isDue) {
+    // Kafka finds the target of a static member by its instance id: a member that has just become static has none.
+    const hasTarget = wanted.instanceId === null || group.staticMember(wanted.instanceId) !== undefined
+    return { epoch: group.assignmentEpoch, assignment: hasTarget ? present : new Map() }
+  }
   // Keep the order of joining, whichever member sent the request: the result of an assignor depends on it.
   const members = [...group.members.values()].map(one =>
     one.memberId === wanted.memberId || one.memberId === former ? wanted : one,
