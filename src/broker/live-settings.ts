@@ -10,21 +10,34 @@ export class LiveSettings {
   readonly cluster: ClusterConfig
   private readonly configured: ClusterConfig
   private readonly spec: ServerSpec
+  /** The settings without changes. */
+  private readonly initial: ServerConfig
+  /** What `apply` has changed last. */
+  private changed: Partial<ServerConfig> = {}
 
   constructor(configured: ClusterConfig, spec: ServerSpec) {
     this.configured = configured
     this.spec = spec
-    this.cluster = { ...configured, server: { ...GROUP_DEFAULTS, ...configured.server } }
+    // Copies of one object are fast, whereas merging two takes a step for each of about a hundred settings.
+    const server = { ...configured.server }
+    for (const name of Object.keys(GROUP_DEFAULTS) as (keyof typeof GROUP_DEFAULTS)[])
+      server[name] ??= GROUP_DEFAULTS[name]
+    this.initial = { ...server }
+    this.cluster = { ...configured, server }
   }
 
   /** Applies what administrators have changed. Changes for this broker count before those for all brokers. */
   apply(image: MetadataImage): void {
-    const next: Partial<ServerConfig> = { ...GROUP_DEFAULTS, ...this.configured.server }
+    const next: Partial<ServerConfig> = {}
     for (const name of [CLUSTER_DEFAULT, String(this.spec.nodeId)])
       Object.assign(next, liveSettings(image.configs.get(resourceKey(BROKER_RESOURCE, name)) ?? new Map()))
     const { server } = this.cluster
-    for (const name of Object.keys(server)) if (!(name in next)) Reflect.deleteProperty(server, name)
+    for (const name of Object.keys(this.changed) as (keyof ServerConfig)[]) {
+      if (name in this.initial) Reflect.set(server, name, this.initial[name])
+      else Reflect.deleteProperty(server, name)
+    }
     Object.assign(server, next)
+    this.changed = next
   }
 
   /** As in server.properties. */

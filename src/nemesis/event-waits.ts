@@ -36,9 +36,21 @@ export class EventWaits {
    * an observation does not go through the hundreds of them in a long trial.
    */
   private readonly later = new Map<number, Wait[]>()
+  private timers = 0
 
   constructor(schedule: (delay: Micros, callback: () => void) => void) {
-    this.schedule = schedule
+    this.schedule = (delay, callback) => {
+      this.timers++
+      schedule(delay, () => {
+        this.timers--
+        callback()
+      })
+    }
+  }
+
+  /** True while some wait may still end without a further event. */
+  get hasTimers(): boolean {
+    return this.timers > 0
   }
 
   /** Counts occurrences from now on. */

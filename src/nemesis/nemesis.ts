@@ -205,6 +205,17 @@ export class Nemesis implements Observer {
     return this.fired.filter(({ id }) => this.healers.has(id))
   }
 
+  /** True when no fault lasts, and only an event can still bring one. */
+  get isIdle(): boolean {
+    const { hosts, clients } = this.world
+    return (
+      this.healers.size === 0 &&
+      !this.waits.hasTimers &&
+      !this.faults.some(({ id, when }) => 'at' in when && this.pending.has(id)) &&
+      [...hosts, ...clients].every(host => this.permanent.has(host) || this.world.machine(host).isRunning)
+    )
+  }
+
   /** Ends all faults but permanent ones, and starts all other hosts that are down. No fault strikes any more. */
   healAll(): void {
     this.isOver = true

@@ -15,6 +15,7 @@ import { drawSchedule, type Schedule } from './draw/draw-schedule.ts'
 import type { GenerateOptions } from './generate-options.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan, type PlanTiming } from './plan.ts'
 import { drawBasis, type PlanBasis, type WorkloadGenerator } from './plan-basis.ts'
+import { FEW_EMPTY_RECORDS, needsEmptyRecords, savingsOf } from './savings.ts'
 import { drawOne, rootOf } from './seed-random.ts'
 import { swarmWords } from './swarm.ts'
 
@@ -53,6 +54,7 @@ export function drawPlan(
       server: {
         ...cluster.server,
         ...(clocksFail ? {} : draft.whereClocksAgree),
+        ...emptyRecordsOf(basis, additions),
         ...additions.server,
         ...draft.server,
       },
@@ -112,13 +114,20 @@ function simulationOf(
   }
 }
 
-function timingOf({ cluster, shape, draft }: PlanBasis, additions: DrawnAdditions): PlanTiming {
+function emptyRecordsOf({ workload, features }: PlanBasis, { server, faults }: DrawnAdditions): Partial<ServerConfig> {
+  const isFew = savingsOf(workload).hasFewEmptyRecords && !needsEmptyRecords(features.controllers, server, faults)
+  return isFew ? FEW_EMPTY_RECORDS : {}
+}
+
+function timingOf({ workload, options, cluster, shape, draft }: PlanBasis, additions: DrawnAdditions): PlanTiming {
   const { deliveryTimeoutMs, requestTimeoutMs } = shape.clientTimeouts
   const settleMs = settleBoundMs(cluster.server, deliveryTimeoutMs, requestTimeoutMs)
   return {
     startUs: 0,
     chaosUs: shape.chaosUs + additions.longerUs,
     settleUs: (settleMs + (draft.settleMs ?? 0) + additions.settleMs) * US_PER_MS,
+    // A length that the user has asked for is kept.
+    ...(savingsOf(workload).endsWhenIdle && options.chaosMs === 0 ? { endsWhenIdle: true } : {}),
   }
 }
 

@@ -45,7 +45,7 @@ export function drawBasis(
 ): PlanBasis {
   const pinned: PinnedConfig = PROFILES[options.profile]
   checkBrokerCount(options, pinned)
-  const features = drawOne(swarm(options, pinned), random)
+  const features = drawOne(swarm(workload.name, options, pinned), random)
   const replication = replicationOf(features, pinned)
   // The settings of share groups have a random stream of their own, so that the rest of a plan does not depend on them.
   const share = drawShares(rootOf(`${seed}/shares`).random, {

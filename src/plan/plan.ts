@@ -45,6 +45,11 @@ export interface PlanTiming {
    * of it, even after a late recovery. Derived from the configured time-outs.
    */
   readonly settleUs: Micros
+  /**
+   * True: the phase with faults ends before `chaosUs` once all operations have come due, no fault lasts or waits for a
+   * time, and the cluster is healthy.
+   */
+  readonly endsWhenIdle?: boolean
 }
 
 export interface Plan {

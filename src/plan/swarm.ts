@@ -9,6 +9,7 @@
 import fc, { type Arbitrary } from 'fast-check'
 import { definitionOf, FAULT_FAMILIES, type FaultKind } from '../nemesis/fault.ts'
 import type { GenerateOptions, PinnedConfig } from './generate-options.ts'
+import { savingsOf } from './savings.ts'
 import { drawOne, rootOf } from './seed-random.ts'
 
 const often = (percent: number): Arbitrary<boolean> => fc.integer({ min: 0, max: 99 }).map(n => n < percent)
@@ -54,16 +55,15 @@ export interface Swarm {
   readonly imbalanceCheckMs: number
 }
 
-/** Percentage of close-up plans. */
-const CLOSE_UPS = 55
+const drawsCloseUp = (workload: string): Arbitrary<boolean> => often(savingsOf(workload).closeUps)
 
-export function swarm(options: GenerateOptions, pinned: PinnedConfig): Arbitrary<Swarm> {
-  return often(CLOSE_UPS).chain(closeUp => (closeUp ? closeUpSwarm(options, pinned) : wideSwarm(options, pinned)))
+export function swarm(workload: string, options: GenerateOptions, pinned: PinnedConfig): Arbitrary<Swarm> {
+  return drawsCloseUp(workload).chain(closeUp => (closeUp ? closeUpSwarm(options, pinned) : wideSwarm(options, pinned)))
 }
 
-/** The size is the first thing that a seed draws, so it does not depend on the options or the workload. */
-export function isCloseUpSeed(seed: string): boolean {
-  return drawOne(often(CLOSE_UPS), rootOf(seed).random)
+/** The size is the first thing that a seed draws, so it does not depend on the options. */
+export function isCloseUpSeed(seed: string, workload: string): boolean {
+  return drawOne(drawsCloseUp(workload), rootOf(seed).random)
 }
 
 function wideSwarm(options: GenerateOptions, pinned: PinnedConfig): Arbitrary<Swarm> {

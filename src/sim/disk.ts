@@ -11,6 +11,7 @@ import { DiskError, type FileSystem } from '../env/disk.ts'
 import { DigestKind } from './digest.ts'
 import { diskId } from './disk-id.ts'
 import type { Kernel } from './kernel.ts'
+import { namesIn } from './path-names.ts'
 import { type Entry, SimDirectory } from './sim-directory.ts'
 import { SimFile } from './sim-file.ts'
 
@@ -323,7 +324,7 @@ export class SimDisk implements FileSystem {
   private find(path: string): Entry | undefined {
     let entry: Entry | undefined = this.root
     if (path === '') return entry
-    for (const name of path.split('/')) {
+    for (const name of namesIn(path)) {
       if (!(entry instanceof SimDirectory)) return undefined
       entry = entry.entries.get(name)
     }
@@ -332,11 +333,10 @@ export class SimDisk implements FileSystem {
 
   /** Returns a path's directory and the name in it. Creates missing directories. */
   private place(path: string): { directory: SimDirectory; name: string } {
-    const names = path.split('/')
-    const name = names.pop()!
+    const names = namesIn(path)
     let directory = this.root
-    for (const part of names) directory = this.within(directory, part)
-    return { directory, name }
+    for (let index = 0; index < names.length - 1; index++) directory = this.within(directory, names[index]!)
+    return { directory, name: names.at(-1)! }
   }
 
   /** The directory of this name. Creates it if it is missing. */

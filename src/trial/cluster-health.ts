@@ -22,6 +22,11 @@ export function hasRecovered(trial: RunningTrial): boolean {
   return trial.clients.unfinished.length === 0 && trial.topics.every(topic => isHealthy(trial, topic))
 }
 
+/** True when no fault lasts or waits for a time, and every partition has a leader and its whole ISR. */
+export function isIdle(trial: RunningTrial): boolean {
+  return trial.nemesis?.isIdle === true && trial.topics.every(topic => isHealthy(trial, topic))
+}
+
 function isHealthy(
   { view, recreated, outside, isPermanentlyDown }: RunningTrial,
   { name, partitions }: TopicSpec,

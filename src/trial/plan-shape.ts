@@ -181,7 +181,7 @@ const PLAN = {
     depth: isWholeWithin(0, 4_000),
   }),
   choices: isChoices,
-  timing: isShaped({ startUs: isTime, chaosUs: isTime, settleUs: isTime }),
+  timing: isShaped({ startUs: isTime, chaosUs: isTime, settleUs: isTime, endsWhenIdle: isOptional(isFlag) }),
   defects: isListOf(isNameIn('defect', isDefectId)),
   mends: isListOf(isNameIn('mend', isMendId)),
   buggify: isOptional(isListOf(isOneOf(...BUGGIFY_SITES.map(({ id }) => id)))),

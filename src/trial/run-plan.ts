@@ -2,7 +2,7 @@
  * Runs one plan from an empty world to a verdict:
  *
  *   start the cluster, create the topics        until every partition has a leader (bounded)
- *   chaos: client operations and faults         `timing.chaosUs`
+ *   chaos: client operations and faults         `timing.chaosUs`, or less with `timing.endsWhenIdle`
  *   heal all faults except permanent failures   until leaders and ISRs are back and clients are done (bounded)
  *   drain: read everything back                 (bounded)
  *   judge
@@ -21,7 +21,7 @@ import { brokersOf } from '../config/cluster.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Simulation } from '../sim/simulation.ts'
 import { checkFailedStart, checkTrial, type Recovery, resultOf } from './check-trial.ts'
-import { hasAllLeaders, hasRecovered } from './cluster-health.ts'
+import { hasAllLeaders, hasRecovered, isIdle } from './cluster-health.ts'
 import { createTopics } from './create-topics.ts'
 import { DRAIN_HOST } from './reserved-hosts.ts'
 import { type RunOptions, RunningTrial } from './running-trial.ts'
@@ -131,7 +131,12 @@ function* runFaultPhase(trial: RunningTrial): Steps<void> {
     yield { simulation, until: start + input[0] }
     trial.outsideClients.apply(input)
   }
-  yield { simulation, until: Math.max(simulation.now, start + plan.timing.chaosUs) }
+  const end = Math.max(simulation.now, start + plan.timing.chaosUs)
+  if (plan.timing.endsWhenIdle !== true) return yield { simulation, until: end }
+  const lastAt = plan.operations.reduce((last, { at }) => Math.max(last, at), 0)
+  // One step more, so that the last operation has begun and can bring a fault that waits for it.
+  yield { simulation, until: Math.min(end, start + lastAt + STEP_US) }
+  yield* until(trial, end - simulation.now, () => isIdle(trial))
 }
 
 /** Heals all faults, waits until the cluster has recovered and the clients are done, and reads everything back. */

@@ -12,13 +12,14 @@ import { situationsOf } from '../../src/trial/search/situations.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 
 const SEEDS = Array.from({ length: 30 }, (_, at) => `vary-${at}`)
+const isCloseUp = (seed: string): boolean => isCloseUpSeed(seed, produceConsume.name)
 const drawn = (seed: string, options = DEFAULT_GENERATE_OPTIONS): Plan => generatePlan(seed, options, produceConsume)
 const varied = (seed: string, variations: readonly Variation[], options = DEFAULT_GENERATE_OPTIONS): Plan =>
   variedPlan(seed, { seed, variations }, options, produceConsume)
 const branch = (dice: number): Variation => ({ kind: 'branch', dice, atUs: 500_000, server: dice % 4, struck: [0] })
 
 it('knows the size of a plan from its seed', () => {
-  expect(SEEDS.map(isCloseUpSeed)).toEqual(SEEDS.map(seed => drawn(seed).swarm.includes('close-up')))
+  expect(SEEDS.map(isCloseUp)).toEqual(SEEDS.map(seed => drawn(seed).swarm.includes('close-up')))
 })
 
 it('changes only faults and latencies, with valid faults of the allowed families', () => {
@@ -46,7 +47,7 @@ it('leaves the run unchanged until the moment of a branch, and changes it afterw
     const wants = (kind: string): boolean => kind === 'high-watermark' || kind === 'fault'
     return { seen, ...runPlan(plan, produceConsume, { situations: true, observers: [{ wants, observe }] }) }
   }
-  const seed = SEEDS.filter(isCloseUpSeed).find(one => run(drawn(one)).reached!.struck.length >= 2)!
+  const seed = SEEDS.filter(isCloseUp).find(one => run(drawn(one)).reached!.struck.length >= 2)!
   const parent = run(drawn(seed))
   const [[first, firstAtUs], [, secondAtUs]] = parent.reached!.struck as unknown as [number[], number[]]
   const startUs = parent.seen.find(({ event }) => event.kind === 'fault')!.time - firstAtUs!

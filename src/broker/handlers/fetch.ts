@@ -145,7 +145,9 @@ function respondWith(
   const throttleTimeMs = throttleTimeOf(context, request, session, results)
   const selection = throttleTimeMs > 0 ? session.throttled() : session.updateAndSelect(results)
   if (selection.errorCode !== ErrorCode.NONE) context.env.observe({ kind: 'mark', name: 'fetch-session-error' })
-  request.respond({ ...bodyOf(context, request, session, results, selection), throttleTimeMs }, throttleTimeMs)
+  const body = bodyOf(context, request, session, results, selection)
+  body.throttleTimeMs = throttleTimeMs
+  request.respond(body, throttleTimeMs)
 }
 
 /**
@@ -179,7 +181,7 @@ function bodyOf(
   session: FetchContext,
   results: readonly FetchResult[],
   selection: FetchSelection,
-): object {
+): { throttleTimeMs: Millis; readonly [field: string]: unknown } {
   const topics: { topicId: string; topic: string; partitions: object[] }[] = []
   const leaders: number[] = []
   const isCommitted = (request.body as FetchRequest).isolationLevel === 1
@@ -210,6 +212,7 @@ function bodyOf(
     })
   }
   return {
+    throttleTimeMs: 0,
     errorCode: selection.errorCode,
     sessionId: selection.sessionId,
     responses: topics,

@@ -92,7 +92,8 @@ export class BlockSearch {
       const recipe = this.chosen[this.learned]!
       if (outcome === undefined) return false
       this.outcomes.delete(this.learned)
-      this.knowledge.add(recipe, { workload: recipe.workload, isCloseUp: isCloseUpSeed(recipe.seed) }, outcome)
+      const { workload, seed } = recipe
+      this.knowledge.add(recipe, { workload, isCloseUp: isCloseUpSeed(seed, workload) }, outcome)
     }
     return true
   }
@@ -141,6 +142,6 @@ export class BlockSearch {
 /** Draws seeds until one gives a plan of the wanted size. */
 function freshOf({ workload, isCloseUp }: Turn, first: string): Recipe {
   let seed = first
-  for (let attempt = 0; isCloseUpSeed(seed) !== isCloseUp; attempt++) seed = trialSeed(first, attempt)
+  for (let attempt = 0; isCloseUpSeed(seed, workload) !== isCloseUp; attempt++) seed = trialSeed(first, attempt)
   return { workload, seed, variations: [] }
 }

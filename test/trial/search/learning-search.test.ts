@@ -17,7 +17,7 @@ function summaryOf(job: CampaignJob, verdict: TrialSummary['verdict']): TrialSum
   const recorder = new SituationRecorder(['broker-1', 'broker-2'])
   recorder.begin(0, 1_000_000)
   recorder.fault(3, 'crash', 100)
-  if (job.workload === 'rich' && isCloseUpSeed(job.descent?.seed ?? job.seed))
+  if (job.workload === 'rich' && isCloseUpSeed(job.descent?.seed ?? job.seed, job.workload))
     recorder.mark(`rare ${draw32(0, job.seed)}`, 'broker-2', RARE_AT_US)
   recorder.fault(4, 'pause', 1_000_000)
   return { ...job, verdict, known: [], events: 1_000, reached: recorder.reached } as unknown as TrialSummary
@@ -79,7 +79,7 @@ describe('the trials of the search that learns', () => {
   it('give more turns to the workload and size that bring something, and leave the others their share', () => {
     const fresh = whole.ran.filter(job => !isVaried(job))
     const count = (workload: string, isCloseUp: boolean): number =>
-      fresh.filter(job => job.workload === workload && isCloseUpSeed(job.seed) === isCloseUp).length
+      fresh.filter(job => job.workload === workload && isCloseUpSeed(job.seed, workload) === isCloseUp).length
     expect(count('rich', true)).toBeGreaterThan(1.5 * count('poor', true))
     expect(count('poor', true) + count('poor', false)).toBeGreaterThanOrEqual(TRIALS / 5)
   })
