@@ -193,7 +193,7 @@ describe('a failure', () => {
     }
     writeFileSync(
       join(cwd, 'other.trial.json'),
-      JSON.stringify({ ...file, plan: { ...file.plan, rootKey: file.plan.rootKey ^ 1 } }),
+      JSON.stringify({ ...file, plan: { ...file.plan, rootKey: (file.plan.rootKey ^ 1) >>> 0 } }),
     )
     writeFileSync(
       join(cwd, 'elsewhere.trial.json'),
