@@ -64,6 +64,8 @@ export interface ReportInput {
   readonly remaining: readonly RemainingElement[]
   /** Faults that shrinking removed, in words; absent: none. */
   readonly removed?: readonly string[]
+  /** The finding of a monitor that has led to this plan; absent: none has. */
+  readonly followed?: Finding
 }
 
 const MOST_OPERATIONS = 400
@@ -94,6 +96,9 @@ export function buildReport(input: ReportInput): ReportModel {
   }
 }
 
+const howFound = ({ checker, anomaly }: Finding): string =>
+  `The monitor ${checker} saw ${anomaly} in a trial that harmed no client; this plan follows that violation.`
+
 function verdictSection(input: ReportInput): VerdictSection {
   const { finding } = input
   return {
@@ -105,6 +110,7 @@ function verdictSection(input: ReportInput): VerdictSection {
     whatHappened: input.story.map(reportStep),
     whyImpossible: finding?.contradiction ?? '',
     whichFaults: faultSentence(storySection(input), input.firedFaults.length),
+    ...(input.followed === undefined ? {} : { howFound: howFound(input.followed) }),
     howSure: howSure(input),
     seenButAllowed: seenButAllowed(input),
     evidence: finding?.evidence ?? null,

@@ -39,6 +39,8 @@ export interface VerdictSection {
   readonly whatHappened: readonly ReportStep[]
   readonly whyImpossible: string
   readonly whichFaults: string
+  /** Which monitor has led to this plan; absent: none has. */
+  readonly howFound?: string
   readonly howSure: readonly string[]
   readonly seenButAllowed: readonly {
     readonly anomaly: string

@@ -4,7 +4,7 @@
  * cost hardly depends on the length of the logs.
  */
 import type { Observation, ObservationKind, Observer } from '../../src/env/observation.ts'
-import type { CheckResult } from '../contract.ts'
+import type { CheckResult, Finding } from '../contract.ts'
 import { ClusterShadow } from './cluster-shadow.ts'
 import { CandidateCompleteness, LeaderCompleteness } from './completeness.ts'
 import type { InvariantMonitor, MonitorContext } from './invariant-monitor.ts'
@@ -144,11 +144,13 @@ export const MONITORS: readonly MonitorKind[] = [
 export class Invariants implements Observer {
   readonly cluster: ClusterShadow
   private readonly monitors: readonly InvariantMonitor[]
+  private readonly judges: (monitor: { readonly name: string }) => boolean
 
-  /** `names`: the monitors to run; all by default. */
-  constructor(context: MonitorContext, names?: readonly string[]) {
+  /** `names`: the monitors that judge; all by default. `hasGuides`: the other monitors run as well, see `guides`. */
+  constructor(context: MonitorContext, names?: readonly string[], hasGuides = false) {
     this.cluster = new ClusterShadow(context.servers)
-    this.monitors = MONITORS.filter(({ name }) => names === undefined || names.includes(name)).map(({ create }) =>
+    this.judges = ({ name }) => names === undefined || names.includes(name)
+    this.monitors = MONITORS.filter(kind => hasGuides || this.judges(kind)).map(({ create }) =>
       create(context, this.cluster),
     )
   }
@@ -178,6 +180,11 @@ export class Invariants implements Observer {
   }
 
   results(): CheckResult[] {
-    return this.monitors.map(monitor => monitor.result())
+    return this.monitors.filter(this.judges).map(monitor => monitor.result())
+  }
+
+  /** Findings of the monitors that run without judging. */
+  guides(): Finding[] {
+    return this.monitors.flatMap(monitor => (this.judges(monitor) ? [] : monitor.finish()))
   }
 }

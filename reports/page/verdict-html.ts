@@ -11,7 +11,8 @@ import { shownTime } from './shown-time.ts'
 type VerdictSection = ReportModel['verdict']
 
 export function verdictHtml({ verdict }: ReportModel): string {
-  const { whatBroke, whatHappened, whyImpossible, whichFaults } = verdict
+  const { whatBroke, whatHappened, whyImpossible, whichFaults, howFound } = verdict
+  const found = howFound === undefined ? '' : `\n<p class="faults"><b>How it was found:</b> ${sentence(howFound)}</p>`
   const steps =
     whatHappened.length === 0
       ? ''
@@ -21,7 +22,7 @@ export function verdictHtml({ verdict }: ReportModel): string {
 <p class="promise">${promiseHtml(verdict)}</p>
 ${steps}
 ${whyImpossible === '' ? '' : `<p class="why"><b>${whyTitle}:</b> ${sentence(whyImpossible)}</p>`}
-<p class="faults"><b>Faults it takes:</b> ${sentence(whichFaults)}</p>`
+<p class="faults"><b>Faults it takes:</b> ${sentence(whichFaults)}</p>${found}`
 }
 
 /** A valid session whose settings allowed what was found. */

@@ -13,6 +13,7 @@ export function terminalDigest(model: ReportModel, reportPath: string): string {
     ...verdict.whatHappened.slice(0, MOST_STEPS).map((step, index) => `  ${index + 1}. ${withLine(step)}`),
     ...(verdict.whyImpossible === '' ? [] : [`  why     ${verdict.whyImpossible}`]),
     `  faults  ${verdict.whichFaults}`,
+    ...(verdict.howFound === undefined ? [] : [`  found   ${verdict.howFound}`]),
     `  repro   ${reproduce.command}`,
     `  report  ${reportPath}`,
   ]
@@ -44,6 +45,7 @@ export function summaryMarkdown(model: ReportModel): string {
     ...(verdict.whyImpossible === '' ? [] : [`Why that is impossible: ${markdownText(verdict.whyImpossible)}`, '']),
     `Which faults mattered: ${markdownText(verdict.whichFaults)}`,
     '',
+    ...(verdict.howFound === undefined ? [] : [markdownText(verdict.howFound), '']),
     '```',
     reproduce.command,
     '```',

@@ -31,6 +31,8 @@ export interface ReportRequest {
   readonly finding?: Finding
   /** Selects the finding from those of the run, when it is not known in advance. */
   readonly choose?: (findings: readonly Finding[]) => Finding | undefined
+  /** The finding of a monitor that has led to this plan; absent: none has. */
+  readonly followed?: Finding
   /** Digests that the run must give. */
   readonly expected?: { readonly events: string; readonly history: string }
   /** Size of the plan before and after shrinking. */
@@ -148,6 +150,7 @@ export function describeRun(
     cutShort: request.cutShort,
     remaining: asStruck(request.remaining, plan, result.faults),
     ...(request.removed === undefined ? {} : { removed: request.removed }),
+    ...(request.followed === undefined ? {} : { followed: request.followed }),
     reproduce: {
       expect,
       ...reproduceLines({ home, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),

@@ -72,6 +72,7 @@ export async function reportFailure(
       cutShort,
       remaining,
       removed,
+      ...(failure.followed === undefined ? {} : { followed: failure.followed }),
       ...(checkers === undefined ? {} : { checkers }),
       ...(home === undefined ? {} : { home }),
     },

@@ -134,7 +134,12 @@ export function prepareReport(run: TracedRun, out: string, options: ReportOption
  */
 function withTests(model: ReportModel, folder: string): ReportModel {
   const { story, verdict } = JSON.parse(readFileSync(join(folder, MODEL_FILE), 'utf8')) as ReportModel
-  return { ...model, story, verdict: { ...model.verdict, whichFaults: verdict.whichFaults } }
+  const { whichFaults, howFound } = verdict
+  return {
+    ...model,
+    story,
+    verdict: { ...model.verdict, whichFaults, ...(howFound === undefined ? {} : { howFound }) },
+  }
 }
 
 /** Drops the events of all runs except the nearest one that passes. Only the script of the page shows the others. */

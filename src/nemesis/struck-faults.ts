@@ -60,6 +60,11 @@ export class StruckFaults {
     return this.all.map(({ fault: { action } }) => action)
   }
 
+  /** When each fault struck, by its id. */
+  get times(): (readonly [id: number, time: Micros])[] {
+    return this.all.map(({ fault, time }) => [fault.id, time])
+  }
+
   hostsOf(id: number | undefined): readonly string[] {
     return this.all.find(({ fault }) => fault.id === id)?.hosts ?? []
   }

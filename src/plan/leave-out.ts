@@ -5,12 +5,13 @@
  *   pct        tasks run in their plain order, without the drawn changes of priorities
  *   buggify    rare but legal choices are not forced
  *   triggers   faults that wait for an event happen at drawn times of the fault phase instead
+ *   follow-ups the plan stays, but no monitor guides the search (src/trial/follow)
  */
 import { below, draw32 } from '../base/random.ts'
 import type { Fault } from '../nemesis/fault.ts'
 import type { Plan } from './plan.ts'
 
-export const MEANS = ['pct', 'buggify', 'triggers'] as const
+export const MEANS = ['pct', 'buggify', 'triggers', 'follow-ups'] as const
 export type Means = (typeof MEANS)[number]
 
 export function isMeans(text: string): text is Means {
@@ -25,6 +26,8 @@ export function leaveOut(plan: Plan, means: Means): Plan {
       return { ...plan, buggify: [] }
     case 'triggers':
       return { ...plan, faults: plan.faults.map(fault => atATime(fault, plan)) }
+    case 'follow-ups':
+      return plan
   }
 }
 

@@ -102,7 +102,7 @@ function branch(parent: Varied, moment: Branch, bounds: FaultBounds, random: Ran
 }
 
 /** The chosen faults, and those from whose time they count. A skipped fault sets its successors off, too. */
-function withPredecessors(faults: readonly Fault[], isChosen: (fault: Fault) => boolean): readonly Fault[] {
+export function withPredecessors(faults: readonly Fault[], isChosen: (fault: Fault) => boolean): readonly Fault[] {
   const ids = new Set(faults.filter(isChosen).map(({ id }) => id))
   for (const { id, when } of faults.toReversed())
     if (ids.has(id) && 'on' in when && when.since !== undefined) ids.add(when.since)

@@ -128,12 +128,22 @@ export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], d
     marks: coverage.counts,
     ...(situations === undefined ? {} : { reached: situations.reached }),
     faults: nemesis?.fired ?? [],
+    ...leadsOf(trial),
     skippedFaults: nemesis?.skipped ?? [],
     choicesFired: simulation.choicesFired,
     virtualUs: simulation.now,
     drained,
     checkers: results.map(result => result.checker),
   }
+}
+
+/** What follow-ups need to know of the run (src/trial/follow). */
+function leadsOf(trial: RunningTrial): Pick<TrialResult, 'faultPhase' | 'guides'> {
+  const { nemesis, faultsBeganAt: beganAt, invariants, workload } = trial
+  if (nemesis === undefined) return {}
+  const guides = invariants.guides().filter(({ anomaly }) => workload.allowed?.includes(anomaly) !== true)
+  const struck = nemesis.struck.times.map(([id, time]) => [id, time - beganAt] as const)
+  return { faultPhase: { beganAt, struck }, ...(guides.length === 0 ? {} : { guides }) }
 }
 
 /** A configuration that Kafka's clients reject is the user's mistake, not a failure that could be shrunk. */

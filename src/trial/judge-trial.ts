@@ -1,12 +1,18 @@
-/** From a seed to a judged trial: draws the plan, runs it, excuses known behaviour of Kafka, and shrinks a failure. */
+/**
+ * From a seed to a judged trial: draws the plan, runs it, excuses known behaviour of Kafka, follows what only monitors
+ * have seen, and shrinks a failure.
+ */
 import type { Finding } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import type { FollowUpBounds } from '../plan/follow-up/follow-up-plan.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
 import { generatePlan } from '../plan/generate-plan.ts'
 import { leaveOut, type Means } from '../plan/leave-out.ts'
 import type { Plan } from '../plan/plan.ts'
 import { runExcused } from './excuse-findings.ts'
-import { type Failure, shrinkFailure, type ShrinkFailureOptions, unshrunk } from './shrink-failure.ts'
+import { isDue, type Pace } from './follow/follow-pace.ts'
+import { type FinishedTrial, type Followed, followViolations, violationsOf } from './follow/follow-violation.ts'
+import { type FailedTrial, type Failure, shrinkFailure, type ShrinkFailureOptions, unshrunk } from './shrink-failure.ts'
 import { firstBad, type TrialResult } from './trial-result.ts'
 
 export interface JudgeOptions extends ShrinkFailureOptions {
@@ -14,13 +20,19 @@ export interface JudgeOptions extends ShrinkFailureOptions {
   readonly select?: (result: TrialResult) => Finding | undefined
   /** Search technique to leave out of the drawn plans (leave-out.ts). */
   readonly without?: Means
-  /** Called with a failure before it is shrunk. Returns false when the failure is to stay unshrunk. */
+  /** Violations that only monitors see are followed by plans within these bounds; absent: they are not followed. */
+  readonly followWithin?: FollowUpBounds
+  /** Monitors that are not among the checkers run as guides, and are followed at this pace; absent: they do not run. */
+  readonly pace?: Pace
+  /** Called with a failure before it is followed and shrunk. Returns false when it is to stay as it is. */
   readonly mayShrink?: (result: TrialResult, failure: Failure) => Promise<boolean>
 }
 
 export interface Judged {
   readonly result: TrialResult
   readonly failure: Failure | undefined
+  /** Number of follow-ups that ran. */
+  readonly followUps: number
 }
 
 export async function judgeSeed(
@@ -33,15 +45,29 @@ export async function judgeSeed(
 }
 
 export async function judgePlan(drawn: Plan, workload: Workload, judge: JudgeOptions): Promise<Judged> {
-  const { without, select = firstBad } = judge
+  const { without, select = firstBad, pace } = judge
   const plan = without === undefined ? drawn : leaveOut(drawn, without)
-  const result = await runExcused(plan, workload, judge)
+  const result = await runExcused(plan, workload, { ...judge, guides: pace !== undefined })
+  const trial = { plan, workload, result }
   const finding = select(result)
-  if (finding === undefined) return { result, failure: undefined }
-  const failed = { plan, workload, result, finding }
-  if (judge.mayShrink !== undefined) {
-    const whole = unshrunk(failed)
-    if (!(await judge.mayShrink(result, whole))) return { result, failure: whole }
+  const isNew = async (failed: FailedTrial): Promise<boolean> =>
+    (await judge.mayShrink?.(result, unshrunk(failed))) !== false
+  if (finding === undefined) {
+    const due = violationsOf(result).filter(({ anomaly }) => isDue(pace ?? {}, anomaly, plan.seed))
+    const { failed, executions: followUps } = await follow(trial, due, judge)
+    if (failed === undefined) return { result, failure: undefined, followUps }
+    return { result, failure: (await isNew(failed)) ? await shrinkFailure(failed, judge) : unshrunk(failed), followUps }
   }
-  return { result, failure: await shrinkFailure(failed, judge) }
+  const found = { ...trial, finding }
+  if (!(await isNew(found))) return { result, failure: unshrunk(found), followUps: 0 }
+  const { failed, executions: followUps } = await follow(trial, violationsOf(result), judge)
+  // Campaigns know this trial by `finding`, which need not be the earliest violation.
+  const failure = await shrinkFailure(failed === undefined ? found : { ...failed, followed: finding }, judge)
+  return { result, failure, followUps }
+}
+
+async function follow(trial: FinishedTrial, violations: readonly Finding[], judge: JudgeOptions): Promise<Followed> {
+  const { followWithin: bounds } = judge
+  if (bounds === undefined) return { executions: 0, failed: undefined }
+  return followViolations(trial, violations, { ...judge, bounds })
 }

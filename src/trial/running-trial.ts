@@ -9,6 +9,7 @@ import { LostMarkers } from '../../checkers/liveness/lost-markers.ts'
 import { recreatedTopics } from '../../workloads/clients/topic-incarnations.ts'
 import type { DrainResult, Workload } from '../../workloads/contract.ts'
 import { Future } from '../base/task.ts'
+import type { Micros } from '../base/time.ts'
 import { DEFAULT_SERVER_CONFIG } from '../config/cluster.ts'
 import type { TopicSpec } from '../config/workload.ts'
 import { isInternalTopic } from '../coordinator/internal-topics.ts'
@@ -43,6 +44,8 @@ export interface RunOptions {
   readonly coverage?: boolean
   /** True: the result says which situations the run has reached, for the search that learns. */
   readonly situations?: boolean
+  /** True: monitors that are not among the checkers run as well, and the result has their findings in `guides`. */
+  readonly guides?: boolean
   /** For tests of the digest: inverts one bit of the n-th frame hash, disk write or draw. */
   readonly flip?: { readonly kind: 'frame' | 'disk' | 'draw'; readonly nth: number }
 }
@@ -83,6 +86,7 @@ export class RunningTrial {
   readonly recreated: ReadonlySet<string>
   /** Undefined until the fault phase begins. */
   nemesis: Nemesis | undefined = undefined
+  faultsBeganAt: Micros = 0
 
   constructor(plan: Plan, workload: Workload, options: RunOptions) {
     this.plan = plan
@@ -98,7 +102,7 @@ export class RunningTrial {
       plan.served === undefined ? undefined : new SessionGuarantees(plan, this.observedTopics, () => this.nemesis)
     this.guarantees = this.session ?? guaranteesFor(guaranteeConfigOf(plan))
     this.checkers = selectCheckers(options.checkers ?? ['all'])
-    this.invariants = this.createInvariants()
+    this.invariants = this.createInvariants(options.guides === true)
     this.recreated = recreatedTopics(plan.operations)
     const logEnds = new LogEnds()
     this.clients = new ClientProcesses(plan, workload, this.recorder, this.stopClients, {
@@ -150,6 +154,7 @@ export class RunningTrial {
             },
             beyond,
           }
+    this.faultsBeganAt = world.now
     this.situations?.begin(world.now, plan.timing.chaosUs)
     this.nemesis = new Nemesis(world, view, plan.faults, budget)
     this.nemesis.activate()
@@ -199,7 +204,7 @@ export class RunningTrial {
     return run?.f === 'run' ? `${host} (${run.script})` : host
   }
 
-  private createInvariants(): Invariants {
+  private createInvariants(hasGuides: boolean): Invariants {
     const { guarantees, checkers, session } = this
     const { servers, server } = this.plan.cluster
     return new Invariants(
@@ -211,6 +216,7 @@ export class RunningTrial {
         producersExpire: server.producerIdExpirationMs < DEFAULT_SERVER_CONFIG.producerIdExpirationMs,
       },
       checkers.monitors,
+      hasGuides,
     )
   }
 

@@ -20,6 +20,8 @@ export interface FailedTrial {
   readonly result: TrialResult
   /** The finding that smaller plans must show as well. */
   readonly finding: Finding
+  /** The finding of a monitor in an earlier plan, of which this plan is a follow-up (src/trial/follow). */
+  readonly followed?: Finding
 }
 
 /** A failing trial with its smallest plan. Plain data, because worker threads send it to the main thread. */
@@ -27,6 +29,8 @@ export interface Failure {
   /** Undefined when it would be too long to copy. */
   readonly token: string | undefined
   readonly finding: Finding
+  /** As in `FailedTrial`. */
+  readonly followed?: Finding
   readonly plan: Plan
   readonly result: TrialResult
   readonly remaining: readonly RemainingElement[]
@@ -74,11 +78,12 @@ export function sizeOf(plan: Plan, virtualUs: number): PlanSize {
 type Run = (plan: Plan, workload: Workload, options: RunOptions) => Promise<TrialResult>
 
 /** The failure with its whole plan. `executions`: the number of runs after which shrinking found no smaller plan. */
-export function unshrunk({ plan, result, finding }: FailedTrial, executions = 0, cutShort = false): Failure {
+export function unshrunk({ plan, result, finding, followed }: FailedTrial, executions = 0, cutShort = false): Failure {
   const size = sizeBefore({ plan, result })
   return {
     token: tokenOf(plan, result.digests, finding),
     finding,
+    ...(followed === undefined ? {} : { followed }),
     plan,
     result,
     remaining: [],
@@ -95,7 +100,7 @@ function sizeBefore({ plan, result }: Pick<FailedTrial, 'plan' | 'result'>): Pla
 }
 
 export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureOptions): Promise<Failure> {
-  const { finding } = failed
+  const { finding, followed } = failed
   const before = sizeBefore(failed)
   // `runExcused` looks for known behaviour of Kafka. A finding that the configuration allows needs no such excuse.
   const runSmallest = finding.status === 'allowed' ? runTrial : runExcused
@@ -114,7 +119,8 @@ export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureO
     )
     const failure = await attempt.shrink(options.shrinkBudget - executions)
     executions += attempt.executions
-    if (failure !== undefined) return { ...failure, before, executions }
+    if (failure !== undefined)
+      return { ...failure, ...(followed === undefined ? {} : { followed }), before, executions }
   }
   return unshrunk(failed, executions, options.shrinkBudget > 0)
 }

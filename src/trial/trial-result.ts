@@ -1,5 +1,6 @@
 /** The result of one trial: plain data, so that it can be saved, compared and reported. */
 import type { CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
+import type { Micros } from '../base/time.ts'
 import type { Operation } from '../history/operation.ts'
 import type { FiredFault } from '../nemesis/struck-faults.ts'
 import type { MarkCounts } from './coverage.ts'
@@ -29,6 +30,10 @@ export interface TrialResult {
   /** Only with `RunOptions.situations`. */
   readonly reached?: Reached
   readonly faults: readonly FiredFault[]
+  /** When the fault phase began, and each fault that struck with its time from then. Absent: it never began. */
+  readonly faultPhase?: { readonly beganAt: Micros; readonly struck: readonly (readonly [id: number, atUs: Micros])[] }
+  /** Only with `RunOptions.guides`: findings of the monitors that were not selected. They are not in the verdict. */
+  readonly guides?: readonly Finding[]
   /** Faults that could not strike, for instance because their target was down already. */
   readonly skippedFaults: readonly { readonly id: number; readonly why: string }[]
   /** Every probabilistic event that happened, such as a delayed message, in order. */

@@ -76,6 +76,7 @@ export async function runTrials(options: RunTrialsOptions): Promise<CampaignTota
     jobs: defaultJobs(),
     timeMs,
     maxFailures: 1,
+    follows: true,
     workloads: [workload.name],
     ...(WORKLOADS.includes(workload) ? {} : { ownWorkloads: [workload] }),
     ...(checkers === undefined ? {} : { checkers }),

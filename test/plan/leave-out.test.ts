@@ -14,7 +14,7 @@ test('each means is in some plans, and in none without it', () => {
     buggify: (plan: (typeof plans)[number]) => (plan.buggify ?? []).length > 0,
     triggers: (plan: (typeof plans)[number]) => plan.faults.some(({ when }) => !('at' in when)),
   }
-  for (const means of MEANS) {
+  for (const means of MEANS.filter(one => one !== 'follow-ups')) {
     expect(plans.some(has[means])).toBe(true)
     expect(plans.map(plan => leaveOut(plan, means)).some(has[means])).toBe(false)
   }

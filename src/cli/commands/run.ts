@@ -141,6 +141,7 @@ async function runTrials(
     timeMs: timeMs === 0 ? 0 : Math.max(1, timeMs - (stored?.elapsedMs ?? 0)),
     maxFailures,
     mergesFailures: true,
+    follows: true,
     search,
     corpus,
     onCorpus: recipes => (learned = recipes),

@@ -10,8 +10,10 @@ import { runWhatIf } from '../../artifacts/what-if.ts'
 import { DEFAULT_OUT, planFileOf, prepareOut, prepareReport, toJson } from '../../artifacts/write-artifacts.ts'
 import { checkWritable, writeWhole } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { runExcused } from '../../trial/excuse-findings.ts'
-import { shrinkFailure } from '../../trial/shrink-failure.ts'
+import { boundsOf, followViolations, violationsOf } from '../../trial/follow/follow-violation.ts'
+import { type FailedTrial, shrinkFailure } from '../../trial/shrink-failure.ts'
 import { firstBad } from '../../trial/trial-result.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
@@ -27,15 +29,32 @@ interface ShrinkFlags extends CommonFlags {
   readonly shrinkBudget: string
   readonly write?: string
   readonly anomaly?: string
+  readonly follow?: boolean
 }
 
 export function defineShrink(command: Command): void {
   takesRuns(command)
     .option('--shrink-budget <N>', 'executions at most', '1000')
     .option('--anomaly <ID>', 'the anomaly to keep; default: the first that fails')
+    .option('--follow', 'if only monitors fail: look for a plan that fails for clients, and shrink that')
     .option('--out <DIR>', 'where the report goes', DEFAULT_OUT)
     .option('--write <FILE>', 'write the shrunk plan as a .trial.json file')
     .action((input: string, flags: ShrinkFlags) => runAction(flags, output => shrinkPlan(input, flags, output)))
+}
+
+/** A follow-up that fails for clients, or else the trial itself. A plan does not say which faults `--faults` forbade. */
+async function followed(trial: FailedTrial, output: Output): Promise<FailedTrial> {
+  const violations = violationsOf(trial.result)
+  const { failed, executions } = await followViolations(trial, violations, {
+    bounds: boundsOf(DEFAULT_GENERATE_OPTIONS),
+  })
+  if (failed === undefined)
+    output.note(
+      violations.length === 0
+        ? 'nothing to follow: this plan does not fail by monitors alone'
+        : `no client saw harm in ${executions} follow-ups, so the failure of the monitor is shrunk`,
+    )
+  return failed ?? trial
 }
 
 async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Promise<ExitCode> {
@@ -63,17 +82,15 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Pr
   }
   prepareOut(flags.out)
   let left = ''
-  const failure = await shrinkFailure(
-    { plan, workload, result: first, finding },
-    {
-      shrinkBudget,
-      onProgress: kept => {
-        left = `, ${kept} elements left`
-      },
-      onExecution: executions =>
-        output.progress(`shrinking ${Math.min(executions, shrinkBudget)}/${shrinkBudget}${left}`),
+  const found = { plan, workload, result: first, finding }
+  const failure = await shrinkFailure(flags.follow === true ? await followed(found, output) : found, {
+    shrinkBudget,
+    onProgress: kept => {
+      left = `, ${kept} elements left`
     },
-  )
+    onExecution: executions =>
+      output.progress(`shrinking ${Math.min(executions, shrinkBudget)}/${shrinkBudget}${left}`),
+  })
   const run = await traceRun(
     { ...failure, expected: failure.result.digests, home: homeOf(workload, configFile) },
     workload,

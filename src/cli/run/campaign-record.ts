@@ -118,7 +118,8 @@ export class CampaignRecord {
 
   /** A failing trial is finished when its report is written. */
   private async keepFailing(trial: TrialRecord, failed: Failure, isRepeated: boolean): Promise<void> {
-    const reason = reasonOf(trial.workload, failed.finding)
+    // Later trials in which only the same monitor fails are not followed, and belong to this failure.
+    const reason = reasonOf(trial.workload, failed.followed ?? failed.finding)
     const found = isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial.workload)
     this.keep({ ...trial, failure: { ...found, reason, isRepeated } })
   }

@@ -10,7 +10,8 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { Observer } from '../../env/observation.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
 import { planOfJob } from './jobs.ts'
-import { judgePlan, type JudgeOptions } from '../judge-trial.ts'
+import { boundsOf } from '../follow/follow-violation.ts'
+import { type Judged, judgePlan, type JudgeOptions } from '../judge-trial.ts'
 import { loadConfiguredWorkloads } from '../load-config.ts'
 import { runTrial } from '../run-plan.ts'
 import type { Failure } from '../shrink-failure.ts'
@@ -55,6 +56,8 @@ export async function createTrialRunner(
     ...(progress === undefined ? {} : { observers: [progressObserver(progress)] }),
     ...(options.checkers === undefined ? {} : { checkers: options.checkers }),
     ...(options.without === undefined ? {} : { without: options.without }),
+    ...(options.follows === true ? { followWithin: boundsOf(options.generate) } : {}),
+    ...(options.pace === undefined ? {} : { pace: options.pace }),
     ...(witnesses === undefined
       ? {}
       : {
@@ -92,12 +95,14 @@ async function runJob(
   }
   try {
     const draw = () => planOfJob(job, options.generate, workload)
-    const { result, failure } = await judgePlan(draw(), workload, { ...judge, mayShrink })
+    const judged = await judgePlan(draw(), workload, { ...judge, mayShrink })
+    const { result, failure } = judged
     const isVerified = options.verifyEvery > 0 && job.index % options.verifyEvery === 0
     const nondeterminism = isVerified ? differenceOf(result, await runTrial(draw(), workload, judge)) : undefined
     return {
       ...job,
       ...summaryOf(result, performance.now() - started),
+      ...followingOf(judged),
       ...(failure === undefined ? {} : { failure }),
       ...(isRepeated ? { isRepeated } : {}),
       ...(nondeterminism === undefined ? {} : { nondeterminism }),
@@ -141,6 +146,16 @@ function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyo
     owed: result.owed,
     ...(reason === undefined ? {} : { reason }),
   }
+}
+
+function followingOf({ result, failure, followUps }: Judged): Partial<TrialSummary> {
+  const guided = [...new Set(result.guides?.filter(({ status }) => status === 'bad').map(({ anomaly }) => anomaly))]
+  const marks = {
+    ...result.marks,
+    'violation-followed': 1,
+    ...(failure?.followed === undefined ? {} : { 'violation-reached-clients': 1 }),
+  }
+  return { ...(guided.length === 0 ? {} : { guided }), ...(followUps === 0 ? {} : { followUps, marks }) }
 }
 
 /** Compares two runs of the same plan; undefined when they do not differ. */

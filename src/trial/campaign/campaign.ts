@@ -13,6 +13,7 @@ import type { GenerateOptions } from '../../plan/generate-options.ts'
 import type { Means } from '../../plan/leave-out.ts'
 import type { Descent } from '../../plan/vary-plan.ts'
 import { addCounts, type MarkCounts } from '../coverage.ts'
+import type { Pace } from '../follow/follow-pace.ts'
 import type { Search, Shard } from '../search/blocks.ts'
 import type { Recipe } from '../search/knowledge.ts'
 import type { Reached } from '../search/situations.ts'
@@ -45,6 +46,10 @@ export interface WorkerOptions {
   readonly witnesses?: readonly string[]
   /** A search technique that all plans do without, to measure its value (leave-out.ts). */
   readonly without?: Means
+  /** True: violations that only monitors see are followed to a failure for clients (src/trial/follow). */
+  readonly follows?: boolean
+  /** With `follows`: monitors that are not among the checkers run as guides, and are followed at this pace. */
+  readonly pace?: Pace
   /** One int32, which becomes 1 when the campaign is interrupted: shrinking then stops. */
   readonly interrupted?: SharedArrayBuffer
   /** One int32 of this worker, which rises as long as virtual time advances. */
@@ -70,6 +75,10 @@ export interface TrialSummary extends CampaignJob {
   /** Why the verdict is `unknown`. */
   readonly reason?: string
   readonly failure?: Failure
+  /** Number of follow-ups that ran; absent: none. */
+  readonly followUps?: number
+  /** Anomalies that guides have found and that the configuration forbids; absent: none. */
+  readonly guided?: readonly string[]
   /** The failure equals an earlier one of this campaign, and was not shrunk. */
   readonly isRepeated?: boolean
   /** Set when a second run had another digest. */
@@ -243,5 +252,7 @@ function workerOptionsOf(options: CampaignOptions, interrupted: SharedArrayBuffe
     ...(configFile === undefined ? {} : { configFile }),
     ...(witnesses === undefined ? {} : { witnesses }),
     ...(without === undefined ? {} : { without }),
+    ...(options.follows === true ? { follows: true } : {}),
+    ...(options.pace === undefined ? {} : { pace: options.pace }),
   }
 }

@@ -1,0 +1,156 @@
+/** The general ways in which a violated state inside the cluster comes to harm clients, each as a few faults. */
+import { type Micros, US_PER_MS } from '../../base/time.ts'
+import { brokersOf } from '../../config/cluster.ts'
+import type { Fault, FaultAction, Occurrence, Target } from '../../nemesis/fault.ts'
+import type { PartitionShape } from '../../nemesis/partition-shapes.ts'
+import type { Plan } from '../plan.ts'
+
+/** Where and when a monitor has seen a violation. */
+export interface Lead {
+  /** From the beginning of the fault phase. */
+  readonly atUs: Micros
+  /** The server with the bad state. */
+  readonly host: string
+  readonly partition?: { readonly topic: string; readonly partition: number }
+}
+
+export interface Step extends Omit<Fault, 'id' | 'when'> {
+  /** A time after the violation, or an event after the previous step. */
+  readonly when: Micros | Omit<Occurrence, 'since'>
+}
+
+interface Course {
+  readonly steps: readonly Step[]
+  /** Time from the violation until the steps have had their effect. */
+  readonly forUs: Micros
+}
+
+/** `plan` has only the faults that have struck before the violation. Undefined: it does not fit this plan. */
+type Follow = (lead: Lead, plan: Plan) => Course | undefined
+
+const DOWN_US = 20 * US_PER_MS
+
+const sessionUs = ({ cluster }: Plan): Micros => cluster.server.brokerSessionTimeoutMs * US_PER_MS
+const isBroker = (host: string, { cluster }: Plan): boolean => brokersOf(cluster).some(one => one.host === host)
+const isCombined = ({ cluster }: Plan): boolean => brokersOf(cluster).some(({ roles }) => roles.includes('controller'))
+
+const cutOff = (shape: PartitionShape, target: Target, durationUs: Micros): FaultAction => ({
+  kind: 'partition',
+  shape,
+  direction: 'both',
+  target,
+  durationUs,
+})
+const kill = (host: string, durationUs: Micros): FaultAction => ({
+  kind: 'crash',
+  machine: false,
+  target: { host },
+  durationUs,
+})
+const KILL_ALL: FaultAction = { kind: 'outage', scope: 'all', pick: 0, machine: false, durationUs: DOWN_US }
+
+/** The same course, this much later. */
+function later(byUs: Micros, { steps, forUs }: Course): Course {
+  return {
+    steps: steps.map(step => (typeof step.when === 'number' ? { ...step, when: step.when + byUs } : step)),
+    forUs: forUs + byUs,
+  }
+}
+
+/** No further fault disturbs the violated state, and clients go on writing. */
+const carryOn: Follow = (_lead, plan) => ({ steps: [], forUs: sessionUs(plan) })
+
+/** The other brokers lose their sessions, and the broker cannot fetch from them meanwhile: only it can be elected. */
+const leaveAlone: Follow = ({ host }, plan) => {
+  if (!isBroker(host, plan) || isCombined(plan)) return undefined
+  const forUs = 2 * sessionUs(plan)
+  return { steps: [{ when: 0, action: cutOff('survivor', { host }, forUs) }], forUs }
+}
+
+/**
+ * Leaders shut down and hand the partition over, until the server's turn has come; it cannot fetch from the first
+ * leader meanwhile. For the metadata log, active controllers are cut off in the same way.
+ */
+const handOver: Follow = ({ host, partition }, plan) => {
+  const stepUs = sessionUs(plan)
+  if (partition === undefined) {
+    const action = cutOff('voters-only', { role: 'active-controller', pick: 0 }, stepUs)
+    return { steps: [0, stepUs].map(when => ({ when, action })), forUs: 2 * stepUs }
+  }
+  const leader: Target = { role: 'leader', pick: 0, ...partition }
+  const shutdown: FaultAction = { kind: 'restart', target: leader, durationUs: stepUs }
+  const others = brokersOf(plan.cluster).filter(other => other.host !== host)
+  const steps: Step[] = isCombined(plan)
+    ? [
+        { when: 0, action: { kind: 'clog', from: leader, to: { host }, durationUs: 2 * stepUs } },
+        { when: 0, action: shutdown },
+      ]
+    : [
+        { when: 0, action: cutOff('brokers-only', { host }, stepUs) },
+        ...others.map((other): Step => ({ when: 0, action: { ...shutdown, target: { host: other.host } } })),
+      ]
+  return { steps, forUs: 2 * stepUs }
+}
+
+/** The server is killed and loads the bad state from its disk. When it is back, it is made the leader. */
+const reload: Follow = (lead, plan) => {
+  const { steps, forUs } = later(2 * sessionUs(plan), leaveAlone(lead, plan) ?? handOver(lead, plan)!)
+  return { steps: [{ when: 0, action: kill(lead.host, DOWN_US) }, ...steps], forUs }
+}
+
+/** All servers are killed, so that only the state on disks is left. */
+const reloadAll: Follow = (_lead, plan) => ({ steps: [{ when: 0, action: KILL_ALL }], forUs: 2 * sessionUs(plan) })
+
+/** The server is cut off from all other servers, but not from clients, and another server takes over. */
+const depose: Follow = ({ host }, plan) => {
+  const forUs = 2 * sessionUs(plan)
+  return { steps: [{ when: 0, action: cutOff('one', { host }, forUs) }], forUs }
+}
+
+/** The broker never returns, although the cluster counts on it. */
+const keepAway: Follow = ({ host }, plan) => {
+  if (!isBroker(host, plan) || !mayLoseBroker(plan)) return undefined
+  const forGood = { action: kill(host, 0), permanent: true }
+  return {
+    steps: [
+      { when: 0, ...forGood },
+      // For a broker that is down already.
+      { when: { on: { kind: 'process-started', host }, nth: 1, after: 0 }, ...forGood },
+    ],
+    forUs: 3 * sessionUs(plan),
+  }
+}
+
+/** The broker never returns, and the others are killed once, which takes them out of the ISR. */
+const keepAwayAndKillRest: Follow = (lead, plan) => {
+  const away = keepAway(lead, plan)
+  return away && { ...away, steps: [...away.steps, { when: DOWN_US, action: KILL_ALL }] }
+}
+
+/** Do the other servers suffice? The conditions are those of draw-departure.ts. */
+function mayLoseBroker(plan: Plan): boolean {
+  const { topics, faults, cluster } = plan
+  const minIsr = ({ configs }: Plan['topics'][number]): number =>
+    Number(configs['min.insync.replicas'] ?? cluster.server.minInsyncReplicas)
+  return (
+    !isCombined(plan) &&
+    topics.every(topic => topic.replicationFactor > minIsr(topic)) &&
+    !faults.some(
+      ({ permanent, action }) =>
+        permanent === true || action.kind === 'remove-voter' || action.kind === 'replace-voter',
+    )
+  )
+}
+
+export const CONSEQUENCES = {
+  'carry-on': carryOn,
+  'leave-alone': leaveAlone,
+  'hand-over': handOver,
+  reload,
+  'reload-all': reloadAll,
+  depose,
+  'keep-away': keepAway,
+  'keep-away-and-kill-rest': keepAwayAndKillRest,
+} as const satisfies Record<string, Follow>
+
+export type Consequence = keyof typeof CONSEQUENCES

@@ -1,0 +1,97 @@
+/**
+ * A follow-up: a plan that runs like an earlier plan until a monitor has seen a violation, and from then on has only
+ * faults that turn the violated state into harm for clients (consequences.ts). No added fault loses data or changes a
+ * setting, so a follow-up owes at least what the earlier plan owes.
+ */
+import { type Micros, US_PER_MS } from '../../base/time.ts'
+import type { PlanOperation } from '../../config/workload.ts'
+import { actionOf, definitionOf, type Fault, type FaultFamily } from '../../nemesis/fault.ts'
+import type { Plan } from '../plan.ts'
+import { withPredecessors } from '../vary-plan.ts'
+import { type Consequence, CONSEQUENCES, type Lead, type Step } from './consequences.ts'
+
+/** What the options of a campaign allow. */
+export interface FollowUpBounds {
+  readonly families: readonly FaultFamily[]
+  /** True: the fault phase keeps its length (`--sim-time`). */
+  readonly isTimeFixed: boolean
+}
+
+/** A plan with the faults that have struck in its run: id, and time from the beginning of the fault phase. */
+export interface Past {
+  readonly plan: Plan
+  readonly struck: readonly (readonly [id: number, atUs: Micros])[]
+}
+
+/** Clients write this many times more while the added faults last. */
+const WRITES = 8
+/** The fault phase lasts this much longer than the last added fault, so that clients go on after it. */
+const AFTERMATH_US = 300 * US_PER_MS
+
+/** Undefined if the consequence does not fit the cluster, or needs a fault that the bounds forbid. */
+export function followUpPlan(
+  past: Past,
+  lead: Lead,
+  consequence: Consequence,
+  bounds: FollowUpBounds,
+): Plan | undefined {
+  if (bounds.isTimeFixed && lead.atUs >= past.plan.timing.chaosUs) return undefined
+  const plan = { ...past.plan, faults: faultsUntil(past, lead.atUs) }
+  const course = CONSEQUENCES[consequence](lead, plan)
+  if (course === undefined) return undefined
+  if (course.steps.some(({ action }) => !bounds.families.includes(definitionOf(action.kind).family))) return undefined
+  const firstId = Math.max(-1, ...past.plan.faults.map(({ id }) => id)) + 1
+  const { timing } = plan
+  const chaosUs = bounds.isTimeFixed
+    ? timing.chaosUs
+    : Math.max(timing.chaosUs, lead.atUs + course.forUs + AFTERMATH_US)
+  return {
+    ...plan,
+    faults: [...plan.faults, ...course.steps.map((step, index) => faultOf(step, firstId + index, lead.atUs))],
+    operations: withMoreWrites(plan.operations, lead, Math.min(course.forUs, chaosUs - lead.atUs)),
+    timing: { ...timing, chaosUs },
+  }
+}
+
+/** The faults that have struck until this moment. They end when they did, although the fault phase may get longer. */
+function faultsUntil({ plan, struck }: Past, atUs: Micros): readonly Fault[] {
+  const times = new Map(struck.filter(([, time]) => time <= atUs))
+  return withPredecessors(plan.faults, ({ id }) => times.has(id)).map(fault => {
+    const time = times.get(fault.id)
+    if (time === undefined) return { ...fault, isMoment: true }
+    const action = actionOf(fault)
+    const leftUs = plan.timing.chaosUs - time
+    if (!('durationUs' in action) || action.durationUs <= leftUs) return fault
+    const { isHalved: _isHalved, ...whole } = fault
+    return { ...whole, action: { ...action, durationUs: leftUs } }
+  })
+}
+
+function faultOf({ when, ...step }: Step, id: number, atUs: Micros): Fault {
+  // A timer for the moment itself would fire before the event that the monitor has seen.
+  return { ...step, id, when: typeof when === 'number' ? { at: atUs + 1 + when } : { ...when, since: id - 1 } }
+}
+
+/** Repeats the last write of the plan, to the partition of the lead if that is of the same topic. */
+function withMoreWrites(operations: readonly PlanOperation[], lead: Lead, forUs: Micros): readonly PlanOperation[] {
+  const writes = operations.filter(({ f }) => f === 'send' || f === 'transact' || f === 'transfer')
+  const isOfTopic = (write: PlanOperation): boolean => write.f === 'send' && write.topic === lead.partition?.topic
+  const last = writes.findLast(isOfTopic) ?? writes.at(-1)
+  if (last === undefined) return operations
+  const firstId = operations.reduce((most, { id }) => Math.max(most, id), -1) + 1
+  // Workloads that never name a partition may rely on each key staying in one partition.
+  const mayAim = writes.some(write => write.f === 'send' && write.partition === lead.partition?.partition)
+  const all = [...operations]
+  for (let nth = 0; nth < WRITES; nth++) {
+    // Close together at first, because a violated state may last only for a few messages.
+    const at = lead.atUs + 1 + Math.floor(forUs * (nth / (WRITES - 1)) ** 2)
+    const next = all.findIndex(other => other.client === last.client && other.at > at)
+    all.splice(next < 0 ? all.length : next, 0, {
+      ...last,
+      ...(isOfTopic(last) && mayAim ? lead.partition : {}),
+      id: firstId + nth,
+      at,
+    })
+  }
+  return all
+}

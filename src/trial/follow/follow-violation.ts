@@ -1,0 +1,95 @@
+/**
+ * From the monitor to the client: runs a few follow-ups (src/plan/follow-up) of a violation that only monitors have
+ * seen, until one fails for clients. They depend on the plan and on the findings, never on the defects.
+ */
+import type { Finding } from '../../../checkers/contract.ts'
+import { selectCheckers } from '../../../checkers/index.ts'
+import { MONITORS } from '../../../checkers/invariants/invariants.ts'
+import { type FollowUpBounds, followUpPlan } from '../../plan/follow-up/follow-up-plan.ts'
+import { type GenerateOptions, type PinnedConfig, PROFILES } from '../../plan/generate-options.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { runExcused } from '../excuse-findings.ts'
+import type { RunOptions } from '../run-plan.ts'
+import type { FailedTrial } from '../shrink-failure.ts'
+import type { TrialResult } from '../trial-result.ts'
+import { consequencesOf, leadOf } from './leads.ts'
+
+/** Follow-ups of one trial at most. */
+export const MOST_FOLLOW_UPS = 4
+
+export interface FollowOptions extends RunOptions {
+  readonly bounds: FollowUpBounds
+  /** Called before each follow-up. True: try no more. */
+  readonly isInterrupted?: () => boolean
+}
+
+export type FinishedTrial = Pick<FailedTrial, 'plan' | 'workload' | 'result'>
+
+export interface Followed {
+  /** Number of follow-ups that ran. */
+  readonly executions: number
+  /** The follow-up that fails for clients; undefined: none does. */
+  readonly failed: FailedTrial | undefined
+}
+
+export function boundsOf({ profile, families, chaosMs }: GenerateOptions): FollowUpBounds {
+  const pinned: PinnedConfig = PROFILES[profile]
+  return { families: pinned.families ?? families, isTimeFixed: chaosMs > 0 }
+}
+
+const isOfMonitor = ({ checker }: Finding): boolean => MONITORS.some(({ name }) => name === checker)
+
+function judgesClients(checkers: readonly string[] = ['all']): boolean {
+  const { history, liveness } = selectCheckers(checkers)
+  return history.length > 0 || liveness
+}
+
+/** The first bad finding that needs no monitor. */
+const firstForClients = ({ findings }: TrialResult): Finding | undefined =>
+  findings.find(finding => finding.status === 'bad' && !isOfMonitor(finding))
+
+/** The findings to follow: those of monitors that fail the trial or guide it. None if it fails for clients already. */
+export function violationsOf(result: TrialResult): readonly Finding[] {
+  if (firstForClients(result) !== undefined) return []
+  return [...result.findings, ...(result.guides ?? [])].filter(({ status }) => status === 'bad')
+}
+
+export async function followViolations(
+  trial: FinishedTrial,
+  violations: readonly Finding[],
+  options: FollowOptions,
+): Promise<Followed> {
+  const { workload } = trial
+  let executions = 0
+  if (violations.length === 0 || !judgesClients(options.checkers)) return { executions, failed: undefined }
+  for (const { plan, violation } of followUpsOf(trial, violations, options.bounds)) {
+    if (executions === MOST_FOLLOW_UPS || options.isInterrupted?.() === true) break
+    executions++
+    // As in shrinking, an error in a further run must not cost the trial its result.
+    const result = await runExcused(plan, workload, { ...options, situations: false }).catch(() => undefined)
+    if (result === undefined) continue
+    const finding = firstForClients(result)
+    if (finding !== undefined) return { executions, failed: { plan, workload, result, finding, followed: violation } }
+  }
+  return { executions, failed: undefined }
+}
+
+/** The likely consequences of the earliest violation. Later violations are mostly its effects. */
+function* followUpsOf(
+  { plan, result: { faultPhase } }: FinishedTrial,
+  violations: readonly Finding[],
+  bounds: FollowUpBounds,
+): Generator<{ readonly plan: Plan; readonly violation: Finding }> {
+  if (faultPhase === undefined) return
+  const [first] = violations
+    .flatMap(violation => {
+      const lead = leadOf(violation, plan, faultPhase.beganAt)
+      return lead === undefined ? [] : [{ violation, lead }]
+    })
+    .sort((a, b) => a.lead.atUs - b.lead.atUs)
+  if (first === undefined) return
+  for (const consequence of consequencesOf(first.violation)) {
+    const followUp = followUpPlan({ plan, struck: faultPhase.struck }, first.lead, consequence, bounds)
+    if (followUp !== undefined) yield { plan: followUp, violation: first.violation }
+  }
+}

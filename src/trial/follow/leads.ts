@@ -1,0 +1,70 @@
+/** What the finding of a monitor says about where to go on: the server, the moment, and the likely consequences. */
+import type { Finding } from '../../../checkers/contract.ts'
+import type { Micros } from '../../base/time.ts'
+import type { Consequence, Lead } from '../../plan/follow-up/consequences.ts'
+import type { Plan } from '../../plan/plan.ts'
+
+/** A replica lacks records, or has wrong ones: clients see that when it leads. */
+const BAD_REPLICA: readonly Consequence[] = ['leave-alone', 'hand-over', 'carry-on', 'reload']
+/** A leader or coordinator has wrong state: clients see that when they go on using it, or when it is replaced. */
+const BAD_LEADER: readonly Consequence[] = ['carry-on', 'depose', 'leave-alone', 'reload-all']
+/** A server has wrong state on its disk: clients see that when it is loaded. */
+const BAD_DISK: readonly Consequence[] = ['leave-alone', 'reload', 'reload-all', 'hand-over']
+/** A server has wrong metadata: clients see that when it decides, or when the metadata is loaded. */
+const BAD_METADATA: readonly Consequence[] = ['reload-all', 'hand-over', 'reload', 'depose']
+/** The controller counts on a broker that may never serve. */
+const ABSENT_BROKER: readonly Consequence[] = ['keep-away-and-kill-rest', 'keep-away', 'leave-alone', 'carry-on']
+
+/** By anomaly, the most likely first. Anomalies of other monitors get `BAD_LEADER`. */
+const LIKELY: Readonly<Record<string, readonly Consequence[]>> = {
+  'log-divergence': BAD_REPLICA,
+  'leader-completeness': BAD_REPLICA,
+  'candidate-completeness': BAD_REPLICA,
+  'quorum-superset': BAD_REPLICA,
+  'no-convergence': BAD_REPLICA,
+  'producer-state-mismatch': BAD_REPLICA,
+  'inactive-broker-chosen': ABSENT_BROKER,
+  'unfenced-too-early': ABSENT_BROKER,
+  'metadata-regression': BAD_METADATA,
+  'metadata-snapshot-mismatch': BAD_METADATA,
+  'two-voter-changes': BAD_METADATA,
+  'epoch-regression': BAD_METADATA,
+  'log-start-regression': BAD_DISK,
+  'premature-removal': BAD_DISK,
+  'wrong-compaction': BAD_DISK,
+  'wrong-offset-for-timestamp': BAD_DISK,
+}
+
+export const consequencesOf = ({ anomaly }: Finding): readonly Consequence[] => LIKELY[anomaly] ?? BAD_LEADER
+
+/** The fields that monitors put into their evidence. All have `node` and `time`. */
+interface Evidence {
+  readonly node: string
+  readonly time: Micros
+  readonly broker?: number
+  readonly brokerId?: number
+  readonly controllerIsr?: readonly number[]
+  readonly maximalIsr?: readonly number[]
+  readonly topic?: string
+  readonly partition?: unknown
+}
+
+/** Undefined if the finding names no server. `beganAt`: the beginning of the fault phase. */
+export function leadOf(finding: Finding, { cluster }: Plan, beganAt: Micros): Lead | undefined {
+  const evidence = finding.evidence as unknown as Evidence
+  const { node, time, controllerIsr, maximalIsr } = evidence
+  // A controller or leader reports the event, but the bad state may be that of a broker that it counts on.
+  const brokerId = evidence.broker ?? evidence.brokerId ?? controllerIsr?.find(id => !maximalIsr?.includes(id))
+  const server = cluster.servers.find(({ nodeId, host }) =>
+    brokerId === undefined ? host === node : nodeId === brokerId,
+  )
+  if (server === undefined) return undefined
+  const partition = partitionOf(finding.key, evidence)
+  return { atUs: Math.max(0, time - beganAt), host: server.host, ...(partition === undefined ? {} : { partition }) }
+}
+
+function partitionOf(key: string | undefined, { topic, partition }: Evidence): Lead['partition'] {
+  const named = /^(.+)-(\d+)$/.exec(key ?? '')
+  if (named !== null) return { topic: named[1]!, partition: Number(named[2]) }
+  return topic !== undefined && typeof partition === 'number' ? { topic, partition } : undefined
+}
