@@ -1,6 +1,6 @@
 /** The general ways in which a violated state inside the cluster comes to harm clients, each as a few faults. */
 import { type Micros, US_PER_MS } from '../../base/time.ts'
-import { brokersOf } from '../../config/cluster.ts'
+import { brokersOf, controllersOf } from '../../config/cluster.ts'
 import type { Fault, FaultAction, Occurrence, Target } from '../../nemesis/fault.ts'
 import type { PartitionShape } from '../../nemesis/partition-shapes.ts'
 import type { Plan } from '../plan.ts'
@@ -33,6 +33,9 @@ const DOWN_US = 20 * US_PER_MS
 const sessionUs = ({ cluster }: Plan): Micros => cluster.server.brokerSessionTimeoutMs * US_PER_MS
 const isBroker = (host: string, { cluster }: Plan): boolean => brokersOf(cluster).some(one => one.host === host)
 const isCombined = ({ cluster }: Plan): boolean => brokersOf(cluster).some(({ roles }) => roles.includes('controller'))
+
+const otherBrokers = (host: string, { cluster }: Plan): string[] =>
+  brokersOf(cluster).flatMap(other => (other.host === host ? [] : [other.host]))
 
 const cutOff = (shape: PartitionShape, target: Target, durationUs: Micros): FaultAction => ({
   kind: 'partition',
@@ -67,34 +70,39 @@ const leaveAlone: Follow = ({ host }, plan) => {
   return { steps: [{ when: 0, action: cutOff('survivor', { host }, forUs) }], forUs }
 }
 
+/** The other brokers shut down and hand their partitions over, faster than the broker could fetch from them. */
+const handOver: Follow = ({ host }, plan) => {
+  if (!isBroker(host, plan) || isCombined(plan)) return undefined
+  const durationUs = sessionUs(plan)
+  const shutdowns = otherBrokers(host, plan).map((other): Step => ({
+    when: 0,
+    action: { kind: 'restart', target: { host: other }, durationUs },
+  }))
+  return { steps: [{ when: 0, action: cutOff('brokers-only', { host }, durationUs) }, ...shutdowns], forUs: 2 * durationUs }
+}
+
 /**
- * Leaders shut down and hand the partition over, until the server's turn has come; it cannot fetch from the first
- * leader meanwhile. For the metadata log, active controllers are cut off in the same way.
+ * The other brokers are killed. They restart at once, for the quorum may need them, but cannot lead until they have
+ * registered again.
  */
-const handOver: Follow = ({ host, partition }, plan) => {
+const killOthers: Follow = ({ host }, plan) => {
+  if (!isBroker(host, plan)) return undefined
+  const steps = otherBrokers(host, plan).map((other): Step => ({ when: 0, action: kill(other, DOWN_US) }))
+  return { steps, forUs: 2 * sessionUs(plan) }
+}
+
+/** Two active controllers in a row are cut off from the other voters, so that each voter is likely to get its turn. */
+const changeController: Follow = (_lead, plan) => {
+  if (controllersOf(plan.cluster).length < 3) return undefined
   const stepUs = sessionUs(plan)
-  if (partition === undefined) {
-    const action = cutOff('voters-only', { role: 'active-controller', pick: 0 }, stepUs)
-    return { steps: [0, stepUs].map(when => ({ when, action })), forUs: 2 * stepUs }
-  }
-  const leader: Target = { role: 'leader', pick: 0, ...partition }
-  const shutdown: FaultAction = { kind: 'restart', target: leader, durationUs: stepUs }
-  const others = brokersOf(plan.cluster).filter(other => other.host !== host)
-  const steps: Step[] = isCombined(plan)
-    ? [
-        { when: 0, action: { kind: 'clog', from: leader, to: { host }, durationUs: 2 * stepUs } },
-        { when: 0, action: shutdown },
-      ]
-    : [
-        { when: 0, action: cutOff('brokers-only', { host }, stepUs) },
-        ...others.map((other): Step => ({ when: 0, action: { ...shutdown, target: { host: other.host } } })),
-      ]
-  return { steps, forUs: 2 * stepUs }
+  const action = cutOff('voters-only', { role: 'active-controller', pick: 0 }, stepUs)
+  return { steps: [0, stepUs].map(when => ({ when, action })), forUs: 2 * stepUs }
 }
 
 /** The server is killed and loads the bad state from its disk. When it is back, it is made the leader. */
 const reload: Follow = (lead, plan) => {
-  const { steps, forUs } = later(2 * sessionUs(plan), leaveAlone(lead, plan) ?? handOver(lead, plan)!)
+  const election = leaveAlone(lead, plan) ?? killOthers(lead, plan) ?? changeController(lead, plan)
+  const { steps, forUs } = later(2 * sessionUs(plan), election ?? { steps: [], forUs: 0 })
   return { steps: [{ when: 0, action: kill(lead.host, DOWN_US) }, ...steps], forUs }
 }
 
@@ -127,6 +135,20 @@ const keepAwayAndKillRest: Follow = (lead, plan) => {
   return away && { ...away, steps: [...away.steps, { when: DOWN_US, action: KILL_ALL }] }
 }
 
+/** The broker is killed, and returns when the rest of the cluster has settled: only to register and die for good. */
+const keepAwayAfterRegistration: Follow = ({ host }, plan) => {
+  if (!isBroker(host, plan) || !mayLoseBroker(plan)) return undefined
+  const awayUs = 3 * sessionUs(plan)
+  return {
+    steps: [
+      { when: 0, action: kill(host, awayUs) },
+      { when: { on: { kind: 'process-started', host }, nth: 1, after: 0 }, action: kill(host, 0), isMoment: true },
+      { when: { on: { kind: 'broker-registered' }, nth: 1, after: 0 }, action: kill(host, 0), permanent: true },
+    ],
+    forUs: awayUs + sessionUs(plan),
+  }
+}
+
 /** Do the other servers suffice? The conditions are those of draw-departure.ts. */
 function mayLoseBroker(plan: Plan): boolean {
   const { topics, faults, cluster } = plan
@@ -146,10 +168,13 @@ export const CONSEQUENCES = {
   'carry-on': carryOn,
   'leave-alone': leaveAlone,
   'hand-over': handOver,
+  'kill-others': killOthers,
+  'change-controller': changeController,
   reload,
   'reload-all': reloadAll,
   depose,
   'keep-away': keepAway,
+  'keep-away-after-registration': keepAwayAfterRegistration,
   'keep-away-and-kill-rest': keepAwayAndKillRest,
 } as const satisfies Record<string, Follow>
 

@@ -12,7 +12,7 @@ import { runExcused } from '../excuse-findings.ts'
 import type { RunOptions } from '../run-plan.ts'
 import type { FailedTrial } from '../shrink-failure.ts'
 import type { TrialResult } from '../trial-result.ts'
-import { consequencesOf, leadOf } from './leads.ts'
+import { consequencesOf, leadsOf } from './leads.ts'
 
 /** Follow-ups of one trial at most. */
 export const MOST_FOLLOW_UPS = 4
@@ -74,22 +74,22 @@ export async function followViolations(
   return { executions, failed: undefined }
 }
 
-/** The likely consequences of the earliest violation. Later violations are mostly its effects. */
-function* followUpsOf(
-  { plan, result: { faultPhase } }: FinishedTrial,
-  violations: readonly Finding[],
-  bounds: FollowUpBounds,
-): Generator<{ readonly plan: Plan; readonly violation: Finding }> {
-  if (faultPhase === undefined) return
-  const [first] = violations
-    .flatMap(violation => {
-      const lead = leadOf(violation, plan, faultPhase.beganAt)
-      return lead === undefined ? [] : [{ violation, lead }]
-    })
-    .sort((a, b) => a.lead.atUs - b.lead.atUs)
-  if (first === undefined) return
-  for (const consequence of consequencesOf(first.violation)) {
-    const followUp = followUpPlan({ plan, struck: faultPhase.struck }, first.lead, consequence, bounds)
-    if (followUp !== undefined) yield { plan: followUp, violation: first.violation }
-  }
+interface FollowUp {
+  readonly plan: Plan
+  readonly violation: Finding
+}
+
+/** The most promising first: the first consequence of the second lead ranks with the second of the first lead. */
+function followUpsOf(trial: FinishedTrial, violations: readonly Finding[], bounds: FollowUpBounds): FollowUp[] {
+  const { plan, result } = trial
+  if (result.faultPhase === undefined) return []
+  const { beganAt, struck } = result.faultPhase
+  return leadsOf(violations, plan, beganAt)
+    .slice(0, MOST_FOLLOW_UPS)
+    .flatMap(({ violation, lead }, place) =>
+      consequencesOf(violation)
+        .flatMap(consequence => followUpPlan({ plan, struck }, lead, consequence, bounds) ?? [])
+        .map((followUp, likelihood) => ({ plan: followUp, violation, rank: place + likelihood })),
+    )
+    .sort((a, b) => a.rank - b.rank)
 }

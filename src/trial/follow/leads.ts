@@ -5,15 +5,15 @@ import type { Consequence, Lead } from '../../plan/follow-up/consequences.ts'
 import type { Plan } from '../../plan/plan.ts'
 
 /** A replica lacks records, or has wrong ones: clients see that when it leads. */
-const BAD_REPLICA: readonly Consequence[] = ['leave-alone', 'hand-over', 'carry-on', 'reload']
+const BAD_REPLICA: readonly Consequence[] = ['leave-alone', 'kill-others', 'hand-over', 'carry-on', 'reload']
 /** A leader or coordinator has wrong state: clients see that when they go on using it, or when it is replaced. */
 const BAD_LEADER: readonly Consequence[] = ['carry-on', 'depose', 'leave-alone', 'reload-all']
 /** A server has wrong state on its disk: clients see that when it is loaded. */
-const BAD_DISK: readonly Consequence[] = ['leave-alone', 'reload', 'reload-all', 'hand-over']
+const BAD_DISK: readonly Consequence[] = ['leave-alone', 'kill-others', 'reload', 'reload-all']
 /** A server has wrong metadata: clients see that when it decides, or when the metadata is loaded. */
-const BAD_METADATA: readonly Consequence[] = ['reload-all', 'hand-over', 'reload', 'depose']
+const BAD_METADATA: readonly Consequence[] = ['reload-all', 'change-controller', 'reload', 'depose']
 /** The controller counts on a broker that may never serve. */
-const ABSENT_BROKER: readonly Consequence[] = ['keep-away-and-kill-rest', 'keep-away', 'leave-alone', 'carry-on']
+const ABSENT_BROKER: readonly Consequence[] = ['keep-away-and-kill-rest', 'keep-away-after-registration', 'keep-away', 'leave-alone']
 
 /** By anomaly, the most likely first. Anomalies of other monitors get `BAD_LEADER`. */
 const LIKELY: Readonly<Record<string, readonly Consequence[]>> = {
@@ -49,8 +49,29 @@ interface Evidence {
   readonly partition?: unknown
 }
 
-/** Undefined if the finding names no server. `beganAt`: the beginning of the fault phase. */
-export function leadOf(finding: Finding, { cluster }: Plan, beganAt: Micros): Lead | undefined {
+/**
+ * One lead for each server and partition. Partitions to which clients send come first, and then the earlier violation,
+ * because later violations are often its effects. `beganAt`: the beginning of the fault phase.
+ */
+export function leadsOf(
+  violations: readonly Finding[],
+  plan: Plan,
+  beganAt: Micros,
+): { readonly violation: Finding; readonly lead: Lead }[] {
+  const written = new Set(plan.operations.flatMap(operation => (operation.f === 'send' ? [operation.topic] : [])))
+  const idleness = ({ partition }: Lead): number => (partition === undefined || written.has(partition.topic) ? 0 : 1)
+  const placeOf = ({ host, partition }: Lead): string => `${host} ${partition?.topic} ${partition?.partition}`
+  return violations
+    .flatMap(violation => {
+      const lead = leadOf(violation, plan, beganAt)
+      return lead === undefined ? [] : [{ violation, lead }]
+    })
+    .sort((a, b) => idleness(a.lead) - idleness(b.lead) || a.lead.atUs - b.lead.atUs)
+    .filter(({ lead }, index, all) => all.findIndex(other => placeOf(other.lead) === placeOf(lead)) === index)
+}
+
+/** Undefined if the finding names no server. */
+function leadOf(finding: Finding, { cluster }: Plan, beganAt: Micros): Lead | undefined {
   const evidence = finding.evidence as unknown as Evidence
   const { node, time, controllerIsr, maximalIsr } = evidence
   // A controller or leader reports the event, but the bad state may be that of a broker that it counts on.

@@ -13,6 +13,16 @@ it('finds a shallow defect soon, and the same trial again', async () => {
   expect(second.trials).toBe(first.trials)
 })
 
+it('counts the follow-ups by which monitors lead to a failure for clients', async () => {
+  const options = { ...CLIENTS, baseSeed: 'detect-1', trials: 60 }
+  let drawn = 0
+  const found = await detect('KIP-841', { ...options, onTrial: () => drawn++ })
+  expect(found.failure).toMatchObject({ finding: { checker: 'liveness' }, followed: { checker: 'fencing' } })
+  expect(found.trials).toBeGreaterThan(drawn)
+  const unguided = await detect('KIP-841', { ...options, trials: drawn, without: 'follow-ups' })
+  expect(unguided).toMatchObject({ trials: undefined, tried: drawn })
+})
+
 it('does not blame a defect for what happens without it as well', async () => {
   const { plan } = readPlanFile('test/corpus/kip-101-truncation-to-high-watermark.trial.json')
   expect(await isFaultOfDefects(plan, CLIENTS.checkers)).toBe(true)
