@@ -96,8 +96,8 @@ export function buildReport(input: ReportInput): ReportModel {
   }
 }
 
-const howFound = ({ checker, anomaly }: Finding): string =>
-  `The monitor ${checker} saw ${anomaly} in a trial that harmed no client; this plan follows that violation.`
+const howFound = ({ checker, title }: Finding): string =>
+  `In a trial that harmed no client, the monitor ${checker} saw: ${title} This plan follows that violation.`
 
 function verdictSection(input: ReportInput): VerdictSection {
   const { finding } = input

@@ -78,7 +78,10 @@ const handOver: Follow = ({ host }, plan) => {
     when: 0,
     action: { kind: 'restart', target: { host: other }, durationUs },
   }))
-  return { steps: [{ when: 0, action: cutOff('brokers-only', { host }, durationUs) }, ...shutdowns], forUs: 2 * durationUs }
+  return {
+    steps: [{ when: 0, action: cutOff('brokers-only', { host }, durationUs) }, ...shutdowns],
+    forUs: 2 * durationUs,
+  }
 }
 
 /**

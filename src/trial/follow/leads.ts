@@ -13,7 +13,12 @@ const BAD_DISK: readonly Consequence[] = ['leave-alone', 'kill-others', 'reload'
 /** A server has wrong metadata: clients see that when it decides, or when the metadata is loaded. */
 const BAD_METADATA: readonly Consequence[] = ['reload-all', 'change-controller', 'reload', 'depose']
 /** The controller counts on a broker that may never serve. */
-const ABSENT_BROKER: readonly Consequence[] = ['keep-away-and-kill-rest', 'keep-away-after-registration', 'keep-away', 'leave-alone']
+const ABSENT_BROKER: readonly Consequence[] = [
+  'keep-away-and-kill-rest',
+  'keep-away-after-registration',
+  'keep-away',
+  'leave-alone',
+]
 
 /** By anomaly, the most likely first. Anomalies of other monitors get `BAD_LEADER`. */
 const LIKELY: Readonly<Record<string, readonly Consequence[]>> = {

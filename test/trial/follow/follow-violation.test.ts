@@ -4,6 +4,7 @@ import { FAULT_FAMILIES } from '../../../src/nemesis/fault.ts'
 import { type Consequence, CONSEQUENCES } from '../../../src/plan/follow-up/consequences.ts'
 import { followUpPlan } from '../../../src/plan/follow-up/follow-up-plan.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import type { Plan } from '../../../src/plan/plan.ts'
 import { isFaultOfDefects } from '../../../src/trial/campaign/detect.ts'
 import { isDue, paceAfter } from '../../../src/trial/follow/follow-pace.ts'
 import { boundsOf, violationsOf } from '../../../src/trial/follow/follow-violation.ts'
@@ -25,7 +26,10 @@ describe('a trial that fails only by a monitor', () => {
   it('is reported by a follow-up that fails for clients, and only with the defect', async () => {
     const { failure, followUps } = await judgePlan(UNHARMED, produceConsume, { ...FOLLOW, shrinkBudget: 4 })
     expect(followUps).toBe(1)
-    expect(failure).toMatchObject({ finding: { checker: 'kafka-log' }, followed: { checker: 'candidate-completeness' } })
+    expect(failure).toMatchObject({
+      finding: { checker: 'kafka-log' },
+      followed: { checker: 'candidate-completeness' },
+    })
     expect(await isFaultOfDefects(failure!.plan, ['black-box'])).toBe(true)
   })
 
@@ -71,10 +75,11 @@ describe('monitors as guides', () => {
 describe('a follow-up', () => {
   const all = Object.keys(CONSEQUENCES) as Consequence[]
 
-  it.each(all)('%s repeats the violation and owes the same', consequence => {
+  // The others need a third broker, or three controllers.
+  const fitting = all.filter(one => !one.startsWith('keep-away') && one !== 'change-controller')
+
+  it.each(fitting)('%s repeats the violation and owes the same', consequence => {
     const plan = followUpPlan(past, lead, consequence, BOUNDS)
-    // The cluster has one controller.
-    if (consequence === 'change-controller') return expect(plan).toBeUndefined()
     expect(guaranteeConfigOf(plan!)).toEqual(guaranteeConfigOf(UNHARMED))
     expect(runPlan(plan!, produceConsume).findings).toContainEqual(violation)
   })
@@ -94,8 +99,12 @@ describe('a follow-up', () => {
     for (const { timing } of plans) expect(timing).toEqual(UNHARMED.timing)
   })
 
-  it('keeps no broker away that a partition needs', () => {
-    const topics = UNHARMED.topics.map(topic => ({ ...topic, configs: { 'min.insync.replicas': '3' } }))
-    expect(followUpPlan({ plan: { ...UNHARMED, topics }, struck }, lead, 'keep-away', BOUNDS)).toBeUndefined()
+  it('keeps a broker away only if each partition can do without it', () => {
+    const keptAway = (minIsr: number): Plan | undefined => {
+      const topics = UNHARMED.topics.map(topic => ({ ...topic, configs: { 'min.insync.replicas': String(minIsr) } }))
+      return followUpPlan({ plan: { ...UNHARMED, topics }, struck }, lead, 'keep-away', BOUNDS)
+    }
+    expect(keptAway(1)!.faults.at(-1)).toMatchObject({ permanent: true, action: { target: { host: lead.host } } })
+    expect(keptAway(2)).toBeUndefined()
   })
 })
