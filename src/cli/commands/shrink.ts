@@ -42,7 +42,7 @@ export function defineShrink(command: Command): void {
     .action((input: string, flags: ShrinkFlags) => runAction(flags, output => shrinkPlan(input, flags, output)))
 }
 
-/** A follow-up that fails for clients, or else the trial itself. A plan does not say which faults `--faults` forbade. */
+/** A follow-up that fails for clients, or else the trial itself. Plans do not keep `--faults`, so all are allowed. */
 async function followed(trial: FailedTrial, output: Output): Promise<FailedTrial> {
   const violations = violationsOf(trial.result)
   const { failed, executions } = await followViolations(trial, violations, {
