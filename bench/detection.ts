@@ -1,35 +1,55 @@
 /**
- * Measures how many trials it takes to find each historical defect: the median over base seeds, once with the black-box
- * checkers alone, and once with the invariants alone. `npm run detect` covers the shallow defects and a rotating subset
- * of the deep defects, `npm run detect:nightly` covers all, with 30 minutes each.
+ * `npm run detect` measures two things. Searches: how many trials it takes to find each historical defect, as the
+ * median over base seeds, with the black-box checkers alone and with the invariants alone. Rates: detections per
+ * processor second, beside the released build. `npm run detect` searches for the shallow defects and a rotating subset
+ * of the deep defects, `npm run detect:nightly` for all, with 30 minutes each.
  */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { Command } from 'commander'
-import { type Defect, type DefectId, DEFECTS, HISTORICAL_DEFECTS, isDefectId } from '../src/config/defects.ts'
+import { PACKAGE } from '../src/base/package-folder.ts'
 import { TrialError } from '../src/base/trial-error.ts'
 import { duration, oneOf, wholeNumber } from '../src/cli/suggest.ts'
+import { type Defect, type DefectId, DEFECTS, HISTORICAL_DEFECTS, isDefectId } from '../src/config/defects.ts'
 import { FAULT_RATES, type FaultRate } from '../src/plan/generate-options.ts'
+import { isMeans, MEANS } from '../src/plan/leave-out.ts'
+import { buildId } from '../src/trial/build-id.ts'
 import { defaultJobs } from '../src/trial/campaign/campaign.ts'
-import { isMeans, MEANS, type Means } from '../src/plan/leave-out.ts'
-import { detect, type Detection } from '../src/trial/campaign/detect.ts'
 import { WorkerPool } from '../src/trial/campaign/worker-pool.ts'
+import { SEARCHES } from '../src/trial/search/blocks.ts'
+import { MeasuredBuild } from './detect/measured-build.ts'
+import { FREQUENT_DEFECTS, measureRates, rateLines, type RateOptions } from './detect/rates.ts'
+import { SavedResults } from './detect/saved-results.ts'
+import { HEADING, lineOf, summaryOf } from './detect/search-summary.ts'
+import { type Effort, type Oracle, Searches } from './detect/searches.ts'
 
 interface Flags {
   readonly defect?: string[]
   readonly seeds: string
   readonly time: string
+  readonly seedTime?: string
   readonly trials: string
   readonly jobs?: string
+  readonly search: string
   readonly without?: string
   readonly faultRate: string
   readonly subset?: string
   readonly oracle: string
   readonly maxDepth: string
   readonly requiredDepth: string
+  readonly measure?: string[]
+  readonly detections: string
+  readonly coldTrials: string
+  readonly results: string
+  readonly anew?: boolean
+  readonly summary?: boolean
   readonly json?: boolean
 }
 
-const ORACLES = { 'black-box': ['black-box'], 'white-box': ['invariants'] } as const
-type Oracle = keyof typeof ORACLES
+const MEASUREMENTS = ['searches', 'warm', 'cold'] as const
+type Measurement = (typeof MEASUREMENTS)[number]
+const RELEASED = join(PACKAGE, '.released')
+const WARM_BATCH_TRIALS = 20
 
 /** `fitting`: the invariants for a defect that clients cannot see, and what clients see for all others. */
 const ORACLE_CHOICES: Readonly<Record<string, (defect: Defect) => readonly Oracle[]>> = {
@@ -37,74 +57,6 @@ const ORACLE_CHOICES: Readonly<Record<string, (defect: Defect) => readonly Oracl
   'white-box': () => ['white-box'],
   both: () => ['black-box', 'white-box'],
   fitting: ({ oracle }) => [oracle === 'W' ? 'white-box' : 'black-box'],
-}
-
-interface Row {
-  readonly defect: string
-  readonly depth: number
-  readonly oracle: Oracle
-  /** Trials until detection, for each base seed; null: not found within the time. */
-  readonly trials: readonly (number | null)[]
-  /** Infinity (null in JSON) if most base seeds did not find the defect. */
-  readonly median: number
-  readonly tried: number
-  readonly anomalies: readonly string[]
-  readonly busySeconds: number
-}
-
-function median(values: readonly (number | null)[]): number {
-  const sorted = values.map(value => value ?? Number.POSITIVE_INFINITY).sort((a, b) => a - b)
-  return sorted[Math.floor(sorted.length / 2)] ?? Number.POSITIVE_INFINITY
-}
-
-const pool = new WorkerPool()
-
-interface Effort {
-  readonly seeds: number
-  /** Shared by all base seeds of a row. */
-  readonly timeMs: number
-  /** For each base seed. */
-  readonly trials: number
-  readonly jobs: number
-  readonly without?: Means
-  readonly faultRate: FaultRate
-}
-
-async function measure(
-  defect: Defect,
-  oracle: Oracle,
-  { seeds, timeMs, trials, jobs, without, faultRate }: Effort,
-): Promise<Row> {
-  const found: Detection[] = []
-  for (let seed = 1; seed <= seeds; seed++) {
-    found.push(
-      await detect(defect.id as DefectId, {
-        baseSeed: `detect-${seed}`,
-        checkers: ORACLES[oracle],
-        timeMs: timeMs / seeds,
-        trials,
-        jobs,
-        pool,
-        faultRate,
-        ...(without === undefined ? {} : { without }),
-      }),
-    )
-  }
-  for (const { finding, plan } of found.flatMap(({ unrelated }) => unrelated)) {
-    console.error(
-      `not counted: ${plan.workload}, seed ${plan.seed}, shows ${finding.anomaly} without the defect as well, so the faithful build is wrong, or a checker`,
-    )
-  }
-  return {
-    defect: defect.id,
-    depth: defect.depth,
-    oracle,
-    trials: found.map(({ trials }) => trials ?? null),
-    median: median(found.map(({ trials }) => trials ?? null)),
-    tried: found.reduce((sum, { tried }) => sum + tried, 0),
-    anomalies: [...new Set(found.flatMap(({ anomaly }) => anomaly ?? []))],
-    busySeconds: Math.round(found.reduce((sum, { busyMs }) => sum + busyMs, 0) / 1000),
-  }
 }
 
 /** Always the shallow defects; with `--subset` only two of the deep defects, by turns. */
@@ -130,64 +82,104 @@ function chosen(flags: Flags): readonly Defect[] {
   ]
 }
 
-async function main(flags: Flags): Promise<number> {
+function effortOf(flags: Flags): Effort {
   const seeds = wholeNumber('--seeds', flags.seeds, 1, 100)
   if (flags.without !== undefined && !isMeans(flags.without))
     throw new TrialError('usage', `'${flags.without}' cannot be left out`, `one of ${MEANS.join(', ')}`)
-  const effort: Effort = {
+  return {
     seeds,
-    timeMs: duration('--time', flags.time),
+    timeMs:
+      flags.seedTime === undefined
+        ? Math.ceil(duration('--time', flags.time) / seeds)
+        : duration('--seed-time', flags.seedTime),
     trials: flags.trials === '0' ? Number.POSITIVE_INFINITY : wholeNumber('--trials', flags.trials, 1, 1_000_000_000),
     jobs: flags.jobs === undefined ? defaultJobs() : wholeNumber('--jobs', flags.jobs, 1, 1_000),
+    search: oneOf('search', flags.search, SEARCHES),
     faultRate: oneOf<FaultRate>('fault rate', flags.faultRate, FAULT_RATES),
     ...(flags.without === undefined ? {} : { without: flags.without }),
   }
-  const oraclesFor = Object.hasOwn(ORACLE_CHOICES, flags.oracle) ? ORACLE_CHOICES[flags.oracle] : undefined
-  if (oraclesFor === undefined)
-    throw new TrialError(
-      'usage',
-      `there is no oracle called '${flags.oracle}'`,
-      `one of ${Object.keys(ORACLE_CHOICES).join(', ')}`,
-    )
+}
+
+/** Rates take minutes, so flags that ask a narrower question leave them out. */
+function measurementsOf({ summary, measure, defect, without, json }: Flags): readonly Measurement[] {
+  if (summary === true) return []
+  if (measure !== undefined) return measure.map(name => oneOf('measurement', name, MEASUREMENTS))
+  return defect === undefined && without === undefined && json !== true ? MEASUREMENTS : ['searches']
+}
+
+/** @returns the number of required defects that were missed */
+async function runSearches(flags: Flags, searches: Searches): Promise<number> {
+  const oraclesFor = ORACLE_CHOICES[oneOf('oracle', flags.oracle, Object.keys(ORACLE_CHOICES))]!
   const required = wholeNumber('--required-depth', flags.requiredDepth, 0, 5)
+  const defects = chosen(flags)
   let missed = 0
-  if (flags.json !== true)
-    console.log('defect       depth  oracle     trials to detect (median)  each base seed             seen as')
-  for (const defect of chosen(flags)) {
+  if (flags.json !== true) console.log(HEADING)
+  for (const defect of defects) {
     for (const oracle of oraclesFor(defect)) {
-      const row = await measure(defect, oracle, effort)
+      const row = await searches.measure(defect, oracle)
       const isMiss = row.trials.every(trials => trials === null)
       // Liveness is judged only after everything has healed, and most liveness defects stay undetected then. So a
       // missed liveness defect is only reported.
       if (isMiss && oracle === 'black-box' && defect.depth <= required && defect.oracle.includes('S')) missed++
-      if (flags.json === true) console.log(JSON.stringify(row))
-      else {
-        const middle = isMiss
-          ? `MISS in ${row.tried} trials`
-          : Number.isFinite(row.median)
-            ? String(row.median)
-            : `more than half missed`
-        console.log(
-          `${row.defect.padEnd(12)} ${String(row.depth).padEnd(6)} ${oracle.padEnd(10)} ${middle.padEnd(26)} ${row.trials
-            .map(trials => trials ?? '-')
-            .join(', ')
-            .padEnd(26)} ${row.anomalies.join(', ')}`,
-        )
-      }
+      console.log(flags.json === true ? JSON.stringify(row) : lineOf(row))
     }
+  }
+  return missed
+}
+
+/** Of all saved searches by what clients see. For a defect that only monitors can see, their search counts. */
+function printSearchSummary(searches: Searches): void {
+  const all = HISTORICAL_DEFECTS.map(defect => ({
+    defect,
+    results: searches.savedFor(defect, ORACLE_CHOICES['fitting']!(defect)[0]!),
+  }))
+  if (all.every(({ results }) => results.length === 0)) return
+  const { seeds, search } = searches.effort
+  console.log(`\nSaved searches of build ${buildId()}, ${search}\n${summaryOf(all, seeds).join('\n')}`)
+}
+
+function rateOptionsOf(flags: Flags): RateOptions[] {
+  const defects = flags.defect === undefined ? FREQUENT_DEFECTS : chosen(flags).map(({ id }) => id as DefectId)
+  return [
+    { start: 'warm', defects, trials: WARM_BATCH_TRIALS },
+    // With more trials, `trial run` would vary plans, and only fresh plans count.
+    { start: 'cold', defects, trials: wholeNumber('--cold-trials', flags.coldTrials, 1, 1_000) },
+  ]
+}
+
+async function main(flags: Flags, pool: WorkerPool, builds: readonly MeasuredBuild[]): Promise<number> {
+  const [effort, wanted, rateOptions] = [effortOf(flags), measurementsOf(flags), rateOptionsOf(flags)]
+  const detections = wholeNumber('--detections', flags.detections, 1, 1_000_000)
+  const saved = new SavedResults(flags.results, buildId(), flags.anew)
+  const searches = new Searches(effort, saved, pool)
+  const missed = wanted.includes('searches') ? await runSearches(flags, searches) : 0
+  await pool.close()
+  if (flags.json !== true) printSearchSummary(searches)
+  if (builds.length === 1 && wanted.some(name => name !== 'searches'))
+    console.error('hint: after `npm run released`, rates are compared with those of the released build')
+  for (const options of rateOptions) {
+    const isWanted = wanted.includes(options.start)
+    const rates = await measureRates(builds, options, isWanted ? detections : 0, saved)
+    const lines = rateLines(options, rates)
+    if (lines.length === 0) continue
+    if (flags.json !== true) console.log(`\nDetections per processor second, ${lines.join('\n')}`)
+    else if (isWanted || flags.summary === true) console.log(JSON.stringify({ ...options, rates }))
   }
   return missed
 }
 
 const program = new Command('detection')
   .description(
-    'trials until each historical defect is found; exit code 1 when a required one is missed by what clients see',
+    'trials until each historical defect is found, and detections per processor second; ' +
+      'exit code 1 when a required defect is missed by what clients see',
   )
   .option('--defect <ID...>', 'only these')
   .option('--seeds <N>', 'base seeds', '5')
   .option('--time <TIME>', 'wall time a defect and oracle, shared by the base seeds', '120s')
+  .option('--seed-time <TIME>', 'wall time for each base seed, instead of --time')
   .option('--trials <N>', 'trials at most for each base seed; 0: as many as there is time for', '0')
   .option('--jobs <N>', 'worker threads; default: one a processor')
+  .option('--search <KIND>', 'learning or random', 'learning')
   .option(
     '--without <MEANS>',
     `leave one means of going deep out of the same plans, to see what it is worth: ${MEANS.join(', ')}`,
@@ -197,15 +189,32 @@ const program = new Command('detection')
   .option('--oracle <NAME>', 'black-box, white-box, both, or fitting: only the one that can see the defect', 'both')
   .option('--max-depth <N>', 'nothing deeper', '5')
   .option('--required-depth <N>', 'a miss of a safety defect up to this depth is a failure; others are reported', '2')
+  .option(
+    '--measure <WHAT...>',
+    'searches, warm, cold; default: all three, but only searches with --defect, --without or --json',
+  )
+  .option('--detections <N>', 'detections of each build for a rate, warm and cold', '20')
+  .option('--cold-trials <N>', 'trials of each cold `trial run`', '40')
+  .option(
+    '--results <FILE>',
+    'keeps results; those of this build are not measured again',
+    'reports/runs/detection.jsonl',
+  )
+  .option('--anew', 'measure again what the file has')
+  .option('--summary', 'print the figures of the saved results, and measure nothing')
   .option('--json', 'one JSON line a row')
 program.action(async (flags: Flags) => {
+  const pool = new WorkerPool()
+  const builds = [new MeasuredBuild('this build', PACKAGE)]
+  if (existsSync(join(RELEASED, 'dist/build-id.json'))) builds.push(new MeasuredBuild('released', RELEASED))
   try {
-    process.exitCode = (await main(flags)) > 0 ? 1 : 0
+    process.exitCode = (await main(flags, pool, builds)) > 0 ? 1 : 0
   } catch (error) {
     if (!(error instanceof TrialError)) throw error
     console.error(`error: ${error.message}\nhint: ${error.hint ?? ''}`)
     process.exitCode = 64
   } finally {
+    for (const build of builds) build.close()
     await pool.close()
   }
 })

@@ -20,6 +20,7 @@ const ENTRIES = [
   'reports/page/shown-time',
   'bench/main',
   'bench/detection',
+  'bench/detect/trial-process',
   'bench/checkers/main',
   'bench/for-scripts',
   'bench/conform/main',

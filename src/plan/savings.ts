@@ -1,6 +1,6 @@
 /**
  * Where the plans of a workload save processor time. This is decided for each workload, by the detections per processor
- * second that `npm run detect -- --yield` measures. Workloads and services of users save nothing.
+ * second that `npm run detect` measures. Workloads and services of users save nothing.
  */
 import type { ServerConfig } from '../config/cluster.ts'
 import { eventsOf, type Fault } from '../nemesis/fault.ts'

@@ -49,8 +49,9 @@ describe('two known behaviours that lead to one anomaly', () => {
 })
 
 it('a cluster that never comes up has failed, whatever was to happen then: three candidates of KAFKA-18345 wait for as long as each other', () => {
-  const run = (defects: readonly DefectId[]) =>
-    runPlan({ ...generatePlan('ivvgy8lx0', DEFAULT_GENERATE_OPTIONS, produceConsume), defects }, produceConsume)
+  // Under another name the workload has the usual share of close-ups, and the seed gives a wide plan with three voters.
+  const wide = generatePlan('ivvgy8lx0', DEFAULT_GENERATE_OPTIONS, { ...produceConsume, name: 'wide' })
+  const run = (defects: readonly DefectId[]) => runPlan({ ...wide, defects }, produceConsume)
   const { verdict, findings, faults, drained } = run(['KAFKA-18345'])
   expect({ verdict, faults, drained }).toEqual({ verdict: 'invalid', faults: [], drained: false })
   expect(findings.map(({ anomaly, title }) => `${anomaly}: ${title}`)).toEqual([
