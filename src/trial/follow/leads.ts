@@ -54,25 +54,26 @@ interface Evidence {
   readonly partition?: unknown
 }
 
+interface Found {
+  readonly violation: Finding
+  readonly lead: Lead
+}
+
 /**
- * One lead for each server and partition. Partitions to which clients send come first, and then the earlier violation,
+ * One lead for each anomaly, server and partition. Partitions to which clients send come first, and then the earlier violation,
  * because later violations are often its effects. `beganAt`: the beginning of the fault phase.
  */
-export function leadsOf(
-  violations: readonly Finding[],
-  plan: Plan,
-  beganAt: Micros,
-): { readonly violation: Finding; readonly lead: Lead }[] {
+export function leadsOf(violations: readonly Finding[], plan: Plan, beganAt: Micros): Found[] {
   const written = new Set(plan.operations.flatMap(operation => (operation.f === 'send' ? [operation.topic] : [])))
   const idleness = ({ partition }: Lead): number => (partition === undefined || written.has(partition.topic) ? 0 : 1)
-  const placeOf = ({ host, partition }: Lead): string => `${host} ${partition?.topic} ${partition?.partition}`
+  const nameOf = ({ violation, lead }: Found): string => `${violation.anomaly} ${violation.key} ${lead.host}`
   return violations
     .flatMap(violation => {
       const lead = leadOf(violation, plan, beganAt)
       return lead === undefined ? [] : [{ violation, lead }]
     })
     .sort((a, b) => idleness(a.lead) - idleness(b.lead) || a.lead.atUs - b.lead.atUs)
-    .filter(({ lead }, index, all) => all.findIndex(other => placeOf(other.lead) === placeOf(lead)) === index)
+    .filter((found, index, all) => all.findIndex(other => nameOf(other) === nameOf(found)) === index)
 }
 
 /** Undefined if the finding names no server. */
