@@ -253,7 +253,7 @@ export const WHITE_BOX_ANOMALIES = defineAnomalies([
     checker: 'log-start',
     definition:
       "Retention removed a segment although neither retention.ms, by the broker's own clock, nor retention.bytes " +
-      'allowed it, or the segment reached above the high watermark.',
+      'allowed it, or the segment reached above the high watermark; or it removed metadata that no snapshot covers.',
     forbiddenBy: ['integrity'],
     example: ['orders-0: retention.ms 60000', 'broker 1: removes offsets 0-9, youngest record 20 s old'],
     falseAlarm:

@@ -1,6 +1,7 @@
 /**
  * The log start of a running replica only rises, and never above the high watermark, unless the replica has deleted its
- * whole log. Retention removes a segment only when the segment is too old or the log is too large.
+ * whole log. Retention removes a segment only when the segment is too old or the log is too large, and a segment of
+ * the metadata log only when a snapshot covers it.
  */
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
@@ -19,6 +20,7 @@ export class LogStart extends InvariantMonitor {
       this.starts.delete(`${node} ${event.topicId}-${event.partition}`)
       return
     }
+    if (event.kind === 'raft-log-start') return this.judgeMetadataRemoval(event, node, time)
     if (event.kind !== 'log-start') return
     const partition = this.cluster.partitionOf(event)
     if (partition === undefined) return
@@ -36,6 +38,22 @@ export class LogStart extends InvariantMonitor {
         event.offset,
       ])
     this.judgeRemoval(event, partition, node, time)
+  }
+
+  private judgeMetadataRemoval(
+    { offset, snapshotEnd }: ObservationOf<'raft-log-start'>,
+    node: string,
+    time: number,
+  ): void {
+    if (offset <= snapshotEnd || !this.isNew(undefined, node, 'removal')) return
+    this.report('premature-removal', undefined, node, time, {
+      title: `${node} removed offsets ${snapshotEnd}-${offset - 1} of the metadata log, which no snapshot covers.`,
+      evidence: { logStart: offset, snapshotEnd },
+      event: `${node} moves the start of the metadata log to ${offset}.`,
+      contradiction:
+        `The metadata log must be kept from offset ${snapshotEnd} on, because the latest snapshot ends there; ` +
+        `however, it now starts at ${offset}.`,
+    })
   }
 
   private reportMove(partition: PartitionShadow, node: string, time: number, how: string, offsets: number[]): void {

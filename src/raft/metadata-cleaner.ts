@@ -58,7 +58,8 @@ export class MetadataCleaner {
     const segments = log.deleteOldSegments()
     const snapshots = this.snapshots.forgetBefore(id)
     this.voters.trim(log.logStartOffset)
-    this.env.observe({ kind: 'raft-log-start', offset: log.logStartOffset, segments, snapshots })
+    const snapshotEnd = this.snapshots.latest!.endOffset
+    this.env.observe({ kind: 'raft-log-start', offset: log.logStartOffset, snapshotEnd, segments, snapshots })
     return true
   }
 }

@@ -51,7 +51,14 @@ export type QuorumObservation =
       readonly epoch: number
       readonly previousEnd: number
     }
-  | { readonly kind: 'raft-log-start'; readonly offset: number; readonly segments: number; readonly snapshots: number }
+  /** `snapshotEnd`: the end offset of the latest snapshot of this node. */
+  | {
+      readonly kind: 'raft-log-start'
+      readonly offset: number
+      readonly snapshotEnd: number
+      readonly segments: number
+      readonly snapshots: number
+    }
   /**
    * The leader appended a new voter set. Voters are written as `id-directory`. `previous`: the replaced set, which was
    * at `previousOffset`.

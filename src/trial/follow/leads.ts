@@ -40,7 +40,11 @@ const LIKELY: Readonly<Record<string, readonly Consequence[]>> = {
   'wrong-offset-for-timestamp': BAD_DISK,
 }
 
-export const consequencesOf = ({ anomaly }: Finding): readonly Consequence[] => LIKELY[anomaly] ?? BAD_LEADER
+export function consequencesOf({ anomaly, key }: Finding): readonly Consequence[] {
+  const likely = LIKELY[anomaly] ?? BAD_LEADER
+  // A log that is not of a partition is the metadata log.
+  return likely === BAD_DISK && key === undefined ? BAD_METADATA : likely
+}
 
 /** The fields that monitors put into their evidence. All have `node` and `time`. */
 interface Evidence {

@@ -9,6 +9,9 @@ const second = { ...segment, baseOffset: 10, nextOffset: 20 }
 function expire(t: ClusterTrace, o: Partial<ObservationOf<'log-start'>>): ClusterTrace {
   return t.logStart(1, 10, { reason: 'retention-time', wallClock: NOW, retentionMs: 59_999, removed: [segment], ...o })
 }
+function cleanMetadata(t: ClusterTrace, offset: number): ClusterTrace {
+  return t.see(101, { kind: 'raft-log-start', offset, snapshotEnd: 10, segments: 1, snapshots: 1 })
+}
 function shrink(t: ClusterTrace, o: Partial<ObservationOf<'log-start'>>): ClusterTrace {
   return t.logStart(1, 10, {
     reason: 'retention-size',
@@ -140,6 +143,12 @@ export const REPLICA_CASES: TraceCases = {
         says: ['reaches offset 10, above the high watermark 9'],
       },
       {
+        name: 'metadata that no snapshot covers',
+        trace: t => cleanMetadata(t, 11),
+        counts: { 'premature-removal': 1 },
+        says: ['offsets 10-10 of the metadata log'],
+      },
+      {
         name: 'once for a replica',
         trace: t => expire(expire(t, { retentionMs: 60_000 }), { retentionMs: 60_000 }),
         counts: { 'premature-removal': 1 },
@@ -147,6 +156,7 @@ export const REPLICA_CASES: TraceCases = {
     ],
     passes: [
       { name: 'by time, as soon as it may', trace: t => expire(t, {}) },
+      { name: 'metadata up to the latest snapshot', trace: t => cleanMetadata(t, 10) },
       { name: 'by size, as soon as it may', trace: t => shrink(t, {}) },
       { name: 'up to the high watermark', trace: t => expire(t, { highWatermark: 10 }) },
       {
