@@ -43,6 +43,8 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'validation-ignores-epoch': new Set(['missed-truncation']),
   'timestamp-below-log-start': new Set(['wrong-offset-for-timestamp']),
   'pending-isr-overwritten': new Set(['quorum-superset', ...LOSS_OF_COMMITTED]),
+  // A record that was read and then lost may be written again at another offset.
+  'follower-offsets-outlive-epoch': new Set(['duplicate', ...LOSS_OF_COMMITTED]),
   'min-isr-applied-late': new Set(LOSS_OF_COMMITTED),
   'elr-outlives-replica': new Set(['no-progress', ...LOSS_OF_COMMITTED]),
   'last-leader-outlives-replica': new Set(['no-progress']),

@@ -14,6 +14,11 @@ export function replicationMechanisms(registrations: PartitionRegistrations): De
       keys: [keyOf(event)],
       text: `drops its pending ISR [${event.proposed.join(' ')}] when it applies metadata that it already knew,`,
     }),
+    'follower-offsets-kept': event => ({
+      mend: 'follower-offsets-outlive-epoch',
+      keys: [keyOf(event)],
+      text: `has missed a leader epoch, and keeps the old end offsets of the followers [${event.followers.join(' ')}]`,
+    }),
     'high-watermark': event => minIsrAppliedLate(event, registrations),
     'elr-cleared-without-leader': event => ({
       mend: 'elr-cleared-without-leader',

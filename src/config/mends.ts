@@ -64,6 +64,14 @@ const mends = [
     link: 'https://github.com/apache/kafka/blob/4.3/core/src/main/scala/kafka/cluster/Partition.scala',
   },
   {
+    id: 'follower-offsets-outlive-epoch',
+    mechanism:
+      'A leader that is replaced and elected again, and reads both changes at once, keeps the end offsets of its ' +
+      'followers. A follower may have truncated its log for the leader in between. It then counts for records that ' +
+      'it lacks, and may be elected after they were committed.',
+    link: 'https://github.com/apache/kafka/blob/4.3/server/src/main/java/org/apache/kafka/server/replica/Replica.java',
+  },
+  {
     id: 'min-isr-applied-late',
     mechanism:
       'A leader applies a new min.insync.replicas later than a new role from the same metadata, and learns a new ' +

@@ -92,7 +92,7 @@ export class Partition {
     this.isrState = this.isrAfterMetadata(registration)
     this.partitionEpoch = registration.partitionEpoch
     const isNewEpoch = this.isNewLeaderEpoch(registration)
-    if (isNewEpoch) this.startLeaderEpoch(registration, isNewLeader, now)
+    if (isNewEpoch) this.startLeaderEpoch(registration, isNewLeader || this.mustForgetFollowers(registration), now)
     this.leaderId = this.host.brokerId
     if (isNewEpoch) {
       env.observe({
@@ -139,6 +139,22 @@ export class Partition {
   private isNewLeaderEpoch(registration: PartitionImage): boolean {
     if (this.host.env.defects.has('KAFKA-13790')) return true
     return registration.leaderEpoch > this.leaderEpoch
+  }
+
+  /**
+   * Known behaviour follower-offsets-outlive-epoch: a leader that leads again without having heard of the epochs in
+   * between keeps the end offsets of its followers (Partition#makeLeader, Replica#resetReplicaState). They may have
+   * truncated their uncommitted records meanwhile. True only with the mend.
+   */
+  private mustForgetFollowers({ leaderEpoch }: PartitionImage): boolean {
+    if (leaderEpoch <= this.leaderEpoch + 1) return false
+    const ahead = [...this.followers.values()].filter(({ state }) => state.logEndOffset > this.log.highWatermark)
+    if (ahead.length === 0) return false
+    const { env } = this.host
+    if (env.mends.has('follower-offsets-outlive-epoch')) return true
+    const followers = ahead.map(({ brokerId }) => brokerId)
+    env.observe({ kind: 'follower-offsets-kept', ...this.names(), leaderEpoch, followers })
+    return false
   }
 
   private startLeaderEpoch(registration: PartitionImage, isNewLeader: boolean, now: Millis): void {

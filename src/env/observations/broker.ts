@@ -50,6 +50,15 @@ export type BrokerObservation =
       readonly proposed: readonly number[]
     })
   /**
+   * Known behaviour follower-offsets-outlive-epoch: a leader that has missed an epoch begins `leaderEpoch`, and still
+   * assumes that these followers have uncommitted records that they had fetched before.
+   */
+  | (Replica & {
+      readonly kind: 'follower-offsets-kept'
+      readonly leaderEpoch: number
+      readonly followers: readonly number[]
+    })
+  /**
    * Known behaviour deleted-records-return: the leader proposes the follower `brokerId` for the ISR, although that
    * follower still has records below the leader's log start.
    */

@@ -99,6 +99,14 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
       'it already knows',
     label: 'drops its pending ISR',
   }),
+  'follower-offsets-kept': (event, names) => ({
+    kind: 'isr',
+    weight: 2,
+    text:
+      `has missed an epoch of ${placeOf(event)}, and assumes in epoch ${event.leaderEpoch} that ` +
+      `${hosts(event.followers, names)} still have the records that they had fetched before`,
+    label: 'keeps old offsets',
+  }),
   'joins-with-deleted-records': (event, names) => ({
     kind: 'isr',
     weight: 2,
