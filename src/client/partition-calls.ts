@@ -98,6 +98,18 @@ export function deleteRecordsCall(metadata: ClusterMetadata): AdminCall<RecordsT
   }
 }
 
+export function electLeadersRequest(
+  type: ElectionType,
+  items: readonly PartitionReference[],
+  timeoutMs: number,
+): object {
+  return {
+    timeoutMs,
+    electionType: type === 'preferred' ? 0 : 1,
+    topicPartitions: byTopic(items, ({ partition }) => partition).map(([topic, partitions]) => ({ topic, partitions })),
+  }
+}
+
 export function electLeadersCall(metadata: ClusterMetadata, type: ElectionType): AdminCall<PartitionReference, null> {
   return {
     apiKey: ApiKey.ElectLeaders,
@@ -105,14 +117,7 @@ export function electLeadersCall(metadata: ClusterMetadata, type: ElectionType):
     retries: NO_RETRY,
     nameOf,
     node: controllerOf(metadata),
-    request: (items, timeoutMs) => ({
-      timeoutMs,
-      electionType: type === 'preferred' ? 0 : 1,
-      topicPartitions: byTopic(items, ({ partition }) => partition).map(([topic, partitions]) => ({
-        topic,
-        partitions,
-      })),
-    }),
+    request: (items, timeoutMs) => electLeadersRequest(type, items, timeoutMs),
     overallError: ({ errorCode }: ElectLeadersResponse) => errorCode,
     *itemResults(response: ElectLeadersResponse) {
       for (const { topic, partitionResult } of response.replicaElectionResults) {
@@ -123,6 +128,11 @@ export function electLeadersCall(metadata: ClusterMetadata, type: ElectionType):
   }
 }
 
+export function reassignmentsRequest(items: readonly Reassignment[], timeoutMs: number): object {
+  const topics = byTopic(items, ({ partition, replicas }) => ({ partitionIndex: partition, replicas }))
+  return { timeoutMs, topics: topics.map(([name, partitions]) => ({ name, partitions })) }
+}
+
 export function reassignmentCall(metadata: ClusterMetadata): AdminCall<Reassignment, null> {
   return {
     apiKey: ApiKey.AlterPartitionReassignments,
@@ -130,12 +140,7 @@ export function reassignmentCall(metadata: ClusterMetadata): AdminCall<Reassignm
     retries: CONTROLLER_MOVED,
     nameOf,
     node: controllerOf(metadata),
-    request: (items, timeoutMs) => ({
-      timeoutMs,
-      topics: byTopic(items, ({ partition, replicas }) => ({ partitionIndex: partition, replicas })).map(
-        ([name, partitions]) => ({ name, partitions }),
-      ),
-    }),
+    request: reassignmentsRequest,
     overallError: ({ errorCode }: AlterPartitionReassignmentsResponse) => errorCode,
     *itemResults(response: AlterPartitionReassignmentsResponse) {
       for (const { name, partitions } of response.responses) {

@@ -16,6 +16,14 @@ export interface Frame {
   readonly body: object
 }
 
+/** Selects frames by their hosts and their API, for a fault that holds up one of them. */
+export interface MessageFilter {
+  readonly from: readonly string[]
+  readonly to: readonly string[]
+  readonly apiKeys: readonly number[]
+  readonly isResponse: boolean
+}
+
 /** `timed-out`: the operating system gave up, because the other end confirmed nothing. */
 export type CloseReason = 'refused' | 'reset' | 'timed-out' | 'closed-by-peer'
 

@@ -5,6 +5,7 @@
 import { closest } from '../base/closest.ts'
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
+import { ApiKey } from '../protocol/api-keys.ts'
 import { definitionOf, FAULT_KINDS, type FaultAction, type FaultKind, UNTIL_HEALED } from './fault.ts'
 import { isTarget, type Role, ROLE_NAMES, type Target } from './target.ts'
 
@@ -37,6 +38,10 @@ const PLAIN: Readonly<Record<string, unknown>> = {
   metadataVersion: 0,
   clientId: null,
   former: null,
+  isSender: true,
+  peers: 'clients',
+  apiKeys: [ApiKey.Produce],
+  isResponse: true,
 }
 
 /** Targets of kinds that strike no brokers. */

@@ -26,8 +26,11 @@ export class ObservedCluster implements ClusterView, Observer {
   readonly controllers: readonly string[]
   voters: ReadonlySet<string>
   activeController: string | undefined = undefined
+  quorumLeaders: readonly string[] = []
   private readonly hosts: ReadonlyMap<number, string>
   private readonly states = new Map<string, PartitionState>()
+  /** By partition: the last leader, and the other broker that led before it; -1: none. */
+  private readonly lastLeaders = new Map<string, readonly [last: number, former: number]>()
   private controllerEpoch = -1
   private votersEpoch = -1
   private readonly unfenced = new Set<string>()
@@ -58,6 +61,8 @@ export class ObservedCluster implements ClusterView, Observer {
         const key = `${event.topic}-${event.partition}`
         const state = this.states.get(key)
         this.followInactiveJoiners(key, event, state)
+        const [last] = this.lastLeaders.get(key) ?? [-1]
+        if (event.leader !== -1 && event.leader !== last) this.lastLeaders.set(key, [event.leader, last])
         if (state === undefined) {
           this.states.set(key, {
             topic: event.topic,
@@ -97,6 +102,10 @@ export class ObservedCluster implements ClusterView, Observer {
         this.activeController = node
         this.states.clear()
         break
+      case 'raft-role':
+        if (event.role === 'leader' && node !== this.quorumLeaders[0])
+          this.quorumLeaders = [node, ...this.quorumLeaders.slice(0, 1)]
+        break
       case 'raft-voters':
         if (event.epoch < this.votersEpoch) break
         this.votersEpoch = event.epoch
@@ -124,6 +133,10 @@ export class ObservedCluster implements ClusterView, Observer {
   leaderOf(topic: string, partition: number): string | undefined {
     const state = this.states.get(`${topic}-${partition}`)
     return state === undefined ? undefined : this.hostOf(state.leader)
+  }
+
+  formerLeaderOf(topic: string, partition: number): string | undefined {
+    return this.hostOf(this.lastLeaders.get(`${topic}-${partition}`)?.[1] ?? -1)
   }
 
   isrOf(topic: string, partition: number): readonly string[] {

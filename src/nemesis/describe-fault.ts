@@ -14,7 +14,7 @@ import {
 } from './fault.ts'
 import { type Cause, describeTarget, type Target } from './target.ts'
 import type { TriggerEvent } from './trigger.ts'
-import { deedOf, describeOccurrence, describeTimeout, describeTrigger } from './trigger-words.ts'
+import { deedOf, describeEnd, describeOccurrence, describeTimeout, describeTrigger } from './trigger-words.ts'
 import { duration } from '../base/words.ts'
 
 /** Summary of each kind, for lists. */
@@ -53,7 +53,7 @@ export function describeAction(action: FaultAction, { struck, isForGood = false,
 export function describeFault(fault: Fault): string {
   const { when, until, permanent = false } = fault
   const event = 'at' in when ? undefined : when.on.kind
-  const end = until === undefined ? '' : `, or until ${describeOccurrence(until)}`
+  const end = until === undefined ? '' : `, or until ${describeEnd(until)}`
   return `${describeTrigger(when)}, ${describeAction(actionOf(fault), { isForGood: permanent, event })}${end}`
 }
 

@@ -74,6 +74,11 @@ export class Exposure {
     this.hostOf = hostOf
   }
 
+  /** For brokers that were unfenced before the first event that is followed. */
+  assumeUp(hosts: readonly string[]): void {
+    for (const host of hosts) this.up.add(host)
+  }
+
   /** Returns the host that this event exposes, if there is one. `isController`: `node` is the active controller. */
   follow(event: Observation, node: string, isController: boolean): string | undefined {
     switch (event.kind) {

@@ -32,8 +32,11 @@ export interface Fault {
   readonly id: number
   readonly when: Trigger
   readonly action: FaultAction
-  /** An event that ends the fault early. Occurrences count from the time at which the fault strikes. */
-  readonly until?: Pick<Occurrence, 'on' | 'nth' | 'after'>
+  /**
+   * An event that ends the fault early. Occurrences count from the time at which the fault strikes, or with `since`
+   * from the time of that later fault.
+   */
+  readonly until?: Occurrence
   /**
    * Not healed, not even at the end: the remaining servers must suffice. If no replica of a partition is left to elect,
    * its replicas return after all (`Nemesis#completeCore`). Plans use this for a crash, a restart (which is then only a

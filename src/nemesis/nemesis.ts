@@ -52,6 +52,8 @@ export class Nemesis implements Observer {
     this.pending = new Set(faults.map(({ id }) => id))
     const isFollowed = faults.some(fault => eventsOf(fault).some(({ kind }) => kind === 'exposed'))
     this.exposure = isFollowed ? new Exposure(brokerId => view.hostOf(brokerId)) : undefined
+    // A trial creates the nemesis when its brokers run already.
+    this.exposure?.assumeUp(view.brokers.filter(host => view.isUnfenced(host)))
   }
 
   get fired(): readonly FiredFault[] {
@@ -74,12 +76,13 @@ export class Nemesis implements Observer {
     const from = this.faults.length
     const first = this.nextId
     for (const fault of faults) {
-      const { id, when } = fault
+      const { id, when, until } = fault
       const isFree = 'at' in when || when.since === undefined
       this.faults.push({
         ...fault,
         id: first + id,
         when: isFree ? when : { ...when, since: first + when.since },
+        ...(until?.since === undefined ? {} : { until: { ...until, since: first + until.since } }),
       })
       this.pending.add(first + id)
     }
@@ -99,11 +102,15 @@ export class Nemesis implements Observer {
         this.world.schedule(when.at, () => this.comeDue(fault, undefined))
         continue
       }
-      const wait: Wait = { when, place: from + index, proceed: happening => this.comeDue(fault, happening) }
-      // Shrinking may have removed the earlier fault: then occurrences count from now on.
-      if (when.since === undefined || !this.pending.has(when.since)) this.waits.begin(wait)
-      else this.waits.defer(when.since, wait)
+      this.wait({ when, place: from + index, proceed: happening => this.comeDue(fault, happening) })
     }
+  }
+
+  private wait(wait: Wait): void {
+    const { since } = wait.when
+    // Shrinking may have removed the other fault: then occurrences count from now on.
+    if (since === undefined || !this.pending.has(since)) this.waits.begin(wait)
+    else this.waits.defer(since, wait)
   }
 
   observe(event: Observation, node: string): void {
@@ -135,7 +142,7 @@ export class Nemesis implements Observer {
   private causeOf(happening: Happening | undefined): Cause | undefined {
     if (happening === undefined) return undefined
     const { node, event } = happening
-    if (event?.kind === 'request-sent') return { node, other: event.to }
+    if (event?.kind === 'request-sent' || event?.kind === 'message-held') return { node, other: event.to }
     if (event?.kind === 'database-commit') return { node, other: event.client }
     const registered = event?.kind === 'broker-registered' ? this.view.hostOf(event.brokerId) : undefined
     return { node, other: registered }
@@ -171,8 +178,7 @@ export class Nemesis implements Observer {
     this.report({ ...fault, action }, cause, outcome, isForGood)
     if (heal === undefined || permanent === true) return
     this.healers.set(id, heal)
-    if (until !== undefined)
-      this.waits.begin({ when: until, place: this.faults.indexOf(fault), proceed: () => this.heal(id) })
+    if (until !== undefined) this.wait({ when: until, place: this.faults.indexOf(fault), proceed: () => this.heal(id) })
     if ('durationUs' in action) world.schedule(action.durationUs, () => this.heal(id))
   }
 

@@ -4,6 +4,7 @@
  */
 import type { Micros, Millis } from '../base/time.ts'
 import type { ServerConfig } from '../config/cluster.ts'
+import type { MessageFilter } from '../env/network.ts'
 import type { FaultEffect } from '../env/observations/fault-effects.ts'
 
 /**
@@ -22,6 +23,8 @@ export interface NetworkPort {
   /** `fault`: its id, for the trace. */
   block(from: string, to: string, fault?: number): void
   unblock(from: string, to: string, fault?: number): void
+  /** Holds up the next such message, and what follows on its connection, until the returned function is called. */
+  holdNext(filter: MessageFilter): () => void
   slow(from: string, to: string, extraUs: Micros): void
   /** Number of live connections between two hosts. */
   connectionsBetween(a: string, b: string): number
@@ -87,6 +90,13 @@ export interface VoterChange {
   readonly directoryId: string
 }
 
+export interface LeaderMove {
+  readonly topic: string
+  readonly partition: number
+  /** The hosts of all replicas, the new leader first. */
+  readonly replicas: readonly string[]
+}
+
 export interface WorldPort {
   /** Virtual time. */
   readonly now: Micros
@@ -114,6 +124,8 @@ export interface WorldPort {
   alterClientQuota(clientId: string | null, name: QuotaName, value: number | null): void
   /** Moves a replica of a host to its log directory with this id. The request is sent once, whatever its result. */
   moveReplica(host: string, topic: string, partition: number, directoryId: string): void
+  /** Asks this controller to reorder replicas and elect the preferred leaders, once, whatever the result. */
+  moveLeaders(controller: string, moves: readonly LeaderMove[]): void
   /** Can voters be changed (KIP-853), and is no change under way? */
   readonly canChangeVoters: boolean
   /** Changes the voters of the metadata quorum, in order. */
@@ -138,9 +150,13 @@ export interface ClusterView {
   /** Current voters of the metadata quorum. A controller may have been removed from it (KIP-853). */
   readonly voters: ReadonlySet<string>
   readonly activeController: string | undefined
+  /** The last two hosts that have led the metadata quorum, the latest first. */
+  readonly quorumLeaders: readonly string[]
   hostOf(brokerId: number): string | undefined
   isUnfenced(host: string): boolean
   leaderOf(topic: string, partition: number): string | undefined
+  /** The broker that led the partition before another broker took over. */
+  formerLeaderOf(topic: string, partition: number): string | undefined
   isrOf(topic: string, partition: number): readonly string[]
   elrOf(topic: string, partition: number): readonly string[]
   /**

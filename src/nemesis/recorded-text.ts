@@ -63,6 +63,9 @@ const TEXTS: { readonly [K in FaultKind]?: (action: ActionOf<K>, details: Detail
   'alter-client-quota': ({ clientId, name, value }, { lasting }) =>
     `${name}=${value} for ${clientId ?? 'every client'}${lasting}`,
   'move-replica': (_, { who }) => `replica moved: ${who}`,
+  'move-leader': (_, { who }) => `leadership moved: ${who}`,
+  'hold-message': ({ isSender, isResponse }, { who, lasting }) =>
+    `one ${isResponse ? 'response' : 'request'} ${isSender ? 'from' : 'to'} ${who} held${lasting}`,
 }
 
 interface Struck {

@@ -5,8 +5,9 @@
  */
 import type { Micros } from '../base/time.ts'
 import type { ServerConfig } from '../config/cluster.ts'
+import type { MessageFilter } from '../env/network.ts'
 import type { FaultEffect } from '../env/observations/fault-effects.ts'
-import type { MachinePort, NetworkPort, QuotaName, VoterChange, WorldPort } from './ports.ts'
+import type { LeaderMove, MachinePort, NetworkPort, QuotaName, VoterChange, WorldPort } from './ports.ts'
 import { type Disturb, ReportedMachine } from './reported-machine.ts'
 
 /** The world for the fault with this id. */
@@ -93,6 +94,11 @@ class ReportedWorld implements WorldPort {
     this.request(text, () => this.world.moveReplica(host, topic, partition, directoryId))
   }
 
+  moveLeaders(controller: string, moves: readonly LeaderMove[]): void {
+    const text = moves.map(({ topic, partition, replicas }) => `${replicas[0]} as leader of ${topic}-${partition}`)
+    this.request(text.join(', '), () => this.world.moveLeaders(controller, moves))
+  }
+
   changeVoters(changes: readonly VoterChange[]): void {
     const text = changes.map(({ how, host, directoryId }) => `${how} voter ${host} (${directoryId})`).join(', ')
     this.request(text, () => this.world.changeVoters(changes))
@@ -128,6 +134,12 @@ class ReportedNetwork implements NetworkPort {
 
   unblock(from: string, to: string): void {
     this.disturb(from, { kind: 'link-restored', from, to }, () => this.network.unblock(from, to, this.fault))
+  }
+
+  holdNext(filter: MessageFilter): () => void {
+    const [node = ''] = filter.from.length === 1 ? filter.from : filter.to
+    const release = this.disturb(node, { kind: 'hold-changed', isOn: true }, () => this.network.holdNext(filter))
+    return () => this.disturb(node, { kind: 'hold-changed', isOn: false }, release)
   }
 
   slow(from: string, to: string, extraUs: Micros): void {

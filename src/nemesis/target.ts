@@ -43,6 +43,7 @@ interface RoleDefinition {
 
 const OTHER_ENDS: Partial<Record<TriggerEvent['kind'], string>> = {
   'broker-registered': 'that broker',
+  'message-held': 'the receiver of that message',
   'database-commit': 'the client of that commit',
 }
 
@@ -87,6 +88,23 @@ const ROLES = {
   },
   'any-broker': { describe: () => 'a broker', find: ({ view, choose }) => choose(view.brokers) },
   'any-server': { describe: () => 'a server', find: ({ hosts, choose }) => choose(hosts) },
+  'former-leader': {
+    describe: where => `the previous leader${where}`,
+    find: ({ view, topic, partition }) => view.formerLeaderOf(topic, partition),
+  },
+  /** A replica that had no part in the last change of leader. */
+  'third-replica': {
+    describe: where => `a third replica${where}`,
+    find: ({ view, topic, partition, leader, choose }) => {
+      const former = view.formerLeaderOf(topic, partition)
+      return choose(view.replicasOf(topic, partition).filter(host => host !== leader && host !== former))
+    },
+  },
+  /** A controller that had no part in the last change of the quorum's leader. */
+  'third-controller': {
+    describe: () => 'a third controller',
+    find: ({ view, choose }) => choose(view.controllers.filter(host => !view.quorumLeaders.includes(host))),
+  },
   'any-client': { describe: () => 'a client', find: ({ clients, choose }) => choose(clients) },
 } as const satisfies Record<string, RoleDefinition>
 

@@ -56,6 +56,7 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
     const request = apiKey === undefined ? 'request' : `${apiName(apiKey)} request`
     return words(`${request}${host === undefined ? '' : ` of ${host}`}`, `sent ${withArticle(request)}`)
   },
+  'message-held': () => words('message that is held up', 'sent a message that is held up'),
   'client-retry': () => words('retry by a client', 'sent a batch again'),
   'client-transaction': ({ phase }) => clientTransaction(phase),
   'client-rebalance': ({ change = 'changed' }) =>
@@ -103,6 +104,11 @@ export function describeOccurrence({ on, nth, after, since }: Omit<Occurrence, '
   const isNext = on.kind === 'fault' && nth === 1 && since !== undefined
   const event = isNext ? 'start of the earlier fault' : `${ordinal(nth)} ${wordsOf(on).event}`
   return `${after === 0 ? '' : `${duration(after)} after `}the ${event}`
+}
+
+/** The event that ends a fault. */
+export function describeEnd({ since, ...until }: Occurrence): string {
+  return `${describeOccurrence(until)}${since === undefined ? '' : ' from a later fault on'}`
 }
 
 /** The trigger as planned, before it has happened. */

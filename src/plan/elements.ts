@@ -38,7 +38,9 @@ export function elementsOf(plan: Plan): readonly Element[] {
     for (let partition = 0; partition < topic.partitions; partition++)
       elements.push({ kind: 'partition', topic: topic.name, partition })
   }
-  const awaited = new Set(plan.faults.map(({ when }) => ('at' in when ? undefined : when.since)))
+  const awaited = new Set(
+    plan.faults.flatMap(({ when, until }) => ['at' in when ? undefined : when.since, until?.since]),
+  )
   for (const { id } of plan.faults) if (awaited.has(id)) elements.push({ kind: 'moment', id })
   for (const { id, action, isMoment } of plan.faults)
     if (isMoment !== true && 'durationUs' in action) elements.push({ kind: 'fault', id, isHalf: true })

@@ -11,7 +11,8 @@ import { BUGGIFY_SITES, type BuggifySite } from '../config/buggify.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import { drawAdditions, type DrawnAdditions } from './draw/draw-additions.ts'
 import { compression } from './draw/draw-compression.ts'
-import { drawSchedule, type Schedule } from './draw/draw-schedule.ts'
+import { drawSchedule } from './draw/draw-schedule.ts'
+import { type DrawnPlan, withPrelude } from './draw/prelude.ts'
 import type { GenerateOptions } from './generate-options.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan, type PlanTiming } from './plan.ts'
 import { drawBasis, type PlanBasis, type WorkloadGenerator } from './plan-basis.ts'
@@ -28,11 +29,7 @@ export function generatePlan(seed: string, options: GenerateOptions, workload: W
 }
 
 /** The plan of a seed, and the part of its faults that a search may vary. */
-export function drawPlan(
-  seed: string,
-  options: GenerateOptions,
-  workload: WorkloadGenerator,
-): { readonly plan: Plan; readonly schedule: Schedule } {
+export function drawPlan(seed: string, options: GenerateOptions, workload: WorkloadGenerator): DrawnPlan {
   const { rootKey, random } = rootOf(seed)
   const basis = drawBasis(seed, options, workload, random)
   const { features, cluster, draft } = basis
@@ -41,7 +38,7 @@ export function drawPlan(
   const additions = drawAdditions(basis, schedule, clocksFail)
   /** Faults aimed at services have taken the place of the whole schedule. */
   const isReplaced = schedule.faults.length > 0 && !schedule.faults.some(fault => additions.faults.includes(fault))
-  const buggify = drawBuggify(schedule.isAimed, random)
+  const buggify = [...new Set([...drawBuggify(schedule.isAimed, random), ...additions.buggify])]
   const network = drawOne(fc.constantFrom('drawn' as const, 'drawn' as const, 'per-path' as const), random)
   const compressed = drawOne(compression(additions.clients, draft.topics, draft.codecs), random)
   const plan: Plan = {
@@ -79,7 +76,7 @@ export function drawPlan(
       ...additions.words,
     ],
   }
-  return { plan, schedule }
+  return additions.prelude === undefined ? { plan, schedule } : withPrelude({ plan, schedule }, additions.prelude)
 }
 
 /** Half of the plans with aimed faults (`Schedule.isAimed`) force rare choices, and a third of all others. */

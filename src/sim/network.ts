@@ -4,11 +4,12 @@
  */
 import { defined, invariant } from '../base/assert.ts'
 import type { Micros } from '../base/time.ts'
-import type { Connection, Network } from '../env/network.ts'
+import type { Connection, MessageFilter, Network } from '../env/network.ts'
 import type { Endpoint } from './endpoint.ts'
 import type { Kernel } from './kernel.ts'
 import { Link } from './link.ts'
 import type { EndOfProcess, Machine, NetworkOfMachine } from './machine.ts'
+import { MessageHolds } from './message-holds.ts'
 import { Path } from './path.ts'
 import type { Process } from './process.ts'
 import { PacketKind } from './stream.ts'
@@ -54,6 +55,7 @@ export class SimNetwork implements NetworkOfMachine {
   private readonly machines: ReadonlyMap<string, Machine>
   private readonly paths = new Map<string, Map<string, Path>>()
   private readonly live = new Set<Link>()
+  private readonly holds = new MessageHolds()
   private connections = 0
 
   constructor(kernel: Kernel, machines: ReadonlyMap<string, Machine>) {
@@ -71,6 +73,14 @@ export class SimNetwork implements NetworkOfMachine {
 
   unblock(from: string, to: string, fault = -1): void {
     this.path(from, to).unblock(fault)
+  }
+
+  /**
+   * Holds up the next frame that fits the filter, and what follows it on its connection. Returns the function that lets
+   * them go.
+   */
+  holdNext(filter: MessageFilter): () => void {
+    return this.holds.add(filter, this.kernel.trace === undefined ? -1 : this.kernel.cause)
   }
 
   /** Sets an extra latency of a path (one way); 0 removes it. The order within a connection is kept. */
@@ -151,7 +161,7 @@ export class SimNetwork implements NetworkOfMachine {
     if (path === undefined) {
       const source = defined(this.machines.get(from), `no machine ${from}`)
       const target = defined(this.machines.get(to), `no machine ${to}`)
-      row.set(to, (path = new Path(this.kernel, source, target)))
+      row.set(to, (path = new Path(this.kernel, source, target, this.holds)))
     }
     return path
   }

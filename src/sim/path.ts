@@ -7,6 +7,7 @@ import type { Micros } from '../base/time.ts'
 import { type FramePurpose, frameCode, frameKey, type PathChoices } from './choices.ts'
 import type { Kernel } from './kernel.ts'
 import type { Machine } from './machine.ts'
+import type { MessageHolds } from './message-holds.ts'
 import { PathLatency } from './path-latency.ts'
 import type { Stream } from './stream.ts'
 
@@ -25,6 +26,8 @@ export const FrameFate = { Normal: 0, Delayed: 1, BreaksLost: 2, BreaksDelivered
 export class Path {
   readonly from: Machine
   readonly to: Machine
+  /** Shared by all paths. */
+  readonly holds: MessageHolds
   /** Added to every latency while a fault slows the path. */
   extraUs: Micros = 0
   /** Streams with packets waiting for the path to open, in the order in which they began to wait. */
@@ -40,8 +43,9 @@ export class Path {
   private readonly explicit: PathChoices | undefined
   private counters = new Int32Array(256)
 
-  constructor(kernel: Kernel, from: Machine, to: Machine) {
+  constructor(kernel: Kernel, from: Machine, to: Machine, holds: MessageHolds) {
     this.kernel = kernel
+    this.holds = holds
     this.from = from
     this.to = to
     // 0x70617468 is `path` in ASCII. It keeps these draws independent of other draws from the root key.

@@ -2,9 +2,10 @@
  * One direction of a connection. Packets arrive in the order in which they were sent, or, from some point on, not at
  * all.
  *
- * A packet at a blocked path waits (TCP retransmits) and continues, in order, when the path opens. A stream is `cut`
- * when the connection breaks: a prefix of the packets in flight still arrives, then the reset. It is `finished` when
- * its sender closes: a FIN or RST follows everything that was sent before.
+ * A packet at a blocked path waits (TCP retransmits) and continues, in order, when the path opens. So do a frame that a
+ * hold has caught (message-holds.ts) and the packets behind it. A stream is `cut` when the connection breaks: a prefix
+ * of the packets in flight still arrives, then the reset. It is `finished` when its sender closes: a FIN or RST follows
+ * everything that was sent before.
  */
 import { invariant } from '../base/assert.ts'
 import type { Micros } from '../base/time.ts'
@@ -14,6 +15,7 @@ import { DigestKind } from './digest.ts'
 import type { Endpoint } from './endpoint.ts'
 import { type Kernel, KernelEvent } from './kernel.ts'
 import type { Deferrable } from './machine.ts'
+import { type Hold, observeDelivered, observeHeld } from './message-holds.ts'
 import { FrameFate, type Path } from './path.ts'
 import type { FrameEventKind, TracedFrame } from '../trace/trace.ts'
 import { OF_DATA, OF_HANDSHAKES, waitUs } from './time-outs.ts'
@@ -58,6 +60,8 @@ export class Packet extends KernelEvent implements Deferrable, TracedFrame {
   id = 0
   size = 0
   latency: Micros = 0
+  /** When a hold caught this packet; -1: none did. */
+  heldAt: Micros = -1
 
   constructor(stream: Stream, kind: number, frame: Frame, index: number, nth: number) {
     // Stream sets the cause when the packet leaves.
@@ -106,6 +110,8 @@ export class Stream {
   private lastArrival: Micros = 0
   /** The packet that the sender's machine sends again until it is confirmed. */
   private unconfirmed: Packet | undefined = undefined
+  /** The hold that has caught a packet in flight. */
+  private stalledBy: { readonly hold: Hold; readonly packet: Packet } | undefined = undefined
 
   constructor(kernel: Kernel, connection: Arrivals, path: Path) {
     this.kernel = kernel
@@ -159,8 +165,23 @@ export class Stream {
     if (fate !== FrameFate.Normal) kernel.cause = kernel.lastRow
     packet.latency = path.latency(index, nth) + (fate === FrameFate.Delayed ? path.delayUs : 0)
     if (fate === FrameFate.BreaksLost) this.tracePacket('dropped', packet, kernel.cause)
-    else this.depart(packet)
+    else this.departOrStall(packet)
     if (fate >= FrameFate.BreaksLost) this.connection.breakBy(this)
+  }
+
+  private departOrStall(packet: Packet): void {
+    const hold = this.stalledBy === undefined ? this.path.holds.take(packet.from, packet.to, packet.frame) : undefined
+    if (hold === undefined) return this.depart(packet)
+    this.stalledBy = { hold, packet }
+    packet.heldAt = this.kernel.now
+    hold.release = () => {
+      if (this.stalledBy?.hold !== hold) return
+      this.stalledBy = undefined
+      if (this.path.isBlocked) this.hold(packet)
+      else this.flow()
+    }
+    this.depart(packet)
+    observeHeld(this.kernel, packet)
   }
 
   /** Sends a packet without content. A refusal, FIN or RST is the last packet of the stream. */
@@ -233,6 +254,7 @@ export class Stream {
     this.unconfirmed = undefined
     this.lastArrival = this.kernel.now
     for (const packet of this.inFlight) {
+      if (packet === this.stalledBy?.packet) return
       const arrival = packet.isQueued ? packet.time : this.kernel.now + packet.latency
       this.reschedule(packet, Math.max(arrival, this.lastArrival + 1))
     }
@@ -260,6 +282,7 @@ export class Stream {
   delivered(packet: Packet): void {
     this.tracePacket('delivered', packet, packet.cause)
     this.kernel.cause = this.kernel.lastRow
+    if (packet.heldAt >= 0) observeDelivered(this.kernel, packet)
   }
 
   /** The receiver has closed its end, so the packet is lost. `cause`: what closed it. */
@@ -293,7 +316,8 @@ export class Stream {
 
   private depart(packet: Packet): void {
     this.inFlight.push(packet)
-    if (this.path.isBlocked) this.hold(packet)
+    if (this.stalledBy !== undefined) this.tracePacket('held', packet, this.stalledBy.hold.row)
+    else if (this.path.isBlocked) this.hold(packet)
     else this.reschedule(packet, Math.max(this.kernel.now + packet.latency, this.lastArrival + 1))
   }
 
@@ -350,9 +374,11 @@ export class Stream {
     if (at < 0) return
     for (const packet of this.inFlight.splice(at)) {
       // Without the fault that holds it, the packet would have arrived already.
-      const isHeld = !packet.isQueued && this.path.isBlocked
+      const heldBy = this.path.isBlocked ? this.path.heldBy : this.stalledBy?.hold.row
+      const cause = (packet.isQueued ? undefined : heldBy) ?? this.kernel.cause
       this.kernel.cancel(packet)
-      this.tracePacket('dropped', packet, isHeld ? this.path.heldBy : this.kernel.cause)
+      this.tracePacket('dropped', packet, cause)
     }
+    if (this.stalledBy !== undefined && !this.inFlight.includes(this.stalledBy.packet)) this.stalledBy = undefined
   }
 }

@@ -5,6 +5,7 @@
 import { partitionName } from '../base/partition-name.ts'
 import { EPOCH_MS, type Micros, US_PER_SECOND, usToMs } from '../base/time.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../env/observation.ts'
+import { LateMessages } from './late-messages.ts'
 import type { SituationRecorder } from './search/situations.ts'
 
 /** Marks that every campaign prints, whether reached or not. */
@@ -47,6 +48,7 @@ export class Coverage implements Observer {
   private readonly registered = new Set<number>()
   /** Since when a coordinator's state partition has had no leader. */
   private readonly awaySince = new Map<string, Micros>()
+  private readonly lateMessages = new LateMessages(mark => this.hit(mark))
 
   private readonly situations: SituationRecorder | undefined
   /** Node and time of the event that is being observed. */
@@ -68,6 +70,7 @@ export class Coverage implements Observer {
     this.time = time
     if (event.kind === 'fault' && event.phase === 'start') this.situations?.fault(event.id, event.fault, time)
     this.count(event, time)
+    this.lateMessages.follow(event, node, time)
   }
 
   private count(event: Observation, time: Micros): void {

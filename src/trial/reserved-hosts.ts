@@ -10,5 +10,14 @@ export const OPERATOR_HOST = 'client-operator'
 export const RELEASE_HOST = 'client-release'
 /** Changes configurations and quotas. */
 export const CONFIG_HOST = 'client-configs'
+/** Moves leaderships. */
+export const ELECTION_HOST = 'client-elections'
 
-export const RESERVED_HOSTS: readonly string[] = [SETUP_HOST, DRAIN_HOST, OPERATOR_HOST, RELEASE_HOST, CONFIG_HOST]
+export const RESERVED_HOSTS: readonly string[] = [
+  SETUP_HOST,
+  DRAIN_HOST,
+  OPERATOR_HOST,
+  RELEASE_HOST,
+  CONFIG_HOST,
+  ELECTION_HOST,
+]

@@ -16,14 +16,15 @@ import {
 } from '../config/cluster.ts'
 import type { Env } from '../env/env.ts'
 import type { Observer } from '../env/observation.ts'
-import type { VoterChange, WorldPort } from '../nemesis/ports.ts'
+import type { LeaderMove, VoterChange, WorldPort } from '../nemesis/ports.ts'
 import type { Plan } from '../plan/plan.ts'
 import { bytesFrameCodec, objectFrameCodec } from '../protocol/frame-codec.ts'
 import { diskId } from '../sim/disk-id.ts'
 import { Simulation } from '../sim/simulation.ts'
 import type { TraceSink } from '../trace/trace.ts'
 import { alterConfigs, type ConfigChange } from './config-operator.ts'
-import { CONFIG_HOST, OPERATOR_HOST, RELEASE_HOST } from './reserved-hosts.ts'
+import { LeaderOperator } from './leader-operator.ts'
+import { CONFIG_HOST, ELECTION_HOST, OPERATOR_HOST, RELEASE_HOST } from './reserved-hosts.ts'
 import { changeVoters, updateMetadataVersion } from './voter-operator.ts'
 
 export interface WorldOptions {
@@ -55,6 +56,7 @@ export class World implements WorldPort {
   private readonly quotas = new Map<string, ConfigChange>()
   private hasConfigOperator = false
   private isAlteringConfigs = false
+  private leaderOperator: LeaderOperator | undefined = undefined
   /** Settings of single servers, which apply from their next start. */
   private readonly overrides = new Map<string, Partial<ServerConfig>>()
   /** Callbacks of requested shutdowns, by host. */
@@ -190,6 +192,15 @@ export class World implements WorldPort {
 
   moveReplica(host: string, topic: string, partition: number, directoryId: string): void {
     this.ask({ brokerId: this.specs.get(host)!.nodeId, topic, partition, logDir: `/${directoryId}` })
+  }
+
+  moveLeaders(controller: string, moves: readonly LeaderMove[]): void {
+    if (this.leaderOperator === undefined) {
+      this.simulation.addMachine(ELECTION_HOST)
+      this.simulation.machine(ELECTION_HOST).start(env => (this.leaderOperator = new LeaderOperator(env)))
+    }
+    const orders = moves.map(move => ({ ...move, replicas: move.replicas.map(host => this.specs.get(host)!.nodeId) }))
+    this.leaderOperator!.move(controller, orders)
   }
 
   /**

@@ -60,7 +60,10 @@ describe('plans', () => {
     const workload = findWorkload('produce-consume')!
     const plans = Array.from({ length: 80 }, (_, n) => generatePlan(`s${n}`, DEFAULT_GENERATE_OPTIONS, workload))
     const aimed = plans.filter(({ swarm }) => swarm.includes('aimed faults'))
-    const waiting = plans.filter(({ faults }) => faults.some(({ when }) => 'on' in when && when.on.kind === 'exposed'))
+    // A quick succession of leaders has such a fault of its own.
+    const waiting = plans
+      .filter(({ swarm }) => !swarm.includes('a quick succession of leaders'))
+      .filter(({ faults }) => faults.some(({ when }) => 'on' in when && when.on.kind === 'exposed'))
     expect(aimed.length).toBeGreaterThan(25)
     expect(aimed.length).toBeLessThan(55)
     expect(waiting.length).toBeGreaterThan(10)

@@ -151,6 +151,22 @@ const CASES: readonly (readonly [string, FaultAction])[] = [
     'an administrator moves a replica on the leader of a-1 to another log directory',
     { kind: 'move-replica', target: LEADER, pick: 0 },
   ],
+  [
+    'an administrator has the previous leader of a-1 elected as leader',
+    { kind: 'move-leader', target: { ...LEADER, role: 'former-leader' }, scope: 'partition' },
+  ],
+  [
+    'the next JoinGroup or SyncGroup response to a client from broker-2 is held up for 0.25 s',
+    {
+      kind: 'hold-message',
+      target: HOST,
+      isSender: true,
+      peers: 'clients',
+      apiKeys: [11, 14],
+      isResponse: true,
+      durationUs,
+    },
+  ],
 ]
 
 describe('an action', () => {

@@ -7,7 +7,7 @@ import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import { ObservedCluster } from '../../src/nemesis/cluster-view.ts'
 import type { Fault, FaultAction, Target } from '../../src/nemesis/fault.ts'
 import { Nemesis, type SurvivalBudget } from '../../src/nemesis/nemesis.ts'
-import type { WorldPort } from '../../src/nemesis/ports.ts'
+import type { LeaderMove, WorldPort } from '../../src/nemesis/ports.ts'
 import type { Simulation } from '../../src/sim/simulation.ts'
 import type { TraceSink } from '../../src/trace/trace.ts'
 import { PORT, request, world } from '../sim/world.ts'
@@ -128,6 +128,11 @@ export class SmallWorld implements WorldPort {
   moveReplica(host: string, topic: string, partition: number, directoryId: string): void {
     const slot = this.machine(host).disks.findIndex(({ id }) => id === directoryId)
     this.configChanges.push(`${this.simulation.now / MS} ${topic}-${partition} of ${host} to disk ${slot}`)
+  }
+
+  moveLeaders(controller: string, moves: readonly LeaderMove[]): void {
+    for (const { topic, partition, replicas } of moves)
+      this.configChanges.push(`${controller}: ${topic}-${partition} on ${replicas.join(' ')}`)
   }
 
   checksFiles = false

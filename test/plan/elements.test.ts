@@ -95,13 +95,16 @@ describe('elements', () => {
   it('name every part of a plan once', () => {
     for (const plan of drawnPlans(6)) {
       const names = elementsOf(plan).map(named)
-      const awaited = new Set(plan.faults.flatMap(({ when }) => ('since' in when ? [when.since] : [])))
+      const awaited = new Set(
+        plan.faults.flatMap(({ when, until }) => [when, until ?? {}].flatMap(on => ('since' in on ? [on.since] : []))),
+      )
+      const effective = plan.faults.filter(({ isMoment }) => isMoment !== true)
       expect(new Set(names).size).toBe(names.length)
       expect(names).toHaveLength(
         plan.operations.filter(({ f }) => f !== 'run').length +
-          plan.faults.length +
+          effective.length +
           awaited.size +
-          plan.faults.filter(({ action }) => 'durationUs' in action).length +
+          effective.filter(({ action }) => 'durationUs' in action).length +
           (plan.buggify?.length ?? 0) +
           plan.cluster.servers.length +
           plan.topics.reduce((sum, { partitions }) => sum + partitions, 0),

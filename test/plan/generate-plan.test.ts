@@ -138,7 +138,9 @@ describe('what the user fixes', () => {
     const kinds = kindsIn(
       plans.map(plan => ({ ...plan, faults: plan.faults.filter(({ permanent }) => permanent !== true) })),
     )
-    expect([...kinds].sort()).toEqual([...FAULT_FAMILIES[family]].sort())
+    // These two are drawn only in chains with faults of other families.
+    const alone = FAULT_FAMILIES[family].filter(kind => kind !== 'hold-message' && kind !== 'move-leader')
+    expect([...kinds].sort()).toEqual([...alone].sort())
   })
 
   it('no faults at all', () => {
@@ -156,6 +158,8 @@ describe('what the user fixes', () => {
           .filter(isWithoutScripts)
           // The faults that keep a coordinator away depend on each other, and do not count either.
           .filter(({ swarm }) => !swarm.includes('a coordinator that stays away'))
+          // Neither do those of a prelude, which ends with a mere moment. The low rate has no preludes.
+          .filter(({ faults }) => faultRate === 'low' || !faults.some(({ isMoment }) => isMoment))
           .map(
             ({ faults }) =>
               faults.filter(

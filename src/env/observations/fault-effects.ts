@@ -21,6 +21,8 @@ export type FaultEffect =
   | (Link & { readonly kind: 'link-restored' })
   /** Messages take this much longer than without the fault; 0: they are as fast as before again. */
   | (Link & { readonly kind: 'link-slowed'; readonly extraUs: number })
+  /** A fault begins to wait for one message in order to hold it up, or lets it go. */
+  | (Effect & { readonly kind: 'hold-changed'; readonly isOn: boolean })
   /**
    * Live connections between two hosts end. `reset`: both ends notice. `half-open`: nothing arrives any more, and
    * neither end notices.

@@ -10,7 +10,9 @@ import { breakConnections, halfOpen } from './connections.ts'
 import { crash } from './crash.ts'
 import { badSector, bitFlip, misdirectedWrite } from './damaged-disk.ts'
 import { diskFull, diskSlow, fsyncError } from './failing-disk.ts'
+import { holdMessage } from './hold-message.ts'
 import { logDirError, logDirFull, replaceLogDir } from './log-directories.ts'
+import { moveLeader } from './move-leader.ts'
 import { moveReplica } from './move-replica.ts'
 import { networkPartition } from './network-partition.ts'
 import { outage } from './outage.ts'
@@ -30,6 +32,7 @@ export const FAULTS = [
   slow,
   breakConnections,
   halfOpen,
+  holdMessage,
   crash,
   pause,
   restart,
@@ -54,4 +57,5 @@ export const FAULTS = [
   alterConfig,
   alterClientQuota,
   moveReplica,
+  moveLeader,
 ] as const

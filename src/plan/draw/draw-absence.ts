@@ -60,7 +60,7 @@ export function drawAbsence(bounds: AdditionBounds, random: Random): Addition {
 const isPermanent = ({ permanent }: Fault): boolean => permanent === true
 
 /** The partition of a share-partition's state depends on the topic id, which a plan does not know: any may be it. */
-function statePartitions({ coordinators, clients, server }: AdditionBounds): Focus[] {
+export function statePartitions({ coordinators, clients, server }: AdditionBounds): Focus[] {
   const length = clients.some(({ kind }) => kind === 'share')
     ? shareSettings(server).shareCoordinatorStateTopicNumPartitions
     : 0

@@ -3,6 +3,7 @@
  * `addUnlimited` do not count against the plan's limit of faults.
  */
 import { type Micros, US_PER_MS } from '../../base/time.ts'
+import type { BuggifySite } from '../../config/buggify.ts'
 import type { ClientSpec, PlanOperation } from '../../config/workload.ts'
 import { Additions, type Surroundings } from '../additions.ts'
 import type { Fault } from '../../nemesis/fault.ts'
@@ -28,12 +29,14 @@ import { drawQuotas } from './draw-quotas.ts'
 import { drawRepeatedReassignments } from './draw-reassignments.ts'
 import { drawRecovery } from './draw-recovery.ts'
 import { drawRecreation } from './draw-recreation.ts'
+import { drawRoleChanges } from './draw-role-changes.ts'
 import { drawRolling } from './draw-rolling.ts'
 import { maxOutageUs, type Schedule, spareReplicas } from './draw-schedule.ts'
 import { drawServices } from './draw-services.ts'
 import { drawTakeover } from './draw-takeover.ts'
 import { drawTransactions } from './draw-transactions.ts'
 import type { Extension } from './extension.ts'
+import type { Prelude } from './prelude.ts'
 
 export interface DrawnAdditions extends Required<Omit<Extension, 'wordsOfFaults'>> {
   /** All faults of the plan, also those of its schedule. */
@@ -45,6 +48,9 @@ export interface DrawnAdditions extends Required<Omit<Extension, 'wordsOfFaults'
   readonly settleMs: number
   /** Additional length of the phase with faults. */
   readonly longerUs: Micros
+  /** Rare choices that the faults need. */
+  readonly buggify: readonly BuggifySite[]
+  readonly prelude: Prelude | undefined
 }
 
 export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: boolean): DrawnAdditions {
@@ -73,9 +79,26 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
   )
   added.addUnlimited('absence', drawAbsence)
   const changed = changeGroup(added, basis.workload, operations)
+  // The last addition with faults, because it postpones those that were drawn before it.
+  const roles = added.addUnlimited('role-changes', (bounds, random) => {
+    const all = { operations: changed.operations, clients: [...clients, ...changed.addedClients] }
+    return drawRoleChanges({ ...bounds, ...all }, { basis, schedule }, random)
+  })
   const { others, faults: aimed = [], longerUs = 0 } = added.addUnlimited('services', drawServices)
   const faults = [...others, ...aimed]
-  return { ...changed, faults, words: added.describe(faults), server: added.server, clients, settleMs, longerUs }
+  return {
+    faults,
+    words: added.describe(faults),
+    server: added.server,
+    clients,
+    operations: roles.operations,
+    addedTopics: changed.addedTopics,
+    addedClients: [...changed.addedClients, ...roles.addedClients],
+    settleMs: settleMs + (roles.settleMs ?? 0),
+    longerUs,
+    buggify: roles.buggify ?? [],
+    prelude: roles.prelude,
+  }
 }
 
 /** Additions for the groups of the `rebalance` and `share-queue` workloads. */

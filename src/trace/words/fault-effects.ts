@@ -21,6 +21,9 @@ export const EFFECT_WORDS: WordsFor<FaultEffect> = {
       extraUs > 0 ? `needs ${duration(extraUs)} longer to reach ${to}` : `reaches ${to} as fast as before`,
       extraUs > 0 ? 'slow link' : 'link is fast again',
     ),
+  // Not listed, because the message that is held is listed.
+  'hold-changed': ({ isOn }) =>
+    unlisted(() => (isOn ? 'is about to have a message held up' : 'has no message held up')),
   'connections-broken': ({ to, how, connections }) =>
     routine(
       how === 'reset'

@@ -1,4 +1,5 @@
 /** Faults, what they do to processes and disks, and marks: rare steps that coverage is measured by. */
+import { duration } from '../../base/words.ts'
 import { STALL_POINTS, type StallPoint } from '../../config/pause-points.ts'
 import type { Observation } from '../../env/observation.ts'
 import type { SimulationObservation } from '../../env/observations/simulation.ts'
@@ -53,6 +54,18 @@ export const FAULT_WORDS: WordsFor<SimulationObservation | Extract<Observation, 
   }),
   // The trace also contains the message that was sent, and reports describe that one.
   'request-sent': ({ apiKey, to }) => unlisted(() => `sends ${apiName(apiKey)} to ${to}`),
+  'message-held': ({ to, ...message }) => ({
+    kind: 'note',
+    weight: 1,
+    text: `sends to ${to} the ${messageName(message)} that is held up`,
+    label: 'message is held up',
+  }),
+  'held-message-delivered': ({ from, heldUs, ...message }) => ({
+    kind: 'note',
+    weight: 2,
+    text: `gets the ${messageName(message)} that ${from} sent ${duration(heldUs)} ago`,
+    label: 'gets a late message',
+  }),
   mark: ({ name }) => {
     const words = MARK_WORDS[name]
     return words === undefined
@@ -60,6 +73,9 @@ export const FAULT_WORDS: WordsFor<SimulationObservation | Extract<Observation, 
       : { kind: 'note', weight: 1, text: words[0], label: words[1] }
   },
 }
+
+const messageName = ({ apiKey, isResponse }: { readonly apiKey: number; readonly isResponse: boolean }): string =>
+  `${apiName(apiKey)} ${isResponse ? 'response' : 'request'}`
 
 const STOPPED: Readonly<Record<Of<'process-stopped'>['how'], string>> = {
   crash: 'crashes: its process is killed',

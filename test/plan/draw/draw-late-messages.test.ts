@@ -25,7 +25,7 @@ describe('words of a former life', () => {
   it('come in the longest time without writes', () => {
     let compared = 0
     for (const { faults, operations } of drawnPlans(400, { workload: 'produce-consume' })) {
-      const held = faults.find(({ until }) => until !== undefined)
+      const held = faults.find(({ until }) => until?.on.kind === 'broker-unfenced')
       if (held === undefined || !('at' in held.when) || held.action.kind !== 'clog' || !('role' in held.action.to))
         continue
       const { topic, partition } = held.action.to

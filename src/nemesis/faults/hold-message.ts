@@ -1,0 +1,57 @@
+/**
+ * One request or response is held up, and with it what follows on its connection. Unlike a clog, this leaves the hosts
+ * in touch over their other connections, so the cluster can move on before the message arrives.
+ */
+import fc from 'fast-check'
+import { check, isCount, isFlag, isListOf, isOneOf } from '../../base/value-checks.ts'
+import { ApiKey, apiName } from '../../protocol/api-keys.ts'
+import { isTarget } from '../target.ts'
+import { defineFault, HARMLESS } from './define-fault.ts'
+
+const isCounts = isListOf(isCount)
+const isApiKeys = check<readonly number[]>('a list of API keys', value => isCounts(value) && value.length > 0)
+
+/**
+ * The message is the next one of any of `apiKeys` that `target` sends to one of `peers` (`isSender`), or that one of
+ * them sends to `target`.
+ */
+const fields = {
+  target: isTarget,
+  isSender: isFlag,
+  peers: isOneOf('brokers', 'controllers', 'clients'),
+  apiKeys: isApiKeys,
+  isResponse: isFlag,
+  durationUs: isCount,
+}
+
+const PEER_WORDS = { brokers: 'a broker', controllers: 'a controller', clients: 'a client' } as const
+
+export const holdMessage = defineFault('hold-message', fields, {
+  family: 'network',
+  summary: 'one request or response is held up, with what follows on its connection; other connections go on',
+  describe: ({ isSender, peers, apiKeys, isResponse }, { target, lasting }) => {
+    const message = `${apiKeys.map(apiName).join(' or ')} ${isResponse ? 'response' : 'request'}`
+    const way = isSender ? `to ${PEER_WORDS[peers]} from ${target}` : `from ${PEER_WORDS[peers]} to ${target}`
+    return `the next ${message} ${way} is held up ${lasting}`
+  },
+
+  schedule: 'apart',
+  weight: 1,
+  draw: sources => ({
+    target: sources.broker(),
+    isSender: fc.boolean(),
+    peers: fc.constant('brokers'),
+    apiKeys: fc.constant([ApiKey.Fetch]),
+    isResponse: fc.boolean(),
+    durationUs: sources.outageUs(),
+  }),
+
+  strike(context, { target, isSender, peers, apiKeys, isResponse }) {
+    const { world, view } = context
+    const host = context.hostOf(target)
+    const others = peers === 'clients' ? world.clients : view[peers]
+    const [from, to] = isSender ? [[host], others] : [others, [host]]
+    return { hosts: [host], heal: world.network.holdNext({ from, to, apiKeys, isResponse }) }
+  },
+  cost: () => HARMLESS,
+})

@@ -1,0 +1,42 @@
+/**
+ * An administrator makes an in-sync replica the preferred leader and has it elected. No server stops and no time-out
+ * has to expire, so leadership can leave a broker and return while a request of that broker is still in flight.
+ */
+import fc from 'fast-check'
+import { partitionName } from '../../base/partition-name.ts'
+import { isOneOf } from '../../base/value-checks.ts'
+import { isTarget, partitionOf } from '../target.ts'
+import { defineFault, HARMLESS } from './define-fault.ts'
+import { refuse } from './strike.ts'
+
+/** `scope`: the partition that the role of `target` refers to, or all partitions that have it in their ISR. */
+const fields = { target: isTarget, scope: isOneOf('partition', 'all') }
+
+export const moveLeader = defineFault('move-leader', fields, {
+  family: 'config',
+  summary: 'an administrator makes an in-sync replica the preferred leader, and has it elected',
+  describe: ({ scope }, { target }) =>
+    `an administrator has ${target} elected as leader${scope === 'all' ? ' wherever it is in sync' : ''}`,
+
+  schedule: 'apart',
+  weight: 1,
+  draw: sources => ({ target: sources.broker(), scope: fc.constantFrom('partition', 'all') }),
+
+  strike(context, { target, scope }) {
+    const { world, view } = context
+    const host = context.hostOf(target)
+    const controller = view.activeController ?? refuse('no controller is active')
+    const moves = (scope === 'all' ? view.partitions() : [partitionOf(target, view)]).flatMap(
+      ({ topic, partition }) => {
+        if (view.leaderOf(topic, partition) === host || !view.isrOf(topic, partition).includes(host)) return []
+        const others = view.replicasOf(topic, partition).filter(replica => replica !== host)
+        return [{ topic, partition, replicas: [host, ...others] }]
+      },
+    )
+    if (moves.length === 0) refuse('it is not an in-sync follower')
+    world.moveLeaders(controller, moves)
+    const names = moves.map(({ topic, partition }) => partitionName(topic, partition))
+    return { hosts: [host], recordedName: `${names.join(', ')} to ${host}` }
+  },
+  cost: () => HARMLESS,
+})
