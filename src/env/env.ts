@@ -60,7 +60,7 @@ export interface Env {
   spawn(name: string, task: Task<void>): void
   /**
    * A point where a thread could be descheduled. With interleaving, the scheduler may run other tasks and events of
-   * this node first. The fault `stall` holds the task here for long (config/pause-points.ts).
+   * this node first. The fault `stall` holds the task here for long (env/pause-points.ts).
    */
   pause(label: string): Task<void>
   /**

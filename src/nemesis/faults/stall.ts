@@ -6,7 +6,7 @@
 import fc from 'fast-check'
 import { isCount, isOneOf, isOptional } from '../../base/value-checks.ts'
 import { duration } from '../../base/words.ts'
-import { STALL_POINT_NAMES, STALL_POINTS } from '../../config/pause-points.ts'
+import { STALL_POINT_NAMES, STALL_POINTS } from '../../env/pause-points.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 

@@ -1,6 +1,6 @@
 /** Faults, what they do to processes and disks, and marks: rare steps that coverage is measured by. */
 import { duration } from '../../base/words.ts'
-import { STALL_POINTS, type StallPoint } from '../../config/pause-points.ts'
+import { STALL_POINTS, type StallPoint } from '../../env/pause-points.ts'
 import type { Observation } from '../../env/observation.ts'
 import type { SimulationObservation } from '../../env/observations/simulation.ts'
 import { apiName } from '../../protocol/api-keys.ts'
