@@ -3,14 +3,13 @@
  * faults and the latencies, and draws from the same bounds as the plan itself: so a varied plan keeps to the options of
  * its campaign.
  */
-import fc, { type Arbitrary, type Random } from 'fast-check'
+import type { Random } from 'fast-check'
 import type { Micros } from '../base/time.ts'
 import { isCount, isListOf, isOneOf, isShaped, isShapedBy, isWholeWithin } from '../base/value-checks.ts'
 import type { Draft, FaultBounds } from '../nemesis/draw-action.ts'
 import { drawBranch } from '../nemesis/draw-branch.ts'
-import { FAULT_FAMILIES, type Fault, retarget } from '../nemesis/fault.ts'
-import { eventDelay } from '../nemesis/moments.ts'
-import { pick } from '../nemesis/draw-fields.ts'
+import { faultSchedule } from '../nemesis/draw-faults.ts'
+import { FAULT_FAMILIES, type Fault } from '../nemesis/fault.ts'
 import type { GenerateOptions } from './generate-options.ts'
 import { drawPlan } from './generate-plan.ts'
 import type { Plan } from './plan.ts'
@@ -21,8 +20,8 @@ import { drawOne, rootOf } from './seed-random.ts'
 export type Variation =
   /** The same faults and operations with other latencies. */
   | { readonly kind: 'redraw'; readonly dice: number }
-  /** One fault gets another duration, delay or target. */
-  | { readonly kind: 'alter'; readonly dice: number }
+  /** The same cluster, operations and special faults (additions.ts), with a new general schedule and other latencies. */
+  | { readonly kind: 'reschedule'; readonly dice: number }
   | Branch
 
 /** The run stays as it was until a moment. From then on a new chain of faults replaces those that have not struck. */
@@ -39,7 +38,7 @@ interface Branch {
 
 export const isVariation = isShapedBy<Variation>(({ kind }) =>
   isShaped({
-    kind: isOneOf('redraw', 'alter', 'branch'),
+    kind: isOneOf('redraw', 'reschedule', 'branch'),
     dice: isCount,
     ...(kind === 'branch' ? { atUs: isCount, server: isWholeWithin(-1), struck: isListOf(isCount) } : {}),
   }),
@@ -77,28 +76,35 @@ export function variedPlan(
 
 function vary(parent: Varied, variation: Variation, bounds: FaultBounds): Varied {
   const { random } = rootOf(`${variation.kind}/${variation.dice}`)
-  const varied =
-    variation.kind === 'branch'
-      ? branch(parent, variation, bounds, random)
-      : variation.kind === 'alter'
-        ? alter(parent, bounds, random)
-        : undefined
-  return varied ?? { ...parent, plan: { ...parent.plan, redraw: 1 + (variation.dice % MOST_REDRAW) } }
+  const branched = variation.kind === 'branch' ? branch(parent, variation, bounds, random) : undefined
+  if (branched !== undefined) return branched
+  const { plan, free } = variation.kind === 'reschedule' ? reschedule(parent, bounds, random) : parent
+  return { plan: { ...plan, redraw: 1 + (variation.dice % MOST_REDRAW) }, free }
 }
 
 const MOST_REDRAW = 1_000_000
 
+function reschedule(parent: Varied, bounds: FaultBounds, random: Random): Varied {
+  // The faults that stay may include one that stops a server for good, and the others must suffice.
+  return replaced(parent, [], drawOne(faultSchedule({ ...bounds, expendable: [] }), random))
+}
+
 /** Undefined if the plan may have no further fault. */
 function branch(parent: Varied, moment: Branch, bounds: FaultBounds, random: Random): Varied | undefined {
   const { plan, free } = parent
-  const kept = withPredecessors(plan.faults, ({ id }) => !free.has(id) || moment.struck.includes(id))
-  const keptFree = kept.map(({ id }) => id).filter(id => free.has(id))
-  const room = bounds.maxFaults - keptFree.length
+  const room = bounds.maxFaults - moment.struck.filter(id => free.has(id)).length
   if (room <= 0 || bounds.kinds.length === 0) return undefined
   const drafts = drawOne(drawBranch(bounds, moment.atUs, plan.cluster.servers[moment.server]?.host), random)
+  return replaced(parent, moment.struck, drafts.slice(0, room))
+}
+
+/** Replaces the free faults, except those whose ids are `staying`. `since` of a draft is an index of `drafts`. */
+function replaced({ plan, free }: Varied, staying: readonly number[], drafts: readonly Draft[]): Varied {
+  const kept = withPredecessors(plan.faults, ({ id }) => !free.has(id) || staying.includes(id))
   const firstId = Math.max(-1, ...plan.faults.map(({ id }) => id)) + 1
-  const added = drafts.slice(0, room).map((draft, index) => numbered(draft, index, firstId))
-  return { plan: { ...plan, faults: [...kept, ...added] }, free: new Set([...keptFree, ...added.map(({ id }) => id)]) }
+  const added = drafts.map((draft, index) => numbered(draft, index, firstId))
+  const stillFree = [...kept.filter(({ id }) => free.has(id)), ...added].map(({ id }) => id)
+  return { plan: { ...plan, faults: [...kept, ...added] }, free: new Set(stillFree) }
 }
 
 /** The chosen faults, and those from whose time they count. A skipped fault sets its successors off, too. */
@@ -113,38 +119,4 @@ function numbered(draft: Draft, index: number, firstId: number): Fault {
   const { when } = draft
   const isFirst = 'at' in when || when.since === undefined
   return { ...draft, id: firstId + index, when: isFirst ? when : { ...when, since: firstId + when.since } }
-}
-
-/** Undefined if no fault may be varied. */
-function alter({ plan, free }: Varied, bounds: FaultBounds, random: Random): Varied | undefined {
-  const candidates = plan.faults.filter(({ id }) => free.has(id))
-  if (candidates.length === 0) return undefined
-  const altered = drawOne(
-    fc.constantFrom(...candidates).chain(fault => alterations(fault, bounds)),
-    random,
-  )
-  return { plan: { ...plan, faults: plan.faults.map(fault => (fault.id === altered.id ? altered : fault)) }, free }
-}
-
-function alterations(fault: Fault, { maxOutageUs, chaosUs }: FaultBounds): Arbitrary<Fault> {
-  const { when, action } = fault
-  const otherTime = fc
-    .tuple(eventDelay, fc.constantFrom(-1, 1), fc.constantFrom(1, 1, 2, 3))
-    .map(([us, sign, nth]) => ({
-      ...fault,
-      when:
-        'at' in when
-          ? { at: Math.min(chaosUs, Math.max(0, when.at + sign * (us + 1_000))) }
-          : { ...when, nth, after: us },
-    }))
-  const otherHost = pick.map(chosen => ({
-    ...fault,
-    action: retarget(action, target => ('host' in target ? target : { ...target, pick: chosen })),
-  }))
-  if (!('durationUs' in action)) return fc.oneof(otherTime, otherHost)
-  const otherDuration = fc.integer({ min: 30, max: 250 }).map(percent => ({
-    ...fault,
-    action: { ...action, durationUs: Math.ceil(Math.min(1.5 * maxOutageUs, (action.durationUs * percent) / 100)) },
-  }))
-  return fc.oneof(otherTime, otherHost, otherDuration)
 }

@@ -26,7 +26,7 @@ it('changes only faults and latencies, with valid faults of the allowed families
   const options: GenerateOptions = { ...DEFAULT_GENERATE_OPTIONS, families: ['partition'] }
   for (const [dice, seed] of SEEDS.entries()) {
     const plan = drawn(seed, options)
-    const { faults, redraw, ...rest } = varied(seed, [branch(dice), { kind: 'alter', dice }], options)
+    const { faults, redraw, ...rest } = varied(seed, [{ kind: 'reschedule', dice }, branch(dice)], options)
     expect({ ...rest, faults: plan.faults }).toEqual(plan)
     expect({ faults, redraw }).not.toEqual({ faults: plan.faults })
     expect(faults.filter(fault => !isFault(fault))).toEqual([])

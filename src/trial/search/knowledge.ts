@@ -4,7 +4,7 @@
  * differs from machine to machine.
  */
 import type { Descent } from '../../plan/vary-plan.ts'
-import { type Reached, type Situation, situationsOf } from './situations.ts'
+import { isPair, type Reached, type Situation, situationsOf } from './situations.ts'
 
 /** A plan, as far as the search needs it to draw it again. */
 export interface Recipe extends Descent {
@@ -39,6 +39,8 @@ export interface KnownPlan {
 
 /** What drawing and judging cost beside the events of a trial. */
 const OVERHEAD_EVENTS = 1_000
+/** There are fifty times as many pairs as marks, and most pairs are coincidences. */
+const PAIR_WORTH = 0.02
 /** Each turn begins as if it had had this many trials of average worth and cost, so that one trial decides little. */
 const ASSUMED_TRIALS = 3
 
@@ -55,10 +57,10 @@ export class Knowledge {
     if (isValid) this.plans.push({ recipe, turn, situations, struck: reached.struck, cost, worth: 0, children: 0 })
   }
 
-  /** 1 for a situation that one trial has reached, 1/4 if two have, and so on. */
-  rarityOf({ id }: Situation): number {
-    const count = this.counts.get(id) ?? 1
-    return 1 / (count * count)
+  /** Falls with the number of trials that have reached the situation, and faster for a pair. */
+  rarityOf(situation: Situation): number {
+    const count = this.counts.get(situation.id) ?? 1
+    return isPair(situation) ? PAIR_WORTH / (count * count) : 1 / (count * Math.sqrt(count))
   }
 
   /** Call after `add`, before the worth of plans is used. */

@@ -7,7 +7,7 @@ import { mix, mixString } from '../../base/random.ts'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 
 export interface Situation {
-  /** A hash of 24 bits. */
+  /** A hash of 24 bits, odd for a pair. */
   readonly id: number
   /** From the beginning of the fault phase. */
   readonly atUs: Micros
@@ -50,10 +50,10 @@ export class SituationRecorder {
   mark(name: string, node: string, time: Micros): void {
     if (time < this.startUs || time >= this.endUs) return
     const hash = mixString(0, name)
-    this.add(hash, node, time)
+    this.add((hash >>> 8) & ~1, node, time)
     for (const [earlier, since] of this.recent) {
       if (time - since > PAIR_US) this.recent.delete(earlier)
-      else if (earlier !== hash) this.add(mix(mix(1, earlier), hash), node, time)
+      else if (earlier !== hash) this.add((mix(mix(1, earlier), hash) >>> 8) | 1, node, time)
     }
     this.recent.set(hash, time)
   }
@@ -69,13 +69,14 @@ export class SituationRecorder {
     return { situations: bytes.toString('base64'), struck: this.struck }
   }
 
-  private add(hash: number, node: string, time: Micros): void {
-    const id = hash >>> 8
+  private add(id: number, node: string, time: Micros): void {
     if (this.ids.has(id)) return
     this.ids.add(id)
     this.words.push((id << 8) | ((this.servers.indexOf(node) + 1) & 0xff), time - this.startUs)
   }
 }
+
+export const isPair = ({ id }: Situation): boolean => (id & 1) === 1
 
 export function situationsOf({ situations }: Reached): Situation[] {
   const bytes = Buffer.from(situations, 'base64')
