@@ -5,7 +5,9 @@
  *
  *   plain    a fresh draw of the next workload, as in a random search
  *   turn     a fresh draw of a workload and a size that have brought much
- *   varied   a variation of a plan that has reached rare situations; in the first rounds, a plan of the corpus
+ *   varied   a variation of a plan that has reached rare situations
+ *
+ * The first rounds have nothing to learn from: their trials are plain, or plans of the corpus.
  */
 import { draw32, unit } from '../../base/random.ts'
 import { isCloseUpSeed } from '../../plan/swarm.ts'
@@ -108,8 +110,11 @@ export class BlockSearch {
     const { baseSeed, workloads } = this.options
     const seed = trialSeed(baseSeed, this.first + place)
     const kind = PLACES[place % PLACES.length]
-    if (kind === 'plain') return { workload: workloads[this.plainTrials++ % workloads.length]!, seed, variations: [] }
-    const varied = this.corpus.shift() ?? (kind === 'varied' ? this.varied(place) : undefined)
+    const given = kind === 'plain' ? undefined : this.corpus.shift()
+    if (given !== undefined) return given
+    if (kind === 'plain' || this.learned === 0)
+      return { workload: workloads[this.plainTrials++ % workloads.length]!, seed, variations: [] }
+    const varied = kind === 'varied' ? this.varied(place) : undefined
     return varied ?? freshOf(this.turns[this.pick(yields, place, 'turn')]!, seed)
   }
 
