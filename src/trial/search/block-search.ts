@@ -31,7 +31,7 @@ const OPEN_ROUNDS = 2
 const PLACES = ['plain', 'turn', 'varied', 'plain', 'varied'] as const
 const PLAIN_SHARE = PLACES.filter(place => place === 'plain').length / PLACES.length
 const CORPUS_TRIALS = OPEN_ROUNDS * ROUND_TRIALS * (1 - PLAIN_SHARE)
-const VARIATIONS = ['redraw', 'reschedule', 'branch'] as const
+const VARIATIONS = ['redraw', 'redraw', 'reschedule', 'branch'] as const
 /** Keeps the lists of variations short. */
 const MOST_VARIATIONS = 12
 
