@@ -138,17 +138,18 @@ function printSearchSummary(searches: Searches): void {
   console.log(`\nSaved searches of build ${buildId()}, ${search}\n${summaryOf(all, seeds).join('\n')}`)
 }
 
-function rateOptionsOf(flags: Flags): RateOptions[] {
+function rateOptionsOf(flags: Flags, { jobs }: Effort): RateOptions[] {
   const defects = flags.defect === undefined ? FREQUENT_DEFECTS : chosen(flags).map(({ id }) => id as DefectId)
   return [
-    { start: 'warm', defects, trials: WARM_BATCH_TRIALS },
+    { start: 'warm', defects, trials: WARM_BATCH_TRIALS, jobs: 1 },
     // With more trials, `trial run` would vary plans, and only fresh plans count.
-    { start: 'cold', defects, trials: wholeNumber('--cold-trials', flags.coldTrials, 1, 1_000) },
+    { start: 'cold', defects, trials: wholeNumber('--cold-trials', flags.coldTrials, 1, 1_000), jobs },
   ]
 }
 
 async function main(flags: Flags, pool: WorkerPool, builds: readonly MeasuredBuild[]): Promise<number> {
-  const [effort, wanted, rateOptions] = [effortOf(flags), measurementsOf(flags), rateOptionsOf(flags)]
+  const effort = effortOf(flags)
+  const [wanted, rateOptions] = [measurementsOf(flags), rateOptionsOf(flags, effort)]
   const detections = wholeNumber('--detections', flags.detections, 1, 1_000_000)
   const saved = new SavedResults(flags.results, buildId(), flags.anew)
   const searches = new Searches(effort, saved, pool)

@@ -8,7 +8,7 @@ import { ExitCode } from '../../src/cli/exit-code.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import type { TrialSummary } from '../../src/trial/campaign/campaign.ts'
 import { sumOf } from './processor-time.ts'
-import type { Batch, Tallies, TimedTrial, TrialRequest } from './trial-process.ts'
+import type { Batch, ColdBatch, Tallies, TimedTrial, TrialRequest } from './trial-process.ts'
 
 const WARM_UP_TRIALS = 100
 /** Makes a process write its processor seconds to descriptor 3 when it ends. */
@@ -39,7 +39,7 @@ export class MeasuredBuild {
     return this.ask({ batch })
   }
 
-  cold(batch: Batch): Promise<Tallies> {
+  cold(batch: ColdBatch): Promise<Tallies> {
     return this.ask({ batch, ran: this.runCommand(batch) })
   }
 
@@ -48,9 +48,9 @@ export class MeasuredBuild {
   }
 
   /** Divides the processor time of the whole command among its trials, in proportion to their wall time. */
-  private runCommand({ baseSeed, defect, trials }: Batch): TimedTrial[] {
+  private runCommand({ baseSeed, defect, trials, jobs }: ColdBatch): TimedTrial[] {
     const command = [
-      `run ${DEFAULT_GENERATE_OPTIONS.workload} --defect ${defect} --seed ${baseSeed} --seeds ${trials} --jobs 1`,
+      `run ${DEFAULT_GENERATE_OPTIONS.workload} --defect ${defect} --seed ${baseSeed} --seeds ${trials} --jobs ${jobs}`,
       '--checkers black-box --no-shrink --report never --progress none --unknown ignore --reporter jsonl=trials.jsonl',
     ].join(' ')
     const cwd = mkdtempSync(join(tmpdir(), 'trial-detect-'))

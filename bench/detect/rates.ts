@@ -21,6 +21,7 @@ export interface RateOptions {
   readonly defects: readonly DefectId[]
   /** Trials of a batch; from a cold start, of one `trial run`. */
   readonly trials: number
+  readonly jobs: number
 }
 
 export interface Rate extends Tallies {
@@ -42,11 +43,11 @@ function rateOf(build: string, batches: readonly Tallies[]): Rate {
 /** Measures until each build has `detections`; with 0, only saved batches count. Each defect has equally many batches. */
 export async function measureRates(
   builds: readonly Contender[],
-  { start, defects, trials }: RateOptions,
+  { start, defects, trials, jobs }: RateOptions,
   detections: number,
   saved: SavedResults,
 ): Promise<Rate[]> {
-  const keyOf = ({ id }: Contender, nth: number) => [start, id, process.version, defects.join(), trials, nth]
+  const keyOf = ({ id }: Contender, nth: number) => [start, id, process.version, defects.join(), trials, jobs, nth]
   const sides = builds.map(build => {
     const batches: Tallies[] = []
     for (let batch; (batch = saved.get<Tallies>(keyOf(build, batches.length))) !== undefined;) batches.push(batch)
@@ -59,7 +60,7 @@ export async function measureRates(
     // The build that is behind goes next, so that all reach their end at about the same time.
     const { build, batches } = open.reduce((a, b) => (b.sums().detections < a.sums().detections ? b : a))
     const nth = batches.length
-    const batch = { baseSeed: `${start}-${nth}`, defect: defects[nth % defects.length]!, trials }
+    const batch = { baseSeed: `${start}-${nth}`, defect: defects[nth % defects.length]!, trials, jobs }
     batches.push(saved.save(keyOf(build, nth), await build[start](batch)))
   }
   return sides.map(({ build, batches }) =>
@@ -74,14 +75,14 @@ const SIZES = [
 ] as const
 
 /** A table, and the ratio of the first build to the second with its standard error from the number of detections. */
-export function rateLines({ start, defects, trials }: RateOptions, rates: readonly Rate[]): string[] {
+export function rateLines({ start, defects, trials, jobs }: RateOptions, rates: readonly Rate[]): string[] {
   const measured = rates.filter(({ all }) => all.trials > 0)
   if (measured.length === 0) return []
   const perSecond = ({ detections, seconds }: Tally): number => (seconds > 0 ? detections / seconds : 0)
   const row = (build: string, size: string, ...cells: (string | number)[]): string =>
     `  ${build.padEnd(12)}${size.padEnd(9)}${cells.map(cell => String(cell).padStart(13)).join('')}`
   const lines = [
-    `${start === 'warm' ? 'warm' : `from a cold \`trial run\` of ${trials} trials`}: ${defects.join(', ')}`,
+    `${start === 'warm' ? 'warm' : `from a cold \`trial run\` of ${trials} trials with --jobs ${jobs}`}: ${defects.join(', ')}`,
     row('build', 'plans', 'trials', 'detections', 'processor s', 'per second'),
     ...measured.flatMap(rate =>
       SIZES.map(([size, words]) => {

@@ -16,6 +16,11 @@ export interface Batch {
   readonly trials: number
 }
 
+/** `jobs`: worker threads of `trial run`; warm trials have one. */
+export interface ColdBatch extends Batch {
+  readonly jobs: number
+}
+
 export interface TimedTrial extends Pick<TrialSummary, 'index' | 'seed' | 'verdict'> {
   readonly seconds: number
 }

@@ -72,7 +72,7 @@ test('builds take turns until each has its detections, and a later call goes on 
     }
     return { name: `finds ${detections}`, id: String(detections), warm: run, cold: run }
   })
-  const options: RateOptions = { start: 'warm', defects: ['KIP-101', 'KIP-497'], trials: 10 }
+  const options: RateOptions = { start: 'warm', defects: ['KIP-101', 'KIP-497'], trials: 10, jobs: 1 }
   const measure = (count: number) =>
     measureRates(builds, options, count, new SavedResults(join(folder, 'rates.jsonl'), 'a'))
   await measure(2)

@@ -1,4 +1,5 @@
 /** `trial run [workload...]`: runs trials with new seeds until a budget is spent. */
+import { availableParallelism } from 'node:os'
 import type { Command } from 'commander'
 import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
 import { pruneRuns } from '../../artifacts/prune-runs.ts'
@@ -21,6 +22,7 @@ import { pruneCampaigns } from '../run/campaign-state.ts'
 import { writeCorpus } from '../run/corpus-file.ts'
 import { printOutcome } from '../run/print-outcome.ts'
 import { listTrials, printConfig, printHeader } from '../run/print-request.ts'
+import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { seedOfWatch, watchRuns } from '../run/watch-runs.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 
@@ -130,6 +132,8 @@ async function runTrials(
   const { generate, shrinkBudget, verifyEvery, baseSeed, trials, jobs, timeMs, maxFailures } = request
   const { workloads, shard, checkers, configFile, stored, search, corpus } = request
   let learned = corpus
+  const isShort = isShortCampaign(request, availableParallelism(), process.versions.node)
+  const optimiseFully = isShort ? optimiseLess() : undefined
   await runCampaign({
     generate,
     shrinkBudget,
@@ -155,7 +159,11 @@ async function runTrials(
     ...(shard === undefined ? {} : { shard }),
     ...(checkers === undefined ? {} : { checkers }),
     ...(configFile === undefined ? {} : { configFile }),
-    onShrinking: (job, executions) => record.shrinks(job, executions),
+    onShrinking: (job, executions) => {
+      // Shrinking takes hundreds of executions.
+      optimiseFully?.()
+      record.shrinks(job, executions)
+    },
     onResult: summary => record.add(summary),
   })
   return learned

@@ -1,0 +1,37 @@
+/**
+ * Lets V8 spend less on optimising in a short campaign. Each worker compiles the whole cluster for itself, which takes
+ * about as long as its first 20 trials. With little inlining that costs much less, and the compiled code is slower.
+ */
+import { setFlagsFromString } from 'node:v8'
+import type { CampaignRequest } from './campaign-request.ts'
+
+/** With more trials, the slower code costs more than the compiler saves. */
+const MOST_TRIALS_OF_A_WORKER = 50
+/** Flags of V8, each with its value for short campaigns and its default in Node 20. */
+const FLAGS = [
+  ['max-inlined-bytecode-size', 40, 460],
+  ['max-inlined-bytecode-size-cumulative', 100, 920],
+  ['interrupt-budget', 200_000, 67_584],
+] as const
+
+type Campaign = Pick<CampaignRequest, 'trials' | 'jobs' | 'configFile'>
+
+/**
+ * On a spare processor the compiler delays no trial. Later versions of Node have other compilers and flags, and the
+ * code of users has other costs.
+ */
+export function isShortCampaign({ trials, jobs, configFile }: Campaign, processors: number, node: string): boolean {
+  return (
+    node.startsWith('20.') && configFile === undefined && jobs >= processors && trials <= MOST_TRIALS_OF_A_WORKER * jobs
+  )
+}
+
+/** Affects all threads of the process. @returns a function that restores the defaults for all later compilations */
+export function optimiseLess(): () => void {
+  for (const [name, short] of FLAGS) setFlagsFromString(`--${name}=${short}`)
+  let isRestored = false
+  return () => {
+    if (!isRestored) for (const [name, , usual] of FLAGS) setFlagsFromString(`--${name}=${usual}`)
+    isRestored = true
+  }
+}

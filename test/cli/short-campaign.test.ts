@@ -1,0 +1,12 @@
+/** In which campaigns V8 optimises less. */
+import { expect, test } from 'vitest'
+import { isShortCampaign } from '../../src/cli/run/short-campaign.ts'
+
+test('only few trials of shipped workloads on all processors make a short campaign, and only in Node 20', () => {
+  const usual = { trials: 100, jobs: 2, configFile: undefined }
+  expect(isShortCampaign(usual, 2, '20.20.2')).toBe(true)
+  expect(isShortCampaign(usual, 2, '22.1.0')).toBe(false)
+  expect(isShortCampaign(usual, 4, '20.20.2')).toBe(false)
+  for (const change of [{ trials: 101 }, { trials: Infinity }, { configFile: 'trial.config.ts' }])
+    expect(isShortCampaign({ ...usual, ...change }, 2, '20.20.2')).toBe(false)
+})
