@@ -23,15 +23,25 @@ export function lateAtLeader(chain: FaultChain, focus: Focus): RoleChange {
   const isResponse = !chain.isDrawn(REQUESTS)
   const at = chain.duration(60, 200)
   const leader = replica('leader', focus)
-  if (exchange.needs === 'partitions') chain.add({ at: 0 }, { kind: 'move-leader', target: leader, scope: 'all' })
+  const diverges = exchange.occasion === 'divergence'
+  if (exchange.needs === 'partitions' && !diverges)
+    chain.add({ at: 0 }, { kind: 'move-leader', target: leader, scope: 'all' })
   const held = hold(chain, occasionOf(chain, exchange, focus, at), leader, exchange, isResponse)
   const leads: TriggerEvent = { kind: 'became-leader', ...focus }
   // A request outlasts even the process that has sent it.
   const restarts = exchange.asks && !isResponse && chain.isDrawn(50)
+  // The follower that is told to truncate leads meanwhile, so that its records are committed after all.
+  const successor = diverges ? replica(isResponse ? 'other-end' : 'subject', focus) : undefined
   if (restarts) restartAndLead(chain, chain.next(HELD), focus)
-  else moveAwayAndBack(chain, focus, leads, patienceMs(chain.bounds, exchange))
+  else moveAwayAndBack(chain, focus, leads, patienceMs(chain.bounds, exchange) / (diverges ? 10 : 1), successor)
   release(chain, held, leads, [{ kind: 'log-append', asLeader: true, ...focus }])
-  const takesMs = timeFor(chain.bounds, exchange) + (restarts ? restartMs(chain.bounds) : 0)
+  // What a leader believes of its ISR matters only when a follower falls behind.
+  const lagMs =
+    exchange.occasion === 'isr-change' && chain.isDrawn(60) ? 2 * chain.bounds.server.replicaLagTimeMaxMs : 0
+  const from = replica('third-replica', focus)
+  if (lagMs > 0) chain.add(chain.next(leads), { kind: 'clog', from, to: leader, durationUs: lagMs * US_PER_MS })
+  chain.electExposed(focus)
+  const takesMs = timeFor(chain.bounds, exchange) + (restarts ? restartMs(chain.bounds) : 0) + lagMs / 2
   return { word: 'a late answer of a leader', takesMs, busy: { focus, fromUs: 0, forUs: takesMs * US_PER_MS } }
 }
 
@@ -105,6 +115,13 @@ function occasionOf(chain: FaultChain, { occasion }: Exchange, focus: Focus, at:
     case 'new-leader':
       chain.moveLeader({ at }, follower)
       return chain.next({ kind: 'leader-elected', ...focus })
+    case 'divergence': {
+      const lacks = chain.clog({ at }, replica('leader', focus), follower)
+      const copied = chain.next({ kind: 'log-append', asLeader: false, ...focus })
+      chain.add(copied, { kind: 'move-leader', target: follower, scope: 'all' })
+      chain.end(lacks, { kind: 'became-leader', ...focus })
+      return chain.next({ kind: 'became-leader', ...focus })
+    }
     case 'isr-change': {
       const { maxOutageUs: durationUs } = chain.bounds
       const lag = chain.add({ at }, { kind: 'clog', from: follower, to: replica('leader', focus), durationUs })
@@ -151,9 +168,15 @@ function restartMs({ server }: Surroundings): number {
   return 200 + server.brokerSessionTimeoutMs + 3 * server.brokerHeartbeatIntervalMs
 }
 
-/** `serves`: the event at which a broker has taken the role over. */
-function moveAwayAndBack(chain: FaultChain, focus: Focus, serves: TriggerEvent, patience: number): void {
-  chain.moveLeader(chain.next(HELD), replica('isr-follower', focus, chain.oneOf([0, 1])))
+/** `serves`: the event at which a broker has taken the role over. `successor`: absent for any in-sync follower. */
+function moveAwayAndBack(
+  chain: FaultChain,
+  focus: Focus,
+  serves: TriggerEvent,
+  patience: number,
+  successor?: Target,
+): void {
+  chain.moveLeader(chain.next(HELD), successor ?? replica('isr-follower', focus, chain.oneOf([0, 1])))
   const stay = chain.duration(0, chain.oneOf([0.1, 0.4]) * patience)
   chain.moveLeader(chain.next(serves, { after: stay }), replica('former-leader', focus))
 }

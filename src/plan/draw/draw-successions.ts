@@ -50,24 +50,9 @@ export function leaderSuccession(chain: FaultChain, focus: Focus, writers: reado
   else chain.end(deaf, leads, { after: chain.duration(0, 3 * replicaFetchBackoffMs) })
   for (const id of [...late, ...astray]) chain.end(id, leads, { after: chain.duration(0, 2 * replicaFetchBackoffMs) })
 
-  electExposed(chain, focus)
+  chain.electExposed(focus)
   const busy = { focus, fromUs: at + US_PER_MS, forUs: BUSY_US }
   return { word: 'a quick succession of leaders', takesMs: 250 + 5 * replicaFetchBackoffMs, busy }
-}
-
-/** If a replica in the ISR lacks committed records now, it is elected before it can copy them. */
-function electExposed(chain: FaultChain, focus: Focus): void {
-  const target = replica('exposed', focus)
-  const durationUs = chain.bounds.maxOutageUs / 2
-  const cut = chain.add(chain.next({ kind: 'exposed' }), {
-    kind: 'partition',
-    shape: 'brokers-only',
-    direction: 'in',
-    target,
-    durationUs,
-  })
-  chain.moveLeader(chain.atOnce(), target)
-  chain.end(cut, { kind: 'became-leader', ...focus })
 }
 
 /**

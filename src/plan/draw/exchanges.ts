@@ -10,7 +10,7 @@ import { ApiKey } from '../../protocol/api-keys.ts'
 export type Need = 'partitions' | 'readers' | 'transactions' | 'groups' | 'shares'
 
 /** What brings about an exchange that is otherwise rare. */
-export type Occasion = 'isr-change' | 'new-leader' | 'loading' | 'registration' | 'election' | 'start'
+export type Occasion = 'isr-change' | 'new-leader' | 'divergence' | 'loading' | 'registration' | 'election' | 'start'
 
 export interface Exchange {
   readonly apiKeys: readonly ApiKey[]
@@ -36,14 +36,15 @@ const SHARE_STATE = [ApiKey.ReadShareGroupState, ApiKey.WriteShareGroupState]
 const isrChange = asks('controllers', [AlterPartition], { occasion: 'isr-change' })
 /** A follower closes its connection to a broker that leads none of its partitions any more. */
 const replication = answers('brokers', [Fetch], { needs: 'partitions' })
+const truncation: Exchange = { ...replication, occasion: 'divergence' }
 const markers = asks('brokers', [WriteTxnMarkers])
 
 export const OF_LEADERS: readonly Exchange[] = [
   isrChange,
   isrChange,
   replication,
-  replication,
-  replication,
+  truncation,
+  truncation,
   answers('clients', [ApiKey.Produce]),
   answers('clients', [Fetch], { needs: 'readers' }),
   answers('clients', [ApiKey.OffsetForLeaderEpoch], { needs: 'readers', occasion: 'new-leader' }),

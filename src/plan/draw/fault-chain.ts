@@ -75,6 +75,16 @@ export class FaultChain {
     this.add(when, { kind: 'move-leader', target, scope: 'partition' })
   }
 
+  /** If a replica in the ISR lacks committed records from now on, it is elected before it can copy them. */
+  electExposed(focus: Focus): void {
+    const target = replica('exposed', focus)
+    const durationUs = this.bounds.maxOutageUs / 2
+    const cutOff: FaultAction = { kind: 'partition', shape: 'brokers-only', direction: 'in', target, durationUs }
+    const cut = this.add(this.next({ kind: 'exposed' }), cutOff)
+    this.moveLeader(this.atOnce(), target)
+    this.end(cut, { kind: 'became-leader', ...focus })
+  }
+
   /** A controlled shutdown, and a start at once. */
   bounce(when: Trigger, target: Target): void {
     this.add(when, { kind: 'restart', target, durationUs: this.duration(1, 10) })
