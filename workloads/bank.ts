@@ -16,7 +16,14 @@ import type { ClientContext, ClientRecorder, Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { plainName, plainPayload } from './clients/records.ts'
 import { RecordedPolls } from './clients/recorded-polls.ts'
-import { TransactionalInstance, type Transacted, transact, transactedValue } from './clients/transact.ts'
+import {
+  hasTransactions,
+  runTransactions,
+  TransactionalInstance,
+  type Transacted,
+  transact,
+  transactedValue,
+} from './clients/transact.ts'
 import {
   clientHost,
   consumerSpec,
@@ -99,6 +106,7 @@ function draw(shape: WorkloadShape): Arbitrary<WorkloadDraft> {
 }
 
 function* runTeller(context: ClientContext): Task<void> {
+  if (hasTransactions(context)) return yield* runTransactions(context, plainPayload)
   const { env, recorder, stop, topics } = context
   const begin = env.now()
   const instance = new TransactionalInstance(context)

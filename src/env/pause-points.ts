@@ -22,6 +22,7 @@ export const STALL_POINTS = {
   'markers-written': 'between the write of transaction markers and the wait for their replicas',
   'apply-marker': 'between the write of a transaction marker and its effect on committed offsets',
   'send-markers': 'before it sends transaction markers',
+  'markers-counted': 'between a response to transaction markers and the check whether it was the last',
   'complete-transaction': 'before it writes that a transaction is complete',
   'coordinator-event': 'before the next event of a coordinator',
   'coordinator-load': 'while it loads the state of a coordinator',

@@ -64,6 +64,8 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
   'client-committed': () => words('offset commit of a consumer', 'committed offsets'),
   'database-commit': ({ phase }) => databaseCommit(phase),
   'transaction-state': ({ state }) => words(`transaction in state ${state}`, `moved a transaction to state ${state}`),
+  'transaction-decided': () => words('decision of a transaction', 'decided a transaction'),
+  mark: ({ name = 'mark' }) => words(`event ${name}`, `reached the mark ${name}`),
   'group-state': () => words('change of a consumer group', 'changed the state of a consumer group'),
   'thread-stalled': () => words('stall of a thread', 'had a thread stalled'),
   'broker-started': () => words('start of a broker', 'started'),

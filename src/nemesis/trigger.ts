@@ -24,6 +24,8 @@ export interface TriggerEvent {
   readonly partition?: number
   /** True: only what a leader reports; false: only what a follower reports. */
   readonly asLeader?: boolean
+  /** Only for mark: the name of the coverage mark. */
+  readonly name?: string
   /** Only for raft-role: the new role. */
   readonly role?: RaftRole
   /** Only for client-transaction and database-commit. */
@@ -59,6 +61,7 @@ export const isOccurrence = isShaped({
     partition: isOptional(isCount),
     apiKey: isOptional(isCount),
     asLeader: isOptional(isFlag),
+    name: isOptional(isText),
     role: isOptional(isText),
     phase: isOptional(isText),
     state: isOptional(isText),
@@ -77,6 +80,7 @@ export const isTrigger = isShapedBy<Trigger>(when => ('on' in when && !('at' in 
 export function matches(on: TriggerEvent, event: Observation, node: string): boolean {
   if (on.host !== undefined && on.host !== node) return false
   if (event.kind === 'request-sent') return on.apiKey === undefined || on.apiKey === event.apiKey
+  if (event.kind === 'mark' && on.name !== undefined) return on.name === event.name
   if (on.asLeader !== undefined && (!('asLeader' in event) || event.asLeader !== on.asLeader)) return false
   if (on.role !== undefined && (event.kind !== 'raft-role' || event.role !== on.role)) return false
   if (on.phase !== undefined && (!('phase' in event) || event.phase !== on.phase)) return false

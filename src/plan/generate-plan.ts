@@ -76,7 +76,7 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
       ...additions.words,
     ],
   }
-  return additions.prelude === undefined ? { plan, schedule } : withPrelude({ plan, schedule }, additions.prelude)
+  return additions.preludes.reduce(withPrelude, { plan, schedule })
 }
 
 /** Half of the plans with aimed faults (`Schedule.isAimed`) force rare choices, and a third of all others. */

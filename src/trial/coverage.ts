@@ -6,6 +6,7 @@ import { partitionName } from '../base/partition-name.ts'
 import { EPOCH_MS, type Micros, US_PER_SECOND, usToMs } from '../base/time.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../env/observation.ts'
 import { LateMessages } from './late-messages.ts'
+import { FencedProducers } from './fenced-producers.ts'
 import type { SituationRecorder } from './search/situations.ts'
 
 /** Marks that every campaign prints, whether reached or not. */
@@ -49,6 +50,7 @@ export class Coverage implements Observer {
   /** Since when a coordinator's state partition has had no leader. */
   private readonly awaySince = new Map<string, Micros>()
   private readonly lateMessages = new LateMessages(mark => this.hit(mark))
+  private readonly fenced = new FencedProducers()
 
   private readonly situations: SituationRecorder | undefined
   /** Node and time of the event that is being observed. */
@@ -70,6 +72,7 @@ export class Coverage implements Observer {
     this.time = time
     if (event.kind === 'fault' && event.phase === 'start') this.situations?.fault(event.id, event.fault, time)
     this.count(event, time)
+    if (event.kind === 'transaction-timed-out' || event.kind === 'client-transaction') this.followFencing(event)
     this.lateMessages.follow(event, node, time)
   }
 
@@ -141,6 +144,11 @@ export class Coverage implements Observer {
         return this.hit(`transaction-${event.phase}`)
       default:
     }
+  }
+
+  private followFencing(event: ObservationOf<'transaction-timed-out' | 'client-transaction'>): void {
+    const mark = this.fenced.follow(event)
+    if (mark !== undefined) this.hit(mark)
   }
 
   private followAbsence(event: ObservationOf<'leader-elected' | 'coordinator-loaded'>, time: Micros): void {

@@ -5,11 +5,13 @@
  *   late-answer-after-ROLE-returned     any response; ROLE is leader, coordinator or controller
  *   late-request-after-ROLE-returned    any request
  *   late-API-response-to-ROLE           the receiver has returned; `from`: the sender; likewise for requests
+ *
+ * `held-marker-delivered` counts transaction markers that arrive late, whether or not a role has changed hands.
  */
 import { partitionName } from '../base/partition-name.ts'
 import type { Micros } from '../base/time.ts'
 import type { Observation, ObservationOf } from '../env/observation.ts'
-import { apiName } from '../protocol/api-keys.ts'
+import { ApiKey, apiName } from '../protocol/api-keys.ts'
 
 type Role = 'leader' | 'coordinator' | 'controller'
 
@@ -68,6 +70,7 @@ export class LateMessages {
 
   private delivered(event: ObservationOf<'held-message-delivered'>, receiver: string, time: Micros): void {
     const { apiKey, isResponse, from, heldUs } = event
+    if (apiKey === ApiKey.WriteTxnMarkers && !isResponse) this.hit('held-marker-delivered')
     const marks = new Set<string>()
     for (const { role, node, leftAt } of this.returns) {
       if (leftAt < time - heldUs || (node !== receiver && node !== from)) continue

@@ -14,6 +14,7 @@ import { lossyBudget } from '../../src/trial/plan-guarantees.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { SMALL, WORKLOAD_NAMES, drawn, drawnPlans, problemsOf } from './fixture.ts'
 
+const AT_STEPS = ['a failover at a step of a transaction', 'slow completion of transactions', 'a repeated marker']
 const brokersIn = (plan: Plan): number => plan.cluster.servers.filter(({ roles }) => roles.includes('broker')).length
 const kindsIn = (plans: readonly Plan[]): Set<FaultKind> =>
   new Set(plans.flatMap(plan => plan.faults.map(({ action }) => action.kind)))
@@ -138,9 +139,10 @@ describe('what the user fixes', () => {
     const kinds = kindsIn(
       plans.map(plan => ({ ...plan, faults: plan.faults.filter(({ permanent }) => permanent !== true) })),
     )
-    // These two are drawn only in chains with faults of other families.
-    const alone = FAULT_FAMILIES[family].filter(kind => kind !== 'hold-message' && kind !== 'move-leader')
-    expect([...kinds].sort()).toEqual([...alone].sort())
+    // These are drawn only in a few situations, most of them with faults of other families, so they may be missing.
+    const seldom: readonly FaultKind[] = ['hold-message', 'move-leader', 'stall']
+    const expected = FAULT_FAMILIES[family].filter(kind => kinds.has(kind) || !seldom.includes(kind))
+    expect([...kinds].sort()).toEqual([...expected].sort())
   })
 
   it('no faults at all', () => {
@@ -156,6 +158,8 @@ describe('what the user fixes', () => {
       Math.max(
         ...drawnPlans(120, { faultRate })
           .filter(isWithoutScripts)
+          // Faults at the steps of transactions come on top, except at the low rate.
+          .filter(({ swarm }) => faultRate === 'low' || !swarm.some(word => AT_STEPS.includes(word)))
           // The faults that keep a coordinator away depend on each other, and do not count either.
           .filter(({ swarm }) => !swarm.includes('a coordinator that stays away'))
           // Neither do those of a prelude, which ends with a mere moment. The low rate has no preludes.

@@ -10,6 +10,7 @@ import type { Json } from '../../src/history/operation.ts'
 import { runClient } from '../clients/client-script.ts'
 import { drainTopics } from '../clients/drain.ts'
 import { plainName, plainPayload } from '../clients/records.ts'
+import { hasTransactions, runTransactions } from '../clients/transact.ts'
 import type { ClientContext, DrainContext, DrainResult, Workload } from '../contract.ts'
 import { inputOf } from './copy-sink.ts'
 import { drawPipeline, type PipelinePlans } from './draw-pipeline.ts'
@@ -46,6 +47,7 @@ export function definePipeline(pipeline: PipelineDefinition): Workload {
 }
 
 function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<void> {
+  if (hasTransactions(context)) return yield* runTransactions(context, plainPayload)
   const { env, spec, recorder, stop, outside, topics } = context
   const run = context.operations.find(({ f }) => f === 'run')
   if (spec.kind !== 'app' || run?.f !== 'run') return

@@ -23,7 +23,7 @@ import type { EndRequest } from './end-transaction.ts'
 import { InitOrder, type Sender } from './init-order.ts'
 import { MarkerChannel } from './marker-channel.ts'
 import { TransactionAges } from './transaction-ages.ts'
-import { newTransaction, NO_EPOCH, supportsEpochBump } from './transaction-metadata.ts'
+import { newTransaction, NO_EPOCH, NO_PRODUCER_ID, supportsEpochBump } from './transaction-metadata.ts'
 import type { PartitionSet, TransactionFields, TransactionMetadata } from './transaction-metadata.ts'
 import { isPrepared } from './transaction-state.ts'
 import { TransactionStates } from './transaction-states.ts'
@@ -115,6 +115,8 @@ export class TransactionCoordinator implements ElectedCoordinator {
         name:
           metadata.fields.state === 'PrepareCommit' ? 'commit-resumed-after-failover' : 'abort-resumed-after-failover',
       })
+      if (metadata.fields.nextProducerId !== NO_PRODUCER_ID)
+        this.env.observe({ kind: 'mark', name: 'new-producer-id-resumed-after-failover' })
       this.markers.add(coordinatorEpoch, metadata, metadata.prepareComplete(this.env.wallClock()))
     }
   }
@@ -254,6 +256,9 @@ export class TransactionCoordinator implements ElectedCoordinator {
     partitions: PartitionSet,
   ): Map<string, number> {
     const verdict = this.verify(transactionalId, producer)
+    // No transaction is open in the epoch of the batch.
+    if (verdict === ErrorCode.PRODUCER_FENCED || (typeof verdict !== 'number' && verdict.size === 0))
+      this.env.observe({ kind: 'mark', name: 'batch-after-end-of-transaction' })
     return new Map(
       [...partitions.keys()].map(name => {
         if (typeof verdict === 'number') return [name, verdict]
@@ -312,6 +317,8 @@ export class TransactionCoordinator implements ElectedCoordinator {
         now.metadata.hasFailedFence = true
       return { errorCode, ...NO_PRODUCER }
     }
+    if (next.nextProducerId !== NO_PRODUCER_ID)
+      this.env.observe({ kind: 'mark', name: 'transaction-ends-with-new-producer-id' })
     const complete = metadata.prepareComplete(this.env.wallClock())
     this.markers.add(coordinatorEpoch, metadata, complete)
     return { errorCode, ...producerOf(complete, request) }

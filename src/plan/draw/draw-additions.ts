@@ -34,6 +34,7 @@ import { drawRolling } from './draw-rolling.ts'
 import { maxOutageUs, type Schedule, spareReplicas } from './draw-schedule.ts'
 import { drawServices } from './draw-services.ts'
 import { drawTakeover } from './draw-takeover.ts'
+import { addTransactionSituations } from './draw-transaction-situations.ts'
 import { drawTransactions } from './draw-transactions.ts'
 import type { Extension } from './extension.ts'
 import type { Prelude } from './prelude.ts'
@@ -50,7 +51,8 @@ export interface DrawnAdditions extends Required<Omit<Extension, 'wordsOfFaults'
   readonly longerUs: Micros
   /** Rare choices that the faults need. */
   readonly buggify: readonly BuggifySite[]
-  readonly prelude: Prelude | undefined
+  /** Each comes before those that are listed before it. */
+  readonly preludes: readonly Prelude[]
 }
 
 export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: boolean): DrawnAdditions {
@@ -79,11 +81,13 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
   )
   added.addUnlimited('absence', drawAbsence)
   const changed = changeGroup(added, basis.workload, operations)
-  // The last addition with faults, because it postpones those that were drawn before it.
+  // The last two additions with faults, because they postpone those that were drawn before them.
   const roles = added.addUnlimited('role-changes', (bounds, random) => {
     const all = { operations: changed.operations, clients: [...clients, ...changed.addedClients] }
     return drawRoleChanges({ ...bounds, ...all }, { basis, schedule }, random)
   })
+  const addedClients = [...changed.addedClients, ...roles.addedClients]
+  const side = addTransactionSituations(added, basis, { ...roles, clients: [...clients, ...addedClients] })
   const { others, faults: aimed = [], longerUs = 0 } = added.addUnlimited('services', drawServices)
   const faults = [...others, ...aimed]
   return {
@@ -91,13 +95,13 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
     words: added.describe(faults),
     server: added.server,
     clients,
-    operations: roles.operations,
-    addedTopics: changed.addedTopics,
-    addedClients: [...changed.addedClients, ...roles.addedClients],
+    operations: side.operations,
+    addedTopics: [...changed.addedTopics, ...side.addedTopics],
+    addedClients: [...addedClients, ...side.addedClients],
     settleMs: settleMs + (roles.settleMs ?? 0),
     longerUs,
-    buggify: roles.buggify ?? [],
-    prelude: roles.prelude,
+    buggify: [...(roles.buggify ?? []), ...side.buggify],
+    preludes: [roles.prelude, side.prelude].filter(prelude => prelude !== undefined),
   }
 }
 
