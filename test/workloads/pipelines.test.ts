@@ -10,6 +10,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
+import { runExcused } from '../../src/trial/excuse-findings.ts'
 import { guaranteeConfigOf } from '../../src/trial/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import type { Workload } from '../../workloads/contract.ts'
@@ -138,7 +139,8 @@ describe.each(ALL.map(workload => [workload.name, workload] as const))('%s', (_,
     )
   })
 
-  it.each([11, 12])('trial %s under faults is valid', index => {
-    expect(runPlan(planOf(workload, index), workload).findings.filter(({ status }) => status === 'bad')).toEqual([])
+  it.each([11, 12])('trial %s under faults is valid', async index => {
+    const { findings } = await runExcused(planOf(workload, index), workload, {})
+    expect(findings.filter(({ status }) => status === 'bad')).toEqual([])
   })
 })

@@ -10,7 +10,8 @@ it.each([
   ['transactions', '__transaction_state'],
   ['share-queue', '__share_group_state'],
 ])('some plans of %s stop one leader of %s after the other', (workload, topic) => {
-  const plans = drawnPlans(60, { workload }).filter(({ swarm }) => swarm.includes(WORDS))
+  // At the low rate no prelude and no fault at a step of a transaction follows the absence.
+  const plans = drawnPlans(60, { workload, faultRate: 'low' }).filter(({ swarm }) => swarm.includes(WORDS))
   const chained = plans.map(({ faults }) => faults.at(-1)!).filter(({ when }) => 'on' in when)
   expect(chained.length).toBeGreaterThan(0)
   for (const fault of chained)

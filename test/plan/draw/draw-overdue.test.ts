@@ -22,7 +22,8 @@ describe('an overdue request', () => {
         'on' in when &&
         when.on.apiKey !== undefined &&
         when.after === 0 &&
-        when.since === undefined &&
+        // After a prelude it counts requests from the end of the prelude.
+        (when.since === undefined || faults.some(({ id, isMoment }) => id === when.since && isMoment === true)) &&
         when.within === undefined
           ? [{ apiKey: when.on.apiKey, durationUs: action.durationUs }]
           : [],

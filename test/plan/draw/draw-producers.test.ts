@@ -10,9 +10,11 @@ import { drawnPlans } from '../fixture.ts'
 
 type Application = Extract<ClientSpec, { kind: 'app' }>
 
+/** Without side applications, whose ids end in `-app`. */
 const applicationsOf = ({ clients }: Plan): readonly Application[] =>
   clients.filter(
-    (client): client is Application => client.kind === 'app' && client.producer.transactionalId !== undefined,
+    (client): client is Application =>
+      client.kind === 'app' && client.producer.transactionalId?.endsWith('-app') === false,
   )
 const waiting = (plans: readonly Plan[], word: string): readonly Plan[] =>
   plans.filter(({ swarm }) => swarm.includes(word))
@@ -21,7 +23,7 @@ it('hasty producers give up before others would have got an answer, and what one
   const plans = waiting(drawnPlans(100, { workload: 'transactions' }), 'hasty producers')
   expect(plans.length).toBeGreaterThan(5)
   for (const plan of plans) {
-    const [held] = plan.faults.filter(({ when }) => 'on' in when && when.on.phase === 'begin').slice(-1)
+    const held = plan.faults.findLast(({ when }) => 'on' in when && when.on.phase === 'begin' && !('host' in when.on))
     for (const { config, producer } of applicationsOf(plan)) {
       expect(producer.requestTimeoutMs).toBeLessThan(producer.deliveryTimeoutMs!)
       expect(producer.deliveryTimeoutMs).toBeLessThan(config.requestTimeoutMs! / 2)
