@@ -7,6 +7,7 @@ import type { Anomaly } from './catalogue/anomaly.ts'
 import { BLACK_BOX_ANOMALIES } from './catalogue/black-box.ts'
 import { COMPACTION_ANOMALIES } from './catalogue/compaction.ts'
 import { COLLECTION_ANOMALIES } from './catalogue/collections.ts'
+import { EXPIRY_ANOMALIES } from './catalogue/expiry.ts'
 import { ISOLATION_ANOMALIES } from './catalogue/isolation.ts'
 import { LINEARIZABILITY_ANOMALIES } from './catalogue/linearizability.ts'
 import { PIPELINE_AND_GROUP_ANOMALIES } from './catalogue/pipelines-and-groups.ts'
@@ -20,6 +21,7 @@ export const ANOMALIES: readonly Anomaly[] = [
   ...COMPACTION_ANOMALIES,
   ...COLLECTION_ANOMALIES,
   ...PIPELINE_AND_GROUP_ANOMALIES,
+  ...EXPIRY_ANOMALIES,
   ...ISOLATION_ANOMALIES,
   ...LINEARIZABILITY_ANOMALIES,
   ...WHITE_BOX_ANOMALIES,
@@ -34,6 +36,7 @@ export type AnomalyId = (
   | typeof COMPACTION_ANOMALIES
   | typeof COLLECTION_ANOMALIES
   | typeof PIPELINE_AND_GROUP_ANOMALIES
+  | typeof EXPIRY_ANOMALIES
   | typeof LINEARIZABILITY_ANOMALIES
   | typeof WHITE_BOX_ANOMALIES
 )[number]['id']

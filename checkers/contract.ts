@@ -106,6 +106,13 @@ export interface Judgement {
   readonly reasons: readonly string[]
 }
 
+/** Milliseconds after which the cluster may forget unused state. Absent: not within a trial. */
+export interface Expiry {
+  readonly offsetsMs?: number
+  readonly producerIdMs?: number
+  readonly transactionalIdMs?: number
+}
+
 export interface CheckContext {
   readonly guarantees: GuaranteeSet
   /**
@@ -125,6 +132,8 @@ export interface CheckContext {
    * the drain (the final reading of all records).
    */
   readonly isReadToEnd?: boolean
+  /** Absent: nothing expires. */
+  readonly expiry?: Expiry
   /** Kafka: clients sent equal values to a partition, which offsets tell apart. */
   readonly hasEqualValues?: boolean
   /** The consistency model that transactions must meet, for isolation checkers; `strict-serializable` when absent. */

@@ -14,6 +14,7 @@ import { transactionalIdsChecker } from './collections/transactional-ids-checker
 import { uniqueIdsChecker } from './collections/unique-ids-checker.ts'
 import { compactedTableChecker } from './compaction/compacted-table-checker.ts'
 import type { Checker } from './contract.ts'
+import { expiryChecker } from './expiry/expiry-checker.ts'
 import { listAppendChecker } from './isolation/list-append-checker.ts'
 import { rwRegisterChecker } from './isolation/rw-register-checker.ts'
 import { committedOffsetsChecker } from './linearizability/committed-offsets-checker.ts'
@@ -43,6 +44,7 @@ export const HISTORY_CHECKERS: readonly Checker[] = [
   committedOffsetsChecker,
   // Accounts of the workload `bank` start with 0, so transfers overdraw them.
   bankChecker({ negativeBalances: true }),
+  expiryChecker,
 ]
 
 /** Checkers for histories that were recorded elsewhere, with their default options. */

@@ -192,6 +192,6 @@ export const bank: Workload = {
     if (result.complete) ledger.read(context.recorder)
     return result
   },
-  checkers: ['kafka-log', 'transactional-ids', 'bank'],
+  checkers: ['kafka-log', 'transactional-ids', 'bank', 'expiry'],
   requires: ['no-loss', 'read-stays', 'no-duplicate'],
 }

@@ -7,6 +7,9 @@
  * abort and commit markers, so a cleaner that confuses them removes markers (KAFKA-14055). Replicas move to
  * brokers that must copy the compacted log, and the topic's segment and cleaning settings change. Segments hold a few
  * batches, so that cleaning happens within seconds.
+ *
+ * In some plans transactions write most of the table, and half of them abort. The cleaner then meets aborted data and
+ * markers in every segment, also where its key map ends.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import type {
@@ -31,6 +34,7 @@ import {
   scaledMs,
   topicSpec,
   transactionalApp,
+  trueIn,
 } from './draft-parts.ts'
 
 const TOPIC = 'table'
@@ -49,14 +53,23 @@ const ALTERATIONS = [
   ['index.interval.bytes', '100'],
 ] as const
 
-function drawTopic(shape: WorkloadShape): Arbitrary<TopicSpec> {
+/**
+ * Percentage of the plans in which transactions write most rows. It is low where the configuration allows the loss of
+ * records, because the mistakes of a cleaner look like such a loss.
+ */
+function shareOfTransacted({ minInsyncReplicas, uncleanLeaderElection, operations }: WorkloadShape): number {
+  if (operations > 0) return 0
+  return minInsyncReplicas >= 2 && !uncleanLeaderElection ? 65 : 15
+}
+
+function drawTopic(shape: WorkloadShape, isTransacted: boolean): Arbitrary<TopicSpec> {
   return fc
     .record({
       partitions: shape.closeUp ? fc.constant(1) : fc.constantFrom(1, 1, 2),
       policy: fc.constantFrom('compact', 'compact', 'compact', 'compact,delete'),
-      segmentBytes: fc.constantFrom(400, 600, 1_000, 2_000),
+      segmentBytes: isTransacted ? fc.constantFrom(1_000, 2_000, 3_000) : fc.constantFrom(400, 600, 1_000, 2_000),
       segmentMs: fc.constantFrom(300, 800, 600_000),
-      ratio: fc.constantFrom('0', '0.1', '0.4'),
+      ratio: isTransacted ? fc.constantFrom('0', '0.1') : fc.constantFrom('0', '0.1', '0.4'),
       deleteRetentionMs: fc.constantFrom(50, 300, 1_500, 1_500),
       minLagMs: fc.constantFrom(0, 0, 0, 200),
       timestampType: fc.constantFrom('CreateTime', 'CreateTime', 'LogAppendTime'),
@@ -76,19 +89,19 @@ function drawTopic(shape: WorkloadShape): Arbitrary<TopicSpec> {
     )
 }
 
-function drawClients(shape: WorkloadShape): Arbitrary<readonly ClientSpec[]> {
+function drawClients(shape: WorkloadShape, isTransacted: boolean): Arbitrary<readonly ClientSpec[]> {
   const { pinned } = shape
   return fc
     .record({
       acks:
-        pinned.acks === undefined
+        pinned.acks === undefined && !isTransacted
           ? fc.constantFrom<(0 | 1 | -1)[]>(-1, -1, -1, -1, -1, -1, -1, 1)
-          : fc.constant(pinned.acks),
+          : fc.constant(pinned.acks ?? -1),
       maxInFlight: pinned.maxInFlight === undefined ? fc.constantFrom(1, 5, 5) : fc.constant(pinned.maxInFlight),
       batchSize: fc.constantFrom(1, 200, 300),
       linger: fc.constantFrom(0, 0, 4),
       maxPollRecords: fc.constantFrom(2, 10, 500),
-      hasApp: fc.boolean(),
+      hasApp: isTransacted ? fc.constant(true) : trueIn(30),
     })
     .map(({ acks, maxInFlight, batchSize, linger, maxPollRecords, hasApp }) => {
       const producer = (host: string): ClientSpec => ({
@@ -134,17 +147,25 @@ const KEYS = {
 interface Table {
   readonly topic: TopicSpec
   readonly keyOf: (row: number) => string
+  /** Transactions write most rows. */
+  readonly isTransacted: boolean
 }
 
 function drawOperations(shape: WorkloadShape, table: Table, hasApp: boolean): Arbitrary<readonly PlanOperation[]> {
+  const [writeCount, transactionCount] = table.isTransacted
+    ? [operationCount(shape, { closeUp: [10, 30], full: [20, 60] }), { minLength: 20, maxLength: 50 }]
+    : [
+        operationCount(shape, { closeUp: [20, 60], full: [60, 200] }),
+        { minLength: 2, maxLength: shape.closeUp ? 8 : 25 },
+      ]
   return fc
     .tuple(
-      fc.array(drawWrite(shape, table), operationCount(shape, { closeUp: [20, 60], full: [60, 200] })),
+      fc.array(drawWrite(shape, table), writeCount),
       drawLateReads(shape, table),
       fc.array(drawChange(shape, table), { maxLength: 4 }),
       // If the user requests a number of operations (not 0), all of them are single writes, without transactions.
       hasApp && shape.operations === 0
-        ? fc.array(drawTransaction(shape, table), { minLength: 2, maxLength: shape.closeUp ? 8 : 25, size: 'max' })
+        ? fc.array(drawTransaction(shape, table), { ...transactionCount, size: 'max' })
         : fc.constant([]),
     )
     .map(([writes, reads, changes, transactions]) =>
@@ -177,13 +198,19 @@ function drawWrite(shape: WorkloadShape, { topic, keyOf }: Table): Arbitrary<Ope
     }))
 }
 
-function drawTransaction(shape: WorkloadShape, { topic, keyOf }: Table): Arbitrary<OperationDraft> {
+/** The first rows are written often; most others once, so that no later record hides their loss. */
+const drawTransactedRow = fc.oneof(fc.integer({ min: 0, max: 2 }), fc.integer({ min: 3, max: 120 }))
+
+function drawTransaction(shape: WorkloadShape, { topic, keyOf, isTransacted }: Table): Arbitrary<OperationDraft> {
   return fc
     .record({
-      at: fc.integer({ min: 0, max: shape.chaosUs }),
-      end: fc.constantFrom('commit' as const, 'commit' as const, 'abort' as const),
-      openUs: fc.constantFrom(0, 0, 20_000, 200_000),
-      rows: fc.array(drawRow, { minLength: 1, maxLength: 4, size: 'max' }),
+      // Later on, faults often keep the application from finishing any transaction.
+      at: fc
+        .constantFrom(1, isTransacted ? 8 : 1)
+        .chain(part => fc.integer({ min: 0, max: Math.floor(shape.chaosUs / part) })),
+      end: trueIn(isTransacted ? 50 : 33).map(isAborted => (isAborted ? ('abort' as const) : ('commit' as const))),
+      openUs: isTransacted ? fc.constantFrom(0, 1_000, 1_000, 20_000) : fc.constantFrom(0, 0, 20_000, 200_000),
+      rows: fc.array(isTransacted ? drawTransactedRow : drawRow, { minLength: 1, maxLength: 4, size: 'max' }),
     })
     .map(({ rows, ...rest }) => ({
       ...rest,
@@ -236,26 +263,26 @@ function alterConfig(at: number, name: string, value: string): OperationDraft {
   return { at, client: ADMIN, f: 'alter-config', topic: TOPIC, name, value }
 }
 
+function draw(shape: WorkloadShape, isTransacted: boolean): Arbitrary<WorkloadDraft> {
+  return fc
+    .tuple(drawTopic(shape, isTransacted), drawClients(shape, isTransacted), trueIn(isTransacted ? 70 : 33))
+    .chain(([topic, clients, hasNumbers]) => {
+      const hasApp = clients.some(({ kind }) => kind === 'app')
+      const keyOf = hasNumbers ? KEYS.integers : KEYS.names
+      return drawOperations(shape, { topic, keyOf, isTransacted }, hasApp).map(operations => ({
+        topics: [topic],
+        clients,
+        operations,
+        // An open transaction must time out before the last stable offset can pass it.
+        ...(hasApp ? { settleMs: 2 * scaledMs(shape, TRANSACTION_TIMEOUT_MS) } : {}),
+      }))
+    })
+}
+
 export const compactedTable: Workload = {
   name: 'compacted-table',
   describes: 'a table in a compacted topic: clients write and delete keys, one reader keeps up and another starts late',
-  draw: (shape): Arbitrary<WorkloadDraft> =>
-    fc
-      .tuple(
-        drawTopic(shape),
-        drawClients(shape),
-        fc.constantFrom('names' as const, 'names' as const, 'integers' as const),
-      )
-      .chain(([topic, clients, keys]) => {
-        const hasApp = clients.some(({ kind }) => kind === 'app')
-        return drawOperations(shape, { topic, keyOf: KEYS[keys] }, hasApp).map(operations => ({
-          topics: [topic],
-          clients,
-          operations,
-          // An open transaction must time out before the last stable offset can pass it.
-          ...(hasApp ? { settleMs: 2 * scaledMs(shape, TRANSACTION_TIMEOUT_MS) } : {}),
-        }))
-      }),
+  draw: shape => trueIn(shareOfTransacted(shape)).chain(isTransacted => draw(shape, isTransacted)),
   client: context =>
     context.spec.kind === 'app' ? runTransactions(context, plainPayload) : runClient(context, plainPayload),
   drain: context => drainTopics(context, plainName, 'read_committed'),

@@ -133,5 +133,5 @@ export const idempotent: Workload = {
   draw,
   client: context => runClient(context, plainPayload),
   drain: context => drainTopics(context, plainName),
-  checkers: ['kafka-log'],
+  checkers: ['kafka-log', 'expiry'],
 }

@@ -268,5 +268,5 @@ export const produceConsume: Workload = {
     ),
   client: context => runClient(context, plainPayload),
   drain: context => drainTopics(context, plainName),
-  checkers: ['kafka-log'],
+  checkers: ['kafka-log', 'expiry'],
 }

@@ -257,5 +257,5 @@ export const transactions: Workload = {
       ...(refused === undefined ? {} : { refused }),
     }
   },
-  checkers: ['kafka-log', 'transactional-ids'],
+  checkers: ['kafka-log', 'transactional-ids', 'expiry'],
 }

@@ -9,12 +9,15 @@
  *                                                               its producer id is unknown
  *
  * A producer loses its id to a producer that requests the id later, or by the time-out of its transaction (KIP-98). An
- * earlier request without a response may still arrive later, and also take the id.
+ * earlier request without a response may still arrive later, and also take the id. The id expires when the coordinator
+ * has not changed its state for transactional.id.expiration.ms, which it does for each committed transaction with
+ * records.
  */
-import type { Millis } from '../../src/base/time.ts'
+import type { Micros, Millis } from '../../src/base/time.ts'
 import { msToUs } from '../../src/base/time.ts'
 import type { History, Process } from '../../src/history/operation.ts'
 import type { Checker, CheckContext, CheckResult, ExplanationStep } from '../contract.ts'
+import { lifetimeUs } from '../expiry/may-expire.ts'
 import { FindingCollector } from '../finding-collector.ts'
 import { fieldsOf, numberOf, textOf } from './fields.ts'
 
@@ -50,11 +53,20 @@ export const transactionalIdsChecker: Checker = {
     const open = new Map<Process, Wish>()
     /** By producer: where its last transaction began. */
     const begun = new Map<string, number>()
+    /** By producer: where its last committed transaction with records began. */
+    const used = new Map<string, number>()
+    const expiresAfterUs = lifetimeUs(context, 'transactionalIdMs')
+    const producers = new Map<Process, string>()
     for (let at = 0; at < history.length; at++) {
       const operation = history[at]!
       const { f, type, process } = operation
-      if (f === TRANSACTION && type === 'invoke' && typeof operation['producer'] === 'string')
+      if (f === TRANSACTION && type === 'invoke' && typeof operation['producer'] === 'string') {
         begun.set(operation['producer'], at)
+        producers.set(process, operation['producer'])
+      } else if (f === TRANSACTION && type === 'ok' && Array.isArray(operation.value) && operation.value.length > 0) {
+        const producer = producers.get(process)
+        if (producer !== undefined) used.set(producer, begun.get(producer)!)
+      }
       if (f === INIT && type === 'invoke') {
         const fields = fieldsOf(operation)
         const wish: Wish = {
@@ -73,22 +85,23 @@ export const transactionalIdsChecker: Checker = {
         open.delete(process)
         if (wish !== undefined && type !== 'info') wish.completed = at
       } else if (f === FENCED && type === 'ok') {
-        judge(history, at, { wishes, begun }, found)
+        judge(history, at, { wishes, begun, used, expiresAfterUs }, found)
       }
     }
     return found.result()
   },
 }
 
-function judge(
-  history: History,
-  at: number,
-  {
-    wishes,
-    begun,
-  }: { readonly wishes: ReadonlyMap<string, readonly Wish[]>; readonly begun: ReadonlyMap<string, number> },
-  found: FindingCollector,
-): void {
+/** What the history has shown up to a fencing. */
+interface Seen {
+  readonly wishes: ReadonlyMap<string, readonly Wish[]>
+  readonly begun: ReadonlyMap<string, number>
+  readonly used: ReadonlyMap<string, number>
+  readonly expiresAfterUs: Micros
+}
+
+function judge(history: History, at: number, seen: Seen, found: FindingCollector): void {
+  const { wishes, begun, used, expiresAfterUs } = seen
   const operation = history[at]!
   const fields = fieldsOf(operation)
   const [transactionalId, producer] = [
@@ -101,6 +114,7 @@ function judge(
   if (own === undefined || all.some(wish => wish !== own && wish.completed > own.invoked)) return
   const began = begun.get(producer)
   if (began !== undefined && operation.time - history[began]!.time >= msToUs(own.timeoutMs)) return
+  if (operation.time - history[used.get(producer) ?? own.invoked]!.time >= expiresAfterUs) return
   const step = (where: number, text: string): ExplanationStep => ({
     text,
     operation: history[where]!.index,
@@ -116,6 +130,6 @@ function judge(
     ],
     contradiction:
       'A producer is fenced only by a newer producer with the same transactional.id, or when its transaction takes ' +
-      `longer than ${own.timeoutMs} ms; however, neither has happened.`,
+      `longer than ${own.timeoutMs} ms; however, neither has happened, and the id has not expired.`,
   }))
 }

@@ -12,6 +12,7 @@ const LOSS_OF_COMMITTED = [
   'lost-write',
   'unseen',
   'vanished-read',
+  'forgotten-producer',
   'inconsistent-offsets',
   'offset-regression',
   'nonmonotonic-send',
@@ -37,8 +38,15 @@ const LOSS_OF_COMMITTED = [
 export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'KAFKA-14359': new Set(['reorder', 'nonmonotonic-send', 'int-nonmonotonic-send', 'duplicate']),
   'KAFKA-5494-snapshot': new Set(['duplicate', 'reorder', 'nonmonotonic-send', 'int-nonmonotonic-send']),
-  'KAFKA-14034': new Set(['duplicate', 'reorder', 'nonmonotonic-send', 'int-nonmonotonic-send']),
-  'producer-state-behind-log-start': new Set(['duplicate', 'reorder', 'nonmonotonic-send', 'int-nonmonotonic-send']),
+  // A renumbered batch keeps its old timestamp, from which the expiry of its producer then counts.
+  'KAFKA-14034': new Set(['forgotten-producer', 'duplicate', 'reorder', 'nonmonotonic-send', 'int-nonmonotonic-send']),
+  'producer-state-behind-log-start': new Set([
+    'forgotten-producer',
+    'duplicate',
+    'reorder',
+    'nonmonotonic-send',
+    'int-nonmonotonic-send',
+  ]),
   'expired-producer-repeats': new Set(['duplicate', 'reorder', 'nonmonotonic-send', 'int-nonmonotonic-send']),
   'validation-ignores-epoch': new Set(['missed-truncation']),
   'timestamp-below-log-start': new Set(['wrong-offset-for-timestamp']),
@@ -91,6 +99,7 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
     'wrong-compaction',
   ]),
   'deposed-coordinator-answers': new Set([
+    'vanished-offset',
     'nonlinearizable',
     'commit-regression',
     'duplicate-output',
@@ -104,7 +113,7 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'KAFKA-20601': new Set(),
   'late-join-fences': new Set(['fenced-living-member']),
   'late-commit-wins': new Set(['commit-regression', 'duplicate-output', 'missing-output']),
-  'former-member-commits': new Set(['fenced-commit', 'duplicate-output']),
+  'former-member-commits': new Set(['vanished-offset', 'fenced-commit', 'duplicate-output']),
   'offsets-by-name': new Set(['missing-output']),
   'withdrawn-partitions-taken': new Set(['double-ownership', 'fenced-commit']),
   'abort-index-hides-next': new Set([
@@ -141,6 +150,8 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'late-initialization-resets': new Set(['redelivered-record', 'decided-record-acquired', 'undelivered-record']),
   'KAFKA-20742': new Set(['undelivered-record']),
   'cleaned-before-copied': new Set([
+    'nonlinearizable',
+    'coordinator-state-mismatch',
     'aborted-read',
     'G1a',
     'G1b',
@@ -168,7 +179,12 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   ]),
   'served-beyond-crc': new Set(LOSS_OF_COMMITTED),
   'metadata-log-start-forgotten': new Set(['broker-assertion', 'no-progress']),
-  'coordinator-reads-stale-watermark': new Set(['nonlinearizable', 'commit-regression', 'duplicate-output']),
+  'coordinator-reads-stale-watermark': new Set([
+    'vanished-offset',
+    'nonlinearizable',
+    'commit-regression',
+    'duplicate-output',
+  ]),
   'KAFKA-17754': new Set([
     'undecided-marker',
     'unknown-transaction',

@@ -83,7 +83,8 @@ export function cleanerMechanisms(): Detectors {
       const [offset, what] = missed
       return {
         mend: 'cleaned-before-copied',
-        keys: [keyOf(event)],
+        // Findings about groups and transactions, whose state is in the internal topics, name no partition.
+        keys: event.topic.startsWith('__') ? [keyOf(event), NO_PARTITION] : [keyOf(event)],
         text: `never gets the ${what} at offset ${offset}, because a cleaner has already removed it,`,
       }
     },

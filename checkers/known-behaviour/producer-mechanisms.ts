@@ -19,12 +19,6 @@ const FORGOTTEN_OR_RENUMBERED: Detectors = {
     producerId: event.producerId,
     text: `accepts sequence ${event.firstSequence} as the first of producer ${event.producerId}`,
   }),
-  'producer-expired': event => ({
-    mend: 'expired-producer-repeats',
-    keys: [keyOf(event)],
-    producerId: event.producerId,
-    text: `forgets producer ${event.producerId}, which has not written for producer.id.expiration.ms,`,
-  }),
   'producer-epoch-skipped': event => ({
     mend: 'empty-marker-forgets-epoch',
     keys: [keyOf(event)],
@@ -46,7 +40,15 @@ const FORGOTTEN_OR_RENUMBERED: Detectors = {
  */
 function batchesOfReplicas(seen: Mechanisms): Detectors {
   const remembered = new RememberedBatches()
+  /** By replica that has just loaded its log: its log start. */
+  const loadedFrom = new Map<string, number>()
+  /** Producers that a replica has let expire: it no longer recognises the batches that it holds. */
+  const expired = new Set<string>()
   return {
+    'producer-expired': (event, node) => {
+      expired.add(`${node} ${keyOf(event)} ${event.producerId}`)
+      return expiredProducer(event)
+    },
     'log-append': (event, node) => {
       const { batch } = event
       if (batch.producerId < 0) return
@@ -63,12 +65,20 @@ function batchesOfReplicas(seen: Mechanisms): Detectors {
     },
     'log-loaded': (event, node, time) => {
       remembered.load(node, keyOf(event), event.batches)
+      loadedFrom.set(`${node} ${keyOf(event)}`, event.logStartOffset)
       // The log is empty, but its end offset is not 0: retention or a crash has removed every record.
       const isEmptied = event.batches.count === 0 && event.endOffset > 0
       return isEmptied ? producersBelowNewStart(event, seen, node, time) : undefined
     },
+    'producer-state': (event, node, time) => {
+      const replica = `${node} ${keyOf(event)}`
+      const logStart = loadedFrom.get(replica) ?? 0
+      loadedFrom.delete(replica)
+      return logStart === 0 ? undefined : producersNotLoaded(event, logStart, seen, node, time)
+    },
     'sequence-rejected': (event, node) => {
       const key = keyOf(event)
+      if (expired.has(`${node} ${key} ${event.producerId}`)) return
       const batches = remembered.of(node, key, event.producerId)
       const isHeld = batches.some(
         batch => batch.producerEpoch === event.producerEpoch && batch.baseSequence === event.firstSequence,
@@ -117,8 +127,40 @@ function producersBelowNewStart(
     )
 }
 
+/**
+ * A load may use the snapshot at the log start and then delete it. Its producers are left only in memory, so the next
+ * process of the broker lacks them without noticing.
+ */
+function producersNotLoaded(
+  { topic, partition, producers }: ObservationOf<'producer-state'>,
+  logStart: number,
+  seen: Mechanisms,
+  node: string,
+  time: number,
+): readonly Detection[] {
+  return [...seen.producersBelow(keyOf({ topic, partition }), logStart)]
+    .filter(id => !producers.some(({ producerId }) => producerId === id))
+    .map(producerId => ({ topic, partition, producerId }))
+    .filter(producer => !isKnownForgotten(producer, seen, node, time))
+    .map(producer =>
+      forgottenProducer(
+        producer,
+        `loads its log without producer ${producer.producerId}, which wrote below its start,`,
+      ),
+    )
+}
+
 interface ProducerInPartition extends InPartition {
   readonly producerId: number
+}
+
+function expiredProducer(producer: ProducerInPartition): Detection {
+  return {
+    mend: 'expired-producer-repeats',
+    keys: [keyOf(producer)],
+    producerId: producer.producerId,
+    text: `forgets producer ${producer.producerId}, which has not written for producer.id.expiration.ms,`,
+  }
 }
 
 function forgottenProducer(producer: ProducerInPartition, text: string): Detection {

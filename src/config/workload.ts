@@ -119,6 +119,15 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         /** Repeats the request at this interval, as a lag exporter does, until the client's next operation. */
         readonly everyUs?: Micros
       }
+    /** Asks every replica of a partition for its batches and producers, until the faults have healed. */
+    | { readonly f: 'watch-producers'; readonly topic: string; readonly partition: number; readonly everyUs: Micros }
+    /** Lists the committed offsets of a group until the faults have healed. `protocol`: that of its members. */
+    | {
+        readonly f: 'watch-offsets'
+        readonly group: string
+        readonly protocol: 'classic' | 'consumer'
+        readonly everyUs: Micros
+      }
     | { readonly f: 'create-topic'; readonly spec: TopicSpec }
     | { readonly f: 'delete-topic'; readonly topic: string }
     | { readonly f: 'alter-config'; readonly topic: string; readonly name: string; readonly value: string }

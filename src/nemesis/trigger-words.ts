@@ -40,6 +40,10 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
   'transaction-opened': ({ of }) =>
     words(`transaction with records${of}`, `written the first record of a transaction${of}`),
   'marker-written': ({ of }) => words(`transaction marker${of}`, `written a transaction marker${of}`),
+  'log-start': ({ of }) => words(`move of the log start${of}`, `moved the log start${of}`),
+  'producer-expired': ({ of }) => words(`expiry of a producer${of}`, `let a producer${of} expire`),
+  'offset-committed': () => words('offset commit at a coordinator', 'confirmed an offset commit'),
+  'offsets-removed': () => words('removal of committed offsets', 'removed committed offsets'),
   'coordinator-loaded': ({ of }) => words(`loading of the coordinator state${of}`, `loaded the coordinator state${of}`),
   'broker-registered': () => words('registration of a broker', 'registered a broker'),
   'broker-fenced': () => words('fencing of a broker', 'fenced a broker'),

@@ -89,7 +89,11 @@ export class LogAppender {
     const first = headers[0]!
     // The same order as in Kafka: new epochs and a new segment remain even if the batch of a producer is then rejected.
     noteEpochs(log.env, log, headers)
-    if (local.shouldRoll(bytes.length, headers)) this.roll(first.baseOffset)
+    if (local.shouldRoll(bytes.length, headers)) {
+      if (origin === 'raft' && local.segments.active.isTooOld(first.maxTimestamp))
+        log.env.observe({ kind: 'mark', name: 'metadata-log-rolled-by-age' })
+      this.roll(first.baseOffset)
+    }
     const changes = producers.check(bytes, headers, origin, proof)
     if (changes?.duplicate !== undefined) {
       observer?.duplicate(first, changes.duplicate)

@@ -143,6 +143,7 @@ export class LogManager {
     directory.env.disk.rename(future.directory, `${LOG_DIRECTORY}/${partitionDirectoryName(topic, partition)}`)
     const cleanedTo = replaced === undefined ? undefined : this.cleaner.takeCheckpoint(replaced)
     directory.env.spawn('log-dir-flush', directory.env.disk.syncDirectory(LOG_DIRECTORY))
+    const takesProducers = this.isStarted || this.env.mends.has('producer-state-behind-log-start')
     const log = this.open(directory, topic, topicId, partition, {
       clean: false,
       recoveryPoint: 0,
@@ -150,7 +151,7 @@ export class LogManager {
       highWatermark: replaced?.highWatermark ?? future.highWatermark,
       // A copy has tracked no producers, so it takes over those of the replaced log. Only while the broker starts, the
       // copy is opened like any log after a restart: from its own snapshots and records.
-      formerProducers: this.isStarted ? replaced?.producers.encode() : undefined,
+      formerProducers: takesProducers ? replaced?.producers.encode() : undefined,
     })
     if (replaced !== undefined) {
       keepEpochs(this.env, replaced, log)

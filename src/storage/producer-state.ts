@@ -320,6 +320,8 @@ export class ProducerState {
         continue
       }
       for (const entry of loaded) this.addLoaded(entry, now)
+      if (loaded.some(({ batches }) => (batches.at(-1)?.lastOffset ?? logStartOffset) < logStartOffset))
+        this.env.observe({ kind: 'mark', name: 'producer-loaded-without-records' })
       this.isFromSnapshot = true
       this.lastSnapshotOffset = offset
       this.mapEndOffset = offset

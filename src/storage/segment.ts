@@ -114,12 +114,17 @@ export class Segment {
     return this.largest.timestamp >= 0 ? this.largest.timestamp : this.created
   }
 
+  /** True if a batch with this timestamp must go into a new segment because of segment.ms. */
+  isTooOld(maxTimestamp: number): boolean {
+    return this.size > 0 && this.timeWaitedForRoll(maxTimestamp) > maxSegmentMs(this.config())
+  }
+
   /** True if `size` bytes up to `lastOffset` must go into a new segment. */
   shouldRoll(size: number, lastOffset: number, maxTimestamp: number): boolean {
     const config = this.config()
     return (
       this.size > config.segmentBytes - size ||
-      (this.size > 0 && this.timeWaitedForRoll(maxTimestamp) > maxSegmentMs(config)) ||
+      this.isTooOld(maxTimestamp) ||
       this.offsetIndex.isFull ||
       this.timeIndex.isFull ||
       lastOffset - this.baseOffset > MAX_RELATIVE_OFFSET

@@ -12,7 +12,7 @@ import type { Micros } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { ownErrors } from './own-errors.ts'
 import { requestedChanges } from '../../workloads/clients/requested-changes.ts'
-import { permittedLogStart } from './plan-guarantees.ts'
+import { expiryOf, permittedLogStart } from './plan-guarantees.ts'
 import type { RunningTrial } from './running-trial.ts'
 import type { TrialResult } from './trial-result.ts'
 import { wordFaults } from './word-faults.ts'
@@ -40,6 +40,7 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
     guarantees,
     drained: recovery.drain?.complete === true,
     logStart: permittedLogStart(withChanges, recovery.drain?.logStart ?? {}),
+    expiry: expiryOf(plan),
   }
   const results = [...checkHistory(trial, context), ...invariants.results()]
   // When no checker is selected, nothing is judged, not even by the workload's own check.

@@ -41,6 +41,12 @@ const AWAY_MARKS: ReadonlyMap<string, string> = new Map([
   ['__share_group_state', 'share-coordinator-long-away'],
 ])
 
+/** How the marks for the compaction of an internal topic begin. */
+const CLEANED_STATES: ReadonlyMap<string, string> = new Map([
+  ['__consumer_offsets', 'group-log'],
+  ['__transaction_state', 'transaction-log'],
+])
+
 export class Coverage implements Observer {
   readonly counts: MarkCounts = Object.fromEntries(CORE_MARKS.map(mark => [mark, 0]))
   /** Log end of the last leader, by partition. A new leader with a lower log end lacks records of the old leader. */
@@ -74,6 +80,8 @@ export class Coverage implements Observer {
     this.count(event, time)
     if (event.kind === 'transaction-timed-out' || event.kind === 'client-transaction') this.followFencing(event)
     this.lateMessages.follow(event, node, time)
+    if (event.kind === 'group-deleted') this.hit('group-deleted')
+    else if (event.kind === 'log-cleaned') this.countInternalCleaning(event)
   }
 
   private count(event: Observation, time: Micros): void {
@@ -149,6 +157,14 @@ export class Coverage implements Observer {
   private followFencing(event: ObservationOf<'transaction-timed-out' | 'client-transaction'>): void {
     const mark = this.fenced.follow(event)
     if (mark !== undefined) this.hit(mark)
+  }
+
+  private countInternalCleaning({ topic, removed }: ObservationOf<'log-cleaned'>): void {
+    const state = CLEANED_STATES.get(topic)
+    if (state === undefined || removed.length === 0) return
+    this.hit(`${state}-compacted`)
+    if (removed.some(({ what, newer }) => what === 'tombstone' && newer < 0)) this.hit(`${state}-tombstone-expired`)
+    if (removed.some(({ what }) => what === 'marker')) this.hit(`${state}-marker-removed`)
   }
 
   private followAbsence(event: ObservationOf<'leader-elected' | 'coordinator-loaded'>, time: Micros): void {

@@ -1,4 +1,5 @@
 /** Derives the configuration of the guarantees from a plan. If producers differ, the weakest configuration decides. */
+import type { Expiry } from '../../checkers/contract.ts'
 import type { GuaranteeConfig } from '../../checkers/guarantees.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
 import { partitionName } from '../base/partition-name.ts'
@@ -82,6 +83,15 @@ function smallestMinIsr(plan: Plan, { name, configs }: Plan['topics'][number]): 
 
 /** Longer than any trial, clock steps included. */
 const NEVER_MS = 24 * 3_600_000
+
+export function expiryOf({ cluster: { server } }: Plan): Expiry {
+  const settings = {
+    offsetsMs: server.offsetsRetentionMs,
+    producerIdMs: server.producerIdExpirationMs,
+    transactionalIdMs: server.transactionalIdExpirationMs,
+  }
+  return Object.fromEntries(Object.entries(settings).filter(([, ms]) => ms < NEVER_MS))
+}
 
 /**
  * The log starts that the drain found when it read everything at the end, as far as the configuration and the

@@ -112,6 +112,8 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Ch
   transfer: { from: isText, to: isText, amount: isCount },
   'commit-offset': { group: isText, topic: isText, partition: isPartition, offset: isCount },
   'fetch-offset': { group: isText, topic: isText, partition: isPartition },
+  'watch-producers': { topic: isText, partition: isPartition, everyUs: isPeriod },
+  'watch-offsets': { group: isText, protocol: isOneOf('classic', 'consumer'), everyUs: isPeriod },
   'list-offsets': {
     topic: isText,
     partition: isPartition,

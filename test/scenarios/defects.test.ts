@@ -68,9 +68,11 @@ const ELSEWHERE: readonly string[] = ['group', 'transaction', 'consumer']
  * No known plan makes these defects visible to clients. Tests of a single log, partition or controller show their
  * effects.
  */
-const NOT_YET: readonly string[] = ['KAFKA-5829', 'KIP-320', 'KAFKA-15221', 'KAFKA-10471', 'KAFKA-14034']
+const NOT_YET: readonly string[] = ['KIP-320', 'KAFKA-15221', 'KAFKA-10471', 'KAFKA-14034']
 /** Need a compacted topic: test/workloads/compacted-table.test.ts, test/storage/cleaner/transactions.test.ts. */
 const COMPACTED: readonly string[] = ['KAFKA-13727', 'KAFKA-14055']
+/** Seen by a client that lists producers: test/plan/draw/draw-expiry.test.ts. */
+const WATCHED: readonly string[] = ['KAFKA-5829']
 
 test('every historical defect that costs clients of this workload their records has its plan', () => {
   expect(
@@ -79,7 +81,8 @@ test('every historical defect that costs clients of this workload their records 
       .sort(),
   ).toEqual(
     HISTORICAL_DEFECTS.filter(
-      ({ id, area, oracle }) => oracle === 'S' && !ELSEWHERE.includes(area) && ![...NOT_YET, ...COMPACTED].includes(id),
+      ({ id, area, oracle }) =>
+        oracle === 'S' && !ELSEWHERE.includes(area) && ![...NOT_YET, ...COMPACTED, ...WATCHED].includes(id),
     )
       .map(({ id }) => id)
       .sort(),

@@ -93,7 +93,7 @@ describe('compacted-table', () => {
 
   it('has a cleaner that other workloads know nothing of', () => {
     const plans = Array.from({ length: 30 }, (_, index) => planOf(index))
-    expect(new Set(plans.map(({ cluster }) => cluster.server.logCleanerOffsetMapKeys)).size).toBe(3)
+    expect(new Set(plans.map(({ cluster }) => cluster.server.logCleanerOffsetMapKeys)).size).toBeGreaterThanOrEqual(5)
     for (const { cluster, swarm } of plans)
       expect([cluster.server.logCleanerBackoffMs <= 120, swarm.includes('log cleaner')]).toEqual([true, true])
     const crashing = Array.from({ length: 30 }, (_, index) => planOf(index, { families: ['crash'] })).map(

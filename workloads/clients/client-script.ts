@@ -19,6 +19,8 @@ import { runPartitionOperation } from './partition-operations.ts'
 import { encodeRecord, type PayloadOf, type SendOperation, valueOf } from './records.ts'
 import { RecordedPolls } from './recorded-polls.ts'
 import { logName } from './topic-incarnations.ts'
+import { watchOffsets } from './watch-offsets.ts'
+import { watchProducers } from './watch-producers.ts'
 
 /** Waits until `at` microseconds after `begin` on this machine's monotonic clock. */
 export function* waitUntil(env: Env, begin: number, at: number): Task<void> {
@@ -166,11 +168,14 @@ function isolationOf({ spec }: ClientContext): { readonly [key: string]: Json } 
 function* runAdmin(context: ClientContext): Task<void> {
   const { env, spec } = context
   if (spec.kind !== 'admin') return
-  const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, clientId: spec.host, ...spec.config })
+  const config = { ...DEFAULT_ADMIN_CONFIG, clientId: spec.host, ...spec.config }
+  const admin = new Admin(env, config)
   const begin = env.now()
   for (const [index, operation] of context.operations.entries()) {
     if (context.stop.isSettled) return
     yield* waitUntil(env, begin, operation.at)
+    if (operation.f === 'watch-producers') return yield* watchProducers(context, admin, config, operation)
+    if (operation.f === 'watch-offsets') return yield* watchOffsets(context, admin, operation)
     yield* runAdminOperation(context, admin, operation)
     if (operation.f !== 'list-offsets' || operation.everyUs === undefined) continue
     const until = begin + (context.operations[index + 1]?.at ?? Number.POSITIVE_INFINITY)

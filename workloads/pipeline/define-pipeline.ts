@@ -41,7 +41,7 @@ export function definePipeline(pipeline: PipelineDefinition): Workload {
     draw: shape => drawPipeline(pipeline, shape),
     client: context => (context.spec.kind === 'app' ? runApp(pipeline, context) : runClient(context, plainPayload)),
     drain: context => drain(pipeline, context),
-    checkers: ['kafka-log', 'groups', ...(isTransactional ? ['transactional-ids'] : []), semantics],
+    checkers: ['kafka-log', 'groups', ...(isTransactional ? ['transactional-ids'] : []), semantics, 'expiry'],
     requires: ['no-loss', 'read-stays'],
   }
 }

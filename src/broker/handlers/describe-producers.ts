@@ -1,6 +1,6 @@
 /**
- * DescribeProducers (KIP-664): the producers known to a partition leader, with the start offsets of their open
- * transactions.
+ * DescribeProducers (KIP-664): the producers known to a replica, leader or follower, with the start offsets of their
+ * open transactions.
  */
 import { topicNameProblem } from '../../config/topic.ts'
 import { ApiError } from '../../protocol/api-error.ts'
@@ -23,7 +23,6 @@ function describePartition(context: BrokerContext, topic: string, partitionIndex
   try {
     if (topicNameProblem(topic) !== undefined) throw new ApiError(ErrorCode.INVALID_TOPIC_EXCEPTION)
     const partition = context.replicas.requireNamed(topic, partitionIndex)
-    if (!partition.isLeader) throw new ApiError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     return {
       partitionIndex,
       errorCode: ErrorCode.NONE,

@@ -13,12 +13,14 @@ import { drawCleaner } from './draw-cleaner.ts'
 import { drawConfig } from './draw-config.ts'
 import { drawCore } from './draw-core.ts'
 import { drawDeparture } from './draw-departure.ts'
+import { drawExpiry } from './draw-expiry.ts'
 import { drawExposure } from './draw-exposure.ts'
 import { drawFailingWork } from './draw-failing-work.ts'
 import { drawGroups } from './draw-groups.ts'
 import { drawGrowth } from './draw-growth.ts'
 import { drawHasty } from './draw-hasty.ts'
 import { drawImport } from './draw-import.ts'
+import { drawInternalLogs } from './draw-internal-logs.ts'
 import { drawLateMessages } from './draw-late-messages.ts'
 import { drawLogDirs } from './draw-log-dirs.ts'
 import { drawMembers } from './draw-members.ts'
@@ -80,7 +82,7 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
     drawRepeatedReassignments({ ...bounds, operations: failing.operations }, random),
   )
   added.addUnlimited('absence', drawAbsence)
-  const changed = changeGroup(added, basis.workload, operations)
+  const changed = addExpiry(added, basis.workload, changeGroup(added, basis.workload, operations))
   // The last two additions with faults, because they postpone those that were drawn before them.
   const roles = added.addUnlimited('role-changes', (bounds, random) => {
     const all = { operations: changed.operations, clients: [...clients, ...changed.addedClients] }
@@ -123,6 +125,15 @@ function changeGroup(added: Additions, workload: string, drawn: readonly PlanOpe
     addedTopics: [...first.addedTopics, ...second.addedTopics],
     addedClients: [...first.addedClients, ...second.addedClients],
   }
+}
+
+/** Lets state expire, in the plan as `earlier` has extended it. */
+function addExpiry(added: Additions, workload: string, earlier: Extension): Extension {
+  added.add('internal-logs', (bounds, random) => drawInternalLogs(workload, bounds, random))
+  const { operations, addedClients } = added.addUnlimited('expiry', (bounds, random) =>
+    drawExpiry(workload, { ...bounds, operations: earlier.operations }, random),
+  )
+  return { ...earlier, operations, addedClients: [...earlier.addedClients, ...addedClients] }
 }
 
 function surroundingsOf(basis: PlanBasis, clocksFail: boolean): Surroundings {

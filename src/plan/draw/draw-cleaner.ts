@@ -7,28 +7,35 @@
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../base/time.ts'
-import type { TopicSpec } from '../../config/workload.ts'
+import type { PlanOperation, TopicSpec } from '../../config/workload.ts'
 import type { Fault, FaultFamily } from '../../nemesis/fault.ts'
 import type { Addition, Place } from '../additions.ts'
 import { drawOne } from '../seed-random.ts'
 
 export interface CleanerBounds extends Place {
   readonly topics: readonly TopicSpec[]
+  readonly operations: readonly PlanOperation[]
   readonly families: readonly FaultFamily[]
   readonly machineCrashes: boolean
 }
 
+const MANY_TRANSACTIONS = 20
+
 export function drawCleaner(
-  { topics, families, machineCrashes, firstId, room }: CleanerBounds,
+  { topics, operations, families, machineCrashes, firstId, room }: CleanerBounds,
   random: Random,
 ): Addition {
   const compacted = topics.filter(({ configs }) => configs['cleanup.policy']?.includes('compact') === true)
   if (compacted.length === 0) return { server: {}, faults: [], words: [] }
+  // A key map that is soon full ends between the batches and markers of transactions.
+  const hasManyTransactions = operations.filter(({ f }) => f === 'transact').length >= MANY_TRANSACTIONS
   const { server, crashes } = drawOne(
     fc.record({
       server: fc.record({
         logCleanerBackoffMs: fc.constantFrom(15, 40, 120),
-        logCleanerOffsetMapKeys: fc.constantFrom(5, 9, 100_000, 100_000),
+        logCleanerOffsetMapKeys: hasManyTransactions
+          ? fc.constantFrom(2, 3, 3, 4, 5, 100_000)
+          : fc.constantFrom(5, 9, 100_000, 100_000),
         logCleanerReadMs: fc.constantFrom(0, 0, 1, 6),
       }),
       crashes: fc.array(

@@ -23,6 +23,8 @@ export class OffsetMap {
 
   put(key: Uint8Array, offset: number): void {
     this.offsets.set(keyText(key), offset)
+    // The map may become full within a batch. The next round must then begin after this record.
+    this.updateLatestOffset(offset)
   }
 
   /** Returns -1 when the key is not in the map. */

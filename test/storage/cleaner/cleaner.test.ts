@@ -73,6 +73,12 @@ describe('a cleaning', () => {
     expect(compacted.marks).toContain('cleaner-map-full')
   })
 
+  it('goes on within a batch that has more keys than its map holds', () => {
+    const compacted = new CompactedLog({ server: { logCleanerOffsetMapKeys: 2 } }).write('a=1 b=1 c=1', 'a=2')
+    compacted.clean().clean().clean()
+    expect(compacted.contents().join(' ')).not.toContain('a=1')
+  })
+
   it('groups small segments into one', () => {
     const compacted = new CompactedLog({ config: { segmentBytes: 250 } })
       .write('a=1', 'b=1', 'c=1', 'd=1', 'e=1', 'f=1')
