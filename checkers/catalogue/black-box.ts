@@ -309,7 +309,9 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
     id: 'offset-regression',
     title: 'The end of a partition went back',
     checker: CHECKER,
-    definition: 'A client requested the end offset of a partition twice, and the second result was smaller.',
+    definition: 
+      'The end offset of a partition was requested twice, by one client or of leaders in ascending epochs, and the ' +
+      'second result was smaller.',
     forbiddenBy: ['monotonic-end'],
     example: [
       'client 4: list-offsets orders-0 latest   ok, 10',
@@ -317,8 +319,8 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
       'client 4: list-offsets orders-0 latest   ok, 8',
     ],
     falseAlarm:
-      'Concurrent requests; unclean leader election; a topic that was deleted and created again. A new leader must ' +
-      'reject the request until it knows the end offset (KIP-207).',
+      'Concurrent requests; unclean leader election; a topic that was deleted and created again; read_committed ' +
+      'after read_uncommitted. A new leader must reject the request until it knows the end offset (KIP-207).',
   },
   {
     id: 'lost-metadata',

@@ -1,13 +1,8 @@
-/**
- * Checks four orders: offsets in successive polls, offsets of acknowledged sends, records in the log, and end offsets
- * of a partition.
- */
-import type { Process } from '../../src/history/operation.ts'
+/** Checks three orders: offsets in successive polls, offsets of acknowledged sends, and records in the log. */
 import type { CheckContext, ExplanationStep } from '../contract.ts'
 import type { FindingCollector } from '../finding-collector.ts'
 import type { GuaranteeId } from '../guarantees.ts'
 import { show } from '../show.ts'
-import { isOffset, noOffset } from '../offset.ts'
 import type { PartitionReads } from './partition-reads.ts'
 import type { Move } from './poll-order.ts'
 import type { Scan } from './scan.ts'
@@ -305,54 +300,4 @@ function addForeign(one: SendRecord, other: SendRecord, foreign: number, story: 
     key,
     offset: foreign,
   }))
-}
-
-interface End {
-  readonly offset: number
-  readonly at: number
-}
-
-/**
- * A client that requests the end offset a second time must not get a smaller offset. Concurrent requests prove nothing.
- */
-export function findOffsetRegression(scan: Scan, story: Story, found: FindingCollector): void {
-  /** By client and partition. */
-  const highestEnds = new Map<string, End>()
-  /** The open requests. `floor`: the highest end that the client had got before this request. */
-  const open = new Map<Process, { readonly lane: string; readonly floor: End | undefined }>()
-  for (const { at, operation } of scan.timeline.others) {
-    if (operation.f !== 'list-offsets' || !Array.isArray(operation.value)) continue
-    const [key, which, offset] = operation.value as unknown as readonly [string, string, (number | null)?]
-    if (which !== 'latest') continue
-    if (operation.type === 'invoke') {
-      const lane = `${operation.node ?? operation.process} ${key}`
-      open.set(operation.process, { lane, floor: highestEnds.get(lane) })
-      continue
-    }
-    const request = open.get(operation.process)
-    open.delete(operation.process)
-    if (operation.type !== 'ok' || request === undefined || offset === undefined || offset === null) continue
-    if (offset !== -1 && !isOffset(offset)) throw noOffset(operation.index, offset, key)
-    const { lane, floor } = request
-    const highest = highestEnds.get(lane)
-    if (highest === undefined || offset > highest.offset) highestEnds.set(lane, { offset, at })
-    if (floor === undefined || offset >= floor.offset || scan.mayHaveBeenDeleted(key)) continue
-    found.add('offset-regression', () => ({
-      title: `The end of ${show(key)} went back from ${floor.offset} to ${offset}.`,
-      evidence: { offsets: [floor.offset, offset] },
-      steps: story.ordered(
-        story.step(
-          floor.at,
-          `${story.who(floor.at)} requests the end offset of ${show(key)} and gets ${floor.offset}.`,
-        ),
-        ...story.faultsBetween(floor.at, at, 3),
-        story.step(at, `${story.who(at)} requests it again and gets ${offset}.`),
-      ),
-      contradiction:
-        `${show(key)} ends at offset ${floor.offset} or later, because its leader returned that offset; however, the ` +
-        `same client later got ${offset}.`,
-      key,
-      offset,
-    }))
-  }
 }

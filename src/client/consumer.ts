@@ -182,12 +182,13 @@ export class Consumer {
     for (;;) {
       this.client.poll()
       const checkGroupAt = this.group === undefined ? Infinity : yield* this.group.poll()
-      if (!this.commitsUnreturnedRecords) this.group?.commitIfDue()
+      let hasCommitted = !this.commitsUnreturnedRecords && this.commitIfDue()
       const checkPositionsAt = Math.min(checkGroupAt, this.update())
       // A poll returns either records or an error, so records stay buffered while an error waits to be returned.
       // `advanced`: a position has moved, perhaps only past records that are not returned, such as markers.
       const { records, advanced, epochChanges } = this.error === undefined ? this.collect() : NOTHING
-      if (this.commitsUnreturnedRecords) this.group?.commitIfDue()
+      if (this.commitsUnreturnedRecords) hasCommitted = this.commitIfDue()
+      if (hasCommitted && records.length > 0) this.env.observe({ kind: 'mark', name: 'poll-commits-and-returns-records' })
       const checkFetchesAt = this.fetcher.sendFetches(this.states)
       if (records.length > 0 || advanced) return { records, epochChanges, resets: this.takeResets() }
       const { error } = this
@@ -281,6 +282,10 @@ export class Consumer {
   *shutDown(timeoutMs: Millis): Task<void> {
     yield* this.group?.close(this.env.now() + msToUs(timeoutMs)) ?? nothing()
     this.close()
+  }
+
+  private commitIfDue(): boolean {
+    return this.group?.commitIfDue() ?? false
   }
 
   /** Defect KAFKA-18641: auto-commit covers records that the same poll has yet to return. */

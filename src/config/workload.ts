@@ -118,6 +118,8 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly which: 'latest' | 'earliest' | number
         /** Repeats the request at this interval, as a lag exporter does, until the client's next operation. */
         readonly everyUs?: Micros
+        /** If present, the history also has the leader epoch of each response. Absent: read_uncommitted. */
+        readonly isolation?: 'read_uncommitted' | 'read_committed'
       }
     /** Asks every replica of a partition for its batches and producers, until the faults have healed. */
     | { readonly f: 'watch-producers'; readonly topic: string; readonly partition: number; readonly everyUs: Micros }

@@ -44,6 +44,7 @@ export type History = readonly Operation[]
  *                 epoch of a reader's batches changes. The epoch below is -1 if the reader got no batch since a seek.
  *                 Recorded after a poll, by readers that know the epochs.
  * list-offsets    value: [key, 'latest' | 'earliest' | timestamp] ; ok: [key, which, offset], -1: none
+ *                 A fourth element is the leader epoch of the response. The field `isolation` may be read_committed.
  * create-topic, delete-topic, alter-config, create-partitions   value: {topic, ...}
  * delete-records, reassign, elect-leader                        value: {topic, partition, ...}
  * describe-topic-ids   ok: {topic: id}, the final ids of topics that were created again. Sends and polls name such

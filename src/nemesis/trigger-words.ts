@@ -18,6 +18,13 @@ interface Details extends TriggerEvent {
 const words = (event: string, deed: string): EventWords => ({ event, deed })
 const withArticle = (noun: string): string => `${/^[AEIOU]/i.test(noun) ? 'an' : 'a'} ${noun}`
 
+const MARKS: Readonly<Record<string, EventWords>> = {
+  'member-begins-work': words('start of the work on polled records', 'begun to work on polled records'),
+  'group-session-expired': words('expiry of a session in a group', 'removed a silent member'),
+  'consumer-group-session-expired': words('expiry of a session in a group', 'removed a silent member'),
+  'poll-commits-and-returns-records': words('poll with records and a commit', 'committed in a poll with records'),
+}
+
 const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => EventWords } = {
   'leader-elected': ({ of }) => words(`leader election${of}`, `elected a leader${of}`),
   'became-leader': ({ of }) => words(`new leader${of}`, `become the leader${of}`),
@@ -75,6 +82,9 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
   'broker-started': () => words('start of a broker', 'started'),
   'process-started': () => words('start of a process', 'started'),
   'log-loaded': ({ of }) => words(`loading of a log${of}`, `loaded its log${of}`),
+  'share-records': ({ of, change = 'changed' }) =>
+    words(`change to records ${change} in a share-partition${of}`, `had records ${change}${of}`),
+  mark: ({ name = 'mark' }) => MARKS[name] ?? words(`mark ${name}`, `reached the mark ${name}`),
   fault: () => words('start or end of a fault', 'been hit by a fault'),
   exposed: () => words('electable replica without all committed records', 'lacked committed records'),
 }

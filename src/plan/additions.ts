@@ -74,7 +74,7 @@ export class Additions {
   server: Partial<ServerConfig> = {}
   private readonly seed: string
   private readonly surroundings: Surroundings
-  private readonly scheduled: readonly Fault[]
+  private scheduled: readonly Fault[]
   private room: number
 
   /** `maxFaults`: the limit for the whole plan, including the `scheduled` faults. */
@@ -92,6 +92,16 @@ export class Additions {
   add<A extends Addition>(stream: string, draw: Draw<A>): A {
     const added = this.addUnlimited(stream, draw)
     this.room -= added.faults?.length ?? 0
+    return added
+  }
+
+  /** For a long sequence that other faults would break: if it is drawn, it replaces all faults drawn so far. */
+  addInstead<A extends Addition>(stream: string, draw: Draw<A>): A {
+    const before = this.faults.length
+    const added = this.addUnlimited(stream, (bounds, random) => draw({ ...bounds, firstId: 0, others: [] }, random))
+    if (this.faults.length === before) return added
+    this.scheduled = []
+    this.faults.splice(0, before)
     return added
   }
 

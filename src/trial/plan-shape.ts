@@ -119,6 +119,7 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Ch
     partition: isPartition,
     which: check('latest, earliest or a timestamp', value => isOneOf('earliest', 'latest')(value) || isCount(value)),
     everyUs: isOptional(isPeriod),
+    isolation: isOneOf(undefined, 'read_uncommitted', 'read_committed'),
   },
   'create-topic': { spec: isTopic },
   'delete-topic': { topic: isText },

@@ -164,6 +164,7 @@ describe('what the user fixes', () => {
           .filter(({ swarm }) => !swarm.includes('a coordinator that stays away'))
           // Neither do those of a prelude, which ends with a mere moment. The low rate has no preludes.
           .filter(({ faults }) => faultRate === 'low' || !faults.some(({ isMoment }) => isMoment))
+          .filter(({ swarm }) => !swarm.includes('end offset watched'))
           .map(
             ({ faults }) =>
               faults.filter(

@@ -189,16 +189,8 @@ function* runAdmin(context: ClientContext): Task<void> {
 function* runAdminOperation(context: ClientContext, admin: Admin, operation: PlanOperation): Task<void> {
   const { recorder } = context
   switch (operation.f) {
-    case 'list-offsets': {
-      const key = `${operation.topic}-${operation.partition}`
-      const invoked = recorder.invoke('list-offsets', [key, operation.which])
-      const [result] = yield* admin.listOffsets([
-        { topic: operation.topic, partition: operation.partition, which: operation.which },
-      ])
-      if (result?.ok === true) invoked.ok([key, operation.which, result.value.offset])
-      else invoked.fail(result?.error ?? 'no answer')
-      return
-    }
+    case 'list-offsets':
+      return yield* listOffset(context, admin, operation)
     case 'create-topic': {
       const { spec } = operation
       const invoked = recorder.invoke('create-topic', { topic: spec.name, partitions: spec.partitions })
@@ -234,4 +226,17 @@ function* runAdminOperation(context: ClientContext, admin: Admin, operation: Pla
     default:
       return yield* runPartitionOperation(context, admin, operation)
   }
+}
+
+function* listOffset(
+  { recorder }: ClientContext,
+  admin: Admin,
+  { topic, partition, which, isolation }: Extract<PlanOperation, { readonly f: 'list-offsets' }>,
+): Task<void> {
+  const key = `${topic}-${partition}`
+  const invoked = recorder.invoke('list-offsets', [key, which], isolation === undefined ? {} : { isolation })
+  const [result] = yield* admin.listOffsets([{ topic, partition, which }], isolation)
+  if (result?.ok !== true) return invoked.fail(result?.error ?? 'no answer')
+  const { offset, leaderEpoch } = result.value
+  invoked.ok(isolation === undefined ? [key, which, offset] : [key, which, offset, leaderEpoch])
 }

@@ -52,7 +52,7 @@ function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<voi
   const run = context.operations.find(({ f }) => f === 'run')
   if (spec.kind !== 'app' || run?.f !== 'run') return
   if (run.script === IMPORT.script) return yield* runImportJob(context, spec, run)
-  const interruptions = new Interruptions(env, run)
+  const interruptions = new Interruptions(env, outside, run)
   if (run.at > 0) yield* env.sleep(run.at).wait()
   const end = run.forUs === undefined ? Number.POSITIVE_INFINITY : env.now() + run.forUs
   const name = env.incarnation === 0 ? spec.host : `${spec.host}#${env.incarnation}`

@@ -7,16 +7,20 @@ import type { GroupMember } from '../clients/group-member.ts'
 
 /** No topic has this name, so the group assigns nothing to a member that subscribes to it. */
 const OTHER_TOPIC = 'not-created-yet'
+/** Key in `outside`: how often any instance has changed its subscription. */
+const CHANGES = 'subscription changes'
 
 export class Interruptions {
   private readonly env: Env
+  private readonly outside: Map<string, unknown>
   private readonly begin: Micros
   private readonly busy: Period | undefined
   private readonly elsewhere: Period | undefined
 
   /** The periods count from now. */
-  constructor(env: Env, { busy, elsewhere }: { readonly busy?: Period; readonly elsewhere?: Period }) {
+  constructor(env: Env, outside: Map<string, unknown>, { busy, elsewhere }: { readonly busy?: Period; readonly elsewhere?: Period }) {
     this.env = env
+    this.outside = outside
     this.begin = env.now()
     this.busy = busy
     this.elsewhere = elsewhere
@@ -25,9 +29,21 @@ export class Interruptions {
   /** Called between a poll and the work on its records. `topics`: the usual subscription. */
   *afterPoll(member: GroupMember, topics: readonly string[]): Task<void> {
     const busyUs = this.restOf(this.busy)
-    if (busyUs > 0) yield* this.env.sleep(busyUs).wait()
+    if (busyUs > 0) yield* this.stayBusy(busyUs)
     const wanted = this.restOf(this.elsewhere) > 0 ? [OTHER_TOPIC] : topics
-    if (member.topics.join() !== wanted.join()) member.subscribe(wanted)
+    if (member.topics.join() === wanted.join()) return
+    this.outside.set(CHANGES, this.changes + 1)
+    member.subscribe(wanted)
+  }
+
+  private get changes(): number {
+    return (this.outside.get(CHANGES) as number | undefined) ?? 0
+  }
+
+  private *stayBusy(busyUs: Micros): Task<void> {
+    const before = this.changes
+    yield* this.env.sleep(busyUs).wait()
+    if (this.changes > before) this.env.observe({ kind: 'mark', name: 'subscription-changed-while-member-busy' })
   }
 
   /** 0 outside the period. */

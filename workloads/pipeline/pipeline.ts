@@ -146,6 +146,7 @@ function* runOnce(
   while (step !== 'restart' && !over) {
     const records = yield* member.poll(POLL_MS)
     if (instance.interruptions !== undefined) yield* instance.interruptions.afterPoll(member, topics)
+    if (records.length > 0) env.observe({ kind: 'mark', name: 'member-begins-work' })
     step = member.isStuck ? 'restart' : records.length === 0 ? 'on' : yield* sink.process(records, member)
     if (step === 'rewind' && !(yield* rewind(sink, member))) step = 'restart'
     // An instance that must restart may have polled records without processing them, so the run is not over.

@@ -68,6 +68,7 @@ function answer(context: BrokerContext, name: string, requested: Requested, how:
     if (!(error instanceof ApiError)) throw error
     if (error.code !== ErrorCode.OFFSET_NOT_AVAILABLE) return { partitionIndex, errorCode: error.code }
     context.env.observe({ kind: 'mark', name: 'offset-not-available' })
+    if (how.isolation === 'committed') context.env.observe({ kind: 'mark', name: 'stable-offset-not-available' })
     const isTooNew = how.version < OFFSET_NOT_AVAILABLE_VERSION
     return { partitionIndex, errorCode: isTooNew ? ErrorCode.LEADER_NOT_AVAILABLE : error.code }
   }

@@ -33,10 +33,12 @@ export class AutoCommit {
     this.nextAt = this.env.now() + msToUs(this.config.autoCommitIntervalMs)
   }
 
-  poll(): void {
-    if (!this.isEnabled || this.env.now() < this.nextAt) return
+  /** Returns whether a commit was due. */
+  poll(): boolean {
+    if (!this.isEnabled || this.env.now() < this.nextAt) return false
     this.restart()
     this.begin(() => {})
+    return true
   }
 
   /** Tries once to commit now. After a retriable error, the next automatic commit is due after retry.backoff.ms. */

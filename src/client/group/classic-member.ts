@@ -93,6 +93,7 @@ export class ClassicMember implements GroupMembership {
 
   commitIdentity(): GroupMetadata | { readonly error: string } {
     if (this.state !== 'stable') {
+      if (this.isRebalancing) this.context.env.observe({ kind: 'mark', name: 'commit-during-rebalance' })
       // With the defect, the rebalance may end between two reads of the state: the commit gets the wrong error.
       if (this.context.env.defects.has('KAFKA-19242')) this.context.client.poll()
       return { error: this.isRebalancing ? 'REBALANCE_IN_PROGRESS' : 'COMMIT_FAILED' }

@@ -75,9 +75,9 @@ export class GroupConsumer {
     return Math.min(next, joined)
   }
 
-  /** Auto-commit of the records returned by earlier polls. */
-  commitIfDue(): void {
-    this.context.autoCommit.poll()
+  /** Auto-commit of the records returned by earlier polls. Returns whether it was due. */
+  commitIfDue(): boolean {
+    return this.context.autoCommit.poll()
   }
 
   /** Commits the positions (auto-commit), waits for pending commits and leaves. */

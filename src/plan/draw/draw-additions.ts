@@ -16,6 +16,7 @@ import { drawDeparture } from './draw-departure.ts'
 import { drawExpiry } from './draw-expiry.ts'
 import { drawExposure } from './draw-exposure.ts'
 import { drawFailingWork } from './draw-failing-work.ts'
+import { drawForReaders } from './draw-for-readers.ts'
 import { drawGroups } from './draw-groups.ts'
 import { drawGrowth } from './draw-growth.ts'
 import { drawHasty } from './draw-hasty.ts'
@@ -82,21 +83,22 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
     drawRepeatedReassignments({ ...bounds, operations: failing.operations }, random),
   )
   added.addUnlimited('absence', drawAbsence)
-  const changed = addExpiry(added, basis.workload, changeGroup(added, basis.workload, operations))
+  const extended = addExpiry(added, basis.workload, changeGroup(added, basis.workload, operations))
+  const changed = drawForReaders(added, basis, { ...extended, clients })
   // The last two additions with faults, because they postpone those that were drawn before them.
   const roles = added.addUnlimited('role-changes', (bounds, random) => {
-    const all = { operations: changed.operations, clients: [...clients, ...changed.addedClients] }
+    const all = { operations: changed.operations, clients: [...changed.clients, ...changed.addedClients] }
     return drawRoleChanges({ ...bounds, ...all }, { basis, schedule }, random)
   })
   const addedClients = [...changed.addedClients, ...roles.addedClients]
-  const side = addTransactionSituations(added, basis, { ...roles, clients: [...clients, ...addedClients] })
+  const side = addTransactionSituations(added, basis, { ...roles, clients: [...changed.clients, ...addedClients] })
   const { others, faults: aimed = [], longerUs = 0 } = added.addUnlimited('services', drawServices)
   const faults = [...others, ...aimed]
   return {
     faults,
     words: added.describe(faults),
     server: added.server,
-    clients,
+    clients: changed.clients,
     operations: side.operations,
     addedTopics: [...changed.addedTopics, ...side.addedTopics],
     addedClients: [...addedClients, ...side.addedClients],

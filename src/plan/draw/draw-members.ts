@@ -1,5 +1,5 @@
 /**
- * Members of the `rebalance` workload that change their subscription, or are busy. One member subscribes to another
+ * Members of a pipeline workload that change their subscription, or are busy. One member subscribes to another
  * topic for a while, which takes two rebalances. In most of these plans the other members do not poll during both,
  * so that they are assigned partitions and lose them again before they have taken them over.
  * These draws have their own random stream, see `additions.ts`.
@@ -14,7 +14,7 @@ interface ChangedMembers extends Addition {
   readonly operations: readonly PlanOperation[]
 }
 
-/** Percentage of plans in which a subscription changes. */
+/** Percentage of the plans of `rebalance` in which a subscription changes. */
 const SHARE = 50
 /** Times as parts of max.poll.interval.ms. A member that is busy for more than the whole leaves its group. */
 const BUSY = [0, 0.9, 0.9, 0.9, 0.9, 1.3]
@@ -25,6 +25,7 @@ const ELSEWHERE = [0.05, 0.25, 0.25, 0.35]
 export function drawMembers(
   { clients, operations, chaosUs }: Pick<Surroundings, 'clients' | 'operations' | 'chaosUs'>,
   random: Random,
+  percentage = SHARE,
 ): ChangedMembers {
   const percent = fc.integer({ min: 0, max: 99 })
   const { share, when, busy, elsewhere } = drawOne(
@@ -41,7 +42,7 @@ export function drawMembers(
   const lifeOf = ({ at, forUs = Infinity }: (typeof others)[number]): number => Math.min(forUs, chaosUs - at)
   const [longest] = others.sort((a, b) => lifeOf(b) - lifeOf(a))
   const app = clients.find(({ host }) => host === changer?.client)
-  if (share >= SHARE || changer === undefined || longest === undefined || app?.kind !== 'app') return { operations }
+  if (share >= percentage || changer === undefined || longest === undefined || app?.kind !== 'app') return { operations }
   const part = (of: number): number => Math.round(of * app.consumer.maxPollIntervalMs! * US_PER_MS)
   const spareUs = Math.max(0, lifeOf(longest) - part(1))
   const at = longest.at + part(JOINED_AFTER) + Math.round((spareUs * when) / 100)

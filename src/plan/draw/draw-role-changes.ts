@@ -67,10 +67,12 @@ export function drawRoleChanges(bounds: AdditionBounds, { basis, schedule }: Ori
   return { ...drawn, operations: withDrafts(later, writes), addedClients }
 }
 
-function allowsChain({ services, operations }: AdditionBounds, { maxFaults }: Schedule): boolean {
+function allowsChain({ services, operations, others }: AdditionBounds, { maxFaults, faults }: Schedule): boolean {
   return (
     // A chain alone has more faults than the low rate allows.
     maxFaults > MAX_FAULTS.low &&
+    // A sequence that has replaced the schedule is to stay alone.
+    faults.every(fault => others.includes(fault)) &&
     // Services have faults of their own.
     services.length === 0 &&
     // A new order of replicas could undo a reassignment of the workload.
