@@ -10,6 +10,7 @@ import { COLLECTION_ANOMALIES } from './catalogue/collections.ts'
 import { EXPIRY_ANOMALIES } from './catalogue/expiry.ts'
 import { ISOLATION_ANOMALIES } from './catalogue/isolation.ts'
 import { LINEARIZABILITY_ANOMALIES } from './catalogue/linearizability.ts'
+import { MEMBER_ANOMALIES } from './catalogue/members.ts'
 import { PIPELINE_AND_GROUP_ANOMALIES } from './catalogue/pipelines-and-groups.ts'
 import { WHITE_BOX_ANOMALIES } from './catalogue/white-box.ts'
 import { GUARANTEES, type Guarantee, type GuaranteeId, type GuaranteeSet } from './guarantees.ts'
@@ -22,6 +23,7 @@ export const ANOMALIES: readonly Anomaly[] = [
   ...COLLECTION_ANOMALIES,
   ...PIPELINE_AND_GROUP_ANOMALIES,
   ...EXPIRY_ANOMALIES,
+  ...MEMBER_ANOMALIES,
   ...ISOLATION_ANOMALIES,
   ...LINEARIZABILITY_ANOMALIES,
   ...WHITE_BOX_ANOMALIES,
@@ -37,6 +39,7 @@ export type AnomalyId = (
   | typeof COLLECTION_ANOMALIES
   | typeof PIPELINE_AND_GROUP_ANOMALIES
   | typeof EXPIRY_ANOMALIES
+  | typeof MEMBER_ANOMALIES
   | typeof LINEARIZABILITY_ANOMALIES
   | typeof WHITE_BOX_ANOMALIES
 )[number]['id']

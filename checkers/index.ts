@@ -6,6 +6,7 @@ import { bankChecker } from './collections/bank-checker.ts'
 import { counterChecker } from './collections/counter-checker.ts'
 import { DELIVERY_SEMANTICS, exactlyOnceChecker } from './collections/exactly-once-checker.ts'
 import { groupsChecker } from './collections/groups-checker.ts'
+import { membersChecker } from './collections/members-checker.ts'
 import { queueChecker } from './collections/queue-checker.ts'
 import { setChecker } from './collections/set-checker.ts'
 import { setFullChecker } from './collections/set-full-checker.ts'
@@ -39,6 +40,7 @@ export const HISTORY_CHECKERS: readonly Checker[] = [
   compactedTableChecker,
   ...DELIVERY_SEMANTICS.map(exactlyOnceChecker),
   groupsChecker,
+  membersChecker,
   transactionalIdsChecker,
   shareGroupChecker,
   committedOffsetsChecker,

@@ -1,6 +1,7 @@
 /**
  * Committed offsets as registers: clients without membership commit and fetch offsets of a few groups and partitions
- * while coordinators move. Clients do not retry, so that every attempt is an operation of the history.
+ * while coordinators move. Clients do not retry, so that every attempt is an operation of the history. In some plans
+ * applications commit the same offsets in transactions.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import type { Task } from '../src/base/task.ts'
@@ -9,13 +10,26 @@ import { Admin } from '../src/client/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../src/config/client.ts'
 import type { ClientSpec, OperationDraft, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
 import { waitUntil } from './clients/client-script.ts'
+import { commitInTransactions, offsetKey } from './clients/commit-in-transactions.ts'
 import type { ClientContext, Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
 import { plainName } from './clients/records.ts'
-import { clientHost, commonTimeouts, inTimeOrder, operationCount, topicSpec } from './draft-parts.ts'
+import {
+  clientHost,
+  commonTimeouts,
+  inTimeOrder,
+  operationCount,
+  scaledMs,
+  topicSpec,
+  transactionalApp,
+} from './draft-parts.ts'
 
 const TOPIC = 'orders'
 const GROUPS = ['analytics', 'billing']
+/** Percentage of plans with transactions. */
+const MIXED = 45
+const TRANSACTION_TIMEOUT_MS = 1_200
+const MOST_OPEN_US = 120_000
 
 function draw(shape: WorkloadShape): Arbitrary<WorkloadDraft> {
   const timeouts = commonTimeouts(shape)
@@ -43,12 +57,51 @@ function draw(shape: WorkloadShape): Arbitrary<WorkloadDraft> {
         fc.record({ ...where, f: fc.constant('fetch-offset' as const) }),
       )
       const count = operationCount(shape, { closeUp: [8, 30], full: [20, 120] })
-      return fc.array(operation, count).map((drafts): WorkloadDraft => ({
-        topics: [topicSpec(shape, TOPIC, partitions)],
-        clients: admins,
-        operations: inTimeOrder(drafts),
-      }))
+      return fc.array(operation, count).map((drafts): WorkloadDraft => {
+        const plain = {
+          topics: [topicSpec(shape, TOPIC, partitions)],
+          clients: admins,
+          operations: inTimeOrder(drafts),
+        }
+        return drafts[0]!.at % 100 < MIXED ? withTransactions(shape, plain) : plain
+      })
     })
+}
+
+/**
+ * Moves all operations to one group, and gives half of them to two applications. An application fetches the offset
+ * after each transaction, and half of the transactions are overtaken by a plain commit while they are open. All this is
+ * derived from the drawn times and offsets, so that it needs no draws of its own.
+ */
+function withTransactions(shape: WorkloadShape, plain: WorkloadDraft): WorkloadDraft {
+  const group = GROUPS[0]!
+  const timeoutMs = scaledMs(shape, TRANSACTION_TIMEOUT_MS)
+  const apps = [0, 1].map(index => {
+    const app = transactionalApp(shape, clientHost(plain.clients.length + index), `${group}-${index + 1}`, timeoutMs)
+    return { ...app, consumer: { groupId: group, defaultApiTimeoutMs: shape.clientTimeouts.requestTimeoutMs } }
+  })
+  const drafts = plain.operations.flatMap((drawn): OperationDraft[] => {
+    if (drawn.f !== 'commit-offset' && drawn.f !== 'fetch-offset') return [drawn]
+    const operation = { ...drawn, group }
+    const { at, topic, partition } = operation
+    const client = apps[at % 4]?.host
+    if (client === undefined) return [operation]
+    if (operation.f === 'fetch-offset') return [{ ...operation, client }]
+    const { offset } = operation
+    const openUs = offset % MOST_OPEN_US
+    const overtaking = { ...operation, at: Math.min(shape.chaosUs, at + Math.floor(openUs / 2)), offset: offset + 1 }
+    return [
+      { ...operation, client, end: offset % 3 === 0 ? 'abort' : 'commit', openUs },
+      { at, client, f: 'fetch-offset', group, topic, partition },
+      ...(offset % 2 === 0 ? [overtaking] : []),
+    ]
+  })
+  return {
+    ...plain,
+    clients: [...plain.clients, ...apps],
+    operations: inTimeOrder(drafts).slice(0, shape.operations > 0 ? shape.operations : undefined),
+    settleMs: 2 * timeoutMs,
+  }
 }
 
 function* run({ env, spec, recorder, operations, stop }: ClientContext): Task<void> {
@@ -60,7 +113,7 @@ function* run({ env, spec, recorder, operations, stop }: ClientContext): Task<vo
     yield* waitUntil(env, begin, operation.at)
     if (stop.isSettled) return
     const { group, topic, partition } = operation
-    const key = `${group}/${partitionName(topic, partition)}`
+    const key = offsetKey(operation)
     if (operation.f === 'commit-offset') {
       const invoked = recorder.invoke('commit', [key, operation.offset])
       const [result] = yield* admin.groups.alterOffsets(group, [{ topic, partition, offset: operation.offset }])
@@ -79,9 +132,10 @@ function* run({ env, spec, recorder, operations, stop }: ClientContext): Task<vo
 export const offsets: Workload = {
   name: 'offsets',
   describes:
-    'clients that commit and fetch group offsets without joining the group: each offset is a linearizable register',
+    'clients that commit and fetch group offsets without joining the group, also in transactions: each offset is a ' +
+    'linearizable register',
   draw,
-  client: run,
+  client: context => (context.spec.kind === 'app' ? commitInTransactions(context) : run(context)),
   drain: context => drainTopics(context, plainName),
   checkers: ['kafka-log', 'committed-offsets'],
   requires: ['no-loss', 'read-stays'],

@@ -309,7 +309,7 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
     id: 'offset-regression',
     title: 'The end of a partition went back',
     checker: CHECKER,
-    definition: 
+    definition:
       'The end offset of a partition was requested twice, by one client or of leaders in ascending epochs, and the ' +
       'second result was smaller.',
     forbiddenBy: ['monotonic-end'],

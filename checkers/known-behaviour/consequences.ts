@@ -105,6 +105,7 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
     'duplicate-output',
     'fenced-living-producer',
   ]),
+  'deposed-coordinator-keeps-members': new Set(['overlapping-ownership', 'removed-healthy-member']),
   'unrecorded-join': new Set(['fenced-living-member']),
   'static-member-reverted': new Set(['fenced-living-member']),
   // No checker judges which assignor a group uses, or which static members a group admits.
@@ -112,10 +113,10 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'KAFKA-20434': new Set(),
   'KAFKA-20601': new Set(),
   'late-join-fences': new Set(['fenced-living-member']),
-  'late-commit-wins': new Set(['commit-regression', 'duplicate-output', 'missing-output']),
+  'late-commit-wins': new Set(['commit-regression', 'nonlinearizable', 'duplicate-output', 'missing-output']),
   'former-member-commits': new Set(['vanished-offset', 'fenced-commit', 'duplicate-output']),
   'offsets-by-name': new Set(['missing-output']),
-  'withdrawn-partitions-taken': new Set(['double-ownership', 'fenced-commit']),
+  'withdrawn-partitions-taken': new Set(['double-ownership', 'overlapping-ownership', 'fenced-commit']),
   'abort-index-hides-next': new Set([
     'aborted-read',
     'vanished-read',

@@ -38,7 +38,7 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
     }),
     'client-took-withdrawn': event => ({
       mend: 'withdrawn-partitions-taken',
-      keys: event.partitions.map(keyOf),
+      keys: [NO_PARTITION, ...event.partitions.map(keyOf)],
       text: `takes over an assignment that group ${event.groupId} has withdrawn meanwhile,`,
     }),
     'client-offset-by-name': offsetsByName(registrations),
@@ -46,7 +46,7 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
       const leaderEpoch = registrations.leaderEpochOf(event)
       if (event.coordinatorEpoch >= leaderEpoch) return undefined
       return {
-        mend: 'deposed-coordinator-answers',
+        mend: event.isHeartbeat === true ? 'deposed-coordinator-keeps-members' : 'deposed-coordinator-answers',
         keys: [NO_PARTITION],
         text:
           `responds for partition ${event.partition} of ${event.topic} as coordinator of epoch ` +

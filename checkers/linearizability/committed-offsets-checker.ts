@@ -7,13 +7,15 @@
  */
 import type { Micros } from '../../src/base/time.ts'
 import type { History, Json, Operation, Process } from '../../src/history/operation.ts'
+import { mergeVerdicts } from '../compose.ts'
 import type { Checker, Finding } from '../contract.ts'
 import { lifetimeUs } from '../expiry/may-expire.ts'
 import { linearizabilityChecker } from './linearizability-checker.ts'
 import { committedOffset } from './models/committed-offset.ts'
 import { expiringOffset, LAPSE } from './models/expiring-offset.ts'
+import { registerHistories, TRANSACTION_FUNCTIONS } from './transactional-commits.ts'
 
-const FUNCTIONS: readonly string[] = ['commit', 'fetch']
+const FUNCTIONS: readonly string[] = ['commit', 'fetch', ...TRANSACTION_FUNCTIONS]
 
 const registers = linearizabilityChecker(committedOffset, { independent: true })
 const expiringRegisters = linearizabilityChecker(expiringOffset, { independent: true })
@@ -24,9 +26,13 @@ export const committedOffsetsChecker: Checker = {
   concerns: ({ f, value }) => FUNCTIONS.includes(f) && Array.isArray(value),
   check: (history, context) => {
     const lifetime = lifetimeUs(context, 'offsetsMs')
-    const result = Number.isFinite(lifetime)
-      ? expiringRegisters.check(withLapses(history, lifetime), context)
-      : registers.check(history, context)
+    const results = registerHistories(history).map(plain =>
+      Number.isFinite(lifetime)
+        ? expiringRegisters.check(withLapses(plain, lifetime), context)
+        : registers.check(plain, context),
+    )
+    const verdict = mergeVerdicts(results.map(one => one.verdict))
+    const result = results.find(one => one.verdict === verdict)!
     return { ...result, findings: result.findings.map(inWordsOfKafka), checker: 'committed-offsets' }
   },
 }

@@ -25,6 +25,7 @@ import { Assignment } from './group/assignment.ts'
 import type { CommittedOffset } from './group/committed-offsets.ts'
 import { GroupConsumer } from './group/group-consumer.ts'
 import type { GroupMetadata, OffsetToCommit } from './group/group-metadata.ts'
+import type { MembershipListener } from './group/membership-requests.ts'
 import type { CommitOutcome } from './group/offset-commits.ts'
 import type { RebalanceListener } from './group/subscription.ts'
 import { PositionResolver } from './position-resolver.ts'
@@ -132,6 +133,11 @@ export class Consumer {
     })
   }
 
+  /** @throws TrialError without group.id */
+  onMembershipRequest(listener: MembershipListener): void {
+    this.requireGroup('onMembershipRequest').requests.listener = listener
+  }
+
   /** Leaves the group and drops the assignment. */
   *unsubscribe(): Task<void> {
     yield* this.group?.unsubscribe(this.apiDeadline()) ?? nothing()
@@ -188,7 +194,8 @@ export class Consumer {
       // `advanced`: a position has moved, perhaps only past records that are not returned, such as markers.
       const { records, advanced, epochChanges } = this.error === undefined ? this.collect() : NOTHING
       if (this.commitsUnreturnedRecords) hasCommitted = this.commitIfDue()
-      if (hasCommitted && records.length > 0) this.env.observe({ kind: 'mark', name: 'poll-commits-and-returns-records' })
+      if (hasCommitted && records.length > 0)
+        this.env.observe({ kind: 'mark', name: 'poll-commits-and-returns-records' })
       const checkFetchesAt = this.fetcher.sendFetches(this.states)
       if (records.length > 0 || advanced) return { records, epochChanges, resets: this.takeResets() }
       const { error } = this

@@ -119,6 +119,14 @@ const mends = [
     link: 'https://github.com/apache/kafka/blob/4.3/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupCoordinatorService.java',
   },
   {
+    id: 'deposed-coordinator-keeps-members',
+    mechanism:
+      'A group coordinator responds to heartbeats from memory, without checking that it still leads its partition. ' +
+      'If it does not know its successor yet, its members go on while the successor lets their sessions end and ' +
+      'gives their partitions to other members.',
+    link: 'https://github.com/apache/kafka/blob/4.3/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupCoordinatorService.java',
+  },
+  {
     id: 'unrecorded-join',
     mechanism:
       'A group coordinator lets members join before it has written a record about them. If it fails before it ' +

@@ -40,6 +40,11 @@ export type ClientSpec =
       readonly consumer: Partial<ConsumerConfig>
       /** Transactional offset commits contain only the group id, as before KIP-447. */
       readonly withoutGroupMetadata?: boolean
+      /**
+       * The session time-out of its group, which under KIP-848 is a setting of the cluster. If present, the member
+       * records its heartbeats, so that the checker `members` can judge it.
+       */
+      readonly groupSessionTimeoutMs?: Millis
     }
 
 export interface TransactedSend {
@@ -108,6 +113,9 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly topic: string
         readonly partition: number
         readonly offset: number
+        /** An application commits in a transaction: how it ends (absent: commit), and how long it stays open. */
+        readonly end?: 'commit' | 'abort'
+        readonly openUs?: Micros
       }
     | { readonly f: 'fetch-offset'; readonly group: string; readonly topic: string; readonly partition: number }
     | {

@@ -74,7 +74,12 @@ const CLIENTS: Readonly<Record<string, Readonly<Record<string, Check<unknown>>>>
   producer: {},
   consumer: {},
   admin: {},
-  app: { producer: isClientConfig, consumer: isClientConfig, withoutGroupMetadata: isOptional(isFlag) },
+  app: {
+    producer: isClientConfig,
+    consumer: isClientConfig,
+    withoutGroupMetadata: isOptional(isFlag),
+    groupSessionTimeoutMs: isOptional(isCount),
+  },
   share: { config: isOfGroup, deliveryLimit: isCount, lockMs: isCount, isReadCommitted: isFlag },
 }
 const isClientKind = isOneOf(...Object.keys(CLIENTS))
@@ -110,7 +115,14 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Ch
     late: isOptional(isCount),
   },
   transfer: { from: isText, to: isText, amount: isCount },
-  'commit-offset': { group: isText, topic: isText, partition: isPartition, offset: isCount },
+  'commit-offset': {
+    group: isText,
+    topic: isText,
+    partition: isPartition,
+    offset: isCount,
+    end: isOneOf(undefined, 'commit', 'abort'),
+    openUs: isOptional(isTime),
+  },
   'fetch-offset': { group: isText, topic: isText, partition: isPartition },
   'watch-producers': { topic: isText, partition: isPartition, everyUs: isPeriod },
   'watch-offsets': { group: isText, protocol: isOneOf('classic', 'consumer'), everyUs: isPeriod },

@@ -135,7 +135,7 @@ export function problemsOf(plan: Plan): string[] {
     )
     const kind = clients.get(operation.client)?.kind
     const needed =
-      operation.f === 'run'
+      operation.f === 'run' || (kind === 'app' && operation.f.endsWith('-offset'))
         ? kind
         : operation.f === 'transact' || operation.f === 'transfer'
           ? 'app'

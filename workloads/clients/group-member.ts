@@ -14,6 +14,7 @@ import { type ConsumerConfig, DEFAULT_CONSUMER_CONFIG } from '../../src/config/c
 import type { Env } from '../../src/env/env.ts'
 import type { Json } from '../../src/history/operation.ts'
 import type { ClientRecorder } from '../contract.ts'
+import { RecordedMembership } from './recorded-membership.ts'
 import { type PayloadOf, valueOf } from './records.ts'
 
 export interface MemberListener {
@@ -37,6 +38,7 @@ export class GroupMember {
   private readonly payload: PayloadOf
   private readonly name: string
   private readonly listener: MemberListener
+  private readonly requests: RecordedMembership | undefined
 
   /** `name`: unique among the members of a trial. */
   constructor(
@@ -48,12 +50,15 @@ export class GroupMember {
       topics,
       payload,
       listener = {},
+      groupSessionTimeoutMs,
     }: {
       readonly name: string
       readonly config: Partial<ConsumerConfig>
       readonly topics: readonly string[]
       readonly payload: PayloadOf
       readonly listener?: MemberListener
+      /** See `ClientSpec`. */
+      readonly groupSessionTimeoutMs?: number | undefined
     },
   ) {
     this.env = env
@@ -61,9 +66,18 @@ export class GroupMember {
     this.payload = payload
     this.name = name
     this.listener = listener
-    this.consumer = new Consumer(env, { ...DEFAULT_CONSUMER_CONFIG, ...config })
+    const settings = { ...DEFAULT_CONSUMER_CONFIG, ...config }
+    this.consumer = new Consumer(env, settings)
+    this.requests =
+      groupSessionTimeoutMs === undefined ? undefined : this.recordRequests(settings, groupSessionTimeoutMs)
     this.subscribe(topics)
     if (this.isStatic) this.recordInstance('join')
+  }
+
+  /** Commits (auto-commit), leaves the group and closes. */
+  *shutDown(timeoutMs: number): Task<void> {
+    yield* this.consumer.shutDown(timeoutMs)
+    this.requests?.close()
   }
 
   /** Replaces the subscription. */
@@ -140,6 +154,18 @@ export class GroupMember {
         offsets.map(({ topic, partition, offset }) => [partitionName(topic, partition), offset]),
       ),
     })
+  }
+
+  private recordRequests(config: ConsumerConfig, sessionTimeoutMs: number): RecordedMembership {
+    const requests = new RecordedMembership(this.recorder, {
+      group: config.groupId!,
+      member: config.groupInstanceId ?? this.name,
+      protocol: config.groupProtocol,
+      sessionTimeoutMs,
+      rebalanceTimeoutMs: config.maxPollIntervalMs,
+    })
+    this.consumer.onMembershipRequest(requests.listener)
+    return requests
   }
 
   private get isStatic(): boolean {

@@ -41,7 +41,14 @@ export function definePipeline(pipeline: PipelineDefinition): Workload {
     draw: shape => drawPipeline(pipeline, shape),
     client: context => (context.spec.kind === 'app' ? runApp(pipeline, context) : runClient(context, plainPayload)),
     drain: context => drain(pipeline, context),
-    checkers: ['kafka-log', 'groups', ...(isTransactional ? ['transactional-ids'] : []), semantics, 'expiry'],
+    checkers: [
+      'kafka-log',
+      'groups',
+      'members',
+      ...(isTransactional ? ['transactional-ids'] : []),
+      semantics,
+      'expiry',
+    ],
     requires: ['no-loss', 'read-stays'],
   }
 }
@@ -69,6 +76,7 @@ function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<voi
     failsEach: run.failsEach ?? 0,
     alsoSubscribes: run.alsoSubscribes,
     interruptions,
+    groupSessionTimeoutMs: spec.groupSessionTimeoutMs,
     producer: { clientId: name, ...spec.config, ...spec.producer },
     consumer: { clientId: name, ...spec.config, ...spec.consumer },
   }

@@ -151,6 +151,10 @@ function appSpec(plans: PipelinePlans, shape: WorkloadShape, index: number, draw
     config: commonTimeouts(shape),
     producer: plans.outputs.length === 0 ? {} : outputProducer(plans, shape, index, drawn.transactionTimeoutMs),
     ...(withoutGroupMetadata && plans.isTransactional ? { withoutGroupMetadata } : {}),
+    groupSessionTimeoutMs:
+      drawn.group.groupProtocol === 'classic'
+        ? scaledMs(shape, SESSION_TIMEOUT_MS)
+        : shape.server.groupConsumerSessionTimeoutMs,
     consumer: {
       ...groupTimeouts(shape),
       ...drawn.group,

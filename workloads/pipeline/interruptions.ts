@@ -18,7 +18,11 @@ export class Interruptions {
   private readonly elsewhere: Period | undefined
 
   /** The periods count from now. */
-  constructor(env: Env, outside: Map<string, unknown>, { busy, elsewhere }: { readonly busy?: Period; readonly elsewhere?: Period }) {
+  constructor(
+    env: Env,
+    outside: Map<string, unknown>,
+    { busy, elsewhere }: { readonly busy?: Period; readonly elsewhere?: Period },
+  ) {
     this.env = env
     this.outside = outside
     this.begin = env.now()

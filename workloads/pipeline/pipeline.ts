@@ -50,6 +50,8 @@ export interface Instance {
   readonly failsEach: number
   /** An empty topic in the subscription. */
   readonly alsoSubscribes?: string | undefined
+  /** See `ClientSpec`. */
+  readonly groupSessionTimeoutMs?: number | undefined
   readonly interruptions?: Interruptions
 }
 
@@ -133,6 +135,7 @@ function* runOnce(
     config,
     topics,
     payload,
+    groupSessionTimeoutMs: instance.groupSessionTimeoutMs,
     listener: {
       *onAssigned(partitions) {
         if (sink.positions !== undefined) member.seek(yield* sink.positions(partitions))
@@ -152,7 +155,7 @@ function* runOnce(
     // An instance that must restart may have polled records without processing them, so the run is not over.
     over = step !== 'restart' && (yield* isOver(member))
   }
-  yield* member.consumer.shutDown(CLOSE_MS)
+  yield* member.shutDown(CLOSE_MS)
   if (sink.close !== undefined) yield* sink.close()
   return over
 }

@@ -17,6 +17,7 @@ import type {
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import type { Sender } from '../../coordinator/group/classic/messages.ts'
+import { recordWithoutEffect } from './group-offsets.ts'
 
 /** From this version on, LeaveGroup names several members. */
 const LEAVE_BATCH_VERSION = 3
@@ -56,8 +57,21 @@ export function* handleSyncGroup({ groups }: BrokerContext, request: RpcRequest)
   request.respond(yield* groups.syncGroup(body).wait())
 }
 
-export function* handleHeartbeat({ groups }: BrokerContext, request: RpcRequest): Task<void> {
+/**
+ * The mend deposed-coordinator-keeps-members: before it handles a heartbeat, the coordinator commits a record, which
+ * proves that it has no successor. @throws ApiError
+ */
+function* confirmCoordinator({ env, groups }: BrokerContext, { body }: RpcRequest): Task<void> {
+  const { groupId } = body as { readonly groupId: string }
+  if (!env.mends.has('deposed-coordinator-keeps-members') || groupId === '') return
+  const decision = { records: [recordWithoutEffect(groupId)], response: undefined }
+  yield* groups.write(groupId, 'confirm-coordinator', () => decision).wait()
+}
+
+export function* handleHeartbeat(context: BrokerContext, request: RpcRequest): Task<void> {
+  const { groups } = context
   try {
+    yield* confirmCoordinator(context, request)
     request.respond({ errorCode: yield* groups.heartbeat(request.body as HeartbeatRequest).wait() })
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
@@ -97,8 +111,10 @@ export function* handleLeaveGroup({ groups }: BrokerContext, request: RpcRequest
   )
 }
 
-export function* handleConsumerGroupHeartbeat({ groups }: BrokerContext, request: RpcRequest): Task<void> {
+export function* handleConsumerGroupHeartbeat(context: BrokerContext, request: RpcRequest): Task<void> {
+  const { groups } = context
   try {
+    yield* confirmCoordinator(context, request)
     request.respond(
       yield* groups.consumerGroupHeartbeat(senderOf(request), request.body as ConsumerGroupHeartbeatRequest).wait(),
     )

@@ -323,7 +323,7 @@ function readLatest<T>(
  * A record without effect, for `--mend deposed-coordinator-answers`. Committing it proves that no newer coordinator had
  * taken over before the response.
  */
-function recordWithoutEffect(group: string): CoordinatorRecord {
+export function recordWithoutEffect(group: string): CoordinatorRecord {
   return { type: 'OffsetCommit', version: 0, key: { group, topic: '', partition: -1 }, value: null }
 }
 

@@ -87,6 +87,7 @@ export class ClassicHeartbeat {
     const {
       context: {
         config,
+        requests,
         coordinator: { groupId },
       },
       generation,
@@ -97,9 +98,7 @@ export class ClassicHeartbeat {
       node,
       ApiKey.Heartbeat,
       { groupId, generationId, memberId, groupInstanceId: config.groupInstanceId },
-      result => {
-        this.handleResponse(node, generation, result)
-      },
+      requests.reported('heartbeat', generationId, result => this.handleResponse(node, generation, result)),
     )
   }
 

@@ -41,6 +41,7 @@ export class ClassicJoin {
       context: {
         client,
         config,
+        requests,
         coordinator: { groupId },
       },
       generation,
@@ -56,9 +57,10 @@ export class ClassicJoin {
       reason: null,
     }
     const timeoutMs = Math.max(config.requestTimeoutMs, config.maxPollIntervalMs + JOIN_LAPSE_MS)
-    client.sendToCoordinator(node, ApiKey.JoinGroup, request, result => this.handleJoinGroup(generation, result), {
-      timeoutMs,
-    })
+    const handle = requests.reported('join-group', generation.generationId, result =>
+      this.handleJoinGroup(generation, result),
+    )
+    client.sendToCoordinator(node, ApiKey.JoinGroup, request, handle, { timeoutMs })
   }
 
   /** On the group's leader, computes the assignment once the metadata covers the topics of all members. */
@@ -135,7 +137,7 @@ export class ClassicJoin {
 
   private sendSyncGroup(assignments: readonly { readonly memberId: string; readonly assignment: Uint8Array }[]): void {
     const {
-      context: { client, config, coordinator },
+      context: { client, config, coordinator, requests },
       generation,
     } = this.member
     if (coordinator.node !== this.node) return this.end(ErrorCode.COORDINATOR_NOT_AVAILABLE)
@@ -148,7 +150,10 @@ export class ClassicJoin {
       protocolName: generation.protocolName,
       assignments,
     }
-    client.sendToCoordinator(this.node, ApiKey.SyncGroup, request, result => this.handleSyncGroup(generation, result))
+    const handle = requests.reported('sync-group', generation.generationId, result =>
+      this.handleSyncGroup(generation, result),
+    )
+    client.sendToCoordinator(this.node, ApiKey.SyncGroup, request, handle)
   }
 
   private handleSyncGroup(sent: Generation, result: RpcResult): void {

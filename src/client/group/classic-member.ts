@@ -220,17 +220,16 @@ export class ClassicMember implements GroupMembership {
    * it returns undefined.
    */
   sendLeave(reason: string): { isDone: boolean } | undefined {
-    const { client, config, coordinator } = this.context
-    const { memberId } = this.generation
+    const { client, config, coordinator, requests } = this.context
+    const { memberId, generationId } = this.generation
     const { node } = coordinator
     const left = { isDone: false }
     const isMember =
       config.groupInstanceId === null && node !== undefined && this.state !== 'unjoined' && memberId !== ''
     if (isMember) {
       const request = { groupId: coordinator.groupId, memberId, members: [{ memberId, groupInstanceId: null, reason }] }
-      client.sendToCoordinator(node, ApiKey.LeaveGroup, request, () => {
-        left.isDone = true
-      })
+      const handle = requests.reported('leave-group', generationId, () => void (left.isDone = true))
+      client.sendToCoordinator(node, ApiKey.LeaveGroup, request, handle)
     }
     this.reset(true)
     return isMember ? left : undefined

@@ -163,7 +163,9 @@ export class ConsumerHeartbeat {
       topicPartitions: changed('owned', ownedKey) ? owned.topics : null,
     }
     if (!isLeaving) this.sent = { topics: topics.join(), regex, owned: ownedKey, timeout }
-    this.client.sendToCoordinator(node, ApiKey.ConsumerGroupHeartbeat, request, handle)
+    const purpose = isLeaving ? 'leave-group' : all ? 'join-group' : 'heartbeat'
+    const reported = member.context.requests.reported(purpose, member.memberEpoch, handle, () => !member.isStable)
+    this.client.sendToCoordinator(node, ApiKey.ConsumerGroupHeartbeat, request, reported)
   }
 
   private handleResponse(node: BrokerNode, result: RpcResult): void {

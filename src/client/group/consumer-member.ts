@@ -104,6 +104,11 @@ export class ConsumerMember implements GroupMembership {
     )
   }
 
+  /** True when the member has taken over and acknowledged its newest assignment. */
+  get isStable(): boolean {
+    return this.state === 'stable'
+  }
+
   /** True when the next heartbeat must not wait for the interval. */
   get hasNews(): boolean {
     return this.state === 'joining' || this.state === 'acknowledging'

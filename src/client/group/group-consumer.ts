@@ -15,6 +15,7 @@ import type { GroupContext } from './group-context.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
 import type { GroupMembership } from './group-membership.ts'
 import type { GroupMetadata } from './group-metadata.ts'
+import { MembershipRequests } from './membership-requests.ts'
 import { OffsetCommits, noMember } from './offset-commits.ts'
 import { OffsetOrigins } from './offset-origins.ts'
 import type { Subscription } from './subscription.ts'
@@ -23,6 +24,7 @@ export class GroupConsumer {
   readonly commits: OffsetCommits
   readonly committed: CommittedOffsets
   readonly origins: OffsetOrigins
+  readonly requests = new MembershipRequests()
   private readonly context: GroupContext
   private membership: GroupMembership | undefined = undefined
 
@@ -35,7 +37,7 @@ export class GroupConsumer {
     this.commits = new OffsetCommits(consumer, coordinator, this.origins, () => this.membership)
     const autoCommit = new AutoCommit(env, config, this.commits, assignment)
     this.committed = new CommittedOffsets(consumer, coordinator, this.origins, () => this.reader)
-    this.context = { ...consumer, coordinator, assignment, commits: this.commits, autoCommit }
+    this.context = { ...consumer, coordinator, assignment, commits: this.commits, autoCommit, requests: this.requests }
   }
 
   /** True while subscribed: the group assigns the partitions. */

@@ -3,6 +3,7 @@ import type { ConsumerContext } from '../consumer-context.ts'
 import type { Assignment } from './assignment.ts'
 import type { AutoCommit } from './auto-commit.ts'
 import type { GroupCoordinator } from './group-coordinator.ts'
+import type { MembershipRequests } from './membership-requests.ts'
 import type { OffsetCommits } from './offset-commits.ts'
 
 export interface GroupContext extends ConsumerContext {
@@ -10,4 +11,5 @@ export interface GroupContext extends ConsumerContext {
   readonly assignment: Assignment
   readonly commits: OffsetCommits
   readonly autoCommit: AutoCommit
+  readonly requests: MembershipRequests
 }

@@ -192,6 +192,7 @@ export class GroupCoordinator implements ElectedCoordinator {
   heartbeat(request: HeartbeatRequest): Future<number> {
     if (request.groupId === '') return Future.completed(ErrorCode.INVALID_GROUP_ID)
     return this.write(request.groupId, 'classic-group-heartbeat', scope => {
+      noteHeartbeat(scope)
       try {
         return { records: [], response: heartbeat(scope, request) }
       } catch (error) {
@@ -219,9 +220,10 @@ export class GroupCoordinator implements ElectedCoordinator {
       refused.fail(refusal)
       return refused
     }
-    return this.write(request.groupId, 'consumer-group-heartbeat', scope =>
-      consumerGroupHeartbeat(scope, sender, request),
-    )
+    return this.write(request.groupId, 'consumer-group-heartbeat', scope => {
+      noteHeartbeat(scope)
+      return consumerGroupHeartbeat(scope, sender, request)
+    })
   }
 
   shareGroupHeartbeat(sender: Sender, request: ShareGroupHeartbeatRequest): Future<ShareHeartbeatResponse> {
@@ -343,6 +345,11 @@ export class GroupCoordinator implements ElectedCoordinator {
     closeClassicGroups(scope)
     shard.cancelAll()
   }
+}
+
+/** Known behaviour deposed-coordinator-keeps-members: most heartbeats are answered without a write. */
+function noteHeartbeat({ shard: { env, partition, coordinatorEpoch } }: GroupScope): void {
+  env.observe({ kind: 'coordinator-read', isHeartbeat: true, topic: GROUP_TOPIC, partition, coordinatorEpoch })
 }
 
 function* awaitSettled(future: Future<unknown>): Task<void> {

@@ -14,6 +14,8 @@ export type CoordinatorObservation =
   /** A coordinator answered from its state without an append, so it has no confirmation that it still leads. */
   | {
       readonly kind: 'coordinator-read'
+      /** The request is a heartbeat of a group member. */
+      readonly isHeartbeat?: true
       readonly topic: string
       readonly partition: number
       readonly coordinatorEpoch: number

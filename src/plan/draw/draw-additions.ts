@@ -83,8 +83,9 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
     drawRepeatedReassignments({ ...bounds, operations: failing.operations }, random),
   )
   added.addUnlimited('absence', drawAbsence)
-  const extended = addExpiry(added, basis.workload, changeGroup(added, basis.workload, operations))
-  const changed = drawForReaders(added, basis, { ...extended, clients })
+  const aimedAt = drawForReaders(added, basis, { ...changeGroup(added, basis.workload, operations), clients })
+  // Whether offsets may expire depends on the subscriptions drawn so far.
+  const changed = { ...addExpiry(added, basis.workload, aimedAt), clients: aimedAt.clients }
   // The last two additions with faults, because they postpone those that were drawn before them.
   const roles = added.addUnlimited('role-changes', (bounds, random) => {
     const all = { operations: changed.operations, clients: [...changed.clients, ...changed.addedClients] }

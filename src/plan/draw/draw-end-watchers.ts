@@ -27,8 +27,7 @@ export function drawEndWatchers(
   const { families, topics, clients, operations, chaosUs } = bounds
   const unchanged = { operations, addedTopics: [], addedClients: [] }
   const topic = topics.find(({ replicationFactor }) => replicationFactor > 1)
-  if (drawOne(fc.nat(99), random) >= SHARE || topic === undefined || !families.includes('crash'))
-    return unchanged
+  if (drawOne(fc.nat(99), random) >= SHARE || topic === undefined || !families.includes('crash')) return unchanged
   const { partition, watchers } = drawOne(
     fc.record({
       partition: fc.nat(topic.partitions - 1),

@@ -58,7 +58,11 @@ export function drawForReaders(added: Additions, basis: PlanBasis, work: Work): 
 
 function changeMembers(added: Additions, { workload, options }: PlanBasis, work: Work): Work {
   let { clients, operations } = work
-  const change = (stream: string, draw: (bounds: AdditionBounds, random: Random) => ChangedClients, how: 'addUnlimited' | 'addInstead' = 'addUnlimited'): void => {
+  const change = (
+    stream: string,
+    draw: (bounds: AdditionBounds, random: Random) => ChangedClients,
+    how: 'addUnlimited' | 'addInstead' = 'addUnlimited',
+  ): void => {
     const changed = added[how](stream, (bounds, random) => draw({ ...bounds, clients, operations }, random))
     clients = changed.clients ?? clients
     operations = changed.operations ?? operations

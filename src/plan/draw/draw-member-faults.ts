@@ -44,7 +44,12 @@ export const isInstance = (operation: PlanOperation): operation is Run =>
 /** All instances have the settings of the first. */
 export const firstApp = (clients: readonly ClientSpec[]): App => clients.find(client => client.kind === 'app')!
 
-const kill = (target: Target, durationUs: number): FaultAction => ({ kind: 'crash', machine: false, target, durationUs })
+const kill = (target: Target, durationUs: number): FaultAction => ({
+  kind: 'crash',
+  machine: false,
+  target,
+  durationUs,
+})
 
 /** A fault can strike in the work only if the work takes time. */
 function withWork(operations: readonly PlanOperation[]): PlanOperation[] {
@@ -88,7 +93,11 @@ export function drawStallInWork(bounds: AdditionBounds, random: Random, share = 
   const { families, clients, operations, maxOutageUs, firstId } = bounds
   if (drawOne(fc.nat(99), random) >= share || !families.includes('crash')) return {}
   const { nth, after, laterUs } = drawOne(
-    fc.record({ nth: fc.constantFrom(1, 1, 2, 3), after: fc.constantFrom(0, 0, 0, 3_000), laterUs: fc.integer({ min: Math.floor(maxOutageUs * 0.1), max: Math.floor(maxOutageUs * 0.3) }) }),
+    fc.record({
+      nth: fc.constantFrom(1, 1, 2, 3),
+      after: fc.constantFrom(0, 0, 0, 3_000),
+      laterUs: fc.integer({ min: Math.floor(maxOutageUs * 0.1), max: Math.floor(maxOutageUs * 0.3) }),
+    }),
     random,
   )
   const isClassic = firstApp(clients).consumer.groupProtocol === 'classic'

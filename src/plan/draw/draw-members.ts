@@ -42,7 +42,8 @@ export function drawMembers(
   const lifeOf = ({ at, forUs = Infinity }: (typeof others)[number]): number => Math.min(forUs, chaosUs - at)
   const [longest] = others.sort((a, b) => lifeOf(b) - lifeOf(a))
   const app = clients.find(({ host }) => host === changer?.client)
-  if (share >= percentage || changer === undefined || longest === undefined || app?.kind !== 'app') return { operations }
+  if (share >= percentage || changer === undefined || longest === undefined || app?.kind !== 'app')
+    return { operations }
   const part = (of: number): number => Math.round(of * app.consumer.maxPollIntervalMs! * US_PER_MS)
   const spareUs = Math.max(0, lifeOf(longest) - part(1))
   const at = longest.at + part(JOINED_AFTER) + Math.round((spareUs * when) / 100)

@@ -19,7 +19,14 @@ export function drawShareFailover(bounds: AdditionBounds, random: Random): Chang
   const [queue] = topics
   if (drawOne(fc.nat(99), random) >= SHARE || queue === undefined || !families.includes('crash')) return {}
   const where = { topic: queue.name, partition: 0 }
-  const { nth, action, maxPollRecords } = drawOne(fc.record({ nth: fc.integer({ min: 1, max: 4 }), maxPollRecords: fc.constantFrom(1, 1, 3), action: handover(bounds, where) }), random)
+  const { nth, action, maxPollRecords } = drawOne(
+    fc.record({
+      nth: fc.integer({ min: 1, max: 4 }),
+      maxPollRecords: fc.constantFrom(1, 1, 3),
+      action: handover(bounds, where),
+    }),
+    random,
+  )
   const splitBatches = (client: ClientSpec): ClientSpec => {
     if (client.kind === 'producer') return { ...client, config: { ...client.config, lingerMs: LINGER_MS } }
     if (client.kind !== 'share') return client
@@ -27,7 +34,9 @@ export function drawShareFailover(bounds: AdditionBounds, random: Random): Chang
   }
   return {
     clients: clients.map(splitBatches),
-    faults: [{ id: firstId, when: { on: { kind: 'share-records', change: 'acknowledged', ...where }, nth, after: 0 }, action }],
+    faults: [
+      { id: firstId, when: { on: { kind: 'share-records', change: 'acknowledged', ...where }, nth, after: 0 }, action },
+    ],
     wordsOfFaults: ['a failover after an acknowledgement'],
   }
 }

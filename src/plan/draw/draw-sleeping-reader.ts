@@ -63,14 +63,24 @@ function drawFaults(
     {
       id: firstId,
       when: { at },
-      action: { ...cut, shape: 'brokers-only', target: { role: 'isr-follower', pick, ...read }, durationUs: maxOutageUs },
+      action: {
+        ...cut,
+        shape: 'brokers-only',
+        target: { role: 'isr-follower', pick, ...read },
+        durationUs: maxOutageUs,
+      },
       until: { on: { kind: 'leader-elected', ...read }, nth: 1, after: 0 },
     },
     { id: firstId + 1, when: shrunk, action: { kind: 'pause', target: { host: reader }, durationUs: asleepUs } },
     {
       id: firstId + 2,
       when: shrunk,
-      action: { ...cut, shape: 'survivor', target: { role: 'struck', pick: 0 }, durationUs: Math.round(maxOutageUs * 0.65) },
+      action: {
+        ...cut,
+        shape: 'survivor',
+        target: { role: 'struck', pick: 0 },
+        durationUs: Math.round(maxOutageUs * 0.65),
+      },
     },
   ]
 }

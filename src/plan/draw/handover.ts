@@ -9,5 +9,10 @@ export function handover({ maxOutageUs }: Pick<Surroundings, 'maxOutageUs'>, foc
   const target = { role: 'leader', pick: 0, ...focus } as const
   const part = (of: number): number => Math.round(of * maxOutageUs)
   const restart: FaultAction = { kind: 'restart', target, durationUs: part(0.2) }
-  return fc.constantFrom(restart, restart, { kind: 'crash', machine: false, target, durationUs: part(0.6) })
+  return fc.constantFrom<FaultAction[]>(restart, restart, {
+    kind: 'crash',
+    machine: false,
+    target,
+    durationUs: part(0.6),
+  })
 }

@@ -64,6 +64,9 @@ export function commitOffsets(
   const member = group?.members.get(memberId)
   if (group !== undefined && member !== undefined && (group.state === 'Stable' || group.state === 'PreparingRebalance'))
     scheduleHeartbeat(scope, group, member)
+  const isPending = ({ name, partitions }: CommittedTopic): boolean =>
+    partitions.some(({ partitionIndex }) => scope.state.offsets.hasPending(groupId, name, partitionIndex))
+  if (request.topics.some(isPending)) scope.mark('plain-commit-over-pending-offset')
   return decide(scope, groupId, request.topics, request.retentionTimeMs)
 }
 
