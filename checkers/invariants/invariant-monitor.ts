@@ -21,6 +21,8 @@ export interface MonitorContext {
   readonly servers: readonly { readonly nodeId: number; readonly host: string }[]
   /** True if producer ids may expire within the trial (producer.id.expiration.ms). */
   readonly producersExpire?: boolean
+  /** True if an unclean election has cost this partition a transaction marker (liveness/lost-markers.ts). */
+  readonly hasLostMarker?: (partition: string) => boolean
 }
 
 export interface Violation {

@@ -284,6 +284,7 @@ export class TransactionAgreement extends InvariantMonitor {
         'The coordinator must end every open transaction, because it holds back the last stable offset; however, ' +
         `the coordinator has ${stateIn(coordinated)}.`,
       offset: open.firstOffset,
+      ...(this.context.hasLostMarker?.(partition.key) === true ? { requires: 'never' } : {}),
     })
   }
 

@@ -213,6 +213,7 @@ export class RunningTrial {
         uncleanElections: topic => this.guaranteesOf(topic).config.uncleanLeaderElection,
         ...(session === undefined ? {} : { guaranteesOf: topic => session.ofTopic(topic) }),
         servers,
+        hasLostMarker: partition => this.lostMarkers.partitions.includes(partition),
         producersExpire: server.producerIdExpirationMs < DEFAULT_SERVER_CONFIG.producerIdExpirationMs,
       },
       checkers.monitors,
