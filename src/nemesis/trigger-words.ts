@@ -76,7 +76,6 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
   'database-commit': ({ phase }) => databaseCommit(phase),
   'transaction-state': ({ state }) => words(`transaction in state ${state}`, `moved a transaction to state ${state}`),
   'transaction-decided': () => words('decision of a transaction', 'decided a transaction'),
-  mark: ({ name = 'mark' }) => words(`event ${name}`, `reached the mark ${name}`),
   'group-state': () => words('change of a consumer group', 'changed the state of a consumer group'),
   'thread-stalled': () => words('stall of a thread', 'had a thread stalled'),
   'broker-started': () => words('start of a broker', 'started'),
@@ -84,7 +83,7 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
   'log-loaded': ({ of }) => words(`loading of a log${of}`, `loaded its log${of}`),
   'share-records': ({ of, change = 'changed' }) =>
     words(`change to records ${change} in a share-partition${of}`, `had records ${change}${of}`),
-  mark: ({ name = 'mark' }) => MARKS[name] ?? words(`mark ${name}`, `reached the mark ${name}`),
+  mark: ({ name = 'mark' }) => MARKS[name] ?? words(`event ${name}`, `reached the mark ${name}`),
   fault: () => words('start or end of a fault', 'been hit by a fault'),
   exposed: () => words('electable replica without all committed records', 'lacked committed records'),
 }

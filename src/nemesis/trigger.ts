@@ -36,8 +36,6 @@ export interface TriggerEvent {
   readonly change?: string
   /** Only for thread-stalled: the pause point. */
   readonly point?: string
-  /** Only for mark. */
-  readonly name?: string
 }
 
 export interface Occurrence {
@@ -69,7 +67,6 @@ export const isOccurrence = isShaped({
     state: isOptional(isText),
     change: isOptional(isText),
     point: isOptional(isText),
-    name: isOptional(isText),
   }),
   nth: isWholeWithin(1),
   after: isCount,
@@ -89,7 +86,6 @@ export function matches(on: TriggerEvent, event: Observation, node: string): boo
   if (on.phase !== undefined && (!('phase' in event) || event.phase !== on.phase)) return false
   if (on.state !== undefined && (event.kind !== 'transaction-state' || event.state !== on.state)) return false
   if (on.change !== undefined && (!('change' in event) || event.change !== on.change)) return false
-  if (on.name !== undefined && (event.kind !== 'mark' || event.name !== on.name)) return false
   if (on.point !== undefined && (event.kind !== 'thread-stalled' || event.point !== on.point)) return false
   if (on.topic !== undefined && (!('topic' in event) || event.topic !== on.topic)) return false
   return on.partition === undefined || ('partition' in event && event.partition === on.partition)
