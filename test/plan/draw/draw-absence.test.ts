@@ -12,7 +12,12 @@ it.each([
 ])('some plans of %s stop one leader of %s after the other', (workload, topic) => {
   // At the low rate no prelude and no fault at a step of a transaction follows the absence.
   const plans = drawnPlans(60, { workload, faultRate: 'low' }).filter(({ swarm }) => swarm.includes(WORDS))
-  const chained = plans.map(({ faults }) => faults.at(-1)!).filter(({ when }) => 'on' in when)
+  const chained = plans.flatMap(
+    ({ faults }) =>
+      faults.findLast(
+        ({ when }) => 'on' in when && when.on.kind === 'coordinator-loaded' && when.within === undefined,
+      ) ?? [],
+  )
   expect(chained.length).toBeGreaterThan(0)
   for (const fault of chained)
     expect(fault).toMatchObject({
