@@ -4,7 +4,7 @@
  *
  *   start-member  {group, member, protocol, sessionTimeoutMs, rebalanceTimeoutMs}   a new instance of the member
  *   join-group, sync-group, heartbeat, leave-group   {group, member, generation}
- *                 invoked when the request is sent. ok: 'rebalancing' if the coordinator waits for the member, otherwise
+ *                 invoked when the request is sent. ok: 'rebalancing' if the coordinator waits for the member, else
  *                 null; fail: the coordinator's error; info: no response
  *   assign, revoke   {group, member, partitions}   the member begins or ends to own them
  *   delete-topic  {topic}   partitions of this topic are no longer judged: one name may stand for two partitions

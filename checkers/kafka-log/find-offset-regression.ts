@@ -29,7 +29,7 @@ interface Request extends Pick<End, 'client' | 'isCommitted'> {
 type Value = readonly [key: string, which: string, offset?: number | null, leaderEpoch?: number]
 
 export function findOffsetRegression(scan: Scan, story: Story, found: FindingCollector): void {
-  /** By partition: the highest end of each client, isolation level and leader epoch. Lists are replaced, not changed. */
+  /** By partition: the highest end of each client, isolation level and leader epoch. A list never changes. */
   const highestEnds = new Map<string, readonly End[]>()
   const open = new Map<Process, Request>()
   for (const { at, operation } of scan.timeline.others) {
