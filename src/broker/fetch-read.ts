@@ -7,7 +7,7 @@ import type { Millis } from '../base/time.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { FetchRequestFetchPartition } from '../protocol/generated/types.ts'
-import { bytesForWaitingFetch } from '../storage/fetch-extent.ts'
+import { bytesForWaitingFetch, type FileSlice, sliceForFetch } from '../storage/fetch-extent.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { preferredReadReplica } from './replication/preferred-read-replica.ts'
 import {
@@ -52,6 +52,8 @@ export interface FetchResult {
   readonly logStartOffset: number
   readonly divergingEpoch: EpochEndOffset | undefined
   readonly preferredReadReplica: number | undefined
+  /** The place of `records`, if they will be sent late (fetch-send.ts). */
+  readonly slice?: FileSlice | undefined
 }
 
 const UNKNOWN = -1
@@ -224,7 +226,9 @@ function readTarget(
       seenHighWatermark,
     })
     allowance.spend(read.records.length)
-    return { result: found(read), partition, logEndOffset: read.logEndOffset }
+    const isSentLate = read.records.length > 0 && context.env.stallsAt?.('fetch-send') === true
+    const result = isSentLate ? { ...found(read), slice: sliceForFetch(partition.log, fetch.fetchOffset) } : found(read)
+    return { result, partition, logEndOffset: read.logEndOffset }
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     return { result: failedFetch(error.code), partition: undefined, logEndOffset: UNKNOWN }

@@ -7,6 +7,8 @@
 export interface Site {
   readonly id: string
   readonly describes: string
+  /** An addition draws the site (src/plan/draw). Any other new site changes what every seed draws. */
+  readonly isDrawnApart?: boolean
 }
 
 const sites = [
@@ -23,6 +25,11 @@ const sites = [
       'when the scheduler interrupts a task, the interruption lasts up to ten times as long: longer than a message takes',
   },
   { id: 'few-epochs', describes: 'producer epochs end at 6 instead of 32 767, so producers need new producer ids' },
+  {
+    id: 'cached-controller',
+    describes: 'a server sends to the controller that it knows until a request is disconnected or gets NOT_CONTROLLER',
+    isDrawnApart: true,
+  },
 ] as const satisfies readonly Site[]
 
 export type BuggifySite = (typeof sites)[number]['id']

@@ -2,6 +2,10 @@
  * Sends requests from a server to the active controller (Kafka: NodeToControllerChannelManager), one at a time and in
  * order. The raft client provides the current leader. After a lost connection or NOT_CONTROLLER the request is retried.
  * After `retryTimeoutMs` in the queue it fails with 'timeout'; the controller may or may not have executed it.
+ *
+ * Kafka asks the raft client only while it knows no controller, and forgets the controller only after a lost connection
+ * or NOT_CONTROLLER. So does a channel with the buggify site `cached-controller`. Unlike Kafka, other channels ask
+ * before each request.
  */
 import { Future, Signal } from '../base/task.ts'
 import type { Task } from '../base/task.ts'
@@ -40,6 +44,9 @@ export class ControllerChannel {
   private readonly retryTimeoutMs: Millis
   private readonly queue: Queued[] = []
   private readonly arrivals = new Signal()
+  private readonly isCaching: boolean
+  /** Node id of the cached controller. */
+  private cached: number | undefined = undefined
 
   constructor(
     env: Env,
@@ -53,6 +60,7 @@ export class ControllerChannel {
   ) {
     this.env = env
     this.locator = o.locator
+    this.isCaching = env.buggify.has('cached-controller')
     this.retryTimeoutMs = o.retryTimeoutMs
     this.client = new RpcClient(env, {
       clientId: `${env.node}-${o.name}`,
@@ -77,6 +85,9 @@ export class ControllerChannel {
     for (;;) {
       const next = this.queue[0]
       if (next === undefined) {
+        // An idle channel looks for a controller, too, so its next request may go to one that has long resigned.
+        if (this.isCaching && this.controller() === undefined)
+          this.env.timer(msToUs(NO_CONTROLLER_BACKOFF_MS), () => this.arrivals.notifyAll())
         yield* this.arrivals.wait()
       } else if (this.nowMs() - next.createdMs >= this.retryTimeoutMs) {
         this.queue.shift()
@@ -92,30 +103,44 @@ export class ControllerChannel {
    * `run` sends it again.
    */
   private *attempt(queued: Queued): Task<void> {
-    const controller = this.locator.endpointOf(this.locator.leaderAndEpoch.leaderId)
+    const controller = this.controller()
     if (controller === undefined) {
       yield* this.env.sleep(msToUs(NO_CONTROLLER_BACKOFF_MS)).wait()
       return
     }
     const { host, port } = controller
     if (!this.client.canSend(host, port)) {
+      this.cached = undefined
       yield* this.env.sleep(msToUs(RECONNECT_BACKOFF_MS)).wait()
       return
     }
+    if (this.cached !== undefined && this.cached !== this.locator.leaderAndEpoch.leaderId)
+      this.env.observe({ kind: 'mark', name: 'request-to-cached-controller' })
     const result = yield* this.client.send(host, port, queued.apiKey, queued.body).wait()
     if (!result.ok) {
-      if (result.reason !== 'unsupported-version') return
+      if (result.reason !== 'unsupported-version') {
+        this.cached = undefined
+        return
+      }
       this.queue.shift()
       queued.reply.complete({ ok: false, reason: 'unsupported-version' })
       return
     }
     if (saysNotController(queued.apiKey, result.body)) {
+      this.cached = undefined
       this.client.close(host)
       yield* this.env.sleep(msToUs(RECONNECT_BACKOFF_MS)).wait()
       return
     }
     this.queue.shift()
     queued.reply.complete({ ok: true, body: result.body })
+  }
+
+  private controller(): ReturnType<ControllerLocator['endpointOf']> {
+    const id = this.cached ?? this.locator.leaderAndEpoch.leaderId
+    const endpoint = this.locator.endpointOf(id)
+    if (this.isCaching) this.cached = endpoint === undefined ? undefined : id
+    return endpoint
   }
 
   private nowMs(): Millis {

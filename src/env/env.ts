@@ -60,9 +60,11 @@ export interface Env {
   spawn(name: string, task: Task<void>): void
   /**
    * A point where a thread could be descheduled. With interleaving, the scheduler may run other tasks and events of
-   * this node first. The fault `stall` holds the task here for long (env/pause-points.ts).
+   * this node first. The fault `stall` holds the task here for long (pause-points.ts).
    */
   pause(label: string): Task<void>
+  /** Whether a fault now holds tasks at this pause point: for steps that are only worth taking apart then. */
+  stallsAt?(label: string): boolean
   /**
    * Draws a uniform unsigned 32-bit number. It depends only on the plan's root key, this node and the arguments, not on
    * how many numbers were drawn before.

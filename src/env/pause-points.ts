@@ -10,6 +10,7 @@ export const STALL_POINTS = {
   'fetch-stable-offset': 'while it determines the last stable offset for a fetch',
   'fetch-read': 'between the read for a follower and the note of its position',
   'fetch-park': 'before it lets a fetch wait for records',
+  'fetch-send': 'between the read for a fetch and the write of its records to the socket',
   'fetch-response': 'before it appends what it has fetched from a leader',
   'high-watermark-moved': 'between an advance of the high watermark and the responses that wait for it',
   'isr-expand': 'between its two checks of a follower that has caught up',
@@ -33,4 +34,4 @@ export type StallPoint = keyof typeof STALL_POINTS
 export const STALL_POINT_NAMES = Object.keys(STALL_POINTS) as readonly StallPoint[]
 
 /** Points at which only faults delay a thread. Interleaving skips them, so that earlier plans keep their timing. */
-export const ONLY_FOR_STALLS: ReadonlySet<string> = new Set<StallPoint>(['fetch-stable-offset'])
+export const ONLY_FOR_STALLS: ReadonlySet<string> = new Set<StallPoint>(['fetch-stable-offset', 'fetch-send'])

@@ -20,6 +20,8 @@ export interface Wait {
   readonly when: Occurrence
   /** Index of the fault in the plan: one event may end several waits, which then go on in this order. */
   readonly place: number
+  /** Whether events of this host count; absent: those of all hosts do. */
+  readonly counts?: (host: string) => boolean
   /** Called with undefined if the event has not happened in time. */
   readonly proceed: (happening: Happening | undefined) => void
 }
@@ -55,8 +57,8 @@ export class EventWaits {
 
   /** Counts occurrences from now on. */
   begin(wait: Wait): void {
-    const { when, place, proceed } = wait
-    const counted: Counted = { when, place, proceed, count: 0 }
+    const { when } = wait
+    const counted: Counted = { ...wait, count: 0 }
     const waits = listIn(this.active, when.on.kind)
     waits.push(counted)
     waits.sort((a, b) => a.place - b.place)
@@ -78,6 +80,7 @@ export class EventWaits {
     if (waits === undefined) return
     for (const wait of waits) {
       if (event !== undefined && !matches(wait.when.on, event, node)) continue
+      if (wait.counts?.(node) === false) continue
       wait.count++
       if (wait.count !== wait.when.nth) continue
       this.end(wait)

@@ -102,7 +102,8 @@ export class Nemesis implements Observer {
         this.world.schedule(when.at, () => this.comeDue(fault, undefined))
         continue
       }
-      this.wait({ when, place: from + index, proceed: happening => this.comeDue(fault, happening) })
+      const counts = (host: string): boolean => when.onStruck !== true || this.struck.hostsOf(when.since)[0] === host
+      this.wait({ when, place: from + index, counts, proceed: happening => this.comeDue(fault, happening) })
     }
   }
 

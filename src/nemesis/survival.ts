@@ -30,6 +30,8 @@ export class Survival {
   private readonly budget: SurvivalBudget
   private readonly isRunning: (host: string) => boolean
   private readonly unclean = new Map<string, UncleanBroker>()
+  /** Brokers whose unclean start is still to come, once for each cause. */
+  private readonly doomed: string[] = []
   private isLifted = false
   /** How many brokers counted at the same time at most, while one of them had lost data. */
   worst = 0
@@ -61,7 +63,8 @@ export class Survival {
     if (brokers.length === 0) return true
     let isAnyLossy = lossy
     for (const [name, { state, lossy: hasLost }] of this.unclean) {
-      if (state === 'unfenced' && this.view.isFullyInSync(name)) this.unclean.delete(name)
+      if (state === 'unfenced' && this.view.isFullyInSync(name) && !this.doomed.includes(name))
+        this.unclean.delete(name)
       else isAnyLossy ||= hasLost
     }
     if (!isAnyLossy) return true
@@ -76,6 +79,19 @@ export class Survival {
     const marked: UncleanBroker = { state: 'down', lossy: lossy || before?.lossy === true }
     this.count(host, marked)
     return marked
+  }
+
+  /**
+   * Counts a broker that keeps running, but whose next start will be unclean: it may rejoin every ISR meanwhile.
+   * Returns the function to call when the broker is stopped for that start.
+   */
+  markUntilRestart(host: string): () => void {
+    this.mark(host, false)
+    this.doomed.push(host)
+    return () => {
+      this.doomed.splice(this.doomed.indexOf(host), 1)
+      this.mark(host, false)
+    }
   }
 
   /** Counts a broker with a damaged disk. Restarts do not end that, only `replaced` does. */

@@ -130,7 +130,8 @@ export function describeEnd({ since, ...until }: Occurrence): string {
 export function describeTrigger(when: Trigger): string {
   if ('at' in when) return `${duration(when.at)} into the fault phase`
   const event = describeOccurrence(when)
-  const since = when.since === undefined || event.endsWith('earlier fault') ? '' : ' after the earlier fault'
+  const earlier = when.onStruck === true ? ' on the host hit by the earlier fault' : ' after the earlier fault'
+  const since = when.since === undefined || event.endsWith('earlier fault') ? '' : earlier
   const within = when.within === undefined ? '' : ` (or after ${duration(when.within)} without it)`
   return `${when.after === 0 ? 'at ' : ''}${event}${since}${within}`
 }

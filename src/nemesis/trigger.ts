@@ -45,6 +45,8 @@ export interface Occurrence {
   readonly after: Micros
   /** Id of an earlier fault: occurrences count from the time at which that fault strikes, or would strike. */
   readonly since?: number
+  /** With `since`: only events count on the host that the earlier fault has hit. */
+  readonly onStruck?: boolean
   /** The longest wait, from the moment at which counting begins. After that the fault strikes without the event. */
   readonly within?: Micros
 }
@@ -71,6 +73,7 @@ export const isOccurrence = isShaped({
   nth: isWholeWithin(1),
   after: isCount,
   since: isOptional(isCount),
+  onStruck: isOptional(isFlag),
   within: isOptional(isCount),
 })
 

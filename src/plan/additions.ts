@@ -5,6 +5,7 @@
  */
 import type { Random } from 'fast-check'
 import type { Micros, Millis } from '../base/time.ts'
+import type { BuggifySite } from '../config/buggify.ts'
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../config/cluster.ts'
 import type { ClientSpec, PlanOperation, TopicSpec } from '../config/workload.ts'
 import type { Coordinators, Focus } from '../nemesis/draw-action.ts'
@@ -14,6 +15,11 @@ import { rootOf } from './seed-random.ts'
 export interface Addition {
   readonly server?: Partial<ServerConfig>
   readonly faults?: readonly Fault[]
+  readonly buggify?: readonly BuggifySite[]
+  /** Additional length of the phase with faults. */
+  readonly longerUs?: Micros
+  /** Every power failure that loses part of a file cuts it inside a write. */
+  readonly tearsWrites?: boolean
   readonly words?: readonly string[]
   /** Words that are true only while one of `faults` is in the plan. */
   readonly wordsOfFaults?: readonly string[]
@@ -70,8 +76,11 @@ type Draw<A extends Addition> = (bounds: AdditionBounds, random: Random) => A
 
 export class Additions {
   readonly faults: Fault[] = []
+  readonly buggify: BuggifySite[] = []
   private readonly words: { readonly word: string; readonly faults?: readonly Fault[] }[] = []
   server: Partial<ServerConfig> = {}
+  longerUs: Micros = 0
+  tearsWrites = false
   private readonly seed: string
   private readonly surroundings: Surroundings
   private scheduled: readonly Fault[]
@@ -124,6 +133,9 @@ export class Additions {
     }
     const added = draw(bounds, rootOf(`${this.seed}/${stream}`).random)
     this.faults.push(...(added.faults ?? []))
+    this.longerUs = Math.max(this.longerUs, added.longerUs ?? 0)
+    this.tearsWrites ||= added.tearsWrites === true
+    this.buggify.push(...(added.buggify ?? []))
     for (const word of added.words ?? []) this.words.push({ word })
     for (const word of added.wordsOfFaults ?? []) this.words.push({ word, faults: added.faults ?? [] })
     this.server = { ...this.server, ...added.server }

@@ -60,7 +60,7 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
     clients: [...compressed.clients, ...additions.addedClients],
     operations: additions.operations,
     faults: additions.faults,
-    ...simulationOf(basis, network),
+    ...simulationOf(basis, network, additions),
     timing: timingOf(basis, additions),
     defects: options.defects,
     mends: options.mends,
@@ -81,7 +81,7 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
 
 /** Half of the plans with aimed faults (`Schedule.isAimed`) force rare choices, and a third of all others. */
 function drawBuggify(isAimed: boolean, random: Random): readonly BuggifySite[] {
-  const sites = BUGGIFY_SITES.map(({ id }) => id as BuggifySite)
+  const sites = BUGGIFY_SITES.filter(({ isDrawnApart }) => isDrawnApart !== true).map(({ id }) => id as BuggifySite)
   return drawOne(
     fc.oneof(
       { weight: isAimed ? 1 : 2, arbitrary: fc.constant<BuggifySite[]>([]) },
@@ -95,6 +95,7 @@ function drawBuggify(isAimed: boolean, random: Random): readonly BuggifySite[] {
 function simulationOf(
   { features, shape }: PlanBasis,
   network: LatencyModel['kind'],
+  { tearsWrites }: DrawnAdditions,
 ): Pick<Plan, 'latency' | 'fsync' | 'interleaving' | 'choices'> {
   const constant: LatencyModel = { kind: 'constant', minUs: 500, maxUs: 500 }
   return {
@@ -106,7 +107,7 @@ function simulationOf(
       delay: features.delays ? 0.002 : 0,
       delayMaxUs: Math.round(shape.clientTimeouts.requestTimeoutMs * 1.5) * US_PER_MS,
       break: features.breaks ? 0.001 : 0,
-      tornWrite: 0.5,
+      tornWrite: tearsWrites ? 1 : 0.5,
     },
   }
 }

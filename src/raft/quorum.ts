@@ -182,6 +182,8 @@ export class Quorum {
 
   /** The leader of the current epoch; -1 unless this node leads or follows. */
   get leaderId(): number {
+    // A channel to the controller may ask before the quorum state has been read.
+    if (this.role === undefined) return -1
     switch (this.role.kind) {
       case 'leader':
         return this.options.nodeId

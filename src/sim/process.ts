@@ -146,6 +146,10 @@ export class Process implements Env {
     return NO_PAUSE
   }
 
+  stallsAt(label: string): boolean {
+    return this.machine.stalls?.find(label) !== undefined
+  }
+
   draw(purpose: string, a: Cause = 0, b: Cause = 0): number {
     return this.kernel.draw(this.machine.drawKey, purpose, a, b)
   }

@@ -27,9 +27,14 @@ export class Stalls {
     }
   }
 
+  /** The stall that would hold a task at this point. */
+  find(point: string): Stall | undefined {
+    return this.stalls.find(one => one.point === point && (one.eachUs !== undefined || one.held.length === 0))
+  }
+
   /** What a task of `process` must wait for at this point; undefined: nothing. */
   hold(process: Process, point: string): Future<void> | undefined {
-    const stall = this.stalls.find(one => one.point === point && (one.eachUs !== undefined || one.held.length === 0))
+    const stall = this.find(point)
     if (stall === undefined) return undefined
     const goesOn = stall.eachUs === undefined ? new Future<void>() : process.sleep(stall.eachUs)
     stall.held.push(goesOn)

@@ -1,4 +1,5 @@
 /** What a fetch learns from the positions of batches in the segments of a log, without reading their records. */
+import type { File } from '../env/disk.ts'
 import type { AbortedTransaction } from './abort-index.ts'
 import type { Log } from './log.ts'
 
@@ -9,6 +10,20 @@ export interface FetchRange {
   readonly from: number
   readonly to: number
   readonly maxBytes: number
+}
+
+/** Where the records of a read begin. */
+export interface FileSlice {
+  readonly file: File
+  readonly position: number
+}
+
+export function sliceForFetch(log: FetchedLog, from: number): FileSlice | undefined {
+  for (const segment of log.segmentsBetween(from, Number.MAX_SAFE_INTEGER)) {
+    const position = segment.positionOf(from)
+    if (position !== undefined) return { file: segment.log, position }
+  }
+  return undefined
 }
 
 /**

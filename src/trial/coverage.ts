@@ -57,6 +57,8 @@ export class Coverage implements Observer {
   private readonly awaySince = new Map<string, Micros>()
   private readonly lateMessages = new LateMessages(mark => this.hit(mark))
   private readonly fenced = new FencedProducers()
+  /** Processes that have not been unfenced yet; true: a broker that has loaded a log. */
+  private readonly starting = new Map<string, boolean>()
 
   private readonly situations: SituationRecorder | undefined
   /** Node and time of the event that is being observed. */
@@ -151,6 +153,18 @@ export class Coverage implements Observer {
       case 'client-transaction':
         return this.hit(`transaction-${event.phase}`)
       default:
+        return this.followStart(event)
+    }
+  }
+
+  private followStart(event: Observation): void {
+    const { node, starting } = this
+    if (event.kind === 'process-started') starting.set(node, false)
+    else if (event.kind === 'log-loaded' && starting.has(node)) starting.set(node, true)
+    else if (event.kind === 'broker-started') starting.delete(node)
+    else if (event.kind === 'process-stopped' && starting.get(node) === true && event.how.endsWith('crash')) {
+      starting.delete(node)
+      this.hit(event.how === 'crash' ? 'crash-during-start' : 'power-failure-during-start')
     }
   }
 

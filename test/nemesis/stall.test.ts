@@ -39,3 +39,17 @@ it('holds a thread of the next process', () => {
   const crash = fault({ kind: 'crash', machine: false, target: at('broker-1'), durationUs: MS }, { id: 1 })
   expect(passed(STALL, ['fetch'], crash)).toEqual([50])
 })
+
+it('lets a fault wait for a held thread, on the host of an earlier fault only', () => {
+  const stalls = ['broker-1', 'broker-2'].map((host, id) => fault({ ...STALL, target: at(host) }, { id }))
+  const when = { on: { kind: 'thread-stalled', point: 'fetch' }, nth: 1, after: 0, since: 1, onStruck: true } as const
+  const pause = fault({ kind: 'pause', target: { role: 'subject', pick: 0 }, durationUs: MS }, { id: 2, when })
+  const world = new SmallWorld([...stalls, pause])
+  world.nemesis.activate()
+  for (const host of ['broker-1', 'broker-2']) {
+    world.run(5)
+    world.nemesis.observe({ kind: 'thread-stalled', point: 'fetch' }, host)
+  }
+  world.run(5)
+  expect(world.nemesis.fired.at(-1)).toMatchObject({ id: 2, hosts: ['broker-2'] })
+})

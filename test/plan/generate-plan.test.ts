@@ -165,6 +165,11 @@ describe('what the user fixes', () => {
           // Neither do those of a prelude, which ends with a mere moment. The low rate has no preludes.
           .filter(({ faults }) => faultRate === 'low' || !faults.some(({ isMoment }) => isMoment))
           .filter(({ swarm }) => !swarm.includes('end offset watched'))
+          // Nor do stalls, interrupted restarts and the faults around them.
+          .filter(
+            ({ faults }) =>
+              faultRate === 'low' || !faults.some(({ when, action }) => action.kind === 'stall' || 'onStruck' in when),
+          )
           .map(
             ({ faults }) =>
               faults.filter(

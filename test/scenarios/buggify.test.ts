@@ -17,8 +17,8 @@ const INTERLEAVED: Plan = {
   interleaving: { kind: 'random', probability: 0.05, depth: 0 },
   choices: { mode: 'drawn', delay: 0, delayMaxUs: 1, break: 0, tornWrite: 0 },
 }
-/** Needs a producer that bumps its epoch many times; tested with the producer's idempotent state. */
-const ELSEWHERE: readonly BuggifySite[] = ['few-epochs']
+/** Need many epoch bumps or a new controller; tested with the producer's idempotent state, and with the channel. */
+const ELSEWHERE: readonly BuggifySite[] = ['few-epochs', 'cached-controller']
 
 describe('a forced choice', () => {
   const plain = runPlan(QUIET, produceConsume, {})

@@ -23,6 +23,8 @@ const SCENARIOS = [
   { defect: 'KAFKA-7415', file: 'kafka-7415-epoch-start-not-recorded', sees: 'lost-write' },
   { defect: 'KAFKA-5494', file: 'kafka-5494-duplicate-window', sees: 'duplicate' },
   { defect: 'KIP-903', file: 'kip-903-reborn-replica-joins', sees: 'unseen' },
+  { defect: 'KAFKA-15221', file: 'kafka-15221-restart-between-two-checks', sees: 'unseen' },
+  { defect: 'KAFKA-10471', file: 'kafka-10471-torn-log-taken-for-clean', sees: 'no-progress' },
   { defect: 'KIP-966', file: 'kip-966-unclean-restart-stays-eligible', sees: 'lost-write' },
   { defect: 'KAFKA-16540', file: 'kafka-16540-elr-outlives-min-isr', sees: 'lost-write' },
   { defect: 'Redpanda-5090', file: 'redpanda-5090-leader-answers-too-early', sees: 'offset-regression' },
@@ -68,7 +70,7 @@ const ELSEWHERE: readonly string[] = ['group', 'transaction', 'consumer']
  * No known plan makes these defects visible to clients. Tests of a single log, partition or controller show their
  * effects.
  */
-const NOT_YET: readonly string[] = ['KIP-320', 'KAFKA-15221', 'KAFKA-10471', 'KAFKA-14034']
+const NOT_YET: readonly string[] = ['KIP-320', 'KAFKA-14034']
 /** Need a compacted topic: test/workloads/compacted-table.test.ts, test/storage/cleaner/transactions.test.ts. */
 const COMPACTED: readonly string[] = ['KAFKA-13727', 'KAFKA-14055']
 /** Seen by a client that lists producers: test/plan/draw/draw-expiry.test.ts. */
@@ -76,7 +78,8 @@ const WATCHED: readonly string[] = ['KAFKA-5829']
 
 test('every historical defect that costs clients of this workload their records has its plan', () => {
   expect(
-    SCENARIOS.filter(({ sees }) => sees !== 'no-progress')
+    // A torn log costs clients their records by making them unreadable.
+    SCENARIOS.filter(({ defect, sees }) => sees !== 'no-progress' || defect === 'KAFKA-10471')
       .map(({ defect }) => defect)
       .sort(),
   ).toEqual(

@@ -14,6 +14,7 @@ import { newFetchContext } from '../fetch-context.ts'
 import type { RequestedPartition, FetchSelection, FetchContext } from '../fetch-context.ts'
 import { DelayedFetch, failedFetch, mustRespondNow, readAndRecord } from '../fetch-read.ts'
 import type { FetchParams, FetchResult, FetchTarget } from '../fetch-read.ts'
+import { readAtSend } from '../fetch-send.ts'
 import { forcedFetch } from '../forced-fetch.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import { fetchThrottleTimeMs } from '../request-quotas.ts'
@@ -145,9 +146,23 @@ function respondWith(
   const throttleTimeMs = throttleTimeOf(context, request, session, results)
   const selection = throttleTimeMs > 0 ? session.throttled() : session.updateAndSelect(results)
   if (selection.errorCode !== ErrorCode.NONE) context.env.observe({ kind: 'mark', name: 'fetch-session-error' })
-  const body = bodyOf(context, request, session, results, selection)
-  body.throttleTimeMs = throttleTimeMs
-  request.respond(body, throttleTimeMs)
+  const send = (sent: readonly FetchResult[] | undefined): void => {
+    if (sent === undefined) return request.close()
+    const body = bodyOf(context, request, session, sent, selection)
+    body.throttleTimeMs = throttleTimeMs
+    request.respond(body, throttleTimeMs)
+  }
+  if (throttleTimeMs === 0 && results.some(({ slice }) => slice !== undefined))
+    context.env.spawn('fetch-send', sendLate(context, results, send))
+  else send(results)
+}
+
+function* sendLate(
+  { env }: BrokerContext,
+  results: readonly FetchResult[],
+  send: (sent: readonly FetchResult[] | undefined) => void,
+): Task<void> {
+  send(yield* readAtSend(env, results))
 }
 
 /**

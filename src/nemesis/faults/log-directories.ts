@@ -72,13 +72,14 @@ function failLogDir(
   const { host, machine, slot } = findLogDir(context, action)
   context.requireBudget([host])
   // Nothing is lost, but the next start of the broker counts as one after a crash.
-  context.markUnclean(host)
+  const restarting = context.survival.markUntilRestart(host)
   set(machine.disks[slot]!, true)
   return {
     hosts: [host],
     ...namesOf(host, slot),
     heal: () => {
       set(machine.disks[slot]!, false)
+      restarting()
       if (!machine.isRunning) return context.revive(host)
       if (machine.isPaused) machine.resume()
       context.world.shutdownServer(host, () => context.revive(host))

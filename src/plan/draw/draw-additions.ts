@@ -9,6 +9,7 @@ import { Additions, type Surroundings } from '../additions.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import type { PlanBasis } from '../plan-basis.ts'
 import { drawAbsence } from './draw-absence.ts'
+import { drawCachedController } from './draw-cached-controller.ts'
 import { drawCleaner } from './draw-cleaner.ts'
 import { drawConfig } from './draw-config.ts'
 import { drawCore } from './draw-core.ts'
@@ -22,6 +23,7 @@ import { drawGrowth } from './draw-growth.ts'
 import { drawHasty } from './draw-hasty.ts'
 import { drawImport } from './draw-import.ts'
 import { drawInternalLogs } from './draw-internal-logs.ts'
+import { drawInterruptedRestart } from './draw-interrupted-restart.ts'
 import { drawLateMessages } from './draw-late-messages.ts'
 import { drawLogDirs } from './draw-log-dirs.ts'
 import { drawMembers } from './draw-members.ts'
@@ -34,8 +36,15 @@ import { drawRecovery } from './draw-recovery.ts'
 import { drawRecreation } from './draw-recreation.ts'
 import { drawRoleChanges } from './draw-role-changes.ts'
 import { drawRolling } from './draw-rolling.ts'
-import { maxOutageUs, type Schedule, spareReplicas } from './draw-schedule.ts'
+import { MAX_FAULTS, maxOutageUs, type Schedule, spareReplicas } from './draw-schedule.ts'
 import { drawServices } from './draw-services.ts'
+import {
+  drawLongStall,
+  drawRestartDuringStall,
+  drawSlowCommittedReads,
+  drawSlowThreads,
+  drawUnsentRecords,
+} from './draw-stalls.ts'
 import { drawTakeover } from './draw-takeover.ts'
 import { addTransactionSituations } from './draw-transaction-situations.ts'
 import { drawTransactions } from './draw-transactions.ts'
@@ -52,6 +61,7 @@ export interface DrawnAdditions extends Required<Omit<Extension, 'wordsOfFaults'
   readonly settleMs: number
   /** Additional length of the phase with faults. */
   readonly longerUs: Micros
+  readonly tearsWrites: boolean
   /** Rare choices that the faults need. */
   readonly buggify: readonly BuggifySite[]
   /** Each comes before those that are listed before it. */
@@ -83,6 +93,9 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
     drawRepeatedReassignments({ ...bounds, operations: failing.operations }, random),
   )
   added.addUnlimited('absence', drawAbsence)
+  added.addUnlimited('cached-controller', drawCachedController)
+  // One of these situations alone may have more faults than the low rate allows.
+  if (schedule.maxFaults > MAX_FAULTS.low) openWindows(added)
   const aimedAt = drawForReaders(added, basis, { ...changeGroup(added, basis.workload, operations), clients })
   // Whether offsets may expire depends on the subscriptions drawn so far.
   const changed = { ...addExpiry(added, basis.workload, aimedAt), clients: aimedAt.clients }
@@ -93,7 +106,7 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
   })
   const addedClients = [...changed.addedClients, ...roles.addedClients]
   const side = addTransactionSituations(added, basis, { ...roles, clients: [...changed.clients, ...addedClients] })
-  const { others, faults: aimed = [], longerUs = 0 } = added.addUnlimited('services', drawServices)
+  const { others, faults: aimed = [] } = added.addUnlimited('services', drawServices)
   const faults = [...others, ...aimed]
   return {
     faults,
@@ -104,8 +117,9 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
     addedTopics: [...changed.addedTopics, ...side.addedTopics],
     addedClients: [...addedClients, ...side.addedClients],
     settleMs: settleMs + (roles.settleMs ?? 0),
-    longerUs,
-    buggify: [...(roles.buggify ?? []), ...side.buggify],
+    longerUs: added.longerUs,
+    tearsWrites: added.tearsWrites,
+    buggify: [...added.buggify, ...side.buggify],
     preludes: [roles.prelude, side.prelude].filter(prelude => prelude !== undefined),
   }
 }
@@ -137,6 +151,16 @@ function addExpiry(added: Additions, workload: string, earlier: Extension): Exte
     drawExpiry(workload, { ...bounds, operations: earlier.operations }, random),
   )
   return { ...earlier, operations, addedClients: [...earlier.addedClients, ...addedClients] }
+}
+
+/** Situations in which something happens between two steps of a server. */
+function openWindows(added: Additions): void {
+  added.addUnlimited('long-stall', drawLongStall)
+  added.addUnlimited('slow-threads', drawSlowThreads)
+  added.addUnlimited('slow-committed-reads', drawSlowCommittedReads)
+  added.addUnlimited('restart-during-stall', drawRestartDuringStall)
+  added.addUnlimited('unsent-records', drawUnsentRecords)
+  added.addUnlimited('interrupted-restart', drawInterruptedRestart)
 }
 
 function surroundingsOf(basis: PlanBasis, clocksFail: boolean): Surroundings {
