@@ -5,12 +5,10 @@
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../base/time.ts'
 import { type Focus, micros } from '../../nemesis/draw-action.ts'
-import type { ActionOf, Fault, FaultAction, FaultFamily, Occurrence, Role, Target } from '../../nemesis/fault.ts'
+import type { Fault, FaultAction, FaultFamily, Occurrence, Role, StallPoint, Target } from '../../nemesis/fault.ts'
 import type { Addition, AdditionBounds } from '../additions.ts'
 import { drawOne } from '../seed-random.ts'
 import { stranding } from './draw-exposure.ts'
-
-type StallPoint = ActionOf<'stall'>['point']
 
 /** Percentages of the plans that each situation fits. */
 const SHARES = { longStall: 8, slowThreads: 6, slowCommittedReads: 20, restartDuringStall: 15, unsentRecords: 6 }

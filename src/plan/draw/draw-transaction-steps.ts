@@ -4,9 +4,8 @@
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { StallPoint } from '../../env/pause-points.ts'
 import { micros } from '../../nemesis/draw-fields.ts'
-import type { Fault, FaultAction, Target, TriggerEvent } from '../../nemesis/fault.ts'
+import type { Fault, FaultAction, StallPoint, Target, TriggerEvent } from '../../nemesis/fault.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import type { Addition, AdditionBounds } from '../additions.ts'
 import { drawOne } from '../seed-random.ts'
