@@ -32,6 +32,8 @@ const CAMPAIGNS = [
   { workloads: [...MEASURED, ...NEW], seeds: '1200', floors: 'test/coverage-floors-coordinators.json' },
 ]
 
+/** Floors tell what the generator reaches, so all plans are fresh draws. */
+const USUAL = ['--seed', 'floors', '--search', 'random', '--no-shrink', '--progress', 'none']
 /** The second process. */
 const AGAIN = ['--shard', '1/4', '--quiet', '--report', 'never']
 
@@ -39,7 +41,7 @@ const given = process.argv.slice(2)
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-campaign-'))
 try {
   for (const { workloads, seeds, floors } of CAMPAIGNS) {
-    const flags = [...workloads, '--seeds', seeds, '--seed', 'floors', '--no-shrink', '--progress', 'none', ...given]
+    const flags = [...workloads, '--seeds', seeds, ...USUAL, ...given]
     const required = given.includes('--seeds') ? [] : ['--require-marks', floors]
     const first = await digestsOf(process.execPath, [...flags, ...required], join(folder, '1.jsonl'), 'inherit')
     const second = await digestsOf(process.execPath, [...flags, ...AGAIN], join(folder, '2.jsonl'))
