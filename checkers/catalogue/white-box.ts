@@ -191,7 +191,9 @@ export const WHITE_BOX_ANOMALIES = defineAnomalies([
       'controller 101 restarts',
       'controller 101: voted for 103 in epoch 5',
     ],
-    falseAlarm: 'Changes by an old controller that were never committed; a node with a new, empty disk.',
+    falseAlarm:
+      'Changes by an old controller that were never committed; a node with a new, empty disk; a delayed batch ' +
+      'of a producer that the leader has forgotten.',
     link: RAFT,
   },
   {

@@ -9,7 +9,14 @@
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
-import { Commit, type Moment, PartitionShadow, type Registration, type ReplicaShadow } from './partition-shadow.ts'
+import {
+  Commit,
+  type Moment,
+  PartitionShadow,
+  type Registration,
+  type ProducerBatch,
+  type ReplicaShadow,
+} from './partition-shadow.ts'
 import type { Mismatch } from './shadow-log.ts'
 
 /** The metadata log: the quorum replicates it, not partition leaders. */
@@ -32,8 +39,8 @@ export class ClusterShadow {
   mismatch: Mismatch | undefined = undefined
   /** Set while an event is handled: true if the event moved the end of the committed log. */
   advanced = false
-  /** Set while a `log-append` is handled: epoch of the producer's previous batch in that log. */
-  previousProducerEpoch: number | undefined = undefined
+  /** Set while a `log-append` is handled: the producer's previous batch in that log. */
+  previousProducerBatch: ProducerBatch | undefined = undefined
   /** The observation that is being handled, with its host and time; undefined once the trial has settled. */
   private event: Observation | undefined = undefined
   private host = ''
@@ -222,10 +229,13 @@ export class ClusterShadow {
         const replica = partition.replica(node)
         const { batch } = event
         replica.log.append(batch)
-        this.previousProducerEpoch = replica.producers.get(batch.producerId)?.epoch
-        replica.followProducer(batch.producerId, batch.producerEpoch)
+        this.previousProducerBatch = replica.producers.get(batch.producerId)
+        replica.followProducer(batch.producerId, batch.producerEpoch, batch.lastOffset)
         return
       }
+      case 'producer-expired':
+      case 'producer-forgotten':
+        return partition.replica(node).forgetProducer(event.producerId)
       case 'log-truncate': {
         const replica = partition.replica(node)
         if (event.reason === 'full') replica.log.restartAt(event.endOffset)

@@ -1,6 +1,9 @@
 /**
  * Epochs only rise: those of leaders, partitions, brokers, producers and the quorum. A voter keeps its vote within an
  * epoch.
+ *
+ * A leader that has dropped the state of a producer accepts any epoch in its next batch, and followers copy that batch
+ * (ProducerAppendInfo#checkProducerEpoch).
  */
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
@@ -39,6 +42,8 @@ export class EpochRegression extends InvariantMonitor {
     string,
     { readonly incarnation: number; readonly last: Vote; readonly durable: Vote | undefined }
   >()
+  /** By partition and producer: the offsets of batches that a leader appended after it had forgotten the producer. */
+  private readonly uncheckedOffsets = new Map<string, number[]>()
 
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('epoch-regression', context, cluster)
@@ -78,20 +83,8 @@ export class EpochRegression extends InvariantMonitor {
         this.brokers.set(event.brokerId, { controllerEpoch, epoch: event.brokerEpoch })
         return
       }
-      case 'log-append': {
-        const partition = this.cluster.partitionOf(event)
-        if (partition === undefined) return
-        const { producerId, producerEpoch } = event.batch
-        // The epoch of this producer's previous batch in the same log.
-        const last = this.cluster.previousProducerEpoch
-        if (last !== undefined && producerEpoch < last)
-          this.reportRegression(partition, node, time, {
-            what: `epoch of producer ${producerId}`,
-            from: last,
-            to: producerEpoch,
-          })
-        return
-      }
+      case 'log-append':
+        return this.checkProducerEpoch(event, node, time)
       case 'raft-role':
         if (event.isVoter) this.checkVote(event, node, incarnation, time)
         return
@@ -100,6 +93,29 @@ export class EpochRegression extends InvariantMonitor {
         return
       default:
     }
+  }
+
+  private checkProducerEpoch(event: ObservationOf<'log-append'>, node: string, time: number): void {
+    const { producerId, producerEpoch, lastOffset } = event.batch
+    const partition = this.cluster.partitionOf(event)
+    if (partition === undefined || producerId < 0) return
+    const previous = this.cluster.previousProducerBatch
+    const isUnchecked =
+      event.asLeader && partition.replica(node).hasForgottenSince(producerId, previous?.lastOffset ?? -1)
+    const id = (): string => `${event.topicId}-${event.partition} ${producerId}`
+    if (isUnchecked) {
+      this.uncheckedOffsets.set(id(), [...(this.uncheckedOffsets.get(id()) ?? []), lastOffset])
+      return
+    }
+    if (previous === undefined || producerEpoch >= previous.epoch) return
+    // Compaction may remove the unchecked batch before a follower copies it. The next batch then has the older epoch.
+    const isCopied = (offset: number): boolean => offset > previous.lastOffset && offset <= lastOffset
+    if (!event.asLeader && this.uncheckedOffsets.get(id())?.some(isCopied) === true) return
+    this.reportRegression(partition, node, time, {
+      what: `epoch of producer ${producerId}`,
+      from: previous.epoch,
+      to: producerEpoch,
+    })
   }
 
   private checkRegistration(event: ObservationOf<'partition-registered'>, node: string, time: number): void {

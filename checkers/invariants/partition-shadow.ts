@@ -33,11 +33,18 @@ export class Commit implements Moment {
   }
 }
 
+export interface ProducerBatch {
+  readonly epoch: number
+  readonly lastOffset: number
+}
+
 export class ReplicaShadow {
   readonly node: string
   readonly log = new ShadowLog()
-  /** By producer: the epoch of its last batch. */
-  readonly producers = new Map<number, { epoch: number }>()
+  /** By producer: its last batch. */
+  readonly producers = new Map<number, ProducerBatch>()
+  /** By producer: the end of the log when the replica last dropped its state, after expiry or retention. */
+  private readonly forgottenAt = new Map<number, number>()
   /** The last event in which the replica may have lost records: a truncation or a restart. */
   lastLoss: Moment | undefined = undefined
 
@@ -48,14 +55,24 @@ export class ReplicaShadow {
   followProducers(): void {
     this.producers.clear()
     const { batches } = this.log
-    for (let i = 0; i < batches.count; i++) this.followProducer(batches.producerId[i]!, batches.producerEpoch[i]!)
+    for (let i = 0; i < batches.count; i++)
+      this.followProducer(batches.producerId[i]!, batches.producerEpoch[i]!, batches.last[i]!)
+    // Batches that replace lost ones are written after the state was dropped.
+    for (const [producerId, offset] of this.forgottenAt)
+      this.forgottenAt.set(producerId, Math.min(offset, this.log.end))
   }
 
-  followProducer(producerId: number, epoch: number): void {
-    if (producerId < 0) return
-    const state = this.producers.get(producerId)
-    if (state === undefined) this.producers.set(producerId, { epoch })
-    else state.epoch = epoch
+  followProducer(producerId: number, epoch: number, lastOffset: number): void {
+    if (producerId >= 0) this.producers.set(producerId, { epoch, lastOffset })
+  }
+
+  forgetProducer(producerId: number): void {
+    this.forgottenAt.set(producerId, this.log.end)
+  }
+
+  /** True if the replica has dropped the state of the producer after it appended `offset`. */
+  hasForgottenSince(producerId: number, offset: number): boolean {
+    return offset < (this.forgottenAt.get(producerId) ?? -1)
   }
 }
 

@@ -4,12 +4,13 @@
  * agree too.
  *
  * Compaction may remove earlier batches of a producer that has later batches. If a crash loses the later batches, a
- * snapshot knows more than the log.
+ * snapshot knows more than the log. After a producer has expired, a transaction marker restores its epoch, but not its
+ * sequence.
  */
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
-import type { PartitionShadow } from './partition-shadow.ts'
+import type { PartitionShadow, ReplicaShadow } from './partition-shadow.ts'
 import type { ShadowLog } from './shadow-log.ts'
 
 type StateEvent = ObservationOf<'producer-state'>
@@ -26,6 +27,8 @@ interface Logged {
   producerEpoch: number
   lastSequence: number
   lastOffset: number
+  /** The last offset of the batch from which `lastSequence` comes. */
+  sequenceOffset: number
 }
 
 interface Difference {
@@ -43,11 +46,11 @@ export class ProducerState extends InvariantMonitor {
     if (event.kind !== 'producer-state') return
     const partition = this.cluster.partitionOf(event)
     if (partition === undefined) return
-    const { log } = partition.replica(node)
+    const replica = partition.replica(node)
     // The replica has loaded its state up to another offset than the end of the log that this monitor knows, so a
     // replay of that log proves nothing.
-    if (event.endOffset !== log.end) return
-    for (const difference of differences(event, log, this.context.producersExpire === true))
+    if (event.endOffset !== replica.log.end) return
+    for (const difference of differences(event, replica, this.context.producersExpire === true))
       this.reportDifference(difference, event, partition, node, time)
   }
 
@@ -88,7 +91,8 @@ function describe(state: Remembered | undefined): string {
 }
 
 /** The producers whose state in memory does not follow from the log. */
-function* differences(event: StateEvent, log: ShadowLog, producersExpire: boolean): Generator<Difference> {
+function* differences(event: StateEvent, replica: ReplicaShadow, producersExpire: boolean): Generator<Difference> {
+  const { log } = replica
   const inMemory = new Map<number, Remembered>(event.producers.map(one => [one.producerId, one]))
   const inLog = replay(log, 0)
   const { batches } = log
@@ -111,6 +115,7 @@ function* differences(event: StateEvent, log: ShadowLog, producersExpire: boolea
       (!isSequenceKnown || remembered.lastSequence === logged.lastSequence)
     )
       continue
+    if (isRestoredByMarker(remembered, logged, replica)) continue
     // State from batches below the log start may be there or not, because a truncation forgets it.
     const left = log.logStart === 0 ? undefined : replay(log, log.logStart).get(producerId)
     if (remembered.producerEpoch !== left?.producerEpoch || remembered.lastSequence !== left.lastSequence)
@@ -121,6 +126,16 @@ function* differences(event: StateEvent, log: ShadowLog, producersExpire: boolea
   if (!isWhole || lastGap !== 0) return
   for (const [producerId, remembered] of inMemory)
     if (!inLog.has(producerId)) yield { producerId, remembered, logged: undefined }
+}
+
+/** True if the replica forgot the producer after its last sequence, and knows it only from later markers. */
+function isRestoredByMarker(remembered: Remembered, logged: Logged, replica: ReplicaShadow): boolean {
+  return (
+    remembered.producerEpoch === logged.producerEpoch &&
+    remembered.lastSequence === -1 &&
+    logged.sequenceOffset < logged.lastOffset &&
+    replica.hasForgottenSince(logged.producerId, logged.sequenceOffset)
+  )
 }
 
 function isAhead(remembered: Remembered, logged: Logged): boolean {
@@ -146,11 +161,14 @@ function replay({ batches }: ShadowLog, start: number): ReadonlyMap<number, Logg
         producerEpoch,
         lastSequence: batches.lastSequence[i]!,
         lastOffset: batches.last[i]!,
+        sequenceOffset: batches.last[i]!,
       })
       continue
     }
-    if (batches.lastSequence[i]! >= 0 || before.producerEpoch !== producerEpoch)
+    if (batches.lastSequence[i]! >= 0 || before.producerEpoch !== producerEpoch) {
       before.lastSequence = batches.lastSequence[i]!
+      before.sequenceOffset = batches.last[i]!
+    }
     before.producerEpoch = producerEpoch
     before.lastOffset = batches.last[i]!
   }

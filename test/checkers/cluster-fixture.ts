@@ -200,6 +200,17 @@ export class ClusterTrace {
     return this
   }
 
+  /** Like `append`, by the leader. */
+  accept(id: number, batches: string, writer: Writer): this {
+    for (const batch of summaries(batches, 1, writer))
+      this.see(id, { kind: 'log-append', ...this.where(), asLeader: true, batch })
+    return this
+  }
+
+  forget(id: number, producerId: number, kind: 'producer-expired' | 'producer-forgotten' = 'producer-expired'): this {
+    return this.see(id, { kind, ...this.where(), producerId })
+  }
+
   /** Appends the same batches on all three brokers. */
   replicate(batches: string, epoch = 1): this {
     return this.append(1, batches, epoch).append(2, batches, epoch).append(3, batches, epoch)

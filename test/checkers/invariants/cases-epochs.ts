@@ -2,7 +2,7 @@
  * Cases of epoch-regression: epochs and votes of all kinds may only increase while a process runs. After a restart,
  * with an empty disk, or on another active controller they may be lower.
  */
-import { of, type TraceCase, type TraceCases } from '../cluster-fixture.ts'
+import { type ClusterTrace, of, type TraceCase, type TraceCases } from '../cluster-fixture.ts'
 
 const once = { 'epoch-regression': 1 }
 
@@ -106,8 +106,46 @@ const partitions: { shows: TraceCase[]; passes: TraceCase[] } = {
   ],
 }
 
+/** Leader 1 and follower 2 have a batch of producer 7 in epoch 2. */
+const inEpoch2 = (t: ClusterTrace): ClusterTrace => t.accept(1, '0:a', of(7, 2, 0)).append(2, '0:a', 1, of(7, 2, 0))
+const stale = of(7, 1, 0)
+
 const producers: { shows: TraceCase[]; passes: TraceCase[] } = {
   shows: [
+    {
+      name: 'an older epoch after another producer has expired',
+      trace: t => inEpoch2(t).forget(1, 8).accept(1, '1:b', stale),
+      counts: once,
+    },
+    {
+      name: 'an older epoch after an expiry on another replica',
+      trace: t => inEpoch2(t).forget(2, 7).accept(1, '1:b', stale),
+      counts: once,
+    },
+    {
+      name: 'an older epoch in the second batch after an expiry',
+      trace: t =>
+        inEpoch2(t)
+          .forget(1, 7)
+          .accept(1, '1:b', of(7, 2, 1))
+          .accept(1, '2:c', stale),
+      counts: once,
+    },
+    {
+      name: 'a follower has an older epoch that no expiry on a leader explains',
+      trace: t => inEpoch2(t).forget(2, 7).append(2, '1:b', 1, stale),
+      counts: once,
+    },
+    {
+      name: 'an older epoch than that of a batch written after an expiry and a truncation',
+      trace: t =>
+        inEpoch2(t)
+          .forget(1, 7)
+          .truncate(1, 0)
+          .accept(1, '0:a', of(7, 2, 0))
+          .accept(1, '1:c', stale),
+      counts: once,
+    },
     {
       name: 'a log takes an older epoch of a producer',
       trace: t => t.append(1, '0:a', 1, of(7, 2, 0)).append(1, '1:b', 1, of(7, 1, 0)),
@@ -124,6 +162,23 @@ const producers: { shows: TraceCase[]; passes: TraceCase[] } = {
     {
       name: "a producer's epoch rises",
       trace: t => t.append(1, '0:a', 1, of(7, 1, 0)).append(1, '1:b', 1, of(7, 2, 0)),
+    },
+    {
+      name: 'a leader accepts an older epoch of an expired producer, and a follower copies it',
+      trace: t => inEpoch2(t).forget(1, 7).accept(1, '1:b', stale).append(2, '1:b', 1, stale),
+    },
+    {
+      name: 'a follower copies the older epoch after compaction has removed its first batch',
+      trace: t =>
+        inEpoch2(t)
+          .forget(1, 7)
+          .accept(1, '1:b', stale)
+          .accept(1, '2:c', of(7, 1, 1))
+          .append(2, '2:c', 1, of(7, 1, 1)),
+    },
+    {
+      name: 'an older epoch of a producer that was forgotten below the log start',
+      trace: t => inEpoch2(t).forget(1, 7, 'producer-forgotten').accept(1, '1:b', stale),
     },
     { name: 'another producer', trace: t => t.append(1, '0:a', 1, of(7, 2, 0)).append(1, '1:b', 1, of(8, 1, 0)) },
     { name: 'another replica', trace: t => t.append(1, '0:a', 1, of(7, 2, 0)).append(2, '0:x', 0, of(7, 1, 0)) },

@@ -241,6 +241,30 @@ export const REPLICA_CASES: TraceCases = {
         counts: { 'producer-state-mismatch': 1 },
       },
       {
+        name: 'no sequence after a marker, without an expiry on this replica',
+        trace: t =>
+          written(t)
+            .forget(2, 7)
+            .append(1, '10:m', 1, of(7, 0, -1))
+            .remembers(1, 11, [7, 0, -1]),
+        counts: { 'producer-state-mismatch': 1 },
+      },
+      {
+        name: 'no sequence after an expiry, without a marker',
+        trace: t => written(t).forget(1, 7).remembers(1, 10, [7, 0, -1]),
+        counts: { 'producer-state-mismatch': 1 },
+      },
+      {
+        name: 'no sequence of a batch that was written after the expiry',
+        trace: t =>
+          written(t)
+            .forget(1, 7)
+            .append(1, '10:c', 1, of(7, 0, 10))
+            .append(1, '11:m', 1, of(7, 0, -1))
+            .remembers(1, 12, [7, 0, -1]),
+        counts: { 'producer-state-mismatch': 1 },
+      },
+      {
         name: 'each producer once',
         trace: t => written(t).remembers(1, 10, [8, 0, 0]).remembers(1, 10, [8, 0, 0]),
         counts: { 'producer-state-mismatch': 2 },
@@ -294,6 +318,22 @@ export const REPLICA_CASES: TraceCases = {
         trace: t => written(t).remembers(1, 10, [7, 0, 4]),
         producersExpire: true,
         counts: { 'producer-state-mismatch': 1 },
+      },
+      {
+        name: 'a marker restores an expired producer without its sequence',
+        trace: t =>
+          written(t)
+            .forget(1, 7)
+            .append(1, '10:m', 1, of(7, 0, -1))
+            .remembers(1, 11, [7, 0, -1]),
+      },
+      {
+        name: 'a load drops an expired producer of a snapshot, and then replays its marker',
+        trace: t =>
+          written(t)
+            .append(1, '10:m', 1, of(7, 0, -1))
+            .forget(1, 7)
+            .restores(1, 11, true, [7, 0, -1]),
       },
       { name: 'a state of another moment', trace: t => written(t).remembers(1, 5, [7, 0, 4]) },
       { name: 'records without a producer', trace: t => t.append(1, '0:a').remembers(1, 1) },
