@@ -231,7 +231,10 @@ export class ProducerState {
   onLogStart(logStartOffset: number): void {
     this.onHighWatermark(logStartOffset)
     if (this.mapEndOffset < logStartOffset) this.mapEndOffset = logStartOffset
-    this.lastSnapshotOffset = this.snapshots.latest ?? logStartOffset
+    // Known behaviour producer-state-behind-log-start: without any snapshot, Kafka counts the log start as covered
+    // (ProducerStateManager#onLogStartOffsetIncremented). If the log ends there, no roll or shutdown writes a snapshot.
+    const covered = this.env.mends.has('producer-state-behind-log-start') ? 0 : logStartOffset
+    this.lastSnapshotOffset = this.snapshots.latest ?? covered
   }
 
   /** Removes expired producers. Returns their ids, except for entries that only an ignored empty marker has created. */

@@ -22,8 +22,10 @@ export function rebuildProducerState(
   env: Env,
   producers: ProducerState,
   segments: SegmentList,
-  { logStartOffset, endOffset, cleanShutdown }: RebuildRange,
+  range: RebuildRange,
 ): void {
+  const { endOffset, cleanShutdown } = range
+  const logStartOffset = firstOffsetToRead(env, segments, range)
   // As in Kafka, the last two segments get snapshots, so that later truncations need not read more of the log.
   const snapshotAt = [...segments.all.slice(-2).map(segment => segment.baseOffset), endOffset]
   const snapshot = (): void => takeSnapshot(env, producers)
@@ -48,6 +50,15 @@ export function rebuildProducerState(
   }
   producers.mapEndOffset = endOffset
   snapshot()
+}
+
+/**
+ * Known behaviour producer-state-behind-log-start: Kafka skips the batches below the log start, even if a segment still
+ * contains them and no snapshot does. The mend reads them too.
+ */
+function firstOffsetToRead(env: Env, segments: SegmentList, { logStartOffset, endOffset }: RebuildRange): number {
+  if (!env.mends.has('producer-state-behind-log-start')) return logStartOffset
+  return Math.min(logStartOffset, segments.all[0]?.baseOffset ?? endOffset)
 }
 
 /**

@@ -81,3 +81,24 @@ describe("a replica that begins at its leader's log start", () => {
     expect(reopened.logEndOffset).toBe(3)
   })
 })
+
+describe('a restart of a follower whose log start has moved before its first snapshot', () => {
+  /** The follower has one batch of the producer, which its leader has deleted. */
+  function restarted(mends: readonly MendId[], isSegmentDeleted: boolean): number[] {
+    const env = new FakeEnv(undefined, { mends: new Set(mends) })
+    const log = openLog(env, { config: { retentionMs: 100 } })
+    log.appendAsLeader(sequenced(PRODUCER, 0), 0, 'client')
+    log.updateHighWatermark(1)
+    log.maybeIncrementLogStartOffset(1, 'leader')
+    env.clock += 10_000
+    if (isSegmentDeleted) expect(log.deleteOldSegments()).toBe(1)
+    env.settle()
+    const reopened = openLog(env, { logStartOffset: 1, highWatermark: 1, clean: false })
+    return reopened.producers.describe().map(({ producerId }) => producerId)
+  }
+
+  it.each([true, false])('keeps the producer only when mended (segment deleted: %s)', isSegmentDeleted => {
+    expect(restarted([], isSegmentDeleted)).toEqual([])
+    expect(restarted(['producer-state-behind-log-start'], isSegmentDeleted)).toEqual([PRODUCER])
+  })
+})
