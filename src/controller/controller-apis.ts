@@ -226,7 +226,7 @@ export function controllerApiVersions(
   }
 }
 
-/** Whether the response contains NOT_CONTROLLER at any level. Then its envelope must have that error code, too. */
+/** Whether the response contains NOT_CONTROLLER at any level, such as that of a topic (Kafka: errorCounts). */
 export function saysNotController(response: object): boolean {
   for (const [name, value] of Object.entries(response)) {
     if (name === 'errorCode' && value === ErrorCode.NOT_CONTROLLER) return true

@@ -12,9 +12,8 @@ import type { Task } from '../base/task.ts'
 import { msToUs, usToMs } from '../base/time.ts'
 import type { Millis } from '../base/time.ts'
 import type { Env } from '../env/env.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
-import { ErrorCode } from '../protocol/errors.ts'
 import { RpcClient } from '../rpc/rpc-client.ts'
+import { saysNotController } from './controller-apis.ts'
 
 /** Wait time when this server knows no active controller. */
 const NO_CONTROLLER_BACKOFF_MS = 100
@@ -126,7 +125,7 @@ export class ControllerChannel {
       queued.reply.complete({ ok: false, reason: 'unsupported-version' })
       return
     }
-    if (saysNotController(queued.apiKey, result.body)) {
+    if (saysNotController(result.body as object)) {
       this.cached = undefined
       this.client.close(host)
       yield* this.env.sleep(msToUs(RECONNECT_BACKOFF_MS)).wait()
@@ -146,14 +145,4 @@ export class ControllerChannel {
   private nowMs(): Millis {
     return usToMs(this.env.now())
   }
-}
-
-/** Whether the response has NOT_CONTROLLER as its own error or, for AlterPartition, as the error of a partition. */
-function saysNotController(apiKey: number, body: unknown): boolean {
-  const response = body as { errorCode?: number; topics?: readonly { partitions: readonly { errorCode: number }[] }[] }
-  if (response.errorCode === ErrorCode.NOT_CONTROLLER) return true
-  if (apiKey !== ApiKey.AlterPartition || response.topics === undefined) return false
-  return response.topics.some(topic =>
-    topic.partitions.some(partition => partition.errorCode === ErrorCode.NOT_CONTROLLER),
-  )
 }

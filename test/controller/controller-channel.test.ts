@@ -11,6 +11,8 @@ import { FakeEnv } from '../storage/fake-env.ts'
 
 const OK = { ok: true, body: { errorCode: ErrorCode.NONE } }
 const NOT_CONTROLLER = { ok: true, body: { errorCode: ErrorCode.NOT_CONTROLLER } }
+const IN_TOPIC = { ok: true, body: { topics: [OK.body, NOT_CONTROLLER.body] } }
+const IN_PARTITION = { ok: true, body: { ...OK.body, topics: [{ partitions: [NOT_CONTROLLER.body] }] } }
 const DISCONNECTED = { ok: false, reason: 'disconnected' }
 
 /** The receivers of two requests. Controller 1 led while the channel was idle, and gives the answer `former`. */
@@ -48,6 +50,8 @@ function receivers(sites: readonly BuggifySite[], former: object): string[] {
 it.each([
   ['stays with a controller that responds', OK, ['1', '1']],
   ['moves on after NOT_CONTROLLER', NOT_CONTROLLER, ['1', '2', '2']],
+  ['moves on after NOT_CONTROLLER for a topic', IN_TOPIC, ['1', '2', '2']],
+  ['moves on after NOT_CONTROLLER for a partition', IN_PARTITION, ['1', '2', '2']],
   ['moves on after a lost connection', DISCONNECTED, ['1', '2', '2']],
 ])('a channel that caches %s', (_, former, expected) => {
   expect(receivers(['cached-controller'], former)).toEqual(expected)
