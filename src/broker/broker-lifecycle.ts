@@ -22,6 +22,7 @@ import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { BrokerHeartbeatResponse, BrokerRegistrationResponse } from '../protocol/generated/types.ts'
 import { uuidFromDraws } from '../protocol/uuid.ts'
+import { heartbeatRetryDelayMs } from './heartbeat-timing.ts'
 
 /**
  * Interval in the state `starting`: the controller reports in a heartbeat response that the broker has caught up, and
@@ -72,6 +73,7 @@ export class BrokerLifecycle {
   private isCommunicating = false
   /** True if a request became due while another was in flight: the next request then follows without delay. */
   private sendsAgainAtOnce = false
+  private failedAttempts = 0
   private gotShutdownResponse = false
   private next: Timer | undefined = undefined
   /** Log directories that failed since the start, by id; true once the controller has acknowledged the failure. */
@@ -170,6 +172,7 @@ export class BrokerLifecycle {
     this.isCommunicating = false
     const response = successfulBody<BrokerRegistrationResponse>(reply)
     if (response === undefined) return this.scheduleAfterFailure()
+    this.failedAttempts = 0
     this.epoch = response.brokerEpoch
     this.schedule(0)
   }
@@ -189,6 +192,7 @@ export class BrokerLifecycle {
     this.isCommunicating = false
     const response = successfulBody<BrokerHeartbeatResponse>(reply)
     if (response === undefined) return this.scheduleAfterFailure()
+    this.failedAttempts = 0
     for (const directoryId of offlineLogDirs) this.offlineDirs.set(directoryId, true)
     this.handleHeartbeat(response)
   }
@@ -226,7 +230,7 @@ export class BrokerLifecycle {
   private scheduleAfterFailure(): void {
     // The delay also applies to a request that became due meanwhile.
     this.sendsAgainAtOnce = false
-    this.schedule(this.o.cluster.server.brokerHeartbeatIntervalMs)
+    this.schedule(heartbeatRetryDelayMs(this.o.cluster.server, this.failedAttempts++, this.env))
   }
 
   /** Replaces the previously scheduled request. */

@@ -37,6 +37,7 @@ import { AddPartitionsSender } from './add-partitions-sender.ts'
 import { AlterPartitionSender } from './replication/alter-partition-sender.ts'
 import type { IsrChange, IsrChangeReply } from './replication/alter-partition-sender.ts'
 import { type BrokerContext, isExact } from './broker-context.ts'
+import { heartbeatTimeoutMs } from './heartbeat-timing.ts'
 import { BrokerLifecycle } from './broker-lifecycle.ts'
 import { ClientInstances } from './client-instances.ts'
 import { ClientQuotas } from './client-quotas.ts'
@@ -268,8 +269,7 @@ export class Broker implements PartitionHost, BrokerContext {
     const lifecycle = (this.lifecycle = new BrokerLifecycle(this.env, {
       cluster: this.cluster,
       spec: this.spec,
-      // Retries end after one interval, so that new heartbeats can follow before the session expires (KAFKA-19294).
-      channel: this.channel('heartbeat', this.cluster.server.brokerHeartbeatIntervalMs),
+      channel: this.channel('heartbeat', heartbeatTimeoutMs(this.cluster.server)),
       previousBrokerEpoch,
       logDirs: this.logs.directories.filter(({ isOnline }) => isOnline).map(({ id }) => id),
       shutdown: () => this.shutdown(),

@@ -171,6 +171,8 @@ export interface ServerConfig {
    * additional records would change how these plans run.
    */
   readonly controllerRegistration?: boolean
+  /** Brokers time their heartbeats as before KAFKA-19294. Only in plans of the released version; absent: false. */
+  readonly backsOffHeartbeats?: boolean
   readonly eligibleLeaderReplicasEnable: boolean
   // clients outside the simulation
   /** auto.create.topics.enable; absent: false, unlike in Kafka. */

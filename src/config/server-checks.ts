@@ -130,6 +130,7 @@ const OPTIONAL = optional({
   offsetMetadataMaxBytes: isCount,
   share: isShaped(optional(SHARE_CHECKS)),
   controllerRegistration: isFlag,
+  backsOffHeartbeats: isFlag,
   autoCreateTopicsEnable: isFlag,
   exactResponses: isFlag,
 })

@@ -96,6 +96,7 @@ const WITHOUT_NAME: ReadonlySet<string> = new Set<Field>([
   'coordinatorLoadMs',
   'metadataVersionSupported',
   'controllerRegistration',
+  'backsOffHeartbeats',
   'exactResponses',
   'share',
 ])

@@ -5,6 +5,7 @@ import { decodeFile } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { PLAN_FORMAT, type Plan } from '../plan/plan.ts'
 import { planProblem } from './plan-problems.ts'
+import { migratedPlan, RELEASED_BUILD } from './released/migrate-plan.ts'
 import { StoredSession } from './stored-session.ts'
 import type { Digests } from './trial-result.ts'
 
@@ -64,7 +65,7 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
       'use the version of kafka-trial that wrote it',
     )
   }
-  return file as PlanFile
+  return (file.build === RELEASED_BUILD ? { ...file, plan: migratedPlan(file.plan) } : file) as PlanFile
 }
 
 /** A plan names the file with its session, which lies beside it. */

@@ -4,6 +4,7 @@
  */
 import { expect, it } from 'vitest'
 import { runExcused } from '../../src/trial/excuse-findings.ts'
+import { readPlanFile } from '../../src/trial/plan-file.ts'
 import { resolveToken } from '../../src/trial/resolve-token.ts'
 import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
 import tokens from './tokens.json' with { type: 'json' }
@@ -21,4 +22,10 @@ it('released tokens show the anomaly recorded beside them', async () => {
       token,
     ).toContain(anomaly)
   }
+})
+
+it('only plan files of the released version keep its timing of heartbeats', () => {
+  const backsOff = (path: string) => readPlanFile(path).plan.cluster.server.backsOffHeartbeats
+  expect(backsOff('test/released/run-folder/repro.trial.json')).toBe(true)
+  expect(backsOff('test/corpus/kip-101-truncation-to-high-watermark.trial.json')).toBeUndefined()
 })

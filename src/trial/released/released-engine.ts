@@ -8,6 +8,7 @@ import type { WorkloadDefinition } from '../../../workloads/define-workload.ts'
 import { programFile } from '../../base/package-folder.ts'
 import { TrialError, type TrialErrorCode } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { migratedPlan } from './migrate-plan.ts'
 
 /** A workload as an object of the old engine. */
 interface ReleasedWorkload {
@@ -40,9 +41,6 @@ export interface ReleasedToken extends ReleasedContent {
   readonly token: string
 }
 
-/** The build id in plan files of that commit. */
-export const RELEASED_BUILD = '2f36889ad73ffa4f'
-
 /** Accepts any case and white space, as the old engine does when it reads tokens (it also reads O for 0). */
 export const isReleasedToken = (text: string): boolean => /^\s*t\s*3/i.test(text)
 
@@ -55,7 +53,7 @@ export async function resolveReleasedToken(token: string, workloads: readonly Wo
   const { resolveToken, encodeToken } = await engine()
   try {
     const { plan, content } = await resolveToken(token, await releasedWorkloads(workloads))
-    return { ...content, plan, token: encodeToken(content) }
+    return { ...content, plan: migratedPlan(plan), token: encodeToken(content) }
   } catch (error) {
     throw translated(error)
   }

@@ -1,0 +1,10 @@
+/** Lets a plan of the released commit 8fd9719 keep the timing on which its failure depends. */
+import type { Plan } from '../../plan/plan.ts'
+
+/** The build id in plan files of that commit. */
+export const RELEASED_BUILD = '2f36889ad73ffa4f'
+
+/** With today's timing of heartbeats, one in seven failing plans of that commit would pass. */
+export function migratedPlan(plan: Plan): Plan {
+  return { ...plan, cluster: { ...plan.cluster, server: { ...plan.cluster.server, backsOffHeartbeats: true } } }
+}
