@@ -110,7 +110,8 @@ describe('the event digest', () => {
       const { digests } = firstRun(sample)
       const seen = new Set([digests.events])
       for (const nth of [1, 7, 60, 300]) {
-        const flipped = run(sample, { flip: { kind, nth } })
+        // Not judged: a flipped write may give a record an offset that no history can hold.
+        const flipped = run(sample, { flip: { kind, nth }, checkers: [] })
         expect(seen.has(flipped.digests.events), `${kind} ${nth}`).toBe(false)
         // A flipped message changes only the digest. A flipped write or draw also changes the run.
         if (kind === 'frame') expect(flipped.digests.history).toBe(digests.history)
