@@ -10,6 +10,7 @@ import { Memory } from './memory.ts'
 import type { Asking } from './move.ts'
 import { TOPICS } from './moves/names.ts'
 import { type Plain, withPlaceholders } from './placeholders.ts'
+import { SHARE_WARM_UP } from './warm-up.ts'
 
 export interface Exchange {
   readonly api: string
@@ -165,6 +166,9 @@ export async function hold(cluster: Cluster, all: readonly Conversation[], pace:
   await Promise.all(interrupted.map(([, dialogue]) => dialogue.hangUpInTurn()))
   await cluster.restart()
   await awaitCoordinators(cluster)
+  const warmUp = new Dialogue(cluster, pace)
+  await warmUp.take(SHARE_WARM_UP)
+  await warmUp.end()
   await forEach(interrupted, together, async ([index, dialogue]) => {
     await dialogue.take(all[index]!.afterRestart!)
     const before = all[index]!.steps.length
