@@ -8,6 +8,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
+import { runExcused } from '../../src/trial/excuse-findings.ts'
 import { guaranteeConfigOf } from '../../src/trial/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { transactions } from '../../workloads/transactions.ts'
@@ -94,7 +95,7 @@ describe('a trial without faults', () => {
   })
 })
 
-it.each([0, 1, 2, 3])('trial %s under faults is valid', index => {
-  const result = runPlan(planOf(100 + index), transactions)
+it.each([0, 1, 2, 3])('trial %s under faults is valid', async index => {
+  const result = await runExcused(planOf(100 + index), transactions, {})
   expect(result.findings.filter(({ status }) => status === 'bad')).toEqual([])
 })
