@@ -6,7 +6,7 @@
  * From the decision to the acknowledgement the transition is pending. Other requests then get CONCURRENT_TRANSACTIONS.
  */
 import { partitionForId } from '../../base/java-hash.ts'
-import type { Task } from '../../base/task.ts'
+import { Turn, type Task } from '../../base/task.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -37,8 +37,8 @@ export class TransactionStates {
   private readonly writer: TransactionWriter
   private readonly epochLimit: number
   private readonly led = new Map<number, LedPartition>()
-  /** The epochs in which each partition is being loaded. */
-  private readonly loading = new Map<number, Set<number>>()
+  /** The epochs in which each partition is being loaded, in ascending order, each with the end of its load. */
+  private readonly loading = new Map<number, Map<number, Turn>>()
 
   constructor(env: Env, o: TransactionWriterOptions) {
     this.env = env
@@ -170,21 +170,30 @@ export class TransactionStates {
       this.loading.get(partition)?.has(coordinatorEpoch) === true
     )
       return false
-    const epochs = this.loading.get(partition)
-    if (epochs === undefined) this.loading.set(partition, new Set([coordinatorEpoch]))
-    else epochs.add(coordinatorEpoch)
-    this.env.spawn('load-transactions', this.read(partition, coordinatorEpoch, onLoaded))
+    const epochs = this.loading.get(partition) ?? new Map<number, Turn>()
+    const previous = [...epochs.values()].at(-1)
+    const ended = new Turn()
+    this.loading.set(partition, epochs.set(coordinatorEpoch, ended))
+    const read = this.read(partition, coordinatorEpoch, previous, onLoaded)
+    this.env.spawn('load-transactions', completeAfter(read, ended))
     return true
   }
 
+  /**
+   * Kafka runs all loads on one thread (the scheduler of TransactionStateManager), so the state of an older epoch never
+   * replaces that of a newer one. Unlike Kafka, loads read at the same time. A load only waits for `previous`, the load
+   * of its partition in an older epoch, before its state is used.
+   */
   private *read(
     partition: number,
     coordinatorEpoch: number,
+    previous: Turn | undefined,
     onLoaded: (prepared: readonly Coordinated[]) => void,
   ): Task<void> {
     const isCurrent = (): boolean => this.loading.get(partition)?.has(coordinatorEpoch) === true
     const loaded = yield* loadTransactions(this.env, this.o, partition, this.epochLimit, isCurrent)
     const { ids, offsets, lastOffset } = loaded
+    if (previous !== undefined && isCurrent()) yield* previous.wait()
     if (!isCurrent()) return
     if (!loaded.isWhole) {
       // Leadership has moved, and `unload` will follow soon, or the log is unreadable. Kafka serves requests from the
@@ -244,9 +253,7 @@ export class TransactionStates {
    */
   unload(partition: number, coordinatorEpoch: number | undefined): void {
     if (coordinatorEpoch === undefined) this.loading.delete(partition)
-    else
-      for (const epoch of this.loading.get(partition) ?? [])
-        if (epoch <= coordinatorEpoch) this.doneLoading(partition, epoch)
+    else this.doneLoading(partition, coordinatorEpoch)
     const led = this.led.get(partition)
     if (led === undefined) return
     this.led.delete(partition)
@@ -258,10 +265,12 @@ export class TransactionStates {
     })
   }
 
+  /** Includes older epochs: under a mend, their loads may have ended without a state. */
   private doneLoading(partition: number, coordinatorEpoch: number): void {
     const epochs = this.loading.get(partition)
-    epochs?.delete(coordinatorEpoch)
-    if (epochs?.size === 0) this.loading.delete(partition)
+    if (epochs === undefined) return
+    for (const epoch of epochs.keys()) if (epoch <= coordinatorEpoch) epochs.delete(epoch)
+    if (epochs.size === 0) this.loading.delete(partition)
   }
 
   // ---- expiry ----
@@ -322,6 +331,11 @@ export class TransactionStates {
       partitions: [...fields.partitions.keys()],
     })
   }
+}
+
+function* completeAfter(task: Task<void>, ended: Turn): Task<void> {
+  yield* task
+  ended.complete()
 }
 
 /**
