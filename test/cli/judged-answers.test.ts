@@ -23,6 +23,8 @@ const OPERATIONS: { readonly [checkerOrModel: string]: readonly [f: string, aske
   'at-least-once': ['output', ['a', 1], null],
   'at-most-once': ['output', ['a', 1], null],
   groups: ['commit', { group: 'g', generation: 1, member: 'm', offsets: { a: 1 } }, null],
+  members: ['assign', { group: 'g', member: 'm', partitions: ['a-0'] }, null],
+  expiry: ['list-group-offsets', { group: 'g' }, null],
   'transactional-ids': ['init-transactions', { transactionalId: 't', producer: 'p', timeoutMs: 5 }, null],
   'share-group': [
     'acknowledge',

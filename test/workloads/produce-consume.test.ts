@@ -49,6 +49,7 @@ describe('drawing', () => {
       'recreate-topic',
       'rewind',
       'send',
+      'watch-producers',
     ])
     const producers = plans.flatMap(({ clients }) =>
       clients.flatMap(client => (client.kind === 'producer' ? [client.config] : [])),

@@ -77,7 +77,7 @@ export function drawHasty(
         },
       },
     ],
-    words: ['hasty producers'],
+    wordsOfFaults: ['hasty producers'],
   }
 }
 
