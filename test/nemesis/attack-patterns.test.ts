@@ -60,10 +60,10 @@ describe('plans', () => {
     const workload = findWorkload('produce-consume')!
     const plans = Array.from({ length: 80 }, (_, n) => generatePlan(`s${n}`, DEFAULT_GENERATE_OPTIONS, workload))
     const aimed = plans.filter(({ swarm }) => swarm.includes('aimed faults'))
-    // A quick succession of leaders and a restart during a stall have such faults of their own.
+    // These situations have such faults of their own.
+    const own = ['a quick succession of leaders', 'a restart during a stall', 'an interrupted restart']
     const waiting = plans
-      .filter(({ swarm }) => !swarm.includes('a quick succession of leaders'))
-      .filter(({ swarm }) => !swarm.includes('a restart during a stall'))
+      .filter(({ swarm }) => !swarm.some(word => own.includes(word)))
       .filter(({ faults }) => faults.some(({ when }) => 'on' in when && when.on.kind === 'exposed'))
     expect(aimed.length).toBeGreaterThan(25)
     expect(aimed.length).toBeLessThan(55)
