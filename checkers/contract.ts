@@ -120,11 +120,6 @@ export interface CheckContext {
    * be in the log, so it is not reported as lost (anomaly `unseen`).
    */
   readonly drained: boolean
-  /**
-   * The drain cannot end, because an unclean election lost a transaction marker (see LostMarkers). The configuration
-   * allows that, so a missing final read does not leave the verdict unknown.
-   */
-  readonly isDrainHeldUp?: boolean
   /** By partition, the offset below which retention, DeleteRecords or compaction may have removed records. */
   readonly logStart: { readonly [key: string]: number }
   /**

@@ -45,9 +45,9 @@ export function bankChecker(options: BankOptions = {}): Checker {
   }
 }
 
-function judgeReads(reads: BankReads, options: BankOptions, { guarantees, isDrainHeldUp }: CheckContext): CheckResult {
+function judgeReads(reads: BankReads, options: BankOptions, { guarantees }: CheckContext): CheckResult {
   const found = new FindingCollector('bank', guarantees)
-  if (reads.count === 0) return found.result(isDrainHeldUp === true ? undefined : 'The accounts were never read.')
+  if (reads.count === 0) return found.result('The accounts were never read.')
   const total = options.total ?? reads.usualTotal
   const accounts = new Set(options.accounts ?? reads.usualAccounts)
   const anomalous = reads.answers.flatMap(answer => {

@@ -61,7 +61,7 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
     check(history: History, context: CheckContext): CheckResult {
       const found = new FindingCollector(semantics, context.guarantees)
       const { inputs, read, readInvoked } = readPipeline(history)
-      if (read === -1) return found.result(context.isDrainHeldUp === true ? undefined : 'The outputs were never read.')
+      if (read === -1) return found.result('The outputs were never read.')
       const step = (at: number, text: string): ExplanationStep => ({
         text,
         operation: history[at]!.index,

@@ -101,7 +101,9 @@ export function checkLiveness(input: LivenessInput, guarantees: GuaranteeSet): C
   for (const client of input.clientsUnfinished)
     miss(`${client} never returned after all faults had ended.`, { client }, `A request of ${client} is still open.`)
   const { unread = [], lostMarkers = [] } = input
-  if (!input.drained && !isHeldUpByLostMarkers(unread, lostMarkers)) {
+  // Lost markers explain an incomplete drain only if they hold up every unread partition.
+  const isHeldUp = unread.length > 0 && unread.every(key => lostMarkers.includes(key))
+  if (!input.drained && !isHeldUp) {
     const where = unread.length === 0 ? 'every partition' : unread.join(', ')
     miss(
       `The final drain did not reach the end of ${where}.`,
@@ -114,11 +116,6 @@ export function checkLiveness(input: LivenessInput, guarantees: GuaranteeSet): C
       ? undefined
       : `${missing} Only ${seconds(waited)} of ${seconds(input.boundUs)} have passed since the faults ended.`,
   )
-}
-
-/** Lost markers explain an incomplete drain only if they hold up every unread partition. */
-export function isHeldUpByLostMarkers(unread: readonly string[], lostMarkers: readonly string[]): boolean {
-  return unread.length > 0 && unread.every(key => lostMarkers.includes(key))
 }
 
 /**

@@ -5,12 +5,7 @@
 import { allowAnomalies, compose, requireGuarantees, runCheckersOnTrial } from '../../checkers/compose.ts'
 import type { CheckContext, CheckResult, Finding } from '../../checkers/contract.ts'
 import { kafkaLogChecker } from '../../checkers/kafka-log/kafka-log-checker.ts'
-import {
-  checkLiveness,
-  isHeldUpByLostMarkers,
-  type LivePartition,
-  neverCameUp,
-} from '../../checkers/liveness/liveness.ts'
+import { checkLiveness, type LivePartition, neverCameUp } from '../../checkers/liveness/liveness.ts'
 import type { DrainResult } from '../../workloads/contract.ts'
 import { thrownAt } from '../../workloads/scripts/thrown-at.ts'
 import type { Micros } from '../base/time.ts'
@@ -44,7 +39,6 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
   const context: CheckContext = {
     guarantees,
     drained: recovery.drain?.complete === true,
-    isDrainHeldUp: isHeldUpByLostMarkers(recovery.unread, trial.lostMarkers.partitions),
     logStart: permittedLogStart(withChanges, recovery.drain?.logStart ?? {}),
     expiry: expiryOf(plan),
   }
