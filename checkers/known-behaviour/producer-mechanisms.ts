@@ -9,7 +9,7 @@ import type { Mechanisms } from './mechanisms.ts'
 import { RememberedBatches } from './remembered-batches.ts'
 
 export function producerMechanisms(seen: Mechanisms): Detectors {
-  return { ...batchesOfReplicas(seen), ...FORGOTTEN_OR_RENUMBERED }
+  return { ...batchesOfReplicas(seen), ...reportedLosses(seen), ...FORGOTTEN_OR_RENUMBERED }
 }
 
 const FORGOTTEN_OR_RENUMBERED: Detectors = {
@@ -40,6 +40,8 @@ const FORGOTTEN_OR_RENUMBERED: Detectors = {
  */
 function batchesOfReplicas(seen: Mechanisms): Detectors {
   const remembered = new RememberedBatches()
+  /** By replica. */
+  const logStarts = new Map<string, number>()
   /** By replica that has just loaded its log: its log start. */
   const loadedFrom = new Map<string, number>()
   /** Producers that a replica has let expire: it no longer recognises the batches that it holds. */
@@ -56,15 +58,26 @@ function batchesOfReplicas(seen: Mechanisms): Detectors {
       if (event.asLeader) seen.addBatch(key, batch.baseOffset, batch.lastOffset, batch.producerId)
       remembered.append(node, key, batch)
     },
+    'log-start': (event, node) => void logStarts.set(`${node} ${keyOf(event)}`, event.offset),
     'log-truncate': (event, node, time) => {
-      // A full truncation removes every batch (-1), and the log continues at `endOffset`
-      // (Partition#truncateFullyAndStartAt).
-      const isEmptied = event.reason === 'full'
-      remembered.truncate(node, keyOf(event), isEmptied ? -1 : event.endOffset)
-      return isEmptied ? producersBelowNewStart(event, seen, node, time) : undefined
+      const key = keyOf(event)
+      if (event.reason === 'full') {
+        // A full truncation removes every batch (-1), and the log continues at `endOffset`
+        // (Partition#truncateFullyAndStartAt).
+        remembered.truncate(node, key, -1)
+        return producersBelowNewStart(event, seen, node, time)
+      }
+      const cut = producersCutOff(event, logStarts.get(`${node} ${key}`) ?? 0, id => remembered.of(node, key, id), seen)
+      remembered.truncate(node, key, event.endOffset)
+      return cut
+        .filter(producer => !isKnownForgotten(producer, seen, node, time))
+        .map(one =>
+          forgottenProducer(one, `truncates the last batches of producer ${one.producerId} above its log start`),
+        )
     },
     'log-loaded': (event, node, time) => {
       remembered.load(node, keyOf(event), event.batches)
+      logStarts.set(`${node} ${keyOf(event)}`, event.logStartOffset)
       loadedFrom.set(`${node} ${keyOf(event)}`, event.logStartOffset)
       // The log is empty, but its end offset is not 0: retention or a crash has removed every record.
       const isEmptied = event.batches.count === 0 && event.endOffset > 0
@@ -88,6 +101,12 @@ function batchesOfReplicas(seen: Mechanisms): Detectors {
       if (isHeld && batches.every(batch => batch.producerEpoch <= event.producerEpoch))
         seen.wronglyRefused.add(`${key} ${event.producerId}`)
     },
+  }
+}
+
+/** Losses of producer state that replicas report themselves. */
+function reportedLosses(seen: Mechanisms): Detectors {
+  return {
     'dedup-window-shrunk': event => {
       // This event follows the rejection directly. It shows that the rejection is Kafka's own behaviour, not a wrong
       // one.
@@ -125,6 +144,24 @@ function producersBelowNewStart(
           'below,',
       ),
     )
+}
+
+/**
+ * Producers that wrote below the log start, and lose all their other batches in this truncation. After a restart the
+ * replica cannot report them itself, because a snapshot holds only the last batch of each producer.
+ */
+function producersCutOff(
+  { topic, partition, endOffset }: ObservationOf<'log-truncate'>,
+  logStart: number,
+  batchesOf: (producerId: number) => readonly { readonly lastOffset: number }[],
+  seen: Mechanisms,
+): readonly ProducerInPartition[] {
+  const isCutOff = (producerId: number): boolean => {
+    const held = batchesOf(producerId).filter(({ lastOffset }) => lastOffset >= logStart)
+    return held.length > 0 && held.every(({ lastOffset }) => lastOffset >= endOffset)
+  }
+  const producers = [...seen.producersBelow(keyOf({ topic, partition }), logStart)]
+  return producers.filter(isCutOff).map(producerId => ({ topic, partition, producerId }))
 }
 
 /**

@@ -27,6 +27,19 @@ it('producer-state-behind-log-start: also who wrote below the offset where a rep
   expect(written().wrote(3, { producerId: 8 }).see(truncated(4)).mends()).toEqual([])
 })
 
+it('producer-state-behind-log-start: also a truncation that leaves only batches below the log start', () => {
+  const mendsAfter = (logStart: number, endOffset: number) =>
+    written()
+      .wrote(6)
+      .wrote(7)
+      .see({ kind: 'log-start', ...WHERE, offset: logStart } as Observation)
+      .see({ kind: 'log-truncate', ...WHERE, endOffset, previousEnd: 8, highWatermark: 0, reason: 'diverging-epoch' })
+      .mends()
+  expect(mendsAfter(5, 6)).toEqual(['producer-state-behind-log-start'])
+  expect(mendsAfter(5, 7)).toEqual([])
+  expect(mendsAfter(0, 6)).toEqual([])
+})
+
 describe('a batch that a broker refused although it held it', () => {
   const held = (): Recorded => written().wrote(6).wrote(7).wrote(8)
 
