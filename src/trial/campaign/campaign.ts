@@ -197,12 +197,18 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignTot
   }
   const { signal } = options
   const interrupted = new SharedArrayBuffer(4)
-  signal?.addEventListener('abort', () => Atomics.store(new Int32Array(interrupted), 0, 1), { once: true })
+  const interrupt = (): void => {
+    Atomics.store(new Int32Array(interrupted), 0, 1)
+    seeds.wake()
+  }
+  signal?.addEventListener('abort', interrupt)
   const workerOptions = workerOptionsOf(options, interrupted)
   // Code that runs from source (our own tests) has no compiled worker. Own workloads contain functions, which cannot be
   // sent to a worker.
-  if (options.ownWorkloads !== undefined || !IS_COMPILED) await runHere(workerOptions, host, options.ownWorkloads)
-  else await runOnWorkers(options, workerOptions, host)
+  const isHere = options.ownWorkloads !== undefined || !IS_COMPILED
+  const run = isHere ? runHere(workerOptions, host, options.ownWorkloads) : runOnWorkers(options, workerOptions, host)
+  // Several campaigns may share one signal.
+  await run.finally(() => signal?.removeEventListener('abort', interrupt))
   if (seeds.learning !== undefined) options.onCorpus?.(seeds.learning.corpus())
   return totals
 }

@@ -32,7 +32,7 @@ export class SeedQueue {
 
   /** `totals` are those of the campaign, which change while it runs. */
   constructor(options: CampaignOptions, totals: CampaignTotals) {
-    const { earlier = [], workloads = [options.generate.workload], baseSeed, corpus = [], search, signal } = options
+    const { earlier = [], workloads = [options.generate.workload], baseSeed, corpus = [], search } = options
     this.options = options
     this.totals = totals
     this.workloads = workloads
@@ -40,7 +40,6 @@ export class SeedQueue {
     this.finished = new Map(earlier.map(trial => [trial.index, trial]))
     for (const { index, isFailed } of earlier) if (isFailed) this.failing.add(index)
     this.reasons = new Set(earlier.flatMap(({ reason }) => reason ?? []))
-    signal?.addEventListener('abort', () => this.wake(), { once: true })
   }
 
   async next(): Promise<CampaignJob | undefined> {
@@ -87,7 +86,8 @@ export class SeedQueue {
     this.wake()
   }
 
-  private wake(): void {
+  /** Lets waiting workers check again whether they have a job, or the campaign is over. */
+  wake(): void {
     for (const resolve of this.waiting.splice(0)) resolve()
   }
 

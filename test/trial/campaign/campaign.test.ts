@@ -2,6 +2,7 @@
  * Tests campaigns with the compiled code. The base seed alone decides which trials run, not the number of workers or
  * shards. Two campaigns can share their worker threads, a campaign stops on time, and each trial's verdict counts once.
  */
+import { getEventListeners } from 'node:events'
 import { afterAll, describe, expect, it } from 'vitest'
 import type {
   runCampaign as RunCampaign,
@@ -90,6 +91,12 @@ describe('a campaign', () => {
     expect(
       (await campaign({ trials: 10_000, timeMs: 1, patienceMs: 300, jobs: 1, enough: () => false })).totals.trials,
     ).toBeLessThan(1_000)
+  })
+
+  it('leaves no listener on its signal', async () => {
+    const { signal } = new AbortController()
+    await campaign({ signal, trials: 1 })
+    expect(getEventListeners(signal, 'abort')).toEqual([])
   })
 
   it('stops when it is told to', async () => {
