@@ -34,8 +34,7 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
   const basis = drawBasis(seed, options, workload, random)
   const { features, cluster, draft } = basis
   const schedule = drawSchedule(basis, random)
-  const clocksFail = schedule.faults.some(({ action }) => action.kind.startsWith('clock-'))
-  const additions = drawAdditions(basis, schedule, clocksFail)
+  const additions = drawAdditions(basis, schedule, clocksFail(schedule))
   /** Faults aimed at services have taken the place of the whole schedule. */
   const isReplaced = schedule.faults.length > 0 && !schedule.faults.some(fault => additions.faults.includes(fault))
   const buggify = [...new Set([...drawBuggify(schedule.isAimed, random), ...additions.buggify])]
@@ -50,7 +49,8 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
       ...cluster,
       server: {
         ...cluster.server,
-        ...(clocksFail ? {} : draft.whereClocksAgree),
+        // An addition may have replaced the faults of the schedule.
+        ...(clocksFail(additions) ? {} : draft.whereClocksAgree),
         ...emptyRecordsOf(basis, additions),
         ...additions.server,
         ...draft.server,
@@ -78,6 +78,9 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
   }
   return additions.preludes.reduce(withPrelude, { plan, schedule })
 }
+
+const clocksFail = ({ faults }: Pick<Plan, 'faults'>): boolean =>
+  faults.some(({ action }) => action.kind.startsWith('clock-'))
 
 /** Half of the plans with aimed faults (`Schedule.isAimed`) force rare choices, and a third of all others. */
 function drawBuggify(isAimed: boolean, random: Random): readonly BuggifySite[] {

@@ -30,10 +30,7 @@ describe('drawing', () => {
 
   it('lets ids expire where clocks are right, and only there', () => {
     const clocksFail = (plan: Plan): boolean => plan.faults.some(({ action }) => action.kind.startsWith('clock-'))
-    expect(plans.filter(clocksFail).filter(expires)).toEqual([])
-    // A sleeping reader may take the place of faults of clocks after the settings are drawn.
-    const whole = plans.filter(({ swarm }) => !swarm.includes('a reader that sleeps through an election'))
-    for (const plan of whole) expect(expires(plan)).toBe(!clocksFail(plan))
+    for (const plan of plans) expect(expires(plan)).toBe(!clocksFail(plan))
     expect(new Set(plans.map(expires))).toEqual(new Set([true, false]))
   })
 })
