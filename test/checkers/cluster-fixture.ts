@@ -1,112 +1,18 @@
 /**
- * Builds events for the white-box monitors by hand: brokers 1 to 3, controllers 101 to 103, and one partition,
- * `orders-0`. Each call makes one event and takes one unit of time. Batches are written `offset:content` or
- * `first-last:content`; the same text and epoch on two nodes means the same batch.
+ * Builds events for the white-box monitors by hand, on one partition: `orders-0`. `server-trace.ts` has the servers and
+ * their metadata quorum, `batch-text.ts` the notation of batches.
  */
-import { compose } from '../../checkers/compose.ts'
-import type { Judgement, ObservedEvent } from '../../checkers/contract.ts'
-import { guaranteesFor, type GuaranteeConfig } from '../../checkers/guarantees.ts'
-import { Invariants } from '../../checkers/invariants/invariants.ts'
 import { BatchColumns } from '../../src/env/batch-columns.ts'
-import type { BatchSummary, Observation, ObservationOf, RaftRole } from '../../src/env/observation.ts'
-import { STRICT } from './history-fixture.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
+import { NOBODY, summaries, type Writer } from './batch-text.ts'
+import { hostOf, ServerTrace, type Surroundings } from './server-trace.ts'
 
-export interface Surroundings {
-  readonly config?: Partial<GuaranteeConfig>
-  /** Settings of the topic that differ from `config`. */
-  readonly topicConfig?: Partial<GuaranteeConfig>
-  /** Unclean leader election is enabled for the topic. */
-  readonly unclean?: boolean
-  readonly producersExpire?: boolean
-  /** Names of monitors; absent: all. */
-  readonly monitors?: readonly string[]
-}
-
-interface Writer {
-  readonly producerId: number
-  readonly producerEpoch: number
-  readonly lastSequence: number
-}
-
-const NOBODY: Writer = { producerId: -1, producerEpoch: -1, lastSequence: -1 }
 const DAY = 86_400_000
 
-export function hostOf(id: number): string {
-  return id > 100 ? `controller-${id}` : `broker-${id}`
-}
-
-function parse(text: string): { baseOffset: number; lastOffset: number; crc: number }[] {
-  return text
-    .split(' ')
-    .filter(one => one !== '')
-    .map(one => {
-      const [offsets, content] = one.split(':') as [string, string]
-      const [first, last = first] = offsets.split('-') as [string, string?]
-      let crc = 7
-      for (const letter of content) crc = Math.imul(crc, 31) + letter.charCodeAt(0)
-      return { baseOffset: Number(first), lastOffset: Number(last), crc }
-    })
-}
-
-function summaries(text: string, leaderEpoch: number, writer: Writer): BatchSummary[] {
-  return parse(text).map(batch => ({
-    ...batch,
-    ...writer,
-    leaderEpoch,
-    baseSequence: writer.lastSequence,
-    isControl: false,
-    recordCount: batch.lastOffset - batch.baseOffset + 1,
-    maxTimestamp: 0,
-    sizeInBytes: 100,
-  }))
-}
-
-export class ClusterTrace {
-  readonly invariants: Invariants
-  time = 0
-  /** By time: what was observed. */
-  readonly seen = new Map<number, ObservedEvent>()
+export class ClusterTrace extends ServerTrace {
   /** Topic id. A topic that was created again has a new id. */
   topicId = 'first'
   partition = 0
-  private readonly incarnations = new Map<number, number>()
-
-  constructor({ config, topicConfig, unclean = false, producersExpire = false, monitors }: Surroundings = {}) {
-    const servers = [1, 2, 3, 101, 102, 103].map(nodeId => ({ nodeId, host: hostOf(nodeId) }))
-    this.invariants = new Invariants(
-      {
-        guarantees: guaranteesFor({ ...STRICT, ...config }),
-        ...(topicConfig === undefined
-          ? {}
-          : { guaranteesOf: () => guaranteesFor({ ...STRICT, ...config, ...topicConfig }) }),
-        uncleanElections: () => unclean,
-        servers,
-        producersExpire,
-      },
-      monitors,
-    )
-  }
-
-  see(id: number, event: Observation): this {
-    this.time++
-    this.seen.set(this.time, { kind: event.kind, host: hostOf(id) })
-    this.invariants.observe(event, hostOf(id), this.incarnations.get(id) ?? 0, this.time)
-    return this
-  }
-
-  judge(): Judgement {
-    return compose(this.invariants.results())
-  }
-
-  // ---- processes ----
-  crash(id: number): this {
-    return this.see(id, { kind: 'process-stopped', how: 'machine-crash', reason: '' })
-  }
-
-  start(id: number, wiped = false): this {
-    this.incarnations.set(id, (this.incarnations.get(id) ?? 0) + 1)
-    return this.see(id, { kind: 'process-started', wiped })
-  }
 
   settled(...down: readonly number[]): this {
     this.invariants.checkSettled(host => !down.some(id => hostOf(id) === host), ++this.time)
@@ -419,33 +325,6 @@ export class ClusterTrace {
     o: { timestamp: number; offset: number; found: number; logStartOffset: number; fetchable: number },
   ): this {
     return this.see(id, { kind: 'offset-for-timestamp', ...this.where(), ...o })
-  }
-
-  // ---- the metadata quorum ----
-  role(id: number, role: RaftRole, epoch: number, votedFor = -1, isVoter = true): this {
-    return this.see(id, { kind: 'raft-role', role, epoch, leaderId: role === 'leader' ? id : -1, votedFor, isVoter })
-  }
-
-  raftAppend(id: number, batches: string, epoch = 1): this {
-    for (const batch of parse(batches)) this.see(id, { kind: 'raft-append', ...batch, epoch, asLeader: false })
-    return this
-  }
-
-  raftTruncate(id: number, endOffset: number): this {
-    return this.see(id, { kind: 'raft-truncate', endOffset, previousEnd: 0, highWatermark: 0 })
-  }
-
-  raftWatermark(id: number, offset: number, o: Partial<ObservationOf<'raft-high-watermark'>> = {}): this {
-    return this.see(id, { kind: 'raft-high-watermark', offset, epoch: 1, asLeader: true, ...o })
-  }
-
-  raftRecovered(id: number, batches: string, epoch = 1): this {
-    const found = parse(batches).map(batch => ({ ...batch, leaderEpoch: epoch }))
-    return this.see(id, {
-      kind: 'raft-recovered',
-      endOffset: (found.at(-1)?.lastOffset ?? -1) + 1,
-      batches: BatchColumns.of(found),
-    })
   }
 
   private where() {
