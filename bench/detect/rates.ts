@@ -40,7 +40,7 @@ function rateOf(build: string, batches: readonly Tallies[]): Rate {
   return { build, closeUp, wide, all: total([closeUp, wide]) }
 }
 
-/** Measures until each build has `detections`; with 0, only saved batches count. Each defect has equally many batches. */
+/** Measures until each build has `detections`; with 0, only saved batches count. Defects have equally many batches. */
 export async function measureRates(
   builds: readonly Contender[],
   { start, defects, trials, jobs }: RateOptions,
@@ -81,8 +81,9 @@ export function rateLines({ start, defects, trials, jobs }: RateOptions, rates: 
   const perSecond = ({ detections, seconds }: Tally): number => (seconds > 0 ? detections / seconds : 0)
   const row = (build: string, size: string, ...cells: (string | number)[]): string =>
     `  ${build.padEnd(12)}${size.padEnd(9)}${cells.map(cell => String(cell).padStart(13)).join('')}`
+  const title = start === 'warm' ? 'warm' : `from a cold \`trial run\` of ${trials} trials with --jobs ${jobs}`
   const lines = [
-    `${start === 'warm' ? 'warm' : `from a cold \`trial run\` of ${trials} trials with --jobs ${jobs}`}: ${defects.join(', ')}`,
+    `${title}: ${defects.join(', ')}`,
     row('build', 'plans', 'trials', 'detections', 'processor s', 'per second'),
     ...measured.flatMap(rate =>
       SIZES.map(([size, words]) => {

@@ -65,7 +65,7 @@ const options = build.DEFAULT_GENERATE_OPTIONS
 const workload = build.findWorkload(options.workload)!
 const pool = new build.WorkerPool()
 
-/** `only`: the index of the one trial to run. */
+/** `only`: runs only the trial with this index. */
 async function run({ baseSeed, trials }: Batch, defects: readonly DefectId[], only?: number): Promise<TimedTrial[]> {
   const ran: TimedTrial[] = []
   let last = processorSeconds()

@@ -18,7 +18,7 @@ export const GROUP_MENDS = [
     id: 'static-member-locked-out',
     mechanism:
       'A static KIP-848 member joins again under its member id, such as after a lost response. The coordinator ' +
-      'answers UNRELEASED_INSTANCE_ID, although the member itself has the instance id, and the consumer stops for good.',
+      'answers UNRELEASED_INSTANCE_ID, although the member itself has the instance id, and the consumer stops.',
     link: 'https://github.com/apache/kafka/blob/4.3/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupMetadataManager.java',
   },
   {

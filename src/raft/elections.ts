@@ -184,7 +184,7 @@ export class Elections {
     const respond = (errorCode: number, voteGranted: boolean): void =>
       respondToVoter(this.quorum, request, { errorCode, voteGranted })
     const { replicaId, replicaEpoch, lastOffset, lastOffsetEpoch, preVote } = partitionRequest
-    // A candidate has no record of the epoch that it asks for. A pre-vote names the epoch before that one.
+    // A candidate has no record of the epoch of its election. A pre-vote contains the preceding epoch.
     if (lastOffset < 0 || lastOffsetEpoch < 0 || lastOffsetEpoch > (preVote ? replicaEpoch : replicaEpoch - 1))
       return respond(ErrorCode.INVALID_REQUEST, false)
     const errorCode = errorForVoter(this.quorum, replicaId, replicaEpoch)

@@ -15,8 +15,8 @@ export class Stalls {
   private stalls: readonly Stall[] = []
 
   /**
-   * Holds the next task that reaches `point`; with `eachUs` every task, each for that long at most. Returns the function
-   * that ends the stall and lets all held tasks go on.
+   * Holds the next task that reaches `point`; with `eachUs` every task, each for that long at most. Returns the
+   * function that ends the stall and lets all held tasks go on.
    */
   begin(point: string, eachUs: Micros | undefined, cause: number): () => void {
     const stall: Stall = { point, eachUs, held: [], cause }

@@ -15,7 +15,7 @@ import { ApiKey, apiName } from '../protocol/api-keys.ts'
 
 type Role = 'leader' | 'coordinator' | 'controller'
 
-/** Who has the role for one partition, or for the cluster. */
+/** The holder of the role for one partition, or for the cluster. */
 interface Tenure {
   holder: string
   epoch: number

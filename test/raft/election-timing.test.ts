@@ -44,7 +44,7 @@ describe('the election timeout', () => {
 
   it.each(['unattached', 'prospective'])('begins anew with the vote of a node that is %s', role => {
     const [calm, quorum] = [isolated(), isolated()]
-    // Nobody is elected in epoch 0.
+    // Epoch 0 has no leader.
     for (const each of [calm, quorum]) isGranted(each, 1, true)
     for (let i = 0; i < 2; i++) untilPreVote(calm)
     quorum.run(preVotesOf(calm)[role === 'unattached' ? 0 : 1]! - 50)

@@ -22,7 +22,8 @@ it.each([
       while (!context.isStopping) await consumer.poll(100)
     }
     const producerConfig = ${JSON.stringify(producerConfig)}
-    export default { workloads: [defineWorkload({ name: 'mine', records: [3, 3], producerConfig, clients: { reader } })] }`,
+    const mine = defineWorkload({ name: 'mine', records: [3, 3], producerConfig, clients: { reader } })
+    export default { workloads: [mine] }`,
   )
   const { code, stderr } = await trial(cwd, 'run', 'mine', '--seed', 'a', '--seeds', '1', '--jobs', '1')
   expect([code, stderr.includes('deliveryTimeoutMs is below lingerMs plus requestTimeoutMs')]).toEqual([0, warns])

@@ -12,8 +12,8 @@ const isCounts = isListOf(isCount)
 const isApiKeys = check<readonly number[]>('a list of API keys', value => isCounts(value) && value.length > 0)
 
 /**
- * The message is the next one of any of `apiKeys` that `target` sends to one of `peers` (`isSender`), or that one of
- * them sends to `target`.
+ * The fault holds the next message with an API key in `apiKeys`: from `target` to a host in `peers` if `isSender`, and
+ * otherwise from such a host to `target`.
  */
 const fields = {
   target: isTarget,

@@ -1,7 +1,7 @@
 /**
  * Some plans get one chain of faults in which a role changes hands faster than time-outs expire: a late answer across
- * "away and back" (draw-late-answers.ts), or a quick succession (draw-successions.ts). The chain is the prelude of its plan
- * (prelude.ts). These draws have their own random stream, see `additions.ts`.
+ * "away and back" (draw-late-answers.ts), or a quick succession (draw-successions.ts). The chain is the prelude of its
+ * plan (prelude.ts). These draws have their own random stream, see `additions.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import { partitionForId } from '../../base/java-hash.ts'

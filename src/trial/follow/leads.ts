@@ -64,8 +64,8 @@ interface Found {
 }
 
 /**
- * One lead for each anomaly, server and partition. Partitions to which clients send come first, and then the earlier violation,
- * because later violations are often its effects. `beganAt`: the beginning of the fault phase.
+ * One lead for each anomaly, server and partition. Partitions to which clients send come first, and then the earlier
+ * violation, because later violations are often its effects. `beganAt`: the beginning of the fault phase.
  */
 export function leadsOf(violations: readonly Finding[], plan: Plan, beganAt: Micros): Found[] {
   const written = new Set(plan.operations.flatMap(operation => (operation.f === 'send' ? [operation.topic] : [])))

@@ -41,7 +41,7 @@ export interface KnownPlan {
 const OVERHEAD_EVENTS = 1_000
 /** There are fifty times as many pairs as marks, and most pairs are coincidences. */
 const PAIR_WORTH = 0.02
-/** Each turn begins as if it had had this many trials of average worth and cost, so that one trial decides little. */
+/** Each turn starts with this many assumed trials of average worth and cost, which damp its first results. */
 const ASSUMED_TRIALS = 3
 
 export class Knowledge {

@@ -3,7 +3,7 @@ import { BlockSearch, type SearchOptions } from './block-search.ts'
 import { BLOCK_TRIALS } from './blocks.ts'
 import type { Outcome, Recipe } from './knowledge.ts'
 
-/** Plans that one block gives to the corpus, and that the corpus holds. */
+/** Limits of the corpus: plans from each block, and plans in all. */
 const BEST_OF_BLOCK = 24
 const MOST_IN_CORPUS = 480
 

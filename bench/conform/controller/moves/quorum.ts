@@ -26,7 +26,7 @@ const voterOf = (dice: Dice) => ({
   voterDirectoryId: dice.usually(ZERO_UUID, DIRECTORY),
 })
 
-/** Usually the one partition of the metadata log. It has the fields of all requests, which take those they know. */
+/** Usually partition 0 of the metadata log, with the fields of all requests. Each request encodes only its own. */
 function topicsWith<Fields extends object>(dice: Dice, fields: Fields) {
   const topic = (name: string, ...indexes: number[]) => ({
     name,
