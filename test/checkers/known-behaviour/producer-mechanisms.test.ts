@@ -35,8 +35,8 @@ it('producer-state-behind-log-start: also a truncation that leaves only batches 
       .see({ kind: 'log-start', ...WHERE, offset: logStart } as Observation)
       .see({ kind: 'log-truncate', ...WHERE, endOffset, previousEnd: 8, highWatermark: 0, reason: 'diverging-epoch' })
       .mends()
-  expect(mendsAfter(5, 6)).toEqual(['producer-state-behind-log-start'])
-  expect(mendsAfter(5, 7)).toEqual([])
+  expect(mendsAfter(6, 6)).toEqual(['producer-state-behind-log-start'])
+  expect(mendsAfter(6, 7)).toEqual([])
   expect(mendsAfter(0, 6)).toEqual([])
 })
 
