@@ -4,12 +4,12 @@ import type { RpcRequest } from '../rpc/rpc-server.ts'
 
 /** `respond` gets each response instead of `request`, to which it passes the changed response. */
 export function wrapRequest(request: RpcRequest, respond: (body: object, mutedForMs?: Millis) => void): RpcRequest {
-  const { apiKey, apiVersion, clientId, correlationId, connectionId, peer } = request
+  const { apiKey, apiVersion, clientId, sendOrder, connectionId, peer } = request
   return {
     apiKey,
     apiVersion,
     clientId,
-    correlationId,
+    sendOrder,
     connectionId,
     peer,
     body: request.body as object,

@@ -112,13 +112,13 @@ function serveEnvelope(apis: ControllerApis, request: RpcRequest): void {
     return
   }
   if (ENVELOPED_RAFT_APIS.includes(inner.apiKey)) {
-    const { apiKey, apiVersion, clientId, correlationId, body } = inner
-    const { connectionId, peer, isConnected } = request
+    const { apiKey, apiVersion, clientId, body } = inner
+    const { sendOrder, connectionId, peer, isConnected } = request
     apis.raft.handle({
       apiKey,
       apiVersion,
       clientId,
-      correlationId,
+      sendOrder,
       body,
       connectionId,
       peer,

@@ -33,6 +33,11 @@ export interface Env {
   readonly defects: Defects
   /** Known behaviours of Kafka that this trial corrects (`--mend`). */
   readonly mends: Mends
+  /**
+   * The send order of the newest accepted request of each series (coordinator/late-requests.ts). All processes of a
+   * trial share it, which no real servers could, so it serves only observations and mends.
+   */
+  readonly newestRequests: Map<string, number>
   /** Enabled buggify sites: rare but legal choices that are forced in this trial. */
   readonly buggify: Buggify
 

@@ -14,6 +14,8 @@ export interface Frame {
   /** null in responses */
   readonly clientId: string | null
   readonly body: object
+  /** Set by the network: increases with each frame that any process sends. It is not part of the message. */
+  readonly sendOrder?: number
 }
 
 /** Selects frames by their hosts and their API, for a fault that holds up one of them. */

@@ -13,8 +13,8 @@ export interface RpcRequest {
   readonly apiKey: number
   readonly apiVersion: number
   readonly clientId: string | null
-  /** Increases with each request of a client, across all its connections. */
-  readonly correlationId: number
+  /** See `Frame`. */
+  readonly sendOrder: number
   /** The type depends on `apiKey`; the handler casts it. */
   readonly body: any
   readonly connectionId: number
@@ -116,8 +116,9 @@ class ChannelRequest implements RpcRequest {
   readonly apiKey: number
   readonly apiVersion: number
   readonly clientId: string | null
-  readonly correlationId: number
+  readonly sendOrder: number
   readonly body: object
+  private readonly correlationId: number
   private readonly channel: ServerChannel
   private isCompleted = false
 
@@ -127,6 +128,7 @@ class ChannelRequest implements RpcRequest {
     this.apiVersion = frame.apiVersion
     this.clientId = frame.clientId
     this.correlationId = frame.correlationId
+    this.sendOrder = frame.sendOrder ?? 0
     this.body = frame.body
   }
 

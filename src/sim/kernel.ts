@@ -66,6 +66,8 @@ export class Kernel {
   readonly choices: Choices
   readonly trace: TraceSink | undefined
   readonly crashes: ProcessCrash[] = []
+  /** See `Env`. */
+  readonly newestRequests = new Map<string, number>()
   /** A service has run in this event, and its promise jobs have not: see async-edge.ts. */
   hasJobs = false
   private readonly observers: readonly Observer[]

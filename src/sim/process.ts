@@ -81,6 +81,7 @@ export class Process implements Env {
   readonly disks: readonly Disk[]
   readonly defects: Defects
   readonly mends: Mends
+  readonly newestRequests: Map<string, number>
   readonly buggify: Buggify
   readonly machine: Machine
   readonly kernel: Kernel
@@ -95,6 +96,7 @@ export class Process implements Env {
     this.disks = machine.disks
     this.defects = this.kernel.options.defects
     this.mends = this.kernel.options.mends
+    this.newestRequests = this.kernel.newestRequests
     this.buggify = this.kernel.options.buggify ?? NO_BUGGIFY
     this.network = network(this)
   }

@@ -128,7 +128,8 @@ export class Stream {
     const { kernel, path } = this
     const { body, size, hash } = kernel.options.codec.transfer(frame)
     const { apiKey, apiVersion, isResponse, correlationId, clientId } = frame
-    const sent: Frame = { apiKey, apiVersion, isResponse, correlationId, clientId, body }
+    const sendOrder = kernel.nextFrameId()
+    const sent: Frame = { apiKey, apiVersion, isResponse, correlationId, clientId, body, sendOrder }
     const index = frameIndex(apiKey, isResponse)
     const nth = path.count(index)
     kernel.digest.event(DigestKind.Send, kernel.now, this.connection.id)
@@ -140,7 +141,7 @@ export class Stream {
       kernel.observe({ kind: 'request-sent', apiKey, to: to.host, correlationId }, from.host, from.incarnation)
     }
     const packet = new Packet(this, PacketKind.Frame, sent, index, nth)
-    packet.id = kernel.nextFrameId()
+    packet.id = sendOrder
     packet.size = size
     this.tracePacket('sent', packet, kernel.cause)
     packet.cause = kernel.lastRow

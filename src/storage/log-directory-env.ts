@@ -22,6 +22,7 @@ export class LogDirectoryEnv implements Env {
   readonly disks: readonly Disk[]
   readonly defects: Defects
   readonly mends: Mends
+  readonly newestRequests: Map<string, number>
   readonly buggify: Buggify
   private readonly env: Env
 
@@ -34,6 +35,7 @@ export class LogDirectoryEnv implements Env {
     this.network = env.network
     this.defects = env.defects
     this.mends = env.mends
+    this.newestRequests = env.newestRequests
     this.buggify = env.buggify
   }
 

@@ -50,7 +50,7 @@ function ask<T>(
     apiKey,
     apiVersion,
     clientId: 'c',
-    correlationId: 0,
+    sendOrder: 0,
     body,
     connectionId: 1,
     peer: 'client',

@@ -30,6 +30,7 @@ export class FakeEnv implements Env {
   readonly buggify: Buggify
   readonly defects: Defects
   readonly mends: Mends
+  readonly newestRequests = new Map<string, number>()
   readonly observations: Observation[] = []
   private time = 0
   private sequence = 0

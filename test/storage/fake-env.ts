@@ -130,6 +130,7 @@ export class FakeEnv implements Env {
   readonly buggify: Buggify
   readonly defects: Defects
   readonly mends: Mends
+  readonly newestRequests = new Map<string, number>()
   readonly observations: Observation[] = []
   clock: number
   /** Milliseconds by which the wall clock is ahead. */

@@ -103,7 +103,7 @@ describe('a timeline no longer shows', () => {
       memberEpoch: 0,
       subscribedTopicNames: ['orders'],
     })
-    const sender = { clientId: 'client', clientHost: 'client-1', apiVersion: 1, correlationId: 0 }
+    const sender = { clientId: 'client', clientHost: 'client-1', apiVersion: 1, sendOrder: 0 }
     coordinator.groups.shareGroupHeartbeat(sender, request)
     coordinator.env.run(1)
     expect(coordinator.env.observed('member-left')).toEqual([])

@@ -31,7 +31,7 @@ export function senderOf(request: RpcRequest): Sender {
     clientId: request.clientId ?? '',
     clientHost: request.peer,
     apiVersion: request.apiVersion,
-    correlationId: request.correlationId,
+    sendOrder: request.sendOrder,
   }
 }
 

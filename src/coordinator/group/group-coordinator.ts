@@ -43,7 +43,6 @@ import { TopicHashes } from './consumer/subscription-metadata.ts'
 import { refusalOfHeartbeat } from './consumer/validate-heartbeat.ts'
 import { GroupScope } from './group-shard.ts'
 import { GroupState } from './group-state.ts'
-import { RequestOrder } from './request-order.ts'
 import { observeRemovals } from './offsets/observe-removals.ts'
 import { expire, forgetTopics } from './offsets/remove.ts'
 import { scheduleShareSession, shareGroupHeartbeat, sharesInitialized } from './share/heartbeat.ts'
@@ -68,7 +67,6 @@ export class GroupCoordinator implements ElectedCoordinator {
   private readonly topicHashes: TopicHashes
   private readonly persister: Pick<SharePersister, 'initialize'>
   private readonly scopes = new Map<number, GroupScope>()
-  private readonly requestOrder = new RequestOrder()
 
   constructor(
     env: Env,
@@ -317,7 +315,7 @@ export class GroupCoordinator implements ElectedCoordinator {
   private scope(shard: Shard<GroupState>): GroupScope {
     const existing = this.scopes.get(shard.partition)
     if (existing?.shard === shard) return existing
-    const scope = new GroupScope(shard, this.server, this.image, this.topicHashes, this.requestOrder)
+    const scope = new GroupScope(shard, this.server, this.image, this.topicHashes)
     this.scopes.set(shard.partition, scope)
     return scope
   }

@@ -17,7 +17,6 @@ import { ClassicGroups } from './classic/classic-groups.ts'
 import { MetadataRefreshes } from './consumer/metadata-refreshes.ts'
 import type { TopicHashes } from './consumer/subscription-metadata.ts'
 import type { GroupState } from './group-state.ts'
-import type { RequestOrder } from './request-order.ts'
 
 export type GroupShard = Pick<
   Shard<GroupState>,
@@ -40,8 +39,6 @@ export class GroupScope {
   /** Updated in place when metadata is published. */
   readonly image: MetadataImage
   readonly topicHashes: TopicHashes
-  /** Detects delayed copies of offset commits and of joins of static members. */
-  readonly requestOrder: RequestOrder
   readonly classic: ClassicGroups
   readonly refreshes = new MetadataRefreshes()
   /** Metadata offset at which a topic was last created, or at which this shard was loaded: it missed earlier ones. */
@@ -52,13 +49,7 @@ export class GroupScope {
   private readonly initializing = new Set<string>()
   private drawn = 0
 
-  constructor(
-    shard: GroupShard,
-    settings: ServerConfig,
-    image: MetadataImage,
-    topicHashes: TopicHashes,
-    requestOrder: RequestOrder,
-  ) {
+  constructor(shard: GroupShard, settings: ServerConfig, image: MetadataImage, topicHashes: TopicHashes) {
     this.shard = shard
     // A broker's own settings are complete, and change in place when an administrator changes them.
     this.settings = isComplete(settings) ? settings : { ...GROUP_DEFAULTS, ...settings }
@@ -66,7 +57,6 @@ export class GroupScope {
     this.image = image
     this.newestTopicOffset = image.offset
     this.topicHashes = topicHashes
-    this.requestOrder = requestOrder
     this.classic = new ClassicGroups(shard.state, groupId => ({
       errorOfUnknownMember: memberId => this.errorOfUnknownMember(groupId, memberId),
       onLeft: (memberId, isReplaced) =>

@@ -20,7 +20,7 @@ import { TRANSACTION_TOPIC } from '../internal-topics.ts'
 import type { StateLogs } from '../state-logs.ts'
 import { prepareEnd } from './end-transaction.ts'
 import type { EndRequest } from './end-transaction.ts'
-import { InitOrder, type Sender } from './init-order.ts'
+import { checkLateInit, type InitSender } from '../late-requests.ts'
 import { MarkerChannel } from './marker-channel.ts'
 import { TransactionAges } from './transaction-ages.ts'
 import { newTransaction, NO_EPOCH, NO_PRODUCER_ID, supportsEpochBump } from './transaction-metadata.ts'
@@ -54,7 +54,6 @@ const NO_PRODUCER: ProducerIdAndEpoch = { producerId: -1, producerEpoch: -1 }
 export class TransactionCoordinator implements ElectedCoordinator {
   readonly topic = TRANSACTION_TOPIC
   readonly states: TransactionStates
-  private readonly initOrder: InitOrder
   private readonly env: Env
   private readonly o: TransactionCoordinatorOptions
   private readonly markers: MarkerChannel
@@ -66,7 +65,6 @@ export class TransactionCoordinator implements ElectedCoordinator {
     this.o = o
     this.states = new TransactionStates(env, o)
     this.ages = new TransactionAges(env)
-    this.initOrder = new InitOrder(env)
     this.markers = new MarkerChannel(env, { image: o.image, states: this.states, server: o.server })
   }
 
@@ -131,14 +129,14 @@ export class TransactionCoordinator implements ElectedCoordinator {
     transactionalId: string,
     timeoutMs: Millis,
     expected: ProducerIdAndEpoch | undefined,
-    sender?: Sender,
+    sender?: InitSender,
   ): Task<Ended> {
     try {
       if (transactionalId === '') throw new ApiError(ErrorCode.INVALID_REQUEST)
       if (timeoutMs <= 0 || timeoutMs > this.o.server.transactionMaxTimeoutMs)
         throw new ApiError(ErrorCode.INVALID_TRANSACTION_TIMEOUT)
       // An expected epoch shows whether the request is outdated. Without it only the order of the requests does.
-      if (expected === undefined && sender !== undefined) this.initOrder.check(transactionalId, sender)
+      if (expected === undefined && sender !== undefined) checkLateInit(this.env, transactionalId, sender)
       const now = this.env.wallClock()
       const { coordinatorEpoch, metadata } =
         this.states.find(transactionalId) ??

@@ -116,9 +116,10 @@ function removedMember(groupId: string, member: string): Described {
   }
 }
 
-/** `committer`: a member id, or a producer id. */
+/** `committer`: a member id, or `producer ID epoch EPOCH`. */
 function committerName(committer: string, names: Names): string {
-  return /^\d+$/.test(committer) ? names.producer(Number(committer)) : names.member(committer)
+  const producerId = /^producer (\d+) epoch/.exec(committer)?.[1]
+  return producerId === undefined ? names.member(committer) : names.producer(Number(producerId))
 }
 
 /** What the coordinator does when a group reaches a state; the group's name follows the text. */

@@ -37,8 +37,8 @@ export class Coordinator {
   readonly image = new MetadataImage()
   readonly groups: GroupCoordinator
   private topicCount = 0
-  /** Correlation id of the next request. */
-  correlationId = 0
+  /** Send order of the next request. */
+  sendOrder = 0
 
   constructor(
     o: {
@@ -115,7 +115,7 @@ export class Coordinator {
       ...request,
     })
     const answer = this.groups.joinGroup(
-      { clientId: 'client', clientHost: 'client-1', apiVersion, correlationId: this.correlationId++ },
+      { clientId: 'client', clientHost: 'client-1', apiVersion, sendOrder: this.sendOrder++ },
       full,
     )
     this.env.run(1)
@@ -163,7 +163,7 @@ export class Coordinator {
       ...request,
     })
     const answer = this.groups.consumerGroupHeartbeat(
-      { clientId: 'client', clientHost: 'client-1', apiVersion: 1, correlationId: this.correlationId++ },
+      { clientId: 'client', clientHost: 'client-1', apiVersion: 1, sendOrder: this.sendOrder++ },
       full,
     )
     this.env.run(1)
@@ -187,7 +187,7 @@ export class Coordinator {
     const answer = this.groups.write(full.groupId, 'commit', scope =>
       commitOffsets(
         scope,
-        { clientId: 'client', clientHost: 'client-1', apiVersion, correlationId: this.correlationId++ },
+        { clientId: 'client', clientHost: 'client-1', apiVersion, sendOrder: this.sendOrder++ },
         full,
       ),
     )
@@ -210,7 +210,7 @@ export class Coordinator {
       scope =>
         commitTransactionalOffsets(
           scope,
-          { clientId: 'client', clientHost: 'client-1', apiVersion: 5, correlationId: this.correlationId++ },
+          { clientId: 'client', clientHost: 'client-1', apiVersion: 5, sendOrder: this.sendOrder++ },
           full,
         ),
       { producer: { producerId, producerEpoch: 0 } },

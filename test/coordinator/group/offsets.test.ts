@@ -59,8 +59,8 @@ describe('OffsetCommit', () => {
     const late = (mends: readonly MendId[], by?: 'another member' | 'another term'): unknown[] => {
       const coordinator = setUp({ mends })
       const { members, generation } = form(coordinator, 2)
-      const commit = (offset: number, correlationId: number, member = 0): string => {
-        coordinator.correlationId = correlationId
+      const commit = (offset: number, sendOrder: number, member = 0): string => {
+        coordinator.sendOrder = sendOrder
         return coordinator.commit(offset, { memberId: members[member]!, generationIdOrMemberEpoch: generation })
       }
       const before = [commit(8, 101), commit(9, 102)]
@@ -119,9 +119,9 @@ describe('TxnOffsetCommit', () => {
   test('that was held up takes back what its producer sent later in the epoch, unless mended', () => {
     const late = (mends: readonly MendId[], laterProducer = 77): unknown[] => {
       const coordinator = setUp({ mends })
-      coordinator.correlationId = 100
+      coordinator.sendOrder = 100
       coordinator.txnCommit(9, 77)
-      coordinator.correlationId = 50
+      coordinator.sendOrder = 50
       const answer = coordinator.txnCommit(8, laterProducer)
       coordinator.endTransaction(77, true)
       return [answer, coordinator.fetch(), coordinator.env.observed('late-commit-taken').length]

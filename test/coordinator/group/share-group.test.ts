@@ -30,7 +30,7 @@ function build(initialize: () => Future<number> = () => Future.completed(ErrorCo
       ...request,
     })
     const answer = coordinator.groups.shareGroupHeartbeat(
-      { clientId: 'client', clientHost: 'client-1', apiVersion: 1, correlationId: 0 },
+      { clientId: 'client', clientHost: 'client-1', apiVersion: 1, sendOrder: 0 },
       full,
     )
     coordinator.env.run(1)

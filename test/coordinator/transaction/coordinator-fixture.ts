@@ -7,7 +7,7 @@ import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
 import type { MendId } from '../../../src/config/mends.ts'
 import { MetadataImage } from '../../../src/controller/metadata-image.ts'
-import type { Sender } from '../../../src/coordinator/transaction/init-order.ts'
+import type { InitSender } from '../../../src/coordinator/late-requests.ts'
 import { TransactionCoordinator } from '../../../src/coordinator/transaction/transaction-coordinator.ts'
 import type { Ended, ProducerIdAndEpoch } from '../../../src/coordinator/transaction/transaction-coordinator.ts'
 import type { TransactionFields } from '../../../src/coordinator/transaction/transaction-metadata.ts'
@@ -223,7 +223,7 @@ export class CoordinatorFixture {
     return typeof found === 'object' ? found.metadata.fields : undefined
   }
 
-  init(expected?: ProducerIdAndEpoch, timeoutMs = 5_000, sender?: Sender): Pending<Ended> {
+  init(expected?: ProducerIdAndEpoch, timeoutMs = 5_000, sender?: InitSender): Pending<Ended> {
     return this.ask(this.coordinator.initProducerId(ID, timeoutMs, expected, sender))
   }
 

@@ -193,10 +193,10 @@ describe('a transaction that takes too long', () => {
 describe('an old wish for a transactional id', () => {
   const wishes = (
     mends: readonly MendId[],
-    ...from: readonly (readonly [peer: string, connectionId: number])[]
+    ...from: readonly (readonly [peer: string, sendOrder: number])[]
   ): unknown => {
     const f = new CoordinatorFixture(1, { mends })
-    const answers = from.map(([peer, connectionId]) => nameOf(f.init(undefined, undefined, { peer, connectionId })))
+    const answers = from.map(([peer, sendOrder]) => nameOf(f.init(undefined, undefined, { peer, sendOrder })))
     return [...answers, f.env.observed('late-init-taken').length]
   }
 
@@ -211,7 +211,7 @@ describe('an old wish for a transactional id', () => {
     ])
   })
 
-  it('is not known from that of another host, whose connection may be older', () => {
+  it('is not known from that of another host, which may have sent it earlier', () => {
     expect(wishes(['late-init-fences'], ['a', 6], ['b', 5])).toEqual(['NONE', 'NONE', 0])
   })
 })

@@ -17,6 +17,7 @@ import { invariant } from '../../../base/assert.ts'
 import { ApiError } from '../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { JoinGroupRequest } from '../../../protocol/generated/types.ts'
+import { checkLateJoin } from '../../late-requests.ts'
 import { groupTombstones } from '../consumer/consumer-records.ts'
 import type { GroupScope } from '../group-shard.ts'
 import type { ClassicGroup } from './classic-group.ts'
@@ -106,7 +107,7 @@ function joinNew(joining: Joining, group: ClassicGroup): ClassicDecision {
   if (!group.supportsProtocols(request.protocolType, request.protocols))
     return rejectJoin(response, ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
   const instanceId = request.groupInstanceId
-  if (instanceId !== null) scope.requestOrder.checkJoin(scope.shard.env, request.groupId, instanceId, sender)
+  if (instanceId !== null) checkLateJoin(scope.shard.env, request.groupId, instanceId, sender.sendOrder)
   const memberId = `${instanceId ?? sender.clientId}-${scope.drawMemberId()}`
   if (instanceId !== null) {
     const former = group.staticMembers.get(instanceId)

@@ -14,8 +14,8 @@ export interface Sender {
   readonly clientId: string
   readonly clientHost: string
   readonly apiVersion: number
-  /** Increases with each request of a client. */
-  readonly correlationId: number
+  /** See `Frame`. */
+  readonly sendOrder: number
 }
 
 /** Member id in the request of a member that has no id yet, and in responses that give it none. */

@@ -14,6 +14,7 @@ import type { Draft } from '../../../protocol/codec.ts'
 import { ZERO_UUID } from '../../../protocol/uuid.ts'
 import { coordinatorRecord } from '../../coordinator-record.ts'
 import type { CoordinatorRecord } from '../../coordinator-record.ts'
+import { checkLateCommit } from '../../late-requests.ts'
 import type { Decision } from '../../runtime/coordinator-runtime.ts'
 import { scheduleHeartbeat } from '../classic/rebalance.ts'
 import type { Sender } from '../classic/messages.ts'
@@ -58,7 +59,7 @@ export function commitOffsets(
     partitionsOf(scope, request.topics),
   )
   checkFormerMember(scope, request)
-  scope.requestOrder.checkCommit(scope.shard.env, groupId, memberId, sender.correlationId)
+  if (memberId !== '') checkLateCommit(scope.shard.env, groupId, memberId, sender.sendOrder)
   // As in Kafka, a commit also counts as a heartbeat in these two states.
   const group = scope.classic.find(groupId)
   const member = group?.members.get(memberId)
@@ -82,14 +83,8 @@ export function commitTransactionalOffsets(
     { groupId, memberId, groupInstanceId, generationId, isTransactional: true, apiVersion: sender.apiVersion },
     partitionsOf(scope, request.topics),
   )
-  // The producer has numbered this request, not the member. A late copy is therefore recognised by comparing its number
-  // with those of the producer's other commits.
-  scope.requestOrder.checkCommit(
-    scope.shard.env,
-    groupId,
-    `producer ${producerId} epoch ${producerEpoch}`,
-    sender.correlationId,
-  )
+  // The producer has sent this request, not the member, so it is compared with the producer's other commits.
+  checkLateCommit(scope.shard.env, groupId, `producer ${producerId} epoch ${producerEpoch}`, sender.sendOrder)
   return decide(scope, groupId, request.topics, DEFAULT_RETENTION)
 }
 
