@@ -6,6 +6,7 @@ import { partitionName } from '../base/partition-name.ts'
 import { EPOCH_MS, type Micros, US_PER_SECOND, usToMs } from '../base/time.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../env/observation.ts'
 import { LateMessages } from './late-messages.ts'
+import { MemberPartitions } from './member-partitions.ts'
 import { FencedProducers } from './fenced-producers.ts'
 import type { SituationRecorder } from './search/situations.ts'
 
@@ -56,6 +57,7 @@ export class Coverage implements Observer {
   /** Since when a coordinator's state partition has had no leader. */
   private readonly awaySince = new Map<string, Micros>()
   private readonly lateMessages = new LateMessages(mark => this.hit(mark))
+  private readonly members = new MemberPartitions(mark => this.hit(mark))
   private readonly fenced = new FencedProducers()
   /** Processes that have not been unfenced yet; true: a broker that has loaded a log. */
   private readonly starting = new Map<string, boolean>()
@@ -82,6 +84,7 @@ export class Coverage implements Observer {
     this.count(event, time)
     if (event.kind === 'transaction-timed-out' || event.kind === 'client-transaction') this.followFencing(event)
     this.lateMessages.follow(event, node, time)
+    this.members.follow(event, node)
     if (event.kind === 'group-deleted') this.hit('group-deleted')
     else if (event.kind === 'log-cleaned') this.countInternalCleaning(event)
   }
