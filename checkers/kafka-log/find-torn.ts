@@ -94,6 +94,8 @@ function torn(scan: Scan, story: Story, there: readonly SendRecord[], missing: r
     evidence: {
       there: there.slice(0, 100).map(({ value }) => value),
       missing: missing.slice(0, 100).map(({ value }) => value),
+      // The cause may be in the partition that has its record: it may have missed an abort.
+      partitions: [one.key ?? one.target],
       acknowledged: one.outcome === 'ok',
       producer: one.producer,
     },

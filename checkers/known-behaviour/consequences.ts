@@ -29,9 +29,35 @@ const LOSS_OF_COMMITTED = [
   'wrong-total',
   'negative-balance',
   'missing-output',
+  // A pipeline names its input by offset, and has then read two records at one offset.
+  'duplicate-output',
   'wrong-record',
   'undelivered-record',
   'redelivered-record',
+]
+
+/** Anomalies that can follow when a replica serves an aborted transaction as committed, or never ends it. */
+const LOSS_OF_ABORT = [
+  'aborted-read',
+  'G1a',
+  'G1b',
+  'torn-transaction',
+  'vanished-read',
+  'poll-skip',
+  'int-poll-skip',
+  'duplicate',
+  'reorder',
+  'lost-latest',
+  'tombstone-missed',
+  'wrong-compaction',
+  'wrong-total',
+  'negative-balance',
+  'duplicate-output',
+  'unexpected-output',
+  'missing-output',
+  'unseen',
+  'hanging-transaction',
+  'no-progress',
 ]
 
 /** By the id of the switch (`--mend`) that corrects a known behaviour: the anomalies that the behaviour can cause. */
@@ -178,6 +204,26 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
     'wrong-compaction',
     'broker-assertion',
   ]),
+  'failed-index-repeats-offsets': new Set([
+    ...LOSS_OF_COMMITTED,
+    ...LOSS_OF_ABORT,
+    'no-convergence',
+    'producer-state-mismatch',
+    'wrong-offset-for-timestamp',
+    'forgotten-producer',
+    // In an internal topic: a coordinator's write fails, or the next coordinator loads it in place of another one.
+    'coordinator-state-mismatch',
+    'two-outcomes',
+    'undecided-marker',
+    'unknown-transaction',
+    'fenced-living-producer',
+    'nonlinearizable',
+    'commit-regression',
+    'vanished-offset',
+  ]),
+  // The log itself stays right: offsets that repeat after this failure are a defect (KAFKA-7866).
+  'failed-index-loses-abort': new Set(LOSS_OF_ABORT),
+  'empty-state-skips-replay': new Set(['producer-state-mismatch', ...LOSS_OF_ABORT]),
   'served-beyond-crc': new Set(LOSS_OF_COMMITTED),
   'metadata-log-start-forgotten': new Set(['broker-assertion', 'no-progress']),
   'coordinator-reads-stale-watermark': new Set([

@@ -2,6 +2,7 @@
  * Mechanisms of logs on disk: how replicas copy, truncate and replace them, and what the log cleaner does to them.
  * `mend`: the switch (`--mend`) that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
+import type { MendId } from '../../src/config/mends.ts'
 import { type Detectors, keyOf, NO_PARTITION } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 
@@ -16,7 +17,7 @@ export function logMechanisms(registrations: PartitionRegistrations): Detectors 
     }),
     'shorter-copy-kept': event => ({
       mend: 'shorter-copy-replaces-log',
-      keys: [keyOf(event)],
+      keys: [keyOf(event), NO_PARTITION],
       text:
         `replaces its log, which ended at offset ${event.previousEnd}, by a copy that ends at offset ` +
         `${event.endOffset},`,
@@ -42,6 +43,11 @@ export function logMechanisms(registrations: PartitionRegistrations): Detectors 
         `writes an entry of the abort index that hides the transaction of producer ${event.producerId} ` +
         `from offset ${event.firstOffset} on`,
     }),
+    'transactions-not-replayed': event => ({
+      mend: 'empty-state-skips-replay',
+      keys: [keyOf(event), NO_PARTITION],
+      text: `truncates a log whose producers have expired, and forgets the transactions from offset ${event.offset}`,
+    }),
     'damaged-beyond-crc': event => {
       // Groups and transactions are stored in logs too, so damage to an internal topic may concern any partition.
       const own = keyOf(event)
@@ -59,6 +65,34 @@ export function logMechanisms(registrations: PartitionRegistrations): Detectors 
       keys: [...registrations.keys(), NO_PARTITION],
       text: `has metadata records from ${event.startOffset} to ${event.endOffset}, but not their epochs`,
     }),
+  }
+}
+
+export function indexMechanisms(registrations: PartitionRegistrations): Detectors {
+  const seen = new Set<MendId>()
+  return {
+    'index-write-failed': event => {
+      const isAbort = event.index === 'transaction'
+      const mend = isAbort ? 'failed-index-loses-abort' : 'failed-index-repeats-offsets'
+      seen.add(mend)
+      return {
+        mend,
+        // The internal topics hold the state of groups and transactions, which may concern any partition.
+        keys: [...(event.topic.startsWith('__') ? registrations.keys() : [keyOf(event)]), NO_PARTITION],
+        text:
+          `fails to write the ${event.index} index of ${keyOf(event)} at offset ${event.offset}: it goes on with ` +
+          (isAbort ? 'an abort that the index lacks' : 'a batch beyond its log end'),
+      }
+    },
+    // The error for one marker also holds up the other transactions of its request, on any partition.
+    mark: ({ name }) =>
+      name === 'markers-abandoned'
+        ? [...seen].map(mend => ({
+            mend,
+            keys: [...registrations.keys(), NO_PARTITION],
+            text: 'stops sending markers: a leader has answered UNKNOWN_SERVER_ERROR after a failed index write',
+          }))
+        : undefined,
   }
 }
 

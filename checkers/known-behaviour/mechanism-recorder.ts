@@ -2,7 +2,7 @@
 import type { Observation, ObservationKind, Observer } from '../../src/env/observation.ts'
 import type { AnyDetector, Detectors } from './detector.ts'
 import { groupMechanisms } from './group-mechanisms.ts'
-import { cleanerMechanisms, logMechanisms } from './log-mechanisms.ts'
+import { cleanerMechanisms, indexMechanisms, logMechanisms } from './log-mechanisms.ts'
 import { Mechanisms } from './mechanisms.ts'
 import { PartitionRegistrations } from './partition-registrations.ts'
 import { producerMechanisms } from './producer-mechanisms.ts'
@@ -22,6 +22,7 @@ export class MechanismRecorder implements Observer {
       'partition-registered': event => registrations.follow(event),
       ...replicationMechanisms(registrations),
       ...logMechanisms(registrations),
+      ...indexMechanisms(registrations),
       ...cleanerMechanisms(),
       ...readerMechanisms(registrations),
       ...producerMechanisms(this.seen),

@@ -11,12 +11,12 @@ export function replicationMechanisms(registrations: PartitionRegistrations): De
   return {
     'isr-proposal-forgotten': event => ({
       mend: 'pending-isr-overwritten',
-      keys: [keyOf(event)],
+      keys: [keyOf(event), NO_PARTITION],
       text: `drops its pending ISR [${event.proposed.join(' ')}] when it applies metadata that it already knew,`,
     }),
     'follower-offsets-kept': event => ({
       mend: 'follower-offsets-outlive-epoch',
-      keys: [keyOf(event)],
+      keys: [keyOf(event), NO_PARTITION],
       text: `has missed a leader epoch, and keeps the old end offsets of the followers [${event.followers.join(' ')}]`,
     }),
     'high-watermark': event => minIsrAppliedLate(event, registrations),
@@ -39,7 +39,7 @@ export function replicationMechanisms(registrations: PartitionRegistrations): De
     }),
     'joins-with-deleted-records': event => ({
       mend: 'deleted-records-return',
-      keys: [keyOf(event)],
+      keys: [keyOf(event), NO_PARTITION],
       text:
         `adds broker ${event.brokerId} to the ISR before the broker knows that everything below offset ` +
         `${event.leaderStart} is deleted,`,
@@ -81,7 +81,7 @@ function minIsrAppliedLate(
     return undefined
   return {
     mend: 'min-isr-applied-late',
-    keys: [keyOf(event)],
+    keys: [keyOf(event), NO_PARTITION],
     text:
       `moves the high watermark to ${event.offset} with the ISR [${event.maximalIsr.join(' ')}], which is smaller ` +
       "than the controller's min.insync.replicas,",

@@ -1,4 +1,4 @@
-/** Further known behaviours of groups and share groups: the end of the list in `mends.ts`. */
+/** Further known behaviours of groups and share groups: a part of the list in `mends.ts`. */
 export const GROUP_MENDS = [
   {
     id: 'late-initialization-resets',

@@ -3,6 +3,7 @@
  * counts as `known` only if the trace shows the mechanism, and a replay with the mend removes the anomaly.
  */
 import { GROUP_MENDS } from './group-mends.ts'
+import { LOG_MENDS } from './log-mends.ts'
 
 export interface Mend {
   readonly id: string
@@ -381,6 +382,7 @@ const mends = [
     link: 'https://github.com/apache/kafka/blob/4.3/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',
   },
   ...GROUP_MENDS,
+  ...LOG_MENDS,
 ] as const satisfies readonly Mend[]
 
 export type MendId = (typeof mends)[number]['id']

@@ -16,6 +16,10 @@ export class DiskError extends Error {
   }
 }
 
+/** The indexes beside a segment of a log. */
+export const INDEX_NAMES = ['offset', 'time', 'transaction'] as const
+export type IndexName = (typeof INDEX_NAMES)[number]
+
 export interface File {
   readonly path: string
   /** Length in bytes. */
@@ -53,6 +57,8 @@ export interface Disk {
   remove(path: string): void
   /** Makes creations, renames and removals in this directory durable; takes virtual time. */
   syncDirectory(directory: string): Task<void>
+  /** Does a fault fail the write to this file that is about to happen, while the disk itself goes on working? */
+  failsWrite(path: string): boolean
 }
 
 /** What programs of users need of a disk besides. All disks of machines have it. */

@@ -31,6 +31,8 @@ const PLAIN: Readonly<Record<string, unknown>> = {
   spacingUs: US_PER_SECOND,
   inTurn: true,
   covered: true,
+  index: 'offset',
+  endsWithKill: false,
   stepMs: 60_000,
   periodUs: US_PER_SECOND,
   driftPpm: 10_000,

@@ -17,6 +17,7 @@ import { isTarget, type Target } from './target.ts'
 import { isOccurrence, isTrigger, type Occurrence, type Trigger, type TriggerEvent } from './trigger.ts'
 
 export { type FaultFamily, UNTIL_HEALED } from './faults/define-fault.ts'
+export type { IndexName } from '../env/disk.ts'
 export type { StallPoint } from '../env/pause-points.ts'
 export type { QuotaName } from './ports.ts'
 export type { Role, Target } from './target.ts'

@@ -46,6 +46,8 @@ export interface DiskPort {
   setFailingSync(on: boolean): void
   /** Every operation on the disk fails with EIO. */
   setFailing(on: boolean): void
+  /** Asks `fails` before each write to an index during an append, until the returned function is called. */
+  failWrites(fails: (path: string) => boolean): () => void
   /** Adds to the time of every fsync; 0 to clear. */
   slowSync(extraUs: Micros): void
   /** Paths of all files, sorted. */

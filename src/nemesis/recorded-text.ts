@@ -47,6 +47,7 @@ const TEXTS: { readonly [K in FaultKind]?: (action: ActionOf<K>, details: Detail
   'log-dir-error': (_, { who, lasting }) => `${who} failing${lasting}`,
   'log-dir-full': (_, { who, lasting }) => `${who} full${lasting}`,
   'replace-log-dir': (_, { who, lasting }) => `${who} replaced by an empty one, down${lasting}`,
+  'index-write-error': ({ index }, { who, lasting }) => `one ${index} index write on ${who} set to fail${lasting}`,
   'clock-step': ({ stepMs }, { who, lasting }) => `wall clock of ${who} stepped by ${stepMs} ms${lasting}`,
   'clock-drift': ({ driftPpm }, { who, lasting }) => `clock of ${who} drifting by ${driftPpm} ppm${lasting}`,
   'clock-strobe': ({ stepMs, periodUs }, { who, lasting }) =>

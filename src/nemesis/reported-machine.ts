@@ -129,6 +129,11 @@ class ReportedDisk implements DiskPort {
     this.report(on ? 'fails' : 'works-again', 0, () => this.disk.setFailing(on))
   }
 
+  failWrites(fails: (path: string) => boolean): () => void {
+    const end = this.report('write-fails', 0, () => this.disk.failWrites(fails))
+    return () => this.report('works-again', 0, end)
+  }
+
   slowSync(extraUs: Micros): void {
     this.report(extraUs > 0 ? 'slow' : 'works-again', extraUs, () => this.disk.slowSync(extraUs))
   }
@@ -149,8 +154,8 @@ class ReportedDisk implements DiskPort {
     this.reportDamage(path, -1, () => this.disk.spoil(path))
   }
 
-  private report(how: How<'disk-disturbed'>, extraUs: Micros, change: () => void): void {
-    this.disturb(this.host, { kind: 'disk-disturbed', disk: this.number, how, extraUs }, change)
+  private report<T>(how: How<'disk-disturbed'>, extraUs: Micros, change: () => T): T {
+    return this.disturb(this.host, { kind: 'disk-disturbed', disk: this.number, how, extraUs }, change)
   }
 
   private reportDamage(path: string, position: number, change: () => void): void {

@@ -32,6 +32,7 @@ export class SimDisk implements FileSystem {
   private isSyncFailing = false
   private isFailing = false
   private extraSyncUs: Micros = 0
+  private writeFaults: readonly ((path: string) => boolean)[] = []
 
   /** `replacement`: 0 for an original disk, then 1, 2, ...; `slot`: the disk's index in the machine, from 0. */
   constructor(kernel: Kernel, host: string, machineIndex: number, replacement: number, slot = 0) {
@@ -169,6 +170,19 @@ export class SimDisk implements FileSystem {
   setFailing(on: boolean): void {
     this.isFailing = on
     this.noteFault(on ? 6 : 5)
+  }
+
+  failWrites(fails: (path: string) => boolean): () => void {
+    this.writeFaults = [...this.writeFaults, fails]
+    return () => {
+      this.writeFaults = this.writeFaults.filter(other => other !== fails)
+    }
+  }
+
+  failsWrite(path: string): boolean {
+    if (!this.writeFaults.some(fails => fails(path))) return false
+    this.noteFault(7)
+    return true
   }
 
   slowSync(extraUs: Micros): void {

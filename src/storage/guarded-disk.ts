@@ -60,6 +60,10 @@ export class GuardedDisk implements Disk {
     }
   }
 
+  failsWrite(path: string): boolean {
+    return this.disk.failsWrite(path)
+  }
+
   requireOnline(): void {
     if (this.isOffline) throw new ApiError(ErrorCode.KAFKA_STORAGE_ERROR, 'The log directory is offline.')
   }

@@ -2,13 +2,13 @@
  * The segments of a log as one sequence of batches (Kafka's LocalLog), with its end offset and its recovery point.
  * Leader epochs, producers and the high watermark are added by `Log`.
  */
-import { invariant } from '../base/assert.ts'
 import type { Task } from '../base/task.ts'
 import type { TopicConfig } from '../config/topic.ts'
 import type { Env } from '../env/env.ts'
 import type { AbortedTransaction } from './abort-index.ts'
 import type { BatchHeader } from './batch-header.ts'
 import { SWAP_SUFFIX } from './file-names.ts'
+import { IndexFailure, type IndexWrites } from './index-failure.ts'
 import { MAX_RELATIVE_OFFSET, Segment } from './segment.ts'
 import type { SegmentList } from './segment-list.ts'
 
@@ -82,9 +82,10 @@ export class LocalLog {
     return this.segments.active.shouldRoll(size, headers.at(-1)!.lastOffset, youngest(headers).maxTimestamp)
   }
 
-  append(bytes: Uint8Array, headers: readonly BatchHeader[]): void {
+  /** @throws IndexFailure; the batches are then in the segment, beyond the log end (LocalLog#append) */
+  append(bytes: Uint8Array, headers: readonly BatchHeader[], writes: IndexWrites | undefined): void {
     const { lastOffset } = headers.at(-1)!
-    this.segments.active.append(bytes, lastOffset)
+    this.segments.active.append(bytes, lastOffset, writes)
     this.end = lastOffset + 1
   }
 
@@ -99,13 +100,14 @@ export class LocalLog {
    *
    * If `first` is too far from there for one segment, the new segment starts at `first`. This happens only if the disk
    * of the leader is corrupt.
+   * @throws IndexFailure when a failed append has left batches that are in the way
    */
   roll(first?: number): boolean {
     const { active } = this.segments
-    const adjacent = first === undefined ? this.end : active.nextOffset()
+    const adjacent = first === undefined ? this.end : Math.min(this.end, active.nextOffset())
     const offset = first !== undefined && first - adjacent > MAX_RELATIVE_OFFSET ? first : adjacent
     if (active.baseOffset === offset) {
-      invariant(active.size === 0, `a segment at ${offset} exists and is not empty`)
+      if (active.size > 0) throw new IndexFailure(`a segment at ${offset} exists and is not empty`)
       return false
     }
     active.finish()

@@ -5,12 +5,14 @@ import type { TopicConfig } from '../config/topic.ts'
 import { appended, appendedBefore, nothingAppended, UnexpectedAppendOffset, type AppendInfo } from './append-info.ts'
 import { validateReplicatedRecords } from './append-validation.ts'
 import { readBatchHeader, type BatchHeader } from './batch-header.ts'
+import { IndexFailure, IndexWrites, unlessIndexFails } from './index-failure.ts'
 import { stampForAppend } from './leader-append.ts'
 import type { LocalLog } from './local-log.ts'
 import type { LogObserver } from './log-observer.ts'
 import type { Log } from './log.ts'
 import { noteEpochs } from './note-epochs.ts'
 import type { AppendOrigin } from './producer-append.ts'
+import type { ProducerChanges } from './producer-check.ts'
 import { RolledFlush } from './rolled-flush.ts'
 import type { AppendProof } from './verification.ts'
 
@@ -28,12 +30,14 @@ export class LogAppender {
   private readonly config: () => TopicConfig
   private readonly observer: LogObserver | undefined
   private readonly rolledFlush: RolledFlush
+  private readonly indexWrites: IndexWrites | undefined
 
   constructor(log: Log, { local, config, observer }: AppenderParts) {
     this.log = log
     this.local = local
     this.config = config
     this.observer = observer
+    this.indexWrites = observer && new IndexWrites(log.env, observer)
     this.rolledFlush = new RolledFlush(log.env, upTo => log.flush(upTo))
   }
 
@@ -100,15 +104,21 @@ export class LogAppender {
       return appendedBefore(changes.duplicate, first.leaderEpoch)
     }
     if (origin === 'replication') observer?.copied(headers, log.logStartOffset, local.endOffset)
-    local.append(bytes, headers)
+    // The log end advances before the transaction index is written, so that a failure there repeats no offsets.
+    local.append(bytes, headers, this.indexWrites)
     // The metadata log tracks no producers, and neither does a copy that is still being made in another log directory.
     // For these logs there are no changes to apply.
-    if (changes !== undefined) {
-      producers.apply(changes)
-      observer?.appended(headers, origin !== 'replication', changes)
-      producers.observeSkipped()
-    }
+    if (changes !== undefined) this.applyChanges(changes, headers, origin)
     return appended(headers, bytes.length, logAppendTime)
+  }
+
+  /** Reports the batches even if the transaction index fails: they are a part of the log by then. */
+  private applyChanges(changes: ProducerChanges, headers: readonly BatchHeader[], origin: AppendOrigin): void {
+    const { producers } = this.log
+    const isIndexed = unlessIndexFails(() => producers.apply(changes, this.indexWrites))
+    this.observer?.appended(headers, origin !== 'replication', changes)
+    producers.observeSkipped()
+    if (!isIndexed) throw new IndexFailure('an abort was not written to the transaction index')
   }
 
   /** Starts a new segment, and flushes the previous segments in the background. */

@@ -15,7 +15,13 @@
  */
 import type { TopicConfig } from '../config/topic.ts'
 import type { Env } from '../env/env.ts'
-import { batchSizeOf, isValidBatch, isWholeBatchAt, leaderEpochOf } from '../protocol/records/record-batch.ts'
+import {
+  baseOffsetOf,
+  batchSizeOf,
+  isValidBatch,
+  isWholeBatchAt,
+  leaderEpochOf,
+} from '../protocol/records/record-batch.ts'
 import { readBatchHeader } from './batch-header.ts'
 import { finishSwaps } from './cleaner/finish-swaps.ts'
 import {
@@ -27,6 +33,7 @@ import {
   TIME_INDEX_SUFFIX,
   ABORT_INDEX_SUFFIX,
 } from './file-names.ts'
+import { unlessIndexFails } from './index-failure.ts'
 import type { LeaderEpochCache } from './leader-epoch-cache.ts'
 import { encodeSnapshot } from './producer-snapshot.ts'
 import { type ProducerSettings, ProducerState } from './producer-state.ts'
@@ -183,9 +190,21 @@ class LogLoader {
   }
 
   /**
-   * Rebuilds the indexes of a segment and truncates it at the first invalid batch. Returns the number of bytes removed.
+   * Returns the number of bytes removed. If an index rejects repeated offsets, the whole segment is lost
+   * (LogLoader#recoverLog).
    */
   private recoverSegment(segment: Segment): number {
+    const { size } = segment
+    if (!unlessIndexFails(() => this.rebuildSegment(segment))) {
+      segment.resetIndexes()
+      segment.truncateToPosition(0)
+    }
+    this.bytesDropped += size - segment.size
+    return size - segment.size
+  }
+
+  /** Rebuilds the indexes of a segment and truncates it at the first invalid batch. */
+  private rebuildSegment(segment: Segment): void {
     const { config, logStartOffset, trackProducers } = this.request
     const { epochs } = this
     const producers = this.newProducers()
@@ -198,13 +217,13 @@ class LogLoader {
     segment.resetIndexes()
     const { indexIntervalBytes } = config()
     const bytes = segment.log.view()
-    const size = bytes.length
     let nextOffset = segment.baseOffset
     let lastIndexed = 0
     let at = 0
     for (; isWholeBatchAt(bytes, at) && isValidBatch(bytes, at); at += batchSizeOf(bytes, at)) {
       const header = readBatchHeader(bytes, at)
-      if (header.baseOffset < nextOffset || header.leaderEpoch < (epochs.epochAt(header.baseOffset) ?? -1)) break
+      if (header.baseOffset < nextOffset && !beginsAgain(segment, header.baseOffset, at)) break
+      if (header.leaderEpoch < (epochs.epochAt(header.baseOffset) ?? -1)) break
       nextOffset = header.lastOffset + 1
       segment.noteTimestamp(header.maxTimestamp, header.lastOffset)
       if (at - lastIndexed > indexIntervalBytes) {
@@ -224,8 +243,6 @@ class LogLoader {
     segment.finish()
     const snapshot = trackProducers ? producers.takeSnapshot() : undefined
     if (snapshot !== undefined) this.env.spawn('snapshot-flush', snapshot.fsync())
-    this.bytesDropped += size - at
-    return size - at
   }
 
   private newProducers(): ProducerState {
@@ -240,4 +257,13 @@ class LogLoader {
       segment.deleteLater()
     }
   }
+}
+
+/**
+ * Does an earlier batch of the segment begin at the same offset as the batch at `position`? A failed index write leaves
+ * such batches, and Kafka's recovery keeps both.
+ */
+function beginsAgain(segment: Segment, offset: number, position: number): boolean {
+  const first = segment.positionOf(offset)
+  return first !== undefined && first < position && baseOffsetOf(segment.log.view(), first) === offset
 }

@@ -4,6 +4,7 @@
  */
 import type { TopicConfig } from '../config/topic.ts'
 import { BatchColumns } from '../env/batch-columns.ts'
+import type { IndexName } from '../env/disk.ts'
 import type { Env } from '../env/env.ts'
 import type { ObservationOf } from '../env/observation.ts'
 import { batchSizeOf, isWholeBatchAt, lastOffsetOf } from '../protocol/records/record-batch.ts'
@@ -230,6 +231,17 @@ export class LogObserver {
   /** Reports the known behaviour abort-index-hides-next. */
   abortHides(producerId: number, firstOffset: number): void {
     this.env.observe({ kind: 'abort-entry-hides', ...this.identity, producerId, firstOffset })
+  }
+
+  /** Reports the known behaviours failed-index-repeats-offsets and failed-index-loses-abort. */
+  indexWriteFailed(index: IndexName, offset: number): void {
+    this.env.observe({ kind: 'index-write-failed', ...this.identity, index, offset })
+    this.env.observe({ kind: 'mark', name: `${index}-index-write-failed` })
+  }
+
+  /** Reports the known behaviour empty-state-skips-replay. */
+  transactionsSkipped(offset: number): void {
+    this.env.observe({ kind: 'transactions-not-replayed', ...this.identity, offset })
   }
 
   /** Reports the known behaviour empty-marker-forgets-epoch. */

@@ -11,6 +11,7 @@ import { ErrorCode } from '../protocol/errors.ts'
 import type { BatchHeader } from './batch-header.ts'
 import { lastRecordsOf } from './cleaner/last-records.ts'
 import type { LastRecord } from './cleaner/last-records.ts'
+import type { IndexWrites } from './index-failure.ts'
 import type { LocalLog } from './local-log.ts'
 import { describeProducers } from './log-observer.ts'
 import type { LogObserver, ProducerDescription } from './log-observer.ts'
@@ -19,7 +20,7 @@ import { checkProducers } from './producer-check.ts'
 import type { ProducerChanges } from './producer-check.ts'
 import { encodeSnapshot } from './producer-snapshot.ts'
 import type { ProducerState } from './producer-state.ts'
-import { beginProducerState, rebuildProducerState } from './rebuild-producer-state.ts'
+import { beginProducerState, hasTransactionalBatch, rebuildProducerState } from './rebuild-producer-state.ts'
 import type { Segment } from './segment.ts'
 import type { AppendProof, VerificationGuard } from './verification.ts'
 
@@ -109,8 +110,12 @@ export class LogProducers {
     }
   }
 
-  /** Applies the changes after the batches were appended. */
-  apply(changes: ProducerChanges): void {
+  /**
+   * Applies the changes after the batches were appended.
+   * @throws IndexFailure; that transaction and those that end later in the append then stay open, so that the last
+   * stable offset does not pass records that the index does not list as aborted
+   */
+  apply(changes: ProducerChanges, writes: IndexWrites | undefined): void {
     const { state } = this
     for (const append of changes.appends) state.commit(append)
     for (const completed of changes.completed) {
@@ -118,7 +123,7 @@ export class LogProducers {
         // Known behaviour abort-index-hides-next: see `hiddenBehind`.
         const hidden = state.hiddenBehind(completed)
         if (hidden !== undefined) this.observer?.abortHides(completed.producerId, hidden)
-        this.local.segments.active.abortIndex.append(state.abortEntry(completed))
+        this.local.segments.active.addAborted(state.abortEntry(completed), writes)
       }
       state.complete(completed)
     }
@@ -156,7 +161,11 @@ export class LogProducers {
   onTruncated(logStartOffset: number): void {
     if (this.observer === undefined) return
     const { segments, endOffset } = this.local
-    rebuildProducerState(this.env, this.state, segments, { logStartOffset, endOffset, cleanShutdown: false })
+    const range = { logStartOffset, endOffset, cleanShutdown: false }
+    const skippedFrom = rebuildProducerState(this.env, this.state, segments, range)
+    // Each earlier segment ends with a snapshot.
+    if (skippedFrom !== undefined && hasTransactionalBatch(segments.active, skippedFrom))
+      this.observer.transactionsSkipped(skippedFrom)
     this.observeReload()
   }
 

@@ -17,6 +17,7 @@ import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { AbortedTransaction } from './abort-index.ts'
 import type { AppendInfo } from './append-info.ts'
+import { unlessIndexFails } from './index-failure.ts'
 import { LeaderEpochCache, type EpochAndOffset } from './leader-epoch-cache.ts'
 import { LocalLog } from './local-log.ts'
 import { LogAppender } from './log-appender.ts'
@@ -171,7 +172,7 @@ export class Log {
    * timestamp, depending on the topic configuration) in a copy. The caller's bytes are not changed.
    * @throws ApiError MESSAGE_TOO_LARGE, CORRUPT_MESSAGE, INVALID_RECORD, INVALID_TIMESTAMP, RECORD_LIST_TOO_LARGE,
    * INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_TXN_STATE, TRANSACTION_COORDINATOR_FENCED; nothing
-   * was appended, and no producer state has changed
+   * was appended, and no producer state has changed. After an IndexFailure the batch may be in the log.
    */
   appendAsLeader(records: Uint8Array, leaderEpoch: number, origin: AppendOrigin, proof?: AppendProof): AppendInfo {
     return this.appender.appendAsLeader(records, leaderEpoch, origin, proof)
@@ -343,7 +344,7 @@ export class Log {
 
   /** Flushes everything for a clean shutdown. */
   *close(): Task<void> {
-    this.local.segments.active.finish()
+    unlessIndexFails(() => this.local.segments.active.finish())
     const snapshot = this.producers.takeSnapshot()
     if (snapshot !== undefined) yield* snapshot.fsync()
     yield* this.flush()
@@ -373,7 +374,7 @@ export class Log {
   private deleteSegments(past: readonly Segment[], reason: RetentionReason): void {
     const { logStartOffset: previous, sizeInBytes: sizeBefore } = this
     // A log always keeps an active segment, if only an empty one.
-    if (past.length === this.segments.length) this.appender.roll()
+    if (past.length === this.segments.length && !unlessIndexFails(() => this.appender.roll())) return
     const removed = describeSegments(this.segments, past.length, this.logEndOffset)
     this.incrementLogStart(this.segments[past.length]!.baseOffset)
     this.local.remove(past)

@@ -5,11 +5,11 @@
  *
  * Unlike Kafka, the file is not preallocated, so its size determines the number of entries.
  */
-import { invariant } from '../base/assert.ts'
 import type { Task } from '../base/task.ts'
 import type { Env } from '../env/env.ts'
 import type { File } from '../env/disk.ts'
 import { int32, putInt32 } from '../protocol/big-endian.ts'
+import { IndexFailure } from './index-failure.ts'
 
 const ENTRY_SIZE = 8
 
@@ -67,8 +67,10 @@ export class OffsetIndex {
     return this.offsets[countUpTo(this.positions, position - 1)]
   }
 
+  /** @throws IndexFailure when the log repeats an offset (InvalidOffsetException) */
   append(lastOffset: number, position: number): void {
-    invariant(this.entries === 0 || lastOffset > this.offsets.at(-1)!, 'offset index entries must increase')
+    if (this.entries > 0 && lastOffset <= this.offsets.at(-1)!)
+      throw new IndexFailure('offset index entries must increase')
     const entry = new Uint8Array(ENTRY_SIZE)
     putInt32(entry, 0, lastOffset - this.baseOffset)
     putInt32(entry, 4, position)

@@ -3,7 +3,7 @@
  * log from there (UnifiedLog#rebuildProducerState). Used when a log is loaded and after every truncation.
  */
 import type { Env } from '../env/env.ts'
-import { batchSizeOf, isWholeBatchAt } from '../protocol/records/record-batch.ts'
+import { batchSizeOf, isTransactionalOf, isWholeBatchAt } from '../protocol/records/record-batch.ts'
 import { readBatchHeader } from './batch-header.ts'
 import { producersBelow } from './producer-snapshot.ts'
 import type { ProducerState } from './producer-state.ts'
@@ -18,12 +18,13 @@ export interface RebuildRange {
   readonly cleanShutdown: boolean
 }
 
+/** Returns the offset from which the log was not read because the state was empty; otherwise undefined. */
 export function rebuildProducerState(
   env: Env,
   producers: ProducerState,
   segments: SegmentList,
   range: RebuildRange,
-): void {
+): number | undefined {
   const { endOffset, cleanShutdown } = range
   const logStartOffset = firstOffsetToRead(env, segments, range)
   // As in Kafka, the last two segments get snapshots, so that later truncations need not read more of the log.
@@ -35,11 +36,14 @@ export function rebuildProducerState(
       producers.mapEndOffset = offset
       snapshot()
     }
-    return
+    return undefined
   }
-  // If a state that covers `endOffset` has no producers, the log below has none either, and need not be read.
-  const wasEmpty = producers.isEmpty && producers.mapEndOffset >= endOffset
+  // If a state that covers `endOffset` has no producers, Kafka does not read the log below. Known behaviour
+  // empty-state-skips-replay: an expired producer may have a transaction there that is open at `endOffset`.
+  const wasEmpty =
+    producers.isEmpty && producers.mapEndOffset >= endOffset && !env.mends.has('empty-state-skips-replay')
   producers.truncateAndReload(logStartOffset, endOffset)
+  const skippedFrom = wasEmpty ? producers.mapEndOffset : undefined
   if (!wasEmpty && endOffset > producers.mapEndOffset) {
     for (const segment of segments.between(producers.mapEndOffset, endOffset)) {
       const from = Math.max(segment.baseOffset, producers.mapEndOffset, logStartOffset)
@@ -50,6 +54,15 @@ export function rebuildProducerState(
   }
   producers.mapEndOffset = endOffset
   snapshot()
+  return skippedFrom
+}
+
+/** Does the segment have a batch of a transaction at or beyond `from`? */
+export function hasTransactionalBatch(segment: Segment, from: number): boolean {
+  const bytes = segment.log.view()
+  for (let at = segment.positionOf(from) ?? bytes.length; isWholeBatchAt(bytes, at); at += batchSizeOf(bytes, at))
+    if (isTransactionalOf(bytes, at)) return true
+  return false
 }
 
 /**

@@ -16,7 +16,7 @@ import {
   leaderEpochOf,
   maxTimestampOf,
 } from '../protocol/records/record-batch.ts'
-import { AbortIndex } from './abort-index.ts'
+import { type AbortedTransaction, AbortIndex } from './abort-index.ts'
 import {
   ABORT_INDEX_SUFFIX,
   CLEANED_SUFFIX,
@@ -26,6 +26,7 @@ import {
   offsetFileName,
   TIME_INDEX_SUFFIX,
 } from './file-names.ts'
+import type { IndexWrites } from './index-failure.ts'
 import { OffsetIndex } from './offset-index.ts'
 import { TimeIndex } from './time-index.ts'
 import type { TimestampOffset } from './time-index.ts'
@@ -135,8 +136,9 @@ export class Segment {
    * Appends whole batches, which end at `lastOffset`. Each of them may get an index entry.
    * @throws ApiError UNKNOWN_SERVER_ERROR when the offsets are too far apart for one segment
    * (LogSegmentOffsetOverflowException). Only a follower can get such batches, from a leader with a corrupt disk.
+   * @throws IndexFailure; all batches are then in the file
    */
-  append(bytes: Uint8Array, lastOffset: number): void {
+  append(bytes: Uint8Array, lastOffset: number, writes?: IndexWrites): void {
     invariant(lastOffset >= this.baseOffset, `offset ${lastOffset} does not fit the segment at ${this.baseOffset}`)
     if (lastOffset - this.baseOffset > MAX_RELATIVE_OFFSET)
       throw new ApiError(
@@ -150,7 +152,7 @@ export class Segment {
       const last = lastOffsetOf(bytes, at)
       this.noteTimestamp(maxTimestampOf(bytes, at), last)
       if (this.bytesSinceIndexEntry > interval) {
-        this.addIndexEntries(last, position + at)
+        this.addIndexEntries(last, position + at, writes)
         this.bytesSinceIndexEntry = 0
       }
       this.bytesSinceIndexEntry += batchSizeOf(bytes, at)
@@ -162,9 +164,18 @@ export class Segment {
     if (timestamp > this.largest.timestamp) this.largest = { timestamp, offset }
   }
 
-  addIndexEntries(lastOffset: number, position: number): void {
+  addIndexEntries(lastOffset: number, position: number, writes?: IndexWrites): void {
+    writes?.attempt('offset', this.path(OFFSET_INDEX_SUFFIX), lastOffset)
     this.offsetIndex.append(lastOffset, position)
+    if (this.largest.timestamp <= this.timeIndex.last.timestamp) return
+    writes?.attempt('time', this.path(TIME_INDEX_SUFFIX), lastOffset)
     this.timeIndex.maybeAppend(this.largest.timestamp, this.largest.offset)
+  }
+
+  /** @throws IndexFailure */
+  addAborted(aborted: AbortedTransaction, writes: IndexWrites | undefined): void {
+    writes?.attempt('transaction', this.path(ABORT_INDEX_SUFFIX), aborted.lastOffset)
+    this.abortIndex.append(aborted)
   }
 
   /** Position of the first batch that ends at or beyond `offset`; undefined when there is none. */

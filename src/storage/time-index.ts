@@ -4,11 +4,11 @@
  *
  * Timestamps increase, and offsets never decrease. All records up to an entry's offset have at most its timestamp.
  */
-import { invariant } from '../base/assert.ts'
 import type { Task } from '../base/task.ts'
 import type { Env } from '../env/env.ts'
 import type { File } from '../env/disk.ts'
 import { int32, int64, putInt32, putInt64 } from '../protocol/big-endian.ts'
+import { IndexFailure } from './index-failure.ts'
 
 const ENTRY_SIZE = 12
 
@@ -63,11 +63,14 @@ export class TimeIndex {
     return { timestamp: -1, offset: this.baseOffset }
   }
 
-  /** Adds an entry if its timestamp is larger than that of the last entry. */
+  /**
+   * Adds an entry if its timestamp is larger than that of the last entry.
+   * @throws IndexFailure when the log repeats an offset (InvalidOffsetException)
+   */
   maybeAppend(timestamp: number, offset: number): void {
     const { last } = this
     if (timestamp <= last.timestamp) return
-    invariant(this.entries === 0 || offset >= last.offset, 'time index offsets must not decrease')
+    if (this.entries > 0 && offset < last.offset) throw new IndexFailure('time index offsets must not decrease')
     const entry = new Uint8Array(ENTRY_SIZE)
     putInt64(entry, 0, timestamp)
     putInt32(entry, 8, offset - this.baseOffset)

@@ -123,6 +123,7 @@ describe('the kinds', () => {
       'fsync-error': 'one',
       'log-dir-error': 'one',
       'log-dir-full': 'one',
+      'index-write-error': 'one',
       'replace-disk': 'data, one',
       'bit-flip': 'data, one',
       'misdirected-write': 'data, one',

@@ -105,6 +105,10 @@ const CASES: readonly (readonly [string, FaultAction])[] = [
     { kind: 'bad-sector', target: HOST, pick: 0, durationUs },
   ],
   ['a log directory of broker-2 fails for 0.25 s', { kind: 'log-dir-error', target: HOST, pick: 0, durationUs }],
+  [
+    'for 0.25 s, broker-2 is set to fail one write to an offset index; if it does, it is then killed and restarts',
+    { kind: 'index-write-error', target: HOST, index: 'offset', endsWithKill: true, durationUs },
+  ],
   ['a log directory of broker-2 is full for 0.25 s', { kind: 'log-dir-full', target: HOST, pick: 0, durationUs }],
   [
     'a log directory of broker-2 is replaced by an empty one, and the broker is down for 0.25 s',

@@ -176,7 +176,7 @@ describe('what the user fixes', () => {
                 fault =>
                   fault.permanent !== true &&
                   !fault.action.kind.endsWith('-voter') &&
-                  !['rolling-restart', 'move-replica'].includes(fault.action.kind) &&
+                  !['rolling-restart', 'move-replica', 'index-write-error'].includes(fault.action.kind) &&
                   !isOfTakeover(fault),
               ).length,
           ),

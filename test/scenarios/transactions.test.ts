@@ -182,6 +182,25 @@ describe.each([1, 2] as const)('transactions of version %i', version => {
     expect(cluster.marks('marker-retried')).toBeGreaterThan(0)
   })
 
+  test('a marker whose index entry fails is not sent again until another coordinator takes over', () => {
+    clusterWith(version)
+    cluster.simulation.machine('broker-1').disk.failWrites(path => path.endsWith('.txnindex'))
+    const state = cluster.client(function* (clients) {
+      const raw = new TransactionClient(clients.env, 'copier', version)
+      const producer = yield* raw.init()
+      yield* writeBoth(raw, producer, 'a')
+      yield* raw.end(producer, false)
+      yield* clients.sleep(1_000)
+      return yield* raw.state()
+    })
+    expect(state).toBe('PrepareAbort')
+    expect(cluster.marks('markers-abandoned')).toBe(1)
+    // The next coordinator sends the marker again.
+    cluster.simulation.machine(cluster.of('transaction-state').at(-1)!.node).crashProcess()
+    cluster.run(6_000)
+    expect(cluster.of('transaction-state').at(-1)!.state).toBe('CompleteAbort')
+  })
+
   test('a partition of a deleted topic needs no marker', () => {
     clusterWith(version)
     const state = cluster.client(function* (clients) {

@@ -5,8 +5,9 @@
  */
 import { expect, it } from 'vitest'
 import type { MendId } from '../../src/config/mends.ts'
+import { buildEndTxnMarker } from '../../src/protocol/records/control-records.ts'
 import { FakeEnv } from './fake-env.ts'
-import { openLog, sequenced } from './log-fixture.ts'
+import { openLog, sequenced, transactional } from './log-fixture.ts'
 
 const PRODUCER = 7
 const DAY_MS = 86_400_000
@@ -39,3 +40,29 @@ it('appends a repeat of a producer that has expired, and says whom it has forgot
   expect(lengthAfterCopy([], expire)).toEqual({ length: 2, told: 1 })
   expect(lengthAfterCopy(['expired-producer-repeats'], expire)).toEqual({ length: 1, told: 0 })
 })
+
+it.each([
+  [[], { aborted: 0, told: 1 }],
+  [['empty-state-skips-replay'], { aborted: 1, told: 0 }],
+] satisfies [MendId[], object][])(
+  'truncates the marker of an expired producer, with the mends %j',
+  (mends, expected) => {
+    const env = new FakeEnv(undefined, { mends: new Set(mends) })
+    const log = openLog(env)
+    const abort = buildEndTxnMarker({
+      commit: false,
+      timestamp: 0,
+      producerId: PRODUCER,
+      producerEpoch: 0,
+      coordinatorEpoch: 0,
+    })
+    transactional(log, PRODUCER, 0)
+    log.appendAsLeader(abort, 0, 'coordinator')
+    env.clock += 2 * DAY_MS
+    const restarted = openLog(env)
+    restarted.truncateTo(1, 'diverging-epoch')
+    restarted.appendAsLeader(abort, 1, 'coordinator')
+    const aborted = restarted.abortedTransactions(0, 2).length
+    expect({ aborted, told: env.observed('transactions-not-replayed').length }).toEqual(expected)
+  },
+)

@@ -61,6 +61,7 @@ class FakeFile implements File {
 }
 
 export class FakeDisk implements Disk {
+  failsWrite: (path: string) => boolean = () => false
   readonly id = 'disk'
   readonly files = new Map<string, FakeFile>()
   /** Set by the current env: lets other tasks run during an fsync. */

@@ -8,7 +8,7 @@ import type { BatchInput } from '../../src/protocol/records/record-batch.ts'
 import { Log } from '../../src/storage/log.ts'
 import type { LoadOptions } from '../../src/storage/log-options.ts'
 import { batchPositions } from '../../src/protocol/records/record-batch.ts'
-import type { FakeEnv } from './fake-env.ts'
+import type { Env } from '../../src/env/env.ts'
 
 export const TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAABQ'
 export const DIRECTORY = 'data/orders-0'
@@ -27,7 +27,7 @@ export interface LogSettings extends Partial<LoadOptions> {
   readonly observe?: boolean
 }
 
-export function openLog(env: FakeEnv, o: LogSettings = {}): Log {
+export function openLog(env: Env, o: LogSettings = {}): Log {
   const config = topicConfig(o.config)
   return Log.load(
     env,

@@ -178,8 +178,8 @@ export class MarkerChannel {
         .send(destination.host, destination.port, ApiKey.WriteTxnMarkers, { markers })
         .wait()
       yield* this.env.pause('markers-answered')
-      for (const batch of batches)
-        this.handleResponse(batch, result.ok ? (result.body as WriteTxnMarkersResponse) : undefined)
+      const response = result.ok ? (result.body as WriteTxnMarkersResponse) : undefined
+      for (const batch of batches) if (!this.handleResponse(batch, response)) break
       // Responses of other leaders may be processed during this pause. Then several tasks find that no partition is
       // left.
       yield* this.env.pause('markers-counted')
@@ -188,9 +188,13 @@ export class MarkerChannel {
     destination.isSending = false
   }
 
-  private handleResponse(batch: Batch, response: WriteTxnMarkersResponse | undefined): void {
+  /**
+   * Returns false after UNKNOWN_SERVER_ERROR. Kafka's TransactionMarkerRequestCompletionHandler then throws: this
+   * transaction and the later ones of the request get no further markers until a coordinator loads them again.
+   */
+  private handleResponse(batch: Batch, response: WriteTxnMarkersResponse | undefined): boolean {
     const { completion, partitions } = batch
-    if (!this.isStillOurs(completion)) return
+    if (!this.isStillOurs(completion)) return true
     const again: TopicPartition[] = []
     for (const one of partitions) {
       const name = partitionName(one.topic, one.partition)
@@ -206,14 +210,18 @@ export class MarkerChannel {
       ) {
         this.env.observe({ kind: 'mark', name: 'markers-given-up' })
         this.pending.delete(completion.transactionalId)
-        return
+        return true
+      } else if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) {
+        this.env.observe({ kind: 'mark', name: 'markers-abandoned' })
+        return false
       } else {
         again.push(one)
       }
     }
-    if (again.length === 0) return
+    if (again.length === 0) return true
     this.env.observe({ kind: 'mark', name: 'marker-retried' })
     this.env.spawn('retry-markers', this.retry({ completion, partitions: again }))
+    return true
   }
 
   /**
@@ -264,12 +272,12 @@ export class MarkerChannel {
   }
 }
 
-/** A partition that is missing in the response counts as not written. */
+/** A partition that is missing in the response counts as not written, and is tried again. */
 function errorOf(response: WriteTxnMarkersResponse, producerId: number, { topic, partition }: TopicPartition): number {
   const topics = response.markers.find(marker => marker.producerId === producerId)?.topics
   const partitions = topics?.find(({ name }) => name === topic)?.partitions
   return (
-    partitions?.find(({ partitionIndex }) => partitionIndex === partition)?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
+    partitions?.find(({ partitionIndex }) => partitionIndex === partition)?.errorCode ?? ErrorCode.NETWORK_EXCEPTION
   )
 }
 

@@ -40,7 +40,7 @@ export type FaultEffect =
   | (Effect & {
       readonly kind: 'disk-disturbed'
       readonly disk: number
-      readonly how: 'full' | 'fsync-fails' | 'fails' | 'slow' | 'works-again'
+      readonly how: 'full' | 'fsync-fails' | 'fails' | 'write-fails' | 'slow' | 'works-again'
       readonly extraUs: number
     })
   /** The disk is empty from now on. */

@@ -3,6 +3,7 @@
  * follower deleted its whole log, to begin again at an offset of the leader.
  */
 import type { BatchColumns } from '../batch-columns.ts'
+import type { IndexName } from '../disk.ts'
 import type { BatchSummary, RemovedRecord } from '../log-contents.ts'
 import type { Replica } from './replica.ts'
 
@@ -111,5 +112,12 @@ export type LogObservation =
    * correct CRC.
    */
   | (Replica & { readonly kind: 'cleaner-trusted-crc'; readonly baseOffset: number })
+  /**
+   * Known behaviours failed-index-repeats-offsets and failed-index-loses-abort: the batch that ends at `offset` is in
+   * the log, but the write of its index entry has failed.
+   */
+  | (Replica & { readonly kind: 'index-write-failed'; readonly index: IndexName; readonly offset: number })
+  /** Known behaviour empty-state-skips-replay: after a truncation, transactions from `offset` on were not read. */
+  | (Replica & { readonly kind: 'transactions-not-replayed'; readonly offset: number })
   /** Known behaviour served-beyond-crc: a log on the disk of `host` has damage that no CRC covers. */
   | { readonly kind: 'damaged-beyond-crc'; readonly host: string; readonly topic: string; readonly partition: number }

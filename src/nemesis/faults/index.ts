@@ -11,6 +11,7 @@ import { crash } from './crash.ts'
 import { badSector, bitFlip, misdirectedWrite } from './damaged-disk.ts'
 import { diskFull, diskSlow, fsyncError } from './failing-disk.ts'
 import { holdMessage } from './hold-message.ts'
+import { indexWriteError } from './index-write-error.ts'
 import { logDirError, logDirFull, replaceLogDir } from './log-directories.ts'
 import { moveLeader } from './move-leader.ts'
 import { moveReplica } from './move-replica.ts'
@@ -48,6 +49,7 @@ export const FAULTS = [
   logDirError,
   logDirFull,
   replaceLogDir,
+  indexWriteError,
   clockStep,
   clockDrift,
   clockStrobe,

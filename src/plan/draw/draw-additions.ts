@@ -22,6 +22,7 @@ import { drawGroups } from './draw-groups.ts'
 import { drawGrowth } from './draw-growth.ts'
 import { drawHasty } from './draw-hasty.ts'
 import { drawImport } from './draw-import.ts'
+import { drawIndexFailure } from './draw-index-failure.ts'
 import { drawInternalLogs } from './draw-internal-logs.ts'
 import { drawInterruptedRestart } from './draw-interrupted-restart.ts'
 import { drawLateMessages } from './draw-late-messages.ts'
@@ -99,7 +100,7 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
   const aimedAt = drawForReaders(added, basis, { ...changeGroup(added, basis.workload, operations), clients })
   // Whether offsets may expire depends on the subscriptions drawn so far.
   const changed = { ...addExpiry(added, basis.workload, aimedAt), clients: aimedAt.clients }
-  // The last two additions with faults, because they postpone those that were drawn before them.
+  // These two additions come late, because they postpone the faults that were drawn before them.
   const roles = added.addUnlimited('role-changes', (bounds, random) => {
     const all = { operations: changed.operations, clients: [...changed.clients, ...changed.addedClients] }
     return drawRoleChanges({ ...bounds, ...all }, { basis, schedule }, random)
@@ -107,7 +108,11 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
   const addedClients = [...changed.addedClients, ...roles.addedClients]
   const side = addTransactionSituations(added, basis, { ...roles, clients: [...changed.clients, ...addedClients] })
   const { others, faults: aimed = [] } = added.addUnlimited('services', drawServices)
-  const faults = [...others, ...aimed]
+  // No prelude postpones this fault, because it waits for the writes of the workload.
+  const { faults: failingWrites = [] } = added.addUnlimited('index-failure', (bounds, random) =>
+    schedule.maxFaults > MAX_FAULTS.low ? drawIndexFailure({ ...bounds, operations: side.operations }, random) : {},
+  )
+  const faults = [...others, ...aimed, ...failingWrites]
   return {
     faults,
     words: added.describe(faults),

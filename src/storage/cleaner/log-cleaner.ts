@@ -23,6 +23,7 @@ import type { Env } from '../../env/env.ts'
 import { DecodeError } from '../../protocol/wire.ts'
 import { partitionDirectoryName } from '../file-names.ts'
 import { isStorageError } from '../guarded-disk.ts'
+import { IndexFailure } from '../index-failure.ts'
 import type { LogDirectory } from '../log-directory.ts'
 import { untilOffline } from '../log-directory-env.ts'
 import type { Log } from '../log.ts'
@@ -159,7 +160,7 @@ export class LogCleaner {
     } catch (error) {
       if (isStorageError(error)) this.abort(log)
       else if (error instanceof CleaningAborted) this.env.observe({ kind: 'mark', name: 'cleaning-interrupted' })
-      else if (error instanceof UncleanableLog || error instanceof DecodeError) {
+      else if (error instanceof UncleanableLog || error instanceof DecodeError || error instanceof IndexFailure) {
         this.uncleanable.add(log)
         this.env.observe({ kind: 'mark', name: 'log-uncleanable' })
       } else throw error

@@ -62,6 +62,7 @@ const DISK = {
   full: 'has no room left',
   'fsync-fails': 'cannot sync anything',
   fails: 'cannot read or write anything',
+  'write-fails': 'may fail one write to an index',
   slow: 'syncs more slowly',
   'works-again': 'works again',
 } as const

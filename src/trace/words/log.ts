@@ -137,6 +137,20 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
       'CRC',
     label: 'hides damage of a batch',
   }),
+  'index-write-failed': event => ({
+    kind: 'note',
+    weight: 3,
+    text:
+      `has the batch up to offset ${event.offset} in its log of ${placeOf(event)}, but fails to write the ` +
+      `${event.index} index: the ${event.index === 'transaction' ? 'transaction stays open' : 'log end stays behind'}`,
+    label: 'index write fails',
+  }),
+  'transactions-not-replayed': event => ({
+    kind: 'note',
+    weight: 2,
+    text: `has no producers left in ${placeOf(event)}, and skips its transactions from offset ${event.offset} on`,
+    label: 'skips transactions',
+  }),
   'damaged-beyond-crc': event => ({
     kind: 'fault',
     weight: 2,

@@ -32,6 +32,10 @@ export const MARK_WORDS: Readonly<Record<string, readonly [text: string, label: 
   ],
   'log-dir-move-failed': ['cannot move a replica to another log directory', 'cannot move a replica'],
   'log-uncleanable': ['gives up compacting a log, because it cannot be read', 'cannot compact a log'],
+  'markers-abandoned': [
+    'stops sending the markers of a transaction, because a leader has answered UNKNOWN_SERVER_ERROR',
+    'abandons markers',
+  ],
   'markers-given-up': [
     'stops sending the markers of a transaction, because a newer coordinator or producer exists',
     'gives up sending markers',

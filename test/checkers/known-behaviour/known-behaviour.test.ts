@@ -138,7 +138,7 @@ describe('marked as known', () => {
   it('excuses only anomalies of the catalogue', () => {
     const all = new Recorded().wrote(4).see(accepted).see(shrunk).renumbered().see(forgotten)
     const excused = ANOMALIES.filter(({ id }) => all.mends({ anomaly: id }).length > 0).map(({ id }) => id)
-    expect(excused).toHaveLength(28)
+    expect(excused).toHaveLength(29)
     expect(excused).not.toContain('invented-value')
     expect(excused).not.toContain('aborted-read')
     expect(excused).not.toContain('no-progress')

@@ -92,3 +92,23 @@ describe('a cleaner', () => {
     ['what everybody has', [cleaned('marker', 4)]],
   ])('not: %s', (_, events) => expect(mends(...events)).toEqual([]))
 })
+
+describe('a failed index write', () => {
+  const failed = (index: 'offset' | 'transaction'): Recorded =>
+    new Recorded().see(ledIn(0)).see({ kind: 'index-write-failed', ...WHERE, index, offset: 4 })
+
+  it('excuses repeated offsets only if it was not to the transaction index', () => {
+    const mends = (anomaly: string) => [failed('offset').mends({ anomaly }), failed('transaction').mends({ anomaly })]
+    expect(mends('inconsistent-offsets')).toEqual([['failed-index-repeats-offsets'], []])
+    expect(mends('aborted-read')).toEqual([['failed-index-repeats-offsets'], ['failed-index-loses-abort']])
+  })
+
+  it('concerns other partitions only after a coordinator has abandoned markers because of it', () => {
+    const other = new Recorded().see(ledIn(0)).see({ kind: 'mark', name: 'markers-abandoned' })
+    expect(other.mends({ anomaly: 'no-progress' })).toEqual([])
+    other.see({ kind: 'index-write-failed', ...WHERE, partition: 1, index: 'transaction', offset: 4 })
+    expect(other.mends({ anomaly: 'no-progress' })).toEqual([])
+    other.see({ kind: 'mark', name: 'markers-abandoned' })
+    expect(other.mends({ anomaly: 'no-progress' })).toEqual(['failed-index-loses-abort'])
+  })
+})

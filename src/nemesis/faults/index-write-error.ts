@@ -1,0 +1,68 @@
+/**
+ * One write to an index fails after its batch is in the log, with an error that leaves the log directory online
+ * (src/storage/index-failure.ts). The fault waits for the next such write to the target's partition, or to any
+ * partition if the target is a host. Kafka does not repair the replica, so an operator restarts the broker at the end:
+ * only the start after a kill rebuilds the indexes. If no such write has come, the fault has no effect.
+ */
+import fc from 'fast-check'
+import { isCount, isFlag, isOneOf } from '../../base/value-checks.ts'
+import { INDEX_NAMES, type IndexName } from '../../env/disk.ts'
+import { isTarget, partitionOf } from '../target.ts'
+import { defineFault, ONE_CRASH } from './define-fault.ts'
+import { refuse, type StrikeContext } from './strike.ts'
+
+const SUFFIXES: Readonly<Record<IndexName, string>> = { offset: '.index', time: '.timeindex', transaction: '.txnindex' }
+
+const fields = { target: isTarget, index: isOneOf(...INDEX_NAMES), endsWithKill: isFlag, durationUs: isCount }
+
+export const indexWriteError = defineFault('index-write-error', fields, {
+  family: 'disk',
+  summary: 'one write to an index fails after its batch is in the log; the broker goes on until it is restarted',
+  describe: ({ index, endsWithKill }, { target, lasting }) =>
+    `${lasting}, ${target} is set to fail one write to ${index === 'offset' ? 'an' : 'a'} ${index} index; ` +
+    `if it does, it is then ${endsWithKill ? 'killed' : 'shut down'} and restarts`,
+
+  schedule: 'apart',
+  weight: 1,
+  draw: sources => ({
+    target: sources.broker(),
+    index: fc.constantFrom(...INDEX_NAMES),
+    endsWithKill: fc.boolean(),
+    durationUs: sources.outageUs(),
+  }),
+
+  strike(context, { target, index, endsWithKill }) {
+    const host = context.hostOf(target)
+    if (!context.view.brokers.includes(host)) refuse('only brokers have such indexes')
+    const { topic, partition } = partitionOf(target, context.view)
+    const folder = topic === '' ? '/' : `/${topic}-${partition}/`
+    /** Set when the write has failed. */
+    let restarting: (() => void) | undefined
+    const fails = (path: string): boolean => {
+      if (restarting !== undefined || !path.includes(folder) || !path.endsWith(SUFFIXES[index])) return false
+      if (!context.isAffordable([host])) return false
+      restarting = context.survival.markUntilRestart(host)
+      return true
+    }
+    const ends = context.world.machine(host).disks.map(disk => disk.failWrites(fails))
+    return {
+      hosts: [host],
+      heal: () => {
+        for (const end of ends) end()
+        if (restarting === undefined) return
+        restarting()
+        restartBroker(context, host, endsWithKill)
+      },
+    }
+  },
+  cost: () => ONE_CRASH,
+})
+
+function restartBroker({ world, revive }: StrikeContext, host: string, isKilled: boolean): void {
+  const machine = world.machine(host)
+  if (!machine.isRunning) return revive(host)
+  if (machine.isPaused) machine.resume()
+  if (!isKilled) return world.shutdownServer(host, () => revive(host))
+  machine.crashProcess()
+  world.schedule(1_000, () => revive(host))
+}
