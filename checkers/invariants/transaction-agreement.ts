@@ -4,7 +4,8 @@
  *
  * - A leader opens a transaction only if the coordinator lists the partition in a transaction of that producer and
  *   epoch, or has decided that transaction and will send a marker (`unknown-transaction`).
- * - A marker ends a transaction only if the coordinator has just decided this outcome (`undecided-marker`).
+ * - A marker ends a transaction only if the coordinator has just decided this outcome, or an operator has asked to
+ *   abort it (`undecided-marker`).
  * - Under transaction version 2 each epoch of a producer is one transaction, with one outcome on all partitions
  *   (`two-outcomes`).
  * - When everything has healed, the coordinator lists every open transaction, and no transaction is decided but
@@ -15,6 +16,7 @@
 import { partitionName } from '../../src/base/partition-name.ts'
 import { US_PER_SECOND } from '../../src/base/time.ts'
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import { OperatorAborts } from '../operator-aborts.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
 import type { Moment, PartitionShadow } from './partition-shadow.ts'
@@ -52,6 +54,7 @@ export class TransactionAgreement extends InvariantMonitor {
   private readonly open = new Map<string, Map<number, Open>>()
   /** By producer id and epoch, from the first marker. */
   private readonly outcomes = new Map<string, Outcome>()
+  private readonly operatorAborts = new OperatorAborts()
   private lastFaultAt = 0
 
   constructor(context: MonitorContext, cluster: ClusterShadow) {
@@ -66,6 +69,8 @@ export class TransactionAgreement extends InvariantMonitor {
         return this.checkOpening(event, node, time)
       case 'marker-written':
         return this.checkMarker(event, node, time)
+      case 'operator-aborts':
+        return this.operatorAborts.add(event)
       case 'producer-state':
         return this.followProducerState(event, node)
       case 'log-deleted':
@@ -135,6 +140,7 @@ export class TransactionAgreement extends InvariantMonitor {
     const partition = this.cluster.partitionOf(event)
     if (partition === undefined) return
     this.openTransactionsOf(event, node).delete(producerId)
+    if (this.operatorAborts.has(event)) return
     const word = commit ? 'commits' : 'aborts'
     const ended =
       firstOffset < 0

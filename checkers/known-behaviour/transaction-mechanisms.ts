@@ -4,6 +4,7 @@
  */
 import { msToUs, usToMs } from '../../src/base/time.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
+import { OperatorAborts } from '../operator-aborts.ts'
 import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
 import { LostDecisions } from './lost-decisions.ts'
 import { TransactionDecisions } from './transaction-decisions.ts'
@@ -38,6 +39,7 @@ function lateRecords(): Detectors {
 
 function decisionsAndTimeouts(): Detectors {
   const decisions = new TransactionDecisions()
+  const operatorAborts = new OperatorAborts()
   const lostDecisions = new LostDecisions()
   /** By transactional id: when its ongoing transaction began, in virtual microseconds. */
   const ongoing = new Map<string, number>()
@@ -45,7 +47,8 @@ function decisionsAndTimeouts(): Detectors {
     'client-transaction': event => decisions.follow(event),
     'client-end-sent': event => decisions.follow(event),
     'transaction-decided': event => decisions.follow(event),
-    'marker-written': event => decisions.follow(event),
+    'operator-aborts': event => void operatorAborts.add(event),
+    'marker-written': event => (operatorAborts.has(event) ? undefined : decisions.follow(event)),
     'transaction-state': (event, node, time) => {
       if (event.state !== 'Ongoing') ongoing.delete(event.transactionalId)
       else if (!ongoing.has(event.transactionalId)) ongoing.set(event.transactionalId, time)

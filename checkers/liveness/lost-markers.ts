@@ -16,7 +16,16 @@ interface Transaction {
   readonly firstOffset: number
 }
 
+export interface HangingTransaction {
+  readonly topic: string
+  readonly partition: number
+  readonly producerId: number
+  readonly firstOffset: number
+}
+
 interface Partition {
+  readonly topic: string
+  readonly partition: number
   /** Leader epochs that began with an unclean election. */
   readonly unclean: Set<number>
   /** By host: the last leader epoch in which it led the partition. */
@@ -80,20 +89,27 @@ export class LostMarkers implements Observer {
     }
   }
 
-  /** The partitions with a hanging transaction, in the order in which they were first observed. */
+  /** The hanging transactions, in the order in which their partitions were first observed. */
+  get transactions(): readonly HangingTransaction[] {
+    return [...this.tracked.values()].flatMap(({ topic, partition, ended, winner }) =>
+      [...(winner?.open ?? [])]
+        .filter(([producerId, open]) => ended.get(producerId)?.some(one => isEndOf(one, open)) === true)
+        .map(([producerId, { firstOffset }]) => ({ topic, partition, producerId, firstOffset })),
+    )
+  }
+
+  /** The partitions with a hanging transaction. */
   get partitions(): readonly string[] {
-    const isHanging = ({ ended, winner }: Partition): boolean =>
-      [...(winner?.open ?? [])].some(
-        ([producerId, open]) => ended.get(producerId)?.some(one => isEndOf(one, open)) === true,
-      )
-    return [...this.tracked].filter(([, partition]) => isHanging(partition)).map(([name]) => name)
+    return [...new Set(this.transactions.map(({ topic, partition }) => partitionName(topic, partition)))]
   }
 
   private of({ topic, partition }: { readonly topic: string; readonly partition: number }): Partition {
     const name = partitionName(topic, partition)
     let at = this.tracked.get(name)
-    if (at === undefined)
-      this.tracked.set(name, (at = { unclean: new Set(), ledBy: new Map(), ended: new Map(), winner: undefined }))
+    if (at === undefined) {
+      at = { topic, partition, unclean: new Set(), ledBy: new Map(), ended: new Map(), winner: undefined }
+      this.tracked.set(name, at)
+    }
     return at
   }
 }

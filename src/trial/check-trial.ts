@@ -25,6 +25,8 @@ export interface Recovery {
   readonly drain: DrainResult | undefined
   /** Partitions that the drain has not read to the end, as far as known. */
   readonly unread: readonly string[]
+  /** Present if an operator has helped the drain after the deadline: liveness as it was judged before that. */
+  readonly liveness?: CheckResult
 }
 
 /** Results for a cluster that never had a leader for every partition. */
@@ -46,7 +48,7 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
   // When no checker is selected, nothing is judged, not even by the workload's own check.
   if (workload.check !== undefined && checkers.names.size > 0)
     results.push(withSteps(workload.check(recorder.history.operations, context, outside), clientEvents.steps))
-  if (checkers.liveness) results.push(checkRecovery(trial, recovery))
+  if (checkers.liveness) results.push(recovery.liveness ?? checkRecovery(trial, recovery))
   return results
 }
 
@@ -70,7 +72,7 @@ function checkHistory(
   )
 }
 
-function checkRecovery(trial: RunningTrial, { healedAt, drain, unread }: Recovery): CheckResult {
+export function checkRecovery(trial: RunningTrial, { healedAt, drain, unread }: Recovery): CheckResult {
   const { plan, view, clients, lostMarkers, simulation, guarantees } = trial
   const topics = new Set(trial.topics.map(({ name }) => name))
   return checkLiveness(

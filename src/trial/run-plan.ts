@@ -5,6 +5,7 @@
  *   chaos: client operations and faults         `timing.chaosUs`, or less with `timing.endsWhenIdle`
  *   heal all faults except permanent failures   until leaders and ISRs are back and clients are done (bounded)
  *   drain: read everything back                 (bounded)
+ *   abort transactions that lost their marker   only if the drain has not ended, which then goes on (bounded)
  *   judge
  *
  * The run is a generator of steps of virtual time. A plain loop drives it, or, for a workload with `async` clients of
@@ -18,9 +19,11 @@ import { Future } from '../base/task.ts'
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { brokersOf } from '../config/cluster.ts'
+import type { Env } from '../env/env.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Simulation } from '../sim/simulation.ts'
-import { checkFailedStart, checkTrial, type Recovery, resultOf } from './check-trial.ts'
+import { abortableTransactions, abortHanging } from './abort-hanging.ts'
+import { checkFailedStart, checkRecovery, checkTrial, type Recovery, resultOf } from './check-trial.ts'
 import { hasAllLeaders, hasRecovered, isIdle } from './cluster-health.ts'
 import { createTopics } from './create-topics.ts'
 import { DRAIN_HOST } from './reserved-hosts.ts'
@@ -163,26 +166,49 @@ function* recover(trial: RunningTrial): Steps<Recovery> {
   })
   // A replica may have left its ISR again during the drain, and has until the deadline to return.
   if (simulation.now < deadline) yield* until(trial, deadline - simulation.now, isRecovered)
-  return { healedAt, drain: drain.result.isSettled ? drain.result.result() : undefined, unread: drain.unread }
+  const recovery = { healedAt, drain: resultIfDone(drain), unread: drain.unread }
+  return recovery.drain === undefined ? yield* drainBehindLostMarkers(trial, drain, recovery) : recovery
+}
+
+/**
+ * Lets an operator abort the transactions whose marker was lost as the configuration permits, and gives the drain more
+ * time. Liveness is judged first, so that neither the aborts nor this time can hide a lack of progress.
+ */
+function* drainBehindLostMarkers(trial: RunningTrial, drain: Drain, recovery: Recovery): Steps<Recovery> {
+  const hanging = abortableTransactions(trial)
+  const { env } = drain
+  if (hanging.length === 0 || env === undefined) return recovery
+  const liveness = checkRecovery(trial, recovery)
+  trial.simulation.schedule(1, () => env.spawn('operator', abortHanging(env, runningBrokers(trial), hanging)))
+  yield* until(trial, trial.plan.timing.settleUs / 2, () => drain.result.isSettled)
+  return { ...recovery, drain: resultIfDone(drain), liveness }
+}
+
+function resultIfDone({ result }: Drain): DrainResult | undefined {
+  return result.isSettled ? result.result() : undefined
 }
 
 interface Drain {
   readonly result: Future<DrainResult>
   /** Partitions that are not read to their end yet, as far as known. */
   unread: readonly string[]
+  /** Of the process that drains. */
+  env?: Env
 }
 
 /** Starts reading everything back, from a client machine of its own. */
-function startDrain({ plan, topics, workload, world, recorder, outside, isPermanentlyDown }: RunningTrial): Drain {
+function startDrain(trial: RunningTrial): Drain {
+  const { plan, topics, workload, world, recorder, outside } = trial
   const drain: Drain = { result: new Future<DrainResult>(), unread: [] }
   world.addClient(DRAIN_HOST)
   world.runClient(DRAIN_HOST, function* (env) {
+    drain.env = env
     drain.result.complete(
       yield* workload.drain({
         env,
         topics,
         recorder: recorder.client(DRAIN_HOST),
-        bootstrapServers: bootstrapServersOf(plan).filter(host => !isPermanentlyDown(host)),
+        bootstrapServers: runningBrokers(trial),
         clients: plan.clients,
         operations: plan.operations,
         outside,
@@ -220,6 +246,10 @@ function* awaitAgreement(trial: RunningTrial): Steps<void> {
 function* until({ simulation }: RunningTrial, limitUs: Micros, condition: () => boolean): Steps<void> {
   const end = simulation.now + limitUs
   while (simulation.now < end && !condition()) yield { simulation, until: Math.min(end, simulation.now + STEP_US) }
+}
+
+function runningBrokers({ plan, isPermanentlyDown }: RunningTrial): string[] {
+  return bootstrapServersOf(plan).filter(host => !isPermanentlyDown(host))
 }
 
 const bootstrapServersOf = ({ cluster }: Plan): string[] => brokersOf(cluster).map(({ host }) => host)

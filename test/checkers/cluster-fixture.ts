@@ -260,6 +260,11 @@ export class ClusterTrace extends ServerTrace {
     })
   }
 
+  /** An operator asks to abort the transaction of producer 7 that begins at this offset. */
+  operatorAborts(firstOffset: number): this {
+    return this.see(1, { kind: 'operator-aborts', ...this.where(), producerId: 7, firstOffset })
+  }
+
   /** On this replica, producer 7 has a transaction open from this offset on (-1: none). */
   finds(id: number, currentTxnFirstOffset: number, producerEpoch = 0): this {
     return this.see(id, {

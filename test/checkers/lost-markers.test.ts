@@ -7,6 +7,7 @@ import { guaranteesFor } from '../../checkers/guarantees.ts'
 import { checkLiveness } from '../../checkers/liveness/liveness.ts'
 import { LostMarkers } from '../../checkers/liveness/lost-markers.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
+import { abortableTransactions } from '../../src/trial/abort-hanging.ts'
 import { STRICT } from './history-fixture.ts'
 
 const WHERE = { topic: 'orders', topicId: 'id', partition: 1 } as const
@@ -82,6 +83,18 @@ describe('a marker is lost', () => {
   ])('not when %s', (_, partitions) => {
     expect(partitions).toEqual([])
   })
+})
+
+it('an operator aborts the transaction only if both the trial and the topic permit the loss', () => {
+  const lostMarkers = new LostMarkers()
+  lostMarkers.observe(marker(), 'broker-1')
+  elect(lostMarkers, {})
+  const [strict, unclean] = [guaranteesFor(STRICT), guaranteesFor({ ...STRICT, uncleanLeaderElection: true })]
+  const abortable = (guarantees: typeof strict, ofTopic: typeof strict): unknown =>
+    abortableTransactions({ lostMarkers, guarantees, guaranteesOf: () => ofTopic })
+  expect(abortable(unclean, unclean)).toEqual([{ topic: 'orders', partition: 1, producerId: 7, firstOffset: 2 }])
+  expect(abortable(strict, unclean)).toEqual([])
+  expect(abortable(unclean, strict)).toEqual([])
 })
 
 it('excuses a drain that waits for it, and nothing else', () => {

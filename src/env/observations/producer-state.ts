@@ -39,6 +39,14 @@ export type ProducerStateObservation =
       readonly firstOffset: number
       readonly transactionVersion: number
     })
+  /** An operator is about to abort a hanging transaction, without its coordinator. */
+  | {
+      readonly kind: 'operator-aborts'
+      readonly topic: string
+      readonly partition: number
+      readonly producerId: number
+      readonly firstOffset: number
+    }
   | (Replica & {
       readonly kind: 'duplicate-batch'
       readonly producerId: number

@@ -31,6 +31,14 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
       label: label(`${done} marker at ${event.offset}`, `${done} marker`),
     }
   },
+  'operator-aborts': (event, names) => ({
+    kind: 'transaction',
+    weight: 2,
+    text:
+      `asks to abort the transaction of ${names.producer(event.producerId)} that hangs in ${placeOf(event)} from ` +
+      `offset ${event.firstOffset} on, because its marker was lost`,
+    label: label('aborts hanging transaction', 'aborts a transaction'),
+  }),
   'duplicate-batch': (event, names) => ({
     kind: 'appended',
     weight: 2,

@@ -80,6 +80,16 @@ export const TRANSACTION_CASES: TraceCases = {
         says: ['commits the transaction of producer 7 on orders-0', 'in Ongoing with orders-0'],
       },
       {
+        name: 'a commit, where an operator has asked for an abort',
+        trace: t => opened(t).operatorAborts(0).marks(1, true),
+        counts: { 'undecided-marker': 1 },
+      },
+      {
+        name: 'an operator has asked to abort another transaction',
+        trace: t => opened(t).operatorAborts(3).marks(1, false),
+        counts: { 'undecided-marker': 1 },
+      },
+      {
         name: 'decided otherwise',
         trace: t => opened(t).coordinates(2, 'PrepareCommit', ORDERS).marks(1, false),
         counts: { 'undecided-marker': 1 },
@@ -102,6 +112,7 @@ export const TRANSACTION_CASES: TraceCases = {
             .marks(1, true, { firstOffset: -1 }),
       },
       { name: 'in the log of a deposed leader', trace: t => opened(t).lead(3, 2).marks(1, true) },
+      { name: 'an abort by an operator', trace: t => opened(t).operatorAborts(0).marks(1, false) },
     ],
   },
   'two-outcomes': {

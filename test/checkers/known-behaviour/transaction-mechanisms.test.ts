@@ -173,6 +173,14 @@ describe('KAFKA-17754', () => {
       [client('begin'), state('PrepareCommit'), state('PrepareCommit'), client('commit')],
     ],
     [
+      'aborted by an operator',
+      [
+        state('CompleteCommit'),
+        { kind: 'operator-aborts', ...WHERE, producerId: PRODUCER, firstOffset: 0 },
+        marker(false),
+      ],
+    ],
+    [
       'under version 2',
       [
         client('begin'),
