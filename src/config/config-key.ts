@@ -43,9 +43,9 @@ export function listItems(value: string): string[] {
   return value.trim() === '' ? [] : value.trim().split(/\s*,\s*/)
 }
 
-/** The value as Kafka shows it: without blanks, and numbers without a plus sign. */
-export function shownConfigValue({ type }: ConfigKey, text: string): string {
-  if (type === 'list') return listItems(text).join(',')
+/** The value as Kafka shows it: without blanks, choices once each, and numbers without a plus sign. */
+export function shownConfigValue({ type, oneOf }: ConfigKey, text: string): string {
+  if (type === 'list') return (oneOf === undefined ? listItems(text) : [...new Set(listItems(text))]).join(',')
   if (type === 'boolean') return text.trim().toLowerCase()
   return type in LIMITS ? String(BigInt(text.trim().replace('+', ''))) : text.trim()
 }

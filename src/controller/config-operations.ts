@@ -1,5 +1,5 @@
 /** The operations of IncrementalAlterConfigs on one setting (ConfigurationControlManager, ConfigAdminManager). */
-import { type ConfigKey, listItems } from '../config/config-key.ts'
+import type { ConfigKey } from '../config/config-key.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 
@@ -32,7 +32,17 @@ export function changedValue(
     const verb = isAppended ? 'APPEND to' : 'SUBTRACT from'
     throw new ApiError(ErrorCode.INVALID_CONFIG, `Can't ${verb} key ${name} because its type is not LIST.`)
   }
-  const items = listItems(current ?? key.standard ?? '')
-  const changed = listItems(value)
-  return (isAppended ? [...new Set([...items, ...changed])] : items.filter(item => !changed.includes(item))).join(',')
+  const items = partsOf(current ?? key.standard ?? '').filter(item => item !== '')
+  for (const item of partsOf(value)) {
+    if (isAppended && !items.includes(item)) items.push(item)
+    if (!isAppended && items.includes(item)) items.splice(items.indexOf(item), 1)
+  }
+  return items.join(',')
+}
+
+/** Splits as Java does: spaces stay, empty parts at the end go, and an empty text is one empty part. */
+function partsOf(list: string): string[] {
+  const parts = list.split(',')
+  while (list !== '' && parts.at(-1) === '') parts.pop()
+  return parts
 }
