@@ -27,6 +27,7 @@ export interface Conversation {
 const STEPS = [6, 18] as const
 const MALFORMED = 0.01
 const RESTARTS = 0.01
+const ENDINGS = 0.5
 
 export function drawVersion(dice: Dice, move: Move): number {
   const { min, max } = apiDescription(move.apiKey)
@@ -51,5 +52,8 @@ export function drawConversation(seed: string, theme: Theme, themes: readonly Th
   const share = alike.filter(({ survivesRestart }) => survivesRestart).length / alike.length
   const restarts = theme.survivesRestart && dice.chance(RESTARTS / share)
   const isForController = theme.isForController === true
-  return { seed, theme: theme.name, isForController, steps, afterRestart: restarts ? drawSteps() : undefined }
+  const afterRestart = restarts ? drawSteps() : undefined
+  const last = afterRestart ?? steps
+  if (dice.chance(ENDINGS)) for (const move of theme.ending ?? []) last.push(stepOf(move, 0, false))
+  return { seed, theme: theme.name, isForController, steps, afterRestart }
 }

@@ -1,4 +1,5 @@
 /** Writing and reading partitions. */
+import { apiDescription, ApiKey } from '../../../src/protocol/api-keys.ts'
 import type * as T from '../../../src/protocol/generated/types.ts'
 import type { Dice } from '../dice.ts'
 import { type Move, move, type Theme } from '../move.ts'
@@ -70,6 +71,32 @@ export const FETCH = move<T.FetchRequest, T.FetchResponse>('Fetch', 6, turn => {
   return { body, learn }
 })
 
+const WITH_SESSIONS = [7, apiDescription(ApiKey.Fetch).max] as const
+
+/** @param epochOf the epoch of the request, from the one that the broker expects */
+function fetchInSession(epochOf: (expected: number, dice: Dice) => number): Move {
+  return move<T.FetchRequest, T.FetchResponse>(
+    'Fetch',
+    1,
+    turn => {
+      const own = turn.memory.members[turn.client]!
+      const sessionEpoch = epochOf(own.sessionEpoch, turn.dice)
+      const { name: topic, topicId } = namedTopic(turn)
+      const partitions = [{ partition: 0, fetchOffset: turn.dice.int(0, 2), partitionMaxBytes: 10_000 }]
+      const topics = sessionEpoch === 0 || turn.dice.chance(0.5) ? [{ topic, topicId, partitions }] : []
+      return {
+        body: { sessionId: own.sessionId, sessionEpoch, topics },
+        learn: ({ errorCode, sessionId }) =>
+          errorCode === 0 && Object.assign(own, { sessionId, sessionEpoch: sessionId && sessionEpoch + 1 }),
+      }
+    },
+    WITH_SESSIONS,
+  )
+}
+
+const openSession = fetchInSession(() => 0)
+const continueSession = fetchInSession((expected, dice) => expected + dice.pick(0, 0, 0, -1, 1))
+
 export const LIST_OFFSETS = move<T.ListOffsetsRequest>('ListOffsets', 4, turn => {
   const { dice } = turn
   const partitions = dice.some(() => ({
@@ -102,5 +129,6 @@ export const LOG: Theme = {
   name: 'log',
   opening: [move('CreateTopics', 1, turn => creation(turn, 'a', turn.dice.pick(...CONFIGS)), WITH_ID), APPEND],
   moves: MOVES,
+  ending: [openSession, continueSession, APPEND, continueSession, continueSession],
   survivesRestart: true,
 }

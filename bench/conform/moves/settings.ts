@@ -105,4 +105,32 @@ const MOVES: readonly Move[] = [
   })),
 ]
 
-export const SETTINGS: Theme = { name: 'settings', opening: [CREATE_FIRST], moves: MOVES, survivesRestart: false }
+const LIST_SETTING = 'cleanup.policy'
+
+/** Sets, deletes, appends to or subtracts from one list. */
+const changeList = move<T.IncrementalAlterConfigsRequest>('IncrementalAlterConfigs', 1, turn => {
+  const value = turn.dice.pick(
+    'compact',
+    'delete',
+    'delete,compact',
+    'compact, delete',
+    'delete,delete,',
+    ',',
+    '',
+    null,
+  )
+  const configs = [{ name: LIST_SETTING, value, configOperation: turn.dice.int(0, 3) }]
+  return { body: { resources: [{ resourceType: TOPIC, resourceName: topicOf(turn), configs }] }, settles: 'metadata' }
+})
+
+const describeList = move<T.DescribeConfigsRequest>('DescribeConfigs', 1, turn => ({
+  body: { resources: [{ resourceType: TOPIC, resourceName: topicOf(turn), configurationKeys: [LIST_SETTING] }] },
+}))
+
+export const SETTINGS: Theme = {
+  name: 'settings',
+  opening: [CREATE_FIRST],
+  moves: MOVES,
+  ending: [changeList, changeList, describeList],
+  survivesRestart: false,
+}

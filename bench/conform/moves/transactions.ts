@@ -88,15 +88,24 @@ const addPartitions = move<T.AddPartitionsToTxnRequest>('AddPartitionsToTxn', 5,
   return { body, broker: coordinatorOf(turn) }
 })
 
+const addOffsets = move<T.AddOffsetsToTxnRequest>('AddOffsetsToTxn', 2, turn => ({
+  body: { ...producerOf(turn), groupId: groupOf(turn) },
+  broker: coordinatorOf(turn),
+}))
+
+const endTransaction = move<T.EndTxnRequest, T.EndTxnResponse>('EndTxn', 5, turn => ({
+  body: { ...producerOf(turn), committed: turn.dice.chance(0.6) },
+  broker: coordinatorOf(turn),
+  learn: learnProducer(turn),
+  settles: 'background',
+}))
+
 const MOVES: readonly Move[] = [
   begin,
   initProducerId,
   produce,
   addPartitions,
-  move<T.AddOffsetsToTxnRequest>('AddOffsetsToTxn', 2, turn => ({
-    body: { ...producerOf(turn), groupId: groupOf(turn) },
-    broker: coordinatorOf(turn),
-  })),
+  addOffsets,
   move<T.TxnOffsetCommitRequest>('TxnOffsetCommit', 3, turn => {
     const { dice } = turn
     const partitions = [{ partitionIndex: partitionOf(turn), committedOffset: dice.int(0, 9), committedMetadata: '' }]
@@ -104,12 +113,7 @@ const MOVES: readonly Move[] = [
     const topics = [{ name: topicOf(turn), partitions }]
     return { body: { ...producerOf(turn), groupId: namedGroupOf(turn), ...member, topics } }
   }),
-  move<T.EndTxnRequest, T.EndTxnResponse>('EndTxn', 5, turn => ({
-    body: { ...producerOf(turn), committed: turn.dice.chance(0.6) },
-    broker: coordinatorOf(turn),
-    learn: learnProducer(turn),
-    settles: 'background',
-  })),
+  endTransaction,
   move<T.WriteTxnMarkersRequest>('WriteTxnMarkers', 1, turn => {
     const { dice } = turn
     const { producerId, producerEpoch } = producerOf(turn)
@@ -137,9 +141,22 @@ const MOVES: readonly Move[] = [
   { ...OFFSET_FETCH, weight: 2 },
 ]
 
+/** The same request, in which every transactional id is empty. */
+function withEmptyId(given: Move): Move {
+  const emptied = (part: object): object =>
+    Object.fromEntries(
+      Object.entries(part).map(([field, value]) => {
+        if (/transactionalId$/i.test(field)) return [field, '']
+        return [field, field === 'transactions' ? (value as object[]).map(emptied) : value]
+      }),
+    )
+  return { ...given, draw: turn => ({ body: emptied(given.draw(turn).body), broker: coordinatorOf(turn) }) }
+}
+
 export const TRANSACTIONS: Theme = {
   name: 'transactions',
   opening: [CREATE_FIRST, begin],
   moves: MOVES,
+  ending: [begin, addPartitions, addOffsets, endTransaction].map(withEmptyId),
   survivesRestart: true,
 }
