@@ -138,7 +138,7 @@ function drawOperations(
   const none = fc.constant<OperationDraft[]>([])
   return fc
     .tuple(
-      fc.array(drawSend(shape, topics, producers), operationCount(shape, { closeUp: [4, 30], full: [20, 150] })),
+      fc.array(drawSend(shape, topics, producers), operationCount(shape, { closeUp: [10, 30], full: [20, 150] })),
       fc.tuple(...consumers.map(({ host }) => drawConsume(shape, topics, host))),
       fc.tuple(...consumers.map(({ host }) => drawRewind(shape, topics, host))),
       admin === undefined ? none : drawOffsetRequests(shape, topics, admin),

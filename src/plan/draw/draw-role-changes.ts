@@ -1,7 +1,8 @@
 /**
  * Some plans get one chain of faults in which a role changes hands faster than time-outs expire: a late answer across
- * "away and back" (draw-late-answers.ts), or a quick succession (draw-successions.ts). The chain is the prelude of its
- * plan (prelude.ts). These draws have their own random stream, see `additions.ts`.
+ * "away and back" (draw-late-answers.ts), or a quick succession (draw-successions.ts). In others a confirmation is
+ * outstanding (draw-unconfirmed.ts). The chain is the prelude of its plan (prelude.ts). These draws have their own
+ * random stream, see `additions.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import { partitionForId } from '../../base/java-hash.ts'
@@ -17,6 +18,7 @@ import { statePartitions } from './draw-absence.ts'
 import { lateAtController, lateAtCoordinator, lateAtLeader, lateShutdownRequest } from './draw-late-answers.ts'
 import { MAX_FAULTS, type Schedule } from './draw-schedule.ts'
 import { controllerSuccession, leaderSuccession } from './draw-successions.ts'
+import { lostAcknowledgements, unconfirmedIsrChange } from './draw-unconfirmed.ts'
 import { type Extension, nextHosts, withDrafts } from './extension.ts'
 import { FaultChain } from './fault-chain.ts'
 import type { Prelude } from './prelude.ts'
@@ -97,7 +99,7 @@ function twoProducers(clients: readonly ClientSpec[]): readonly ClientSpec[] {
   return [first!, second ?? { ...first!, host: nextHosts(clients)[0] }]
 }
 
-/** `dice`: from 0 to 99. Undefined if it falls on no chain, or on one that the cluster is too small for. */
+/** `dice`: from 0 to 99. Undefined if it falls on none of the chains that fit the cluster. */
 function drawChain(chain: FaultChain, dice: number, producers: readonly ClientSpec[]): RoleChange | undefined {
   const writers = producers.map(({ host }) => host)
   const { topics, partitions, servers } = chain.bounds
@@ -108,18 +110,21 @@ function drawChain(chain: FaultChain, dice: number, producers: readonly ClientSp
   const hasStandbys = servers.filter(({ roles }) => !roles.includes('broker')).length > 2
   // Only records that all replicas have acknowledged must outlast their leader.
   const isAcknowledgedByAll = producers.some(client => client.kind === 'producer' && client.config.acks === -1)
+  const isIdempotent = producers.some(client => client.kind === 'producer' && client.config.enableIdempotence === true)
   const chains: readonly (readonly [percent: number, fits: boolean, draw: () => RoleChange])[] = [
     [8, hasFollowers, () => lateAtLeader(chain, focus)],
     [14, states.length > 0, () => lateAtCoordinator(chain, chain.oneOf(states))],
     [8, hasStandbys, () => lateAtController(chain, focus)],
     [3, hasFollowers, () => lateShutdownRequest(chain, focus)],
     [3, hasStandbys, () => controllerSuccession(chain)],
-    [isAcknowledgedByAll ? 13 : 3, topic.replicationFactor > 2, () => leaderSuccession(chain, focus, writers)],
+    [isAcknowledgedByAll ? 24 : 3, topic.replicationFactor > 2, () => leaderSuccession(chain, focus, writers)],
+    [isAcknowledgedByAll ? 16 : 0, hasFollowers, () => unconfirmedIsrChange(chain, focus)],
+    [isIdempotent ? 35 : 4, writers.length > 0, () => lostAcknowledgements(chain, focus, writers[0]!)],
   ]
   let below = 0
-  for (const [percent, fits, draw] of chains) {
+  for (const [percent, , draw] of chains.filter(([, fits]) => fits)) {
     below += percent
-    if (dice < below) return fits ? draw() : undefined
+    if (dice < below) return draw()
   }
   return undefined
 }

@@ -61,6 +61,8 @@ describe('a prelude', () => {
     ['a late request to shut down', 'KIP-380'],
     ['a quick succession of leaders', 'KIP-320'],
     ['a quick succession of controllers', 'KAFKA-12619'],
+    ['an unconfirmed change of the ISR', 'KIP-497'],
+    ['lost acknowledgements', 'KAFKA-5494'],
   ] as const)('with %s shows clients %s', (word, defect) => {
     const isFound = (plan: Plan): boolean =>
       run({ ...plan, defects: [defect] }, ['black-box']).verdict === 'invalid' && run(plan).verdict === 'valid'
