@@ -86,6 +86,11 @@ const COORDINATORS: Detectors = {
       `accepts a delayed InitProducerId request for the transactional id ${event.transactionalId} as that of a ` +
       'newer producer,',
   }),
+  'late-add-taken': event => ({
+    mend: 'late-add-opens-transaction',
+    keys: [NO_PARTITION],
+    text: `opens a transaction of ${event.transactionalId} for a delayed request of a transaction that has ended,`,
+  }),
   'stale-epoch-taken': event => ({
     mend: 'stale-epoch-fences',
     keys: [NO_PARTITION],

@@ -1,13 +1,16 @@
 /**
  * Detects delayed copies of requests. After a time-out, a client repeats a request on a new connection, often to a new
  * coordinator. The first copy may still arrive, even after its broker has become coordinator again. Kafka handles
- * requests in the order of arrival, which causes three known behaviours:
+ * requests in the order of arrival, which causes these known behaviours:
  *
  *   late-commit-wins  an old commit moves the committed offset back while its member is still in the generation
  *                     (OffsetMetadataManager#commitOffset, #replay)
  *   late-join-fences  an old join replaces the current static member
  *                     (GroupMetadataManager#classicGroupJoinNewStaticMember)
  *   late-init-fences  an old InitProducerId fences the running producer (TransactionCoordinator#handleInitProducerId)
+ *   late-add-opens-transaction
+ *                     an old AddPartitionsToTxn or AddOffsetsToTxn opens a transaction that the producer does not know
+ *                     (TransactionCoordinator#handleAddPartitionsToTransaction)
  *
  * A request is late if any coordinator has accepted a request of the same series that was sent after it. Only the
  * simulation knows this, so without a mend the result is only observed. With the mend, the checks throw ApiError
@@ -30,22 +33,36 @@ export function checkLateJoin(env: Env, groupId: string, instanceId: string, sen
     env.observe({ kind: 'late-join-taken', groupId, instanceId })
 }
 
-export interface InitSender {
+export interface ProducerSender {
   /** Host of the producer. Producers on different hosts may fence each other in any order. */
   readonly peer: string
   readonly sendOrder: number
 }
 
-export function checkLateInit(env: Env, transactionalId: string, { peer, sendOrder }: InitSender): void {
+export function checkLateInit(env: Env, transactionalId: string, { peer, sendOrder }: ProducerSender): void {
   if (acceptsLate(env, 'late-init-fences', [transactionalId, peer], sendOrder))
     env.observe({ kind: 'late-init-taken', transactionalId })
 }
 
+/** For partitions that a producer adds itself. A late request is harmless if a transaction is open anyway. */
+export function checkLateAdd(env: Env, transactionalId: string, sender: ProducerSender, isOngoing: boolean): void {
+  const series = [transactionalId, sender.peer]
+  if (isOngoing) recordOrder(env, 'late-add-opens-transaction', series, sender.sendOrder)
+  else if (acceptsLate(env, 'late-add-opens-transaction', series, sender.sendOrder))
+    env.observe({ kind: 'late-add-taken', transactionalId })
+}
+
 /** Records a request that is in order. @throws ApiError for a late request with the mend */
 function acceptsLate(env: Env, mend: MendId, series: readonly string[], sendOrder: number): boolean {
+  const isLate = recordOrder(env, mend, series, sendOrder)
+  if (isLate && env.mends.has(mend)) throw new ApiError(ErrorCode.REQUEST_TIMED_OUT)
+  return isLate
+}
+
+/** Records a request that is in order, and returns whether the request is late. */
+function recordOrder(env: Env, mend: MendId, series: readonly string[], sendOrder: number): boolean {
   const key = JSON.stringify([mend, ...series])
   const isLate = sendOrder < (env.newestRequests.get(key) ?? 0)
   if (!isLate) env.newestRequests.set(key, sendOrder)
-  else if (env.mends.has(mend)) throw new ApiError(ErrorCode.REQUEST_TIMED_OUT)
   return isLate
 }

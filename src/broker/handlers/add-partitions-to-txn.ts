@@ -51,7 +51,7 @@ export function* handleAddPartitionsToTxn(context: BrokerContext, request: RpcRe
         verifyOnly: false,
         topics: body.v3AndBelowTopics,
       },
-      apiVersion,
+      request,
     )
     request.respond({ resultsByTopicV3AndBelow: topicResults })
     return
@@ -61,7 +61,7 @@ export function* handleAddPartitionsToTxn(context: BrokerContext, request: RpcRe
     context.env.spawn(
       'add-partitions',
       (function* (): Task<void> {
-        result.complete(yield* addOne(context, transaction, apiVersion))
+        result.complete(yield* addOne(context, transaction, request))
       })(),
     )
     return result
@@ -69,7 +69,8 @@ export function* handleAddPartitionsToTxn(context: BrokerContext, request: RpcRe
   request.respond({ errorCode: ErrorCode.NONE, resultsByTransaction: yield* all(results) })
 }
 
-function* addOne(context: BrokerContext, transaction: Transaction, apiVersion: number): Task<Result> {
+function* addOne(context: BrokerContext, transaction: Transaction, request: RpcRequest): Task<Result> {
+  const { apiVersion } = request
   const { transactionalId, producerId, producerEpoch, verifyOnly } = transaction
   const partitions = new Map<string, TopicPartition>()
   const unknown = new Set<string>()
@@ -97,10 +98,16 @@ function* addOne(context: BrokerContext, transaction: Transaction, apiVersion: n
       confirmed === first ? (errors.get(name) ?? ErrorCode.NONE) : confirmed,
     )
   }
-  const clientVersion = apiVersion < BATCHED_VERSION ? ADDED_BY_CLIENT : ADDED_BY_LEADER
+  const [clientVersion, sender] = apiVersion < BATCHED_VERSION ? [ADDED_BY_CLIENT, request] : [ADDED_BY_LEADER]
   const errorCode = yield* transactions.states.confirmed(
     transactionalId,
-    yield* transactions.addPartitions(transactionalId, { producerId, producerEpoch }, partitions, clientVersion),
+    yield* transactions.addPartitions(
+      transactionalId,
+      { producerId, producerEpoch },
+      partitions,
+      clientVersion,
+      sender,
+    ),
   )
   return resultOf(transaction, () => forVersion(errorCode, apiVersion))
 }
@@ -113,7 +120,13 @@ export function* handleAddOffsetsToTxn(context: BrokerContext, request: RpcReque
   const { transactions } = context
   const errorCode = yield* transactions.states.confirmed(
     transactionalId,
-    yield* transactions.addPartitions(transactionalId, { producerId, producerEpoch }, partitions, ADDED_BY_CLIENT),
+    yield* transactions.addPartitions(
+      transactionalId,
+      { producerId, producerEpoch },
+      partitions,
+      ADDED_BY_CLIENT,
+      request,
+    ),
   )
   request.respond({ errorCode: forVersion(errorCode, request.apiVersion) })
 }

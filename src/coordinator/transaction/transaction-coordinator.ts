@@ -20,7 +20,7 @@ import { TRANSACTION_TOPIC } from '../internal-topics.ts'
 import type { StateLogs } from '../state-logs.ts'
 import { prepareEnd } from './end-transaction.ts'
 import type { EndRequest } from './end-transaction.ts'
-import { checkLateInit, type InitSender } from '../late-requests.ts'
+import { checkLateAdd, checkLateInit, type ProducerSender } from '../late-requests.ts'
 import { MarkerChannel } from './marker-channel.ts'
 import { TransactionAges } from './transaction-ages.ts'
 import { newTransaction, NO_EPOCH, NO_PRODUCER_ID, supportsEpochBump } from './transaction-metadata.ts'
@@ -129,7 +129,7 @@ export class TransactionCoordinator implements ElectedCoordinator {
     transactionalId: string,
     timeoutMs: Millis,
     expected: ProducerIdAndEpoch | undefined,
-    sender?: InitSender,
+    sender?: ProducerSender,
   ): Task<Ended> {
     try {
       if (transactionalId === '') throw new ApiError(ErrorCode.INVALID_REQUEST)
@@ -215,12 +215,16 @@ export class TransactionCoordinator implements ElectedCoordinator {
 
   // ---- partitions ----
 
-  /** Adds partitions to the producer's transaction. The first partition begins the transaction. */
+  /**
+   * Adds partitions to the producer's transaction. The first partition begins the transaction. `sender`: the requesting
+   * connection, if it is that of the producer and not of a partition leader.
+   */
   *addPartitions(
     transactionalId: string,
     producer: ProducerIdAndEpoch,
     partitions: PartitionSet,
     clientVersion: number,
+    sender?: ProducerSender,
   ): Task<number> {
     try {
       if (transactionalId === '') throw new ApiError(ErrorCode.INVALID_REQUEST)
@@ -231,11 +235,9 @@ export class TransactionCoordinator implements ElectedCoordinator {
       if (metadata.pendingState !== undefined) throw new ApiError(ErrorCode.CONCURRENT_TRANSACTIONS)
       checkProducer(coordinated, producer)
       if (isPrepared(metadata.fields.state)) throw new ApiError(ErrorCode.CONCURRENT_TRANSACTIONS)
-      if (
-        metadata.fields.state === 'Ongoing' &&
-        [...partitions.keys()].every(name => metadata.fields.partitions.has(name))
-      )
-        return ErrorCode.NONE
+      const isOngoing = metadata.fields.state === 'Ongoing'
+      if (sender !== undefined) checkLateAdd(this.env, transactionalId, sender, isOngoing)
+      if (isOngoing && [...partitions.keys()].every(name => metadata.fields.partitions.has(name))) return ErrorCode.NONE
       const next = metadata.prepareAddPartitions(partitions, this.env.wallClock(), clientVersion)
       return yield* this.states.write(transactionalId, coordinatorEpoch, next)
     } catch (error) {

@@ -198,6 +198,8 @@ export type CoordinatorObservation =
    * Known behaviour late-init-fences: a delayed InitProducerId request is treated as that of a newer producer instance.
    */
   | { readonly kind: 'late-init-taken'; readonly transactionalId: string }
+  /** Known behaviour late-add-opens-transaction: a delayed request to add partitions opens a new transaction. */
+  | { readonly kind: 'late-add-taken'; readonly transactionalId: string }
   /**
    * Known behaviour stale-epoch-fences: a fenced producer requests the next epoch, which aborts its successor's
    * transaction.

@@ -78,6 +78,12 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
     text: `takes a delayed InitProducerId for a newer instance of ${shown(transactionalId)}, and fences the running one`,
     label: label(`fences ${shown(transactionalId)}`, 'fences a producer'),
   }),
+  'late-add-taken': ({ transactionalId }) => ({
+    kind: 'transaction',
+    weight: 2,
+    text: `opens a transaction of ${shown(transactionalId)} for a delayed request, without the producer's knowledge`,
+    label: 'opened by a late request',
+  }),
   'stale-epoch-taken': ({ transactionalId }) => ({
     kind: 'transaction',
     weight: 2,

@@ -274,6 +274,10 @@ describe('a producer that is fenced though no other has its transactional id', (
     ]).toEqual([['late-init-fences'], ['stale-epoch-fences']])
   })
 
+  it('or by the time-out of a transaction that a late request has opened', () => {
+    expect(mends({ kind: 'late-add-taken', transactionalId: 'x' })).toEqual(['late-add-opens-transaction'])
+  })
+
   it('or by a clock, if its transaction has not taken as long as it may', () => {
     expect([
       mends(state('Ongoing'), state('Ongoing'), timedOut(1)),

@@ -7,7 +7,7 @@ import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
 import type { MendId } from '../../../src/config/mends.ts'
 import { MetadataImage } from '../../../src/controller/metadata-image.ts'
-import type { InitSender } from '../../../src/coordinator/late-requests.ts'
+import type { ProducerSender } from '../../../src/coordinator/late-requests.ts'
 import { TransactionCoordinator } from '../../../src/coordinator/transaction/transaction-coordinator.ts'
 import type { Ended, ProducerIdAndEpoch } from '../../../src/coordinator/transaction/transaction-coordinator.ts'
 import type { TransactionFields } from '../../../src/coordinator/transaction/transaction-metadata.ts'
@@ -223,17 +223,17 @@ export class CoordinatorFixture {
     return typeof found === 'object' ? found.metadata.fields : undefined
   }
 
-  init(expected?: ProducerIdAndEpoch, timeoutMs = 5_000, sender?: InitSender): Pending<Ended> {
+  init(expected?: ProducerIdAndEpoch, timeoutMs = 5_000, sender?: ProducerSender): Pending<Ended> {
     return this.ask(this.coordinator.initProducerId(ID, timeoutMs, expected, sender))
   }
 
-  add(producer: ProducerIdAndEpoch, topic = 'orders'): Pending<string> {
+  add(producer: ProducerIdAndEpoch, topic = 'orders', sender?: ProducerSender): Pending<string> {
     const partitions = new Map([[partitionName(topic, 0), { topic, partition: 0 }]])
     const coordinator = this.coordinator
     const version = this.version === 2 ? 2 : 0
     return this.ask(
       (function* (): Task<string> {
-        return errorName(yield* coordinator.addPartitions(ID, producer, partitions, version))
+        return errorName(yield* coordinator.addPartitions(ID, producer, partitions, version, sender))
       })(),
     )
   }

@@ -216,6 +216,19 @@ describe('an old wish for a transactional id', () => {
   })
 })
 
+it('a late request to add a partition opens a transaction after the end of its own, unless mended', () => {
+  const late = (...mends: readonly MendId[]): unknown => {
+    const f = new CoordinatorFixture(1, { mends })
+    const producer = f.ready()
+    const add = (sendOrder: number) => f.add(producer, 'orders', { peer: 'a', sendOrder }).answer
+    const whileOpen = [add(5), add(7), add(4)]
+    f.end(producer, true)
+    return [...whileOpen, add(6), f.fields!.state, f.env.observed('late-add-taken').length]
+  }
+  expect(late()).toEqual(['NONE', 'NONE', 'NONE', 'NONE', 'Ongoing', 1])
+  expect(late('late-add-opens-transaction')).toEqual(['NONE', 'NONE', 'NONE', 'REQUEST_TIMED_OUT', 'CompleteCommit', 0])
+})
+
 it('a producer that was fenced aborts the transaction of its successor when it asks for the next epoch, unless mended', () => {
   const asked = (...mends: readonly MendId[]): unknown => {
     const f = new CoordinatorFixture(1, { mends })
