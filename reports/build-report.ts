@@ -127,13 +127,16 @@ function reportStep({ text, time, source, isAdded }: StoryStep): ReportStep {
 }
 
 /**
- * The guarantee that the finding breaks. Anomalies that break none of Kafka's guarantees, as those of data types, may
- * name a promise themselves. Null if neither is there.
+ * The promise of Kafka that the finding breaks. The anomaly's own promise comes first, because its guarantee may only
+ * say in which configurations the anomaly is forbidden. For an allowed finding: the guarantee that the configuration
+ * lacks. Null if Kafka documents no promise, as for the anomalies of a service.
  */
 function promiseOf(finding: Finding | undefined): VerdictSection['promise'] {
-  const guarantee = GUARANTEES.find(({ id }) => id === finding?.guarantee)
-  if (guarantee !== undefined) return { text: guarantee.promise, link: guarantee.link }
-  const { promise, link } = (finding && findAnomaly(finding.anomaly)) ?? {}
+  if (finding === undefined) return null
+  const guarantee = GUARANTEES.find(({ id }) => id === finding.guarantee)
+  const { promise, link } = findAnomaly(finding.anomaly) ?? {}
+  if (guarantee !== undefined && (promise === undefined || finding.status === 'allowed'))
+    return { text: guarantee.promise, link: guarantee.link }
   return promise === undefined || link === undefined ? null : { text: promise, link }
 }
 

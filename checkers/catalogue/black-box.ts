@@ -207,6 +207,7 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
     checker: CHECKER,
     definition: 'A transaction polled a record that it had sent itself, before it could have committed.',
     forbiddenBy: ['integrity'],
+    promise: 'Isolation: consumers with read_committed get a record only after its transaction has committed.',
     example: [
       'client 1: send 17 to orders-0, poll        ok, offset 4, polled [4: 17]',
       '',
@@ -221,6 +222,7 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
     checker: CHECKER,
     definition: 'After the drain, some records of a transaction can be read and others cannot.',
     forbiddenBy: ['integrity', 'no-loss'],
+    promise: 'Atomicity: either all records of a transaction can be read, or none.',
     example: [
       'client 1: send 17 to orders-0, 18 to orders-1   ok',
       'drain:    poll orders-0 to its end              [4: 17]',

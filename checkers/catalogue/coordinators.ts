@@ -18,6 +18,7 @@ export const TRANSACTION_STATE_ANOMALIES = defineAnomalies([
       'A partition leader opened a transaction, but the coordinator does not list the partition in a transaction of ' +
       'this producer and epoch, and has no decision about such a transaction to send.',
     forbiddenBy: ['read-stays'],
+    promise: 'Transactions: a partition accepts records only for a transaction that its coordinator knows.',
     example: [
       'coordinator: copier (producer 7, epoch 0) in CompleteAbort',
       'broker 1: opens a transaction of producer 7, epoch 0, on orders-0',
@@ -33,6 +34,7 @@ export const TRANSACTION_STATE_ANOMALIES = defineAnomalies([
       'A leader wrote a marker that ends an open transaction, but the coordinator had not decided the transaction, ' +
       'or had decided the opposite.',
     forbiddenBy: ['read-stays'],
+    promise: 'Atomicity: every partition ends a transaction as its coordinator has decided.',
     example: [
       'coordinator: copier (producer 7, epoch 0) in Ongoing with orders-0',
       'broker 1: writes a marker that commits producer 7 to orders-0',
@@ -50,6 +52,7 @@ export const TRANSACTION_STATE_ANOMALIES = defineAnomalies([
       'Under transaction.version 2, each epoch of a producer is one transaction. Markers of one epoch commit it on ' +
       'one partition and abort it on another.',
     forbiddenBy: ['read-stays'],
+    promise: 'Atomicity: a transaction is committed on all its partitions, or aborted on all.',
     example: [
       'broker 1: commit marker of producer 7, epoch 3, on orders-0',
       'broker 2: abort marker of producer 7, epoch 3, on orders-1',
@@ -84,6 +87,7 @@ export const GROUP_STATE_ANOMALIES = defineAnomalies([
       'Two coordinators have replayed the same partition of a state topic up to the same committed offset, but have ' +
       'different groups or offsets.',
     forbiddenBy: ['read-stays'],
+    promise: 'Failover: a new coordinator restores the committed state of its predecessor.',
     example: [
       'broker 1: coordinator of __consumer_offsets-0, group g committed 7 at offset 41',
       'broker 1 dies',
@@ -136,6 +140,7 @@ export const GROUP_STATE_ANOMALIES = defineAnomalies([
     checker: 'single-holder',
     definition: 'A share group delivered a record again after its acknowledgement or archiving had been persisted.',
     forbiddenBy: ['read-stays'],
+    promise: 'Share groups: a record that is acknowledged or archived is not delivered again.',
     example: [
       'broker 1: a has acknowledged offset 4 of jobs-0',
       'broker 1 dies',

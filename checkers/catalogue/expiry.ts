@@ -13,6 +13,7 @@ export const EXPIRY_ANOMALIES = defineAnomalies([
       'was younger than producer.id.expiration.ms. It would accept a repeated batch, or a marker of a deposed ' +
       'coordinator.',
     forbiddenBy: ['read-stays'],
+    promise: 'Expiry: a broker remembers a producer for producer.id.expiration.ms after its last write.',
     example: [
       'producer.id.expiration.ms 60000',
       'fetch orders-0 from broker 1          ok, offset 4 of producer 7, 20 s old',
@@ -29,6 +30,7 @@ export const EXPIRY_ANOMALIES = defineAnomalies([
       'A group had no committed offset for a partition, although the last commit was younger than ' +
       'offsets.retention.minutes, or the group had members ever since that time had passed.',
     forbiddenBy: ['no-loss'],
+    promise: 'Expiry: a committed offset stays for at least offsets.retention.minutes.',
     example: [
       'a: commit orders-0 at 5, generation 3    ok',
       'list the offsets of the group            ok, none of orders-0',

@@ -211,6 +211,18 @@ const timelineOf = (trace: ColumnarTrace): Timeline =>
   buildTimeline(trace, { servers: [{ nodeId: 1, host: 'broker-1', roles: ['broker'] }], faults: [] })
 
 describe('building a report', () => {
+  it.each([
+    ['lost-write', 'no-loss', 'bad', 'A record acknowledged with acks=all'],
+    ['fenced-living-producer', 'no-loss', 'bad', 'Fencing: '],
+    ['fenced-living-producer', 'no-loss', 'known', 'Fencing: '],
+    ['fenced-living-producer', 'no-loss', 'allowed', 'A record acknowledged with acks=all'],
+    ['torn-transaction', 'integrity', 'bad', 'Atomicity: '],
+    ['handled-twice', 'read-stays', 'bad', undefined],
+  ] as const)('quotes the promise that fits %s (%s, %s)', (anomaly, guarantee, status, start) => {
+    const { promise } = built({ finding: { ...FINDING, anomaly, guarantee, status } }).verdict
+    expect(promise?.text.slice(0, start?.length)).toBe(start)
+  })
+
   it('takes over how the run is seen again', () => {
     expect(built().reproduce).toMatchObject({ token: null, command: 'run', vitest: 'test' })
   })
