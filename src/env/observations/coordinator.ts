@@ -135,7 +135,7 @@ export type CoordinatorObservation =
    * accepted commit of the same `committer` (a member or a producer).
    */
   | { readonly kind: 'late-commit-taken'; readonly groupId: string; readonly committer: string }
-  /** Known behaviour former-member-commits: an empty KIP-848 group accepts a commit of a member that it has lost. */
+  /** Known behaviour former-member-commits: an empty or deleted group accepts a commit of a former member. */
   | {
       readonly kind: 'former-member-commit-taken'
       readonly groupId: string

@@ -89,12 +89,13 @@ export function commitTransactionalOffsets(
 }
 
 /**
- * Known behaviour former-member-commits: a sender with a member id but no epoch was fenced, or has left.
+ * Known behaviour former-member-commits: a sender with a member id but no epoch was fenced, or has left. Its
+ * commit has passed the validation if the group is empty, was deleted, or has become a simple group since.
  * @throws ApiError UNKNOWN_MEMBER_ID with the mend
  */
 function checkFormerMember(scope: GroupScope, request: OffsetCommitRequest): void {
   const { groupId, memberId, generationIdOrMemberEpoch, topics } = request
-  if (generationIdOrMemberEpoch >= 0 || memberId === '' || scope.state.consumerGroup(groupId)?.isEmpty !== true) return
+  if (generationIdOrMemberEpoch >= 0 || memberId === '' || scope.state.consumerGroup(groupId)?.isEmpty === false) return
   const { env } = scope.shard
   if (env.mends.has('former-member-commits')) throw new ApiError(ErrorCode.UNKNOWN_MEMBER_ID)
   const partitions = topics.flatMap(({ name, partitions: committed }) =>
