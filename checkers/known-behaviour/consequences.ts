@@ -60,6 +60,18 @@ const LOSS_OF_ABORT = [
   'no-progress',
 ]
 
+/** Anomalies that can follow when a coordinator loads a log that lacks committed records. */
+const LOSS_OF_COORDINATOR_STATE = [
+  'coordinator-state-mismatch',
+  'two-outcomes',
+  'undecided-marker',
+  'unknown-transaction',
+  'fenced-living-producer',
+  'nonlinearizable',
+  'commit-regression',
+  'vanished-offset',
+]
+
 /** By the id of the switch (`--mend`) that corrects a known behaviour: the anomalies that the behaviour can cause. */
 export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'KAFKA-14359': new Set(['reorder', 'nonmonotonic-send', 'int-nonmonotonic-send', 'duplicate']),
@@ -79,6 +91,13 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'pending-isr-overwritten': new Set(['quorum-superset', ...LOSS_OF_COMMITTED]),
   // A record that was read and then lost may be written again at another offset.
   'follower-offsets-outlive-epoch': new Set(['duplicate', ...LOSS_OF_COMMITTED]),
+  // A group whose records are lost counts its generations from the start again, so two members own a partition in one.
+  'fetch-without-broker-epoch': new Set([
+    'duplicate',
+    'double-ownership',
+    ...LOSS_OF_COMMITTED,
+    ...LOSS_OF_COORDINATOR_STATE,
+  ]),
   'min-isr-applied-late': new Set(LOSS_OF_COMMITTED),
   'elr-outlives-replica': new Set(['no-progress', ...LOSS_OF_COMMITTED]),
   'last-leader-outlives-replica': new Set(['no-progress']),
@@ -212,14 +231,7 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
     'wrong-offset-for-timestamp',
     'forgotten-producer',
     // In an internal topic: a coordinator's write fails, or the next coordinator loads it in place of another one.
-    'coordinator-state-mismatch',
-    'two-outcomes',
-    'undecided-marker',
-    'unknown-transaction',
-    'fenced-living-producer',
-    'nonlinearizable',
-    'commit-regression',
-    'vanished-offset',
+    ...LOSS_OF_COORDINATOR_STATE,
   ]),
   // The log itself stays right: offsets that repeat after this failure are a defect (KAFKA-7866).
   'failed-index-loses-abort': new Set(LOSS_OF_ABORT),

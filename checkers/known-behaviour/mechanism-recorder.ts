@@ -1,5 +1,6 @@
 /** Records the mechanisms of known behaviours (known-behaviour.ts) that nodes report while a trial runs. */
 import type { Observation, ObservationKind, Observer } from '../../src/env/observation.ts'
+import { brokerEpochMechanisms } from './broker-epoch-mechanisms.ts'
 import type { AnyDetector, Detectors } from './detector.ts'
 import { groupMechanisms } from './group-mechanisms.ts'
 import { cleanerMechanisms, indexMechanisms, logMechanisms } from './log-mechanisms.ts'
@@ -13,22 +14,25 @@ import { transactionMechanisms } from './transaction-mechanisms.ts'
 /** An observer for every trial, so it must be cheap: it does only a few steps for each appended batch. */
 export class MechanismRecorder implements Observer {
   readonly seen = new Mechanisms()
-  private readonly detectors: Detectors
+  /** By kind of observation. */
+  private readonly detectors = new Map<string, readonly AnyDetector[]>()
 
   constructor() {
     const registrations = new PartitionRegistrations()
-    // No kind of observation is in two of the tables.
-    this.detectors = {
-      'partition-registered': event => registrations.follow(event),
-      ...replicationMechanisms(registrations),
-      ...logMechanisms(registrations),
-      ...indexMechanisms(registrations),
-      ...cleanerMechanisms(),
-      ...readerMechanisms(registrations),
-      ...producerMechanisms(this.seen),
-      ...groupMechanisms(registrations),
-      ...transactionMechanisms(),
-    }
+    const tables: readonly Detectors[] = [
+      { 'partition-registered': event => registrations.follow(event) },
+      replicationMechanisms(registrations),
+      logMechanisms(registrations),
+      indexMechanisms(registrations),
+      cleanerMechanisms(),
+      readerMechanisms(registrations),
+      producerMechanisms(this.seen),
+      groupMechanisms(registrations),
+      transactionMechanisms(),
+      brokerEpochMechanisms(registrations),
+    ]
+    for (const [kind, detect] of tables.flatMap(table => Object.entries(table)))
+      this.detectors.set(kind, [...(this.detectors.get(kind) ?? []), detect as AnyDetector])
   }
 
   /** `request-sent` is half of all observations, and no mechanism depends on it. */
@@ -37,9 +41,12 @@ export class MechanismRecorder implements Observer {
   }
 
   observe(event: Observation, node: string, _incarnation: number, time: number): void {
-    const detect = this.detectors[event.kind] as AnyDetector | undefined
-    const detected = detect?.(event, node, time)
-    if (detected === undefined) return
-    for (const detection of [detected].flat()) this.seen.add(detection, { kind: event.kind, host: node }, time)
+    const detectors = this.detectors.get(event.kind)
+    if (detectors === undefined) return
+    for (const detect of detectors) {
+      const detected = detect(event, node, time)
+      if (detected === undefined) continue
+      for (const detection of [detected].flat()) this.seen.add(detection, { kind: event.kind, host: node }, time)
+    }
   }
 }

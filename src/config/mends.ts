@@ -74,6 +74,14 @@ const mends = [
     link: 'https://github.com/apache/kafka/blob/4.3/server/src/main/java/org/apache/kafka/server/replica/Replica.java',
   },
   {
+    id: 'fetch-without-broker-epoch',
+    mechanism:
+      'A broker that starts may fetch before it knows its broker epoch. Neither leader nor controller checks which ' +
+      'incarnation sent such a fetch. If the broker restarts without its records before the controller gets the ' +
+      'ISR change, it joins the ISR nevertheless, and may be elected. With the mend, such a fetch does not count.',
+    link: 'https://github.com/apache/kafka/blob/4.3/core/src/main/scala/kafka/cluster/Partition.scala',
+  },
+  {
     id: 'min-isr-applied-late',
     mechanism:
       'A leader applies a new min.insync.replicas later than a new role from the same metadata, and learns a new ' +

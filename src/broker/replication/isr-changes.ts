@@ -8,7 +8,7 @@ import type { Task } from '../../base/task.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { IsrChange, IsrChangeReply } from './alter-partition-sender.ts'
 import { maybeIncrementHighWatermark } from './high-watermark.ts'
-import { canAddReplicaToIsr, isFollowerInSync, outOfSyncReplicas } from './isr-membership.ts'
+import { canAddReplicaToIsr, isFetchBeforeRegistration, isFollowerInSync, outOfSyncReplicas } from './isr-membership.ts'
 import { committedIsr, pendingIsr } from './isr-state.ts'
 import type { IsrMember, PendingIsr } from './isr-state.ts'
 import type { Partition } from './partition.ts'
@@ -21,6 +21,7 @@ export function* expandIsr(partition: Partition, follower: RemoteReplica): Task<
   if (!mustStillExpandIsr(partition, follower)) return
   observeDeletedRecords(partition, follower)
   const proposal = propose(partition, 'expand', [...partition.isrState.isr, follower.brokerId])
+  observeMissingBrokerEpoch(partition, follower)
   yield* env.pause('isr-submit')
   submit(partition, proposal)
 }
@@ -46,6 +47,13 @@ function observeDeletedRecords(partition: Partition, { brokerId, state: { logSta
     logStartOffset,
     leaderStart,
   })
+}
+
+/** Reports a follower that is proposed for the ISR in a way that lets the controller accept a later incarnation. */
+function observeMissingBrokerEpoch(partition: Partition, { brokerId, state }: RemoteReplica): void {
+  const { env } = partition.host
+  if (!isFetchBeforeRegistration(env.defects, state.brokerEpoch)) return
+  env.observe({ kind: 'joins-without-broker-epoch', ...partition.names(), brokerId, offset: state.logEndOffset })
 }
 
 /** Proposes to remove ISR members that have not caught up for `replica.lag.time.max.ms`. */

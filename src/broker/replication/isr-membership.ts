@@ -2,6 +2,7 @@
  * The conditions under which a follower may join the ISR or must leave it, as seen by the partition's leader (Kafka:
  * Partition#needsExpandIsr, #needsShrinkIsr). No I/O.
  */
+import type { Defects } from '../../config/defects.ts'
 import { mayJoinIsr } from '../../controller/broker-registration.ts'
 import type { Partition } from './partition.ts'
 import { isCaughtUp } from './remote-replica.ts'
@@ -30,6 +31,14 @@ export function isReplicaIsrEligible({ host }: Partition, follower: RemoteReplic
   if (broker === undefined || !mayJoinIsr(host.env.defects, broker)) return false
   const { brokerEpoch } = follower.state
   return brokerEpoch === -1 || brokerEpoch === broker.brokerEpoch
+}
+
+/**
+ * True if the follower built its fetch before it had the response to its registration (known behaviour
+ * fetch-without-broker-epoch). With the defect KIP-903 no fetch has an epoch, which this behaviour must not excuse.
+ */
+export function isFetchBeforeRegistration(defects: Defects, brokerEpoch: number | undefined): boolean {
+  return brokerEpoch === -1 && !defects.has('KIP-903')
 }
 
 /**

@@ -20,7 +20,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { AppendInfo } from '../../storage/append-info.ts'
 import type { AppendProof } from '../../storage/verification.ts'
 import { expandIsr, observeCommittedIsr } from './isr-changes.ts'
-import { needsExpandIsr } from './isr-membership.ts'
+import { isFetchBeforeRegistration, needsExpandIsr } from './isr-membership.ts'
 import { committedIsr } from './isr-state.ts'
 import type { IsrState } from './isr-state.ts'
 import { catchUpHighWatermark, maybeIncrementHighWatermark } from './high-watermark.ts'
@@ -272,10 +272,12 @@ export class Partition {
   /**
    * Records a validated follower fetch, which may expand the ISR and advance the high watermark
    * (Partition#updateFollowerFetchState). Throws NOT_LEADER_OR_FOLLOWER for a fetch of an earlier incarnation of the
-   * follower (KIP-903). A fetch without a broker epoch (-1) is not checked.
+   * follower (KIP-903). A fetch without a broker epoch (-1) is not checked, and does not count at all with
+   * `--mend fetch-without-broker-epoch`.
    */
   *recordFollowerFetch(follower: RemoteReplica, fetch: FollowerFetch): Task<void> {
     const { env } = this.host
+    if (isFetchBeforeRegistration(env.defects, fetch.brokerEpoch) && env.mends.has('fetch-without-broker-epoch')) return
     const aliveEpoch = this.aliveBrokerEpoch(follower.brokerId)
     if (fetch.brokerEpoch !== -1 && aliveEpoch !== undefined && aliveEpoch > fetch.brokerEpoch) {
       env.observe({ kind: 'mark', name: 'fetch-of-stale-broker-epoch' })

@@ -59,6 +59,11 @@ export type BrokerObservation =
       readonly followers: readonly number[]
     })
   /**
+   * Known behaviour fetch-without-broker-epoch: the leader has proposed the follower `brokerId` for the ISR because of
+   * a fetch at `offset` that had no broker epoch.
+   */
+  | (Replica & { readonly kind: 'joins-without-broker-epoch'; readonly brokerId: number; readonly offset: number })
+  /**
    * Known behaviour deleted-records-return: the leader proposes the follower `brokerId` for the ISR, although that
    * follower still has records below the leader's log start.
    */

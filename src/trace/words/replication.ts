@@ -107,6 +107,14 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
       `${hosts(event.followers, names)} still have the records that they had fetched before`,
     label: 'keeps old offsets',
   }),
+  'joins-without-broker-epoch': (event, names) => ({
+    kind: 'isr',
+    weight: 1,
+    text:
+      `proposes ${names.host(event.brokerId)} for the ISR of ${placeOf(event)} without a broker epoch, because its ` +
+      `fetch at offset ${event.offset} had none`,
+    label: 'no broker epoch',
+  }),
   'joins-with-deleted-records': (event, names) => ({
     kind: 'isr',
     weight: 2,
