@@ -49,6 +49,7 @@ class ServerChannel implements ArrivingConnection {
   readonly connection: Connection
   private readonly env: Env
   private readonly handle: (request: RpcRequest) => void
+  private readonly onDisconnect: (connectionId: number) => void
   /** Requests that have arrived, each with its `Env#cause`. */
   private readonly waiting: { readonly frame: Frame; readonly cause: number }[] = []
   /** True until the connection is accepted, and while a request is handled. */
@@ -64,6 +65,7 @@ class ServerChannel implements ArrivingConnection {
     this.env = env
     this.connection = connection
     this.handle = handle
+    this.onDisconnect = onDisconnect
     connection.onFrame = frame => {
       this.waiting.push({ frame, cause: env.cause })
       this.next()
@@ -106,9 +108,11 @@ class ServerChannel implements ArrivingConnection {
   }
 
   close(): void {
+    const wasConnected = this.connected
     this.connected = false
     this.waiting.length = 0
     this.connection.close()
+    if (wasConnected) this.onDisconnect(this.connection.id)
   }
 }
 
@@ -177,7 +181,7 @@ class ChannelRequest implements RpcRequest {
 
 export class RpcServer {
   /**
-   * `onDisconnect`: called when the peer has closed a connection, or the connection was lost. Without an acceptor,
+   * `onDisconnect`: called once when either side has closed a connection, or it was lost. Without an acceptor,
    * every connection is accepted.
    */
   constructor(
