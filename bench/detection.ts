@@ -51,12 +51,15 @@ type Measurement = (typeof MEASUREMENTS)[number]
 const RELEASED = join(PACKAGE, '.released')
 const WARM_BATCH_TRIALS = 20
 
+/** Clients cannot tell these from behaviour that the configuration allows. */
+const ONLY_FOR_MONITORS: ReadonlySet<string> = new Set<DefectId>(['KAFKA-13790', 'KAFKA-14296', 'KAFKA-8335'])
+
 /** `fitting`: the invariants for a defect that clients cannot see, and what clients see for all others. */
 const ORACLE_CHOICES: Readonly<Record<string, (defect: Defect) => readonly Oracle[]>> = {
   'black-box': () => ['black-box'],
   'white-box': () => ['white-box'],
   both: () => ['black-box', 'white-box'],
-  fitting: ({ oracle }) => [oracle === 'W' ? 'white-box' : 'black-box'],
+  fitting: ({ id }) => [ONLY_FOR_MONITORS.has(id) ? 'white-box' : 'black-box'],
 }
 
 /** Always the shallow defects; with `--subset` only two of the deep defects, by turns. */
