@@ -91,19 +91,24 @@ function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<voi
   )
 }
 
-/** Runs a last instance until the whole input is processed. */
-function* processRest(pipeline: PipelineDefinition, context: DrainContext): Task<void> {
+/** Runs a last instance until the whole input is processed. Returns the end offsets that it has reached, by partition. */
+function* processRest(
+  pipeline: PipelineDefinition,
+  context: DrainContext,
+  instanceName: string,
+): Task<ReadonlyMap<number, number>> {
+  const ends = new Map<number, number>()
   const { env, recorder, topics, clients, bootstrapServers, outside } = context
   const app = clients.find(({ kind }) => kind === 'app')
   const input = topics.find(({ name }) => name === pipeline.input)
-  if (app?.kind !== 'app' || input === undefined) return
+  if (app?.kind !== 'app' || input === undefined) return ends
   const timeouts = { ...app.config, bootstrapServers }
   // The last instance must not use the static member id, which belongs to an instance of the plan.
   const { groupInstanceId: _, ...consumer } = app.consumer
   const last: Instance = {
     env,
     recorder,
-    name: 'last',
+    name: instanceName,
     outside,
     sendsGroupMetadata: app.withoutGroupMetadata !== true,
     input: pipeline.input,
@@ -112,33 +117,53 @@ function* processRest(pipeline: PipelineDefinition, context: DrainContext): Task
     commitsEach: false,
     failsEach: 0,
     producer: {
-      clientId: 'last',
+      clientId: instanceName,
       ...timeouts,
       ...app.producer,
       ...(pipeline.isTransactional ? { transactionalId: `${pipeline.group}-last` } : {}),
     },
-    consumer: { clientId: 'last', ...timeouts, ...consumer },
+    consumer: { clientId: instanceName, ...timeouts, ...consumer },
   }
   const partitions = Array.from({ length: input.partitions }, (__, partition) => ({ topic: input.name, partition }))
   yield* runInstance(
     last,
     of => pipeline.makeSink(of, partitionsOfOutput(pipeline, topics)),
-    untilProcessed(context, pipeline.group, partitions, timeouts),
+    untilProcessed(context, pipeline.group, partitions, timeouts, ends),
   )
+  return ends
+}
+
+/**
+ * Processes the rest of the input and reads everything back. A write that has timed out at its producer may reach the
+ * log after the last instance has ended, for example when a quota has muted its connection. Both steps are then
+ * repeated, because an input that no instance could read is not lost.
+ */
+function* processAndRead(
+  pipeline: PipelineDefinition,
+  context: DrainContext,
+): Task<{ readonly result: DrainResult; readonly records: readonly ConsumerRecord[] }> {
+  for (let round = 1; ; round++) {
+    const ends = yield* processRest(pipeline, context, round === 1 ? 'last' : `last-${round}`)
+    const records: ConsumerRecord[] = []
+    const result = yield* drainTopics(context, plainName, 'read_committed', record => void records.push(record))
+    const isLate = ({ topic, partition, offset }: ConsumerRecord): boolean =>
+      topic === pipeline.input && offset >= (ends.get(partition) ?? Number.POSITIVE_INFINITY)
+    if (!records.some(isLate)) return { result, records }
+  }
 }
 
 function* drain(pipeline: PipelineDefinition, context: DrainContext): Task<DrainResult> {
-  yield* processRest(pipeline, context)
+  const { result, records } = yield* processAndRead(pipeline, context)
   const { recorder } = context
   const inputs = new Set<string>()
   const outputs: Json[] = []
   const imported: ConsumerRecord[] = []
-  const result = yield* drainTopics(context, plainName, 'read_committed', record => {
+  for (const record of records) {
     const from = inputOf(record)
     if (record.topic === pipeline.input) inputs.add(JSON.stringify(inputKey(record)))
     else if (record.topic === IMPORT.topic) imported.push(record)
     else if (from !== undefined) outputs.push(from)
-  })
+  }
   for (const key of yield* finishImport(context, imported)) inputs.add(JSON.stringify(key))
   for (const key of inputs) recorder.invoke('input', JSON.parse(key) as Json).ok(JSON.parse(key) as Json)
   recorder.invoke('read-outputs', null).ok(pipeline.outputsAtLast(context, outputs).slice())

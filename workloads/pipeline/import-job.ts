@@ -75,12 +75,16 @@ export function* finishImport(context: DrainContext, read: readonly ConsumerReco
   const config = { ...spec.config, bootstrapServers }
   const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, ...config, clientId: 'drain-import' })
   const consumer = consumerOf(context, { ...spec, host: 'last-import', config })
+  // A write that has timed out may add records even now, so a poll may go beyond `last`.
+  const isAfterLast = ({ topicId, offset }: ConsumerRecord): boolean => topicId === last.topicId && offset > last.offset
+  let records: readonly ConsumerRecord[]
   do {
     // A delayed request may delete the topic even now, with all its records.
     const topics = yield* settledTopics(context, admin, BY_ID)
     if (!topics.some(({ topicId }) => topicId === last.topicId)) return []
-    note(context, yield* poll(consumer))
-  } while (consumer.currentPosition(IMPORT.topic, 0) !== last.offset + 1)
+    records = yield* poll(consumer)
+    note(context, records)
+  } while (consumer.currentPosition(IMPORT.topic, 0) !== last.offset + 1 && !records.some(isAfterLast))
   consumer.close()
   const inputs = read.filter(({ topicId }) => topicId === last.topicId).map(keyOf)
   const processed = new Set(deliveredTo(outside).map(key => JSON.stringify(key)))

@@ -192,13 +192,15 @@ function* rewind(sink: Sink, member: GroupMember): Task<boolean> {
 
 /**
  * For the last instance, which runs in the drain, the last phase of a trial: true when the whole input is processed.
- * While the group's committed offsets are not known, notes that the drain waits for them.
+ * While the group's committed offsets are not known, notes that the drain waits for them. Stores the latest end offsets
+ * of the input in `knownEnds`, by partition number.
  */
 export function untilProcessed(
   { env, bootstrapServers, awaits, awaitsOffsets }: DrainContext,
   group: string,
   input: TopicPartition[],
   timeouts: object,
+  knownEnds: Map<number, number>,
 ): (member: GroupMember) => Task<boolean> {
   const admin = new Admin(env, { ...DEFAULT_ADMIN_CONFIG, ...timeouts, clientId: 'drain-input', bootstrapServers })
   return function* (member) {
@@ -214,7 +216,9 @@ export function untilProcessed(
     )
     return input.every(({ topic, partition }, index) => {
       const end = ends[index]
-      return end?.ok === true && (member.consumer.currentPosition(topic, partition) ?? -1) >= end.value.offset
+      if (end?.ok !== true) return false
+      knownEnds.set(partition, end.value.offset)
+      return (member.consumer.currentPosition(topic, partition) ?? -1) >= end.value.offset
     })
   }
 }
