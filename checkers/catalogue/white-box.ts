@@ -291,7 +291,9 @@ export const WHITE_BOX_ANOMALIES = defineAnomalies([
       'orders-0: last batch of producer 7 ends with sequence 12',
       'broker 2: leader, has sequence 9 for producer 7',
     ],
-    falseAlarm: 'Producers whose batches were removed by retention; producers that have expired.',
+    falseAlarm:
+      'Producers whose batches were removed by retention; producers that have expired; a snapshot that has the ' +
+      'sequence of a batch that compaction has removed.',
     link: IDEMPOTENCE,
   },
   ...TRANSACTION_STATE_ANOMALIES,

@@ -29,6 +29,8 @@ interface Logged {
   lastOffset: number
   /** The last offset of the batch from which `lastSequence` comes. */
   sequenceOffset: number
+  /** A batch with a higher sequence lies beyond this offset: the last with a sequence or an older epoch; -1: none. */
+  lowerStateOffset: number
 }
 
 interface Difference {
@@ -106,7 +108,7 @@ function* differences(event: StateEvent, replica: ReplicaShadow, producersExpire
       if (logged.lastOffset >= log.logStart && !producersExpire) yield { producerId, remembered, logged }
       continue
     }
-    if (lastGap > logged.lastOffset + 1 && isAhead(remembered, logged)) continue
+    if (isFromRemovedBatch(remembered, logged, lastGap)) continue
     // If the log has only a transaction marker of the producer's last epoch, it does not show the last sequence:
     // retention may have removed the data of that transaction.
     const isSequenceKnown = isWhole || logged.lastSequence >= 0
@@ -138,11 +140,14 @@ function isRestoredByMarker(remembered: Remembered, logged: Logged, replica: Rep
   )
 }
 
-function isAhead(remembered: Remembered, logged: Logged): boolean {
-  return (
-    remembered.producerEpoch > logged.producerEpoch ||
-    (remembered.producerEpoch === logged.producerEpoch && remembered.lastSequence > logged.lastSequence)
-  )
+/**
+ * True if the state is ahead of the log, and the log has a gap where the batch with that state would be. A later epoch
+ * follows all batches of the producer. A higher sequence may precede markers, which the cleaner keeps for longer.
+ */
+function isFromRemovedBatch(remembered: Remembered, logged: Logged, lastGap: number): boolean {
+  if (remembered.producerEpoch !== logged.producerEpoch)
+    return remembered.producerEpoch > logged.producerEpoch && lastGap > logged.lastOffset + 1
+  return remembered.lastSequence > logged.lastSequence && lastGap > logged.lowerStateOffset + 1
 }
 
 /** The last state of every producer, according to the batches from `start` on. */
@@ -162,12 +167,14 @@ function replay({ batches }: ShadowLog, start: number): ReadonlyMap<number, Logg
         lastSequence: batches.lastSequence[i]!,
         lastOffset: batches.last[i]!,
         sequenceOffset: batches.last[i]!,
+        lowerStateOffset: batches.lastSequence[i]! >= 0 ? batches.last[i]! : -1,
       })
       continue
     }
     if (batches.lastSequence[i]! >= 0 || before.producerEpoch !== producerEpoch) {
       before.lastSequence = batches.lastSequence[i]!
       before.sequenceOffset = batches.last[i]!
+      before.lowerStateOffset = batches.lastSequence[i]! >= 0 ? batches.last[i]! : before.lastOffset
     }
     before.producerEpoch = producerEpoch
     before.lastOffset = batches.last[i]!

@@ -236,6 +236,23 @@ export const REPLICA_CASES: TraceCases = {
         counts: { 'producer-state-mismatch': 1 },
       },
       {
+        name: 'a later epoch than that of a marker after the gap',
+        trace: t =>
+          gap(t)
+            .append(1, '3:m', 1, of(7, 0, -1))
+            .restores(1, 4, true, [7, 1, 0]),
+        counts: { 'producer-state-mismatch': 1 },
+      },
+      {
+        name: 'a sequence in an epoch that began after the gap',
+        trace: t =>
+          gap(t)
+            .append(1, '3:m', 1, of(7, 0, -1))
+            .append(1, '4:n', 1, of(7, 1, -1))
+            .restores(1, 5, true, [7, 1, 0]),
+        counts: { 'producer-state-mismatch': 1 },
+      },
+      {
         name: 'more than a log without a gap, with a snapshot',
         trace: t => written(t).restores(1, 10, true, [7, 0, 10]),
         counts: { 'producer-state-mismatch': 1 },
@@ -274,6 +291,27 @@ export const REPLICA_CASES: TraceCases = {
       {
         name: 'a snapshot knows of a batch that compaction has removed, for one that a power cut has taken since',
         trace: t => gap(t).restores(1, 3, true, [7, 0, 1], [8, 0, 0]),
+      },
+      {
+        name: 'a snapshot knows of a removed batch whose marker is still in the log',
+        trace: t =>
+          gap(t)
+            .append(1, '3:m', 1, of(7, 0, -1))
+            .restores(1, 4, true, [7, 0, 1]),
+      },
+      {
+        name: 'a snapshot knows of a removed batch of a producer that has only a marker in the log',
+        trace: t =>
+          gap(t)
+            .append(1, '3:m', 1, of(8, 0, -1))
+            .restores(1, 4, true, [7, 0, 0], [8, 0, 0]),
+      },
+      {
+        name: 'a snapshot knows of a removed batch of an epoch that has only a marker in the log',
+        trace: t =>
+          gap(t)
+            .append(1, '3:m', 1, of(7, 1, -1))
+            .restores(1, 4, true, [7, 1, 0]),
       },
       {
         name: 'what the log says',
