@@ -46,7 +46,7 @@ async function checkSteps(page, press) {
   await checkPlaying(page, press, start.moment)
 }
 
-/** A short story may end before a slow machine looks, so the page itself notes the moments at which it plays. */
+/** A short story may end before a slow machine looks, so the page itself notes the moments at which it runs. */
 async function checkPlaying(page, press, last) {
   await page.evaluate(() => {
     window.played = []

@@ -1,5 +1,5 @@
 /**
- * A fault that somebody asks for while the cluster runs: its kind, and those of its fields that matter, as texts. All
+ * A fault that a user asks for while the cluster runs: its kind, and those of its fields that matter, as texts. All
  * other fields have plain values.
  */
 import { closest } from '../base/closest.ts'

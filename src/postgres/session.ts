@@ -29,7 +29,7 @@ export class Session {
   missing: readonly Uint8Array[] = []
   /** `I`: no transaction is open. */
   status = 'I'
-  /** The open transaction has found or changed something. That of a worker who polls an empty table has not. */
+  /** The open transaction has found or changed something. That of a worker that polls an empty table has not. */
   hasEffects = false
   /** The client has sent no Sync after its latest messages, so their transaction is open too. */
   private lacksSync = false

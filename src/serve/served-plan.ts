@@ -1,4 +1,4 @@
-/** The plan of a cluster that `trial serve` runs: what somebody would start for tests, and Kafka's defaults beyond. */
+/** The plan of a cluster that `trial serve` runs: what a user would start for tests, and Kafka's defaults beyond. */
 import { served } from '../../workloads/served.ts'
 import {
   DEFAULT_SERVER_CONFIG,

@@ -102,7 +102,7 @@ export class World implements WorldPort {
       ...(options.trace === undefined ? {} : { trace: options.trace }),
       ...(options.flip === undefined ? {} : { flip: options.flip }),
       epochMs: plan.served?.epochMs ?? EPOCH_MS,
-      // Clients that are not ours rely on their operating system to end connections that nobody answers.
+      // Clients that are not ours rely on their operating system to end connections that stay silent.
       connectionsTimeOut: plan.served !== undefined || server.exactResponses === true,
     })
     if (options.trace !== undefined)

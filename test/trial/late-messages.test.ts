@@ -3,12 +3,12 @@ import { expect, it } from 'vitest'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { LateMessages } from '../../src/trial/late-messages.ts'
 
-/** `reigns`: coordinators and their epochs at the times 10, 20, ... A response of `from` reaches `a` at 100. */
-function marksOf(reigns: string, heldAt: number, from = 'x'): string[] {
+/** `terms`: coordinators and their epochs at the times 10, 20, ... A response of `from` reaches `a` at 100. */
+function marksOf(terms: string, heldAt: number, from = 'x'): string[] {
   const marks: string[] = []
   const late = new LateMessages(mark => marks.push(mark))
   const state = { kind: 'coordinator-loaded', topic: '__transaction_state', partition: 0, lastOffset: 0 } as const
-  for (const [index, [node, epoch]] of reigns.split(' ').entries())
+  for (const [index, [node, epoch]] of terms.split(' ').entries())
     late.follow({ ...state, coordinatorEpoch: Number(epoch) }, node!, 10 * (index + 1))
   const message = { apiKey: ApiKey.WriteTxnMarkers, isResponse: true, from, heldUs: 100 - heldAt }
   late.follow({ kind: 'held-message-delivered', ...message }, 'a', 100)
@@ -27,6 +27,6 @@ it.each([
   ['that had left before the message was held', 'a0 b1 a2', 25],
   ['that begins an epoch which is over', 'a0 b2 a1', 15],
   ['that is no end of the message', 'c0 b1 c2', 15],
-])('counts no node %s', (_, reigns, heldAt) => {
-  expect(marksOf(reigns, heldAt)).toEqual([])
+])('counts no node %s', (_, terms, heldAt) => {
+  expect(marksOf(terms, heldAt)).toEqual([])
 })

@@ -3,7 +3,7 @@ import type { GuaranteeId } from '../../checkers/guarantees.ts'
 import type { UserTopic } from '../fed-topics.ts'
 import type { UserCheck } from '../scripts/finished-trial.ts'
 
-/** A program for Node, as somebody would start it. */
+/** A program for Node, as a user would start it. */
 export interface ProgramDefinition {
   /** The file that `node` starts, relative to the file of the definition: JavaScript or TypeScript. */
   readonly entry: string

@@ -22,7 +22,7 @@ export class ControllerMemory extends Memory {
   /** Where the conversation began. */
   readonly origin: Readonly<Position>
   readonly now: Readonly<Position>
-  /** Of the controller itself. Played brokers and voters name it as theirs, so that no other port is ever reached. */
+  /** Of the controller itself. Imitated brokers and voters name it as theirs, so that no other port is ever reached. */
   readonly address: Address
   /**
    * The conversation has `BROKER_IDS` ids from here on. An earlier id may be unusable: after a ClearElrRecord Kafka

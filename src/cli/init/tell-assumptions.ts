@@ -72,7 +72,7 @@ function sqliteDoubts({ sqlite }: FoundService): readonly string[] {
   return isLeftOut ? ['the migrations of SQLite do not run yet: complete `sqlite: { file, migrations }`'] : []
 }
 
-/** What somebody must look at, because nothing here can settle it. */
+/** What the user must look at, because nothing here can settle it. */
 export function doubtsOf(service: FoundService, others: readonly FoundService[]): readonly string[] {
   const { client, traffic, missing, database, addresses } = service
   return [

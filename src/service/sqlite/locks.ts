@@ -56,7 +56,7 @@ export class FileLocks {
     return OK
   }
 
-  /** @returns the regions that nobody uses any more */
+  /** @returns the regions that no connection uses any more */
   leaveIndex(holder: number): readonly number[] {
     this.slots.delete(holder)
     this.readers.delete(holder)

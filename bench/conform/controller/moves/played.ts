@@ -1,4 +1,4 @@
-/** The brokers that a conversation plays, and their topic. */
+/** The brokers that a conversation imitates, and their topic. */
 import type * as T from '../../../../src/protocol/generated/types.ts'
 import { PLAN } from '../../cluster.ts'
 import type { Dice } from '../../dice.ts'
