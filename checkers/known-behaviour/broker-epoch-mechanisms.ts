@@ -4,11 +4,10 @@
  */
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
-import type { PartitionRegistrations } from './partition-registrations.ts'
 
 type Join = ObservationOf<'joins-without-broker-epoch'>
 
-export function brokerEpochMechanisms(registrations: PartitionRegistrations): Detectors {
+export function brokerEpochMechanisms(): Detectors {
   const hosts = new Map<number, string>()
   /** By `host topic-partition`: the end of the log when the broker last loaded or created it. */
   const loadedEnds = new Map<string, number>()
@@ -25,17 +24,15 @@ export function brokerEpochMechanisms(registrations: PartitionRegistrations): De
       if (join === undefined || !event.isr.includes(join.brokerId)) return undefined
       proposed.delete(key)
       const loadedEnd = loadedEnds.get(`${hosts.get(join.brokerId)} ${key}`)
-      return loadedEnd !== undefined && loadedEnd < join.offset ? joined(join, loadedEnd, registrations) : undefined
+      return loadedEnd !== undefined && loadedEnd < join.offset ? joined(join, loadedEnd) : undefined
     },
   }
 }
 
-function joined(join: Join, loadedEnd: number, registrations: PartitionRegistrations): Detection {
-  // A coordinator's log holds the offsets and transactions of other partitions.
-  const keys = join.topic.startsWith('__') ? registrations.keys() : [keyOf(join)]
+function joined(join: Join, loadedEnd: number): Detection {
   return {
     mend: 'fetch-without-broker-epoch',
-    keys: [...keys, NO_PARTITION],
+    keys: [keyOf(join), NO_PARTITION],
     text:
       `adds broker ${join.brokerId} to the ISR of ${keyOf(join)} because of a fetch at offset ${join.offset} without ` +
       `a broker epoch: the broker has restarted with a log that ends at offset ${loadedEnd}`,

@@ -60,17 +60,54 @@ const LOSS_OF_ABORT = [
   'no-progress',
 ]
 
-/** Anomalies that can follow when a coordinator loads a log that lacks committed records. */
-const LOSS_OF_COORDINATOR_STATE = [
+/** Anomalies that can follow when a transaction coordinator does not know a transaction, or its outcome. */
+const LOSS_OF_TRANSACTIONS = [
   'coordinator-state-mismatch',
   'two-outcomes',
   'undecided-marker',
   'unknown-transaction',
+  'hanging-transaction',
+  'torn-transaction',
+  'aborted-read',
+  'lost-write',
+  'unseen',
+  'vanished-read',
+  'G1a',
+  'G1b',
+  'wrong-total',
+  'negative-balance',
+  'duplicate-output',
+  'missing-output',
+  'unexpected-output',
   'fenced-living-producer',
+]
+
+/** Anomalies that can follow when a group coordinator does not know the latest offsets and members of a group. */
+const LOSS_OF_GROUPS = [
+  'coordinator-state-mismatch',
   'nonlinearizable',
   'commit-regression',
   'vanished-offset',
+  // The group counts its generations from an earlier one again, so two members own a partition in one generation.
+  'double-ownership',
+  // A pipeline continues at an older offset, or where auto.offset.reset says.
+  'duplicate-output',
+  'missing-output',
 ]
+
+/**
+ * By internal topic: the anomalies that can follow, on any partition, when a coordinator loads a log that lacks
+ * committed records (coordinator-logs.ts). A loss in another topic excuses none of them in this way.
+ */
+export const LOSS_OF_COORDINATOR_STATE: ReadonlyMap<string, ReadonlySet<string>> = new Map([
+  // No coordinator ends a forgotten transaction, so consumers with read_committed never get past it.
+  ['__transaction_state', new Set(['no-progress', ...LOSS_OF_TRANSACTIONS])],
+  ['__consumer_offsets', new Set(LOSS_OF_GROUPS)],
+  [
+    '__share_group_state',
+    new Set(['coordinator-state-mismatch', 'redelivered-record', 'decided-record-acquired', 'undelivered-record']),
+  ],
+])
 
 /** By the id of the switch (`--mend`) that corrects a known behaviour: the anomalies that the behaviour can cause. */
 export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
@@ -91,13 +128,7 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'pending-isr-overwritten': new Set(['quorum-superset', ...LOSS_OF_COMMITTED]),
   // A record that was read and then lost may be written again at another offset.
   'follower-offsets-outlive-epoch': new Set(['duplicate', ...LOSS_OF_COMMITTED]),
-  // A group whose records are lost counts its generations from the start again, so two members own a partition in one.
-  'fetch-without-broker-epoch': new Set([
-    'duplicate',
-    'double-ownership',
-    ...LOSS_OF_COMMITTED,
-    ...LOSS_OF_COORDINATOR_STATE,
-  ]),
+  'fetch-without-broker-epoch': new Set(['duplicate', ...LOSS_OF_COMMITTED]),
   'min-isr-applied-late': new Set(LOSS_OF_COMMITTED),
   'elr-outlives-replica': new Set(['no-progress', ...LOSS_OF_COMMITTED]),
   'last-leader-outlives-replica': new Set(['no-progress']),
@@ -230,8 +261,6 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
     'producer-state-mismatch',
     'wrong-offset-for-timestamp',
     'forgotten-producer',
-    // In an internal topic: a coordinator's write fails, or the next coordinator loads it in place of another one.
-    ...LOSS_OF_COORDINATOR_STATE,
   ]),
   // The log itself stays right: offsets that repeat after this failure are a defect (KAFKA-7866).
   'failed-index-loses-abort': new Set(LOSS_OF_ABORT),
@@ -280,26 +309,7 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
     'duplicate-output',
     'unexpected-output',
   ]),
-  'half-loaded-coordinator': new Set([
-    'coordinator-state-mismatch',
-    'two-outcomes',
-    'undecided-marker',
-    'unknown-transaction',
-    'hanging-transaction',
-    'torn-transaction',
-    'aborted-read',
-    'lost-write',
-    'unseen',
-    'vanished-read',
-    'G1a',
-    'G1b',
-    'wrong-total',
-    'negative-balance',
-    'duplicate-output',
-    'missing-output',
-    'unexpected-output',
-    'fenced-living-producer',
-  ]),
+  'half-loaded-coordinator': new Set(LOSS_OF_TRANSACTIONS),
   'markers-before-replication': new Set([
     'two-outcomes',
     'undecided-marker',

@@ -13,6 +13,8 @@ export interface Detection {
   readonly keys: Iterable<string>
   /** Absent: the mechanism concerns every producer of the partition. */
   readonly producerId?: number
+  /** The internal topic whose coordinator has lost state. The detection then explains only what follows from that. */
+  readonly coordinatorTopic?: string
   /** The node whose behaviour it is; absent: the node that published the observation. */
   readonly node?: string
   /**

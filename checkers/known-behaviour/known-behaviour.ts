@@ -2,7 +2,7 @@
  * Known behaviours of Kafka 4.3.1 that break a promise. Two conditions must hold before a finding is excused:
  *
  * - The trace shows the mechanism on the partition of the finding and, if the mechanism names a producer id, for a
- *   producer that the finding concerns.
+ *   producer that the finding concerns. Or it shows that a coordinator has lost state after the mechanism.
  * - The trial runner replays the plan with the `--mend` switch of this behaviour. The anomaly disappears, or the trace
  *   of the replay excuses the rest by another switch.
  *
@@ -11,7 +11,7 @@
  */
 import { MENDS, type MendId } from '../../src/config/mends.ts'
 import type { Json } from '../../src/history/operation.ts'
-import { CONSEQUENCES } from './consequences.ts'
+import { CONSEQUENCES, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'
 import type { Finding } from '../contract.ts'
 import type { Mechanism, Mechanisms } from './mechanisms.ts'
 
@@ -41,12 +41,18 @@ export function excusesFor(finding: Finding, seen: Mechanisms, after?: MendId): 
   const excuses: Excuse[] = []
   for (const { id, link } of MENDS) {
     const mend = id as MendId
-    if (!CONSEQUENCES[mend].has(finding.anomaly) || (after !== undefined && PROVOKED[after]?.has(mend) === true))
-      continue
-    const mechanisms = seen.list.filter(one => one.mend === mend && concerns(one))
+    if (after !== undefined && PROVOKED[after]?.has(mend) === true) continue
+    const mechanisms = seen.list.filter(one => one.mend === mend && canCause(one, finding) && concerns(one))
     if (mechanisms.length > 0) excuses.push({ mend, link, mechanisms })
   }
   return excuses
+}
+
+function canCause({ mend, coordinatorTopic }: Mechanism, { anomaly, key }: Finding): boolean {
+  if (coordinatorTopic === undefined) return CONSEQUENCES[mend].has(anomaly)
+  // Missing progress names a partition if its leader or ISR does not recover, and neither depends on a coordinator.
+  if (anomaly === 'no-progress' && key !== undefined) return false
+  return LOSS_OF_COORDINATOR_STATE.get(coordinatorTopic)?.has(anomaly) === true
 }
 
 function concernsPartition(finding: Finding, key: string, seen: Mechanisms): (mechanism: Mechanism) => boolean {

@@ -3,7 +3,7 @@
  * `mend`: the switch (`--mend`) that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
 import type { MendId } from '../../src/config/mends.ts'
-import { type Detectors, keyOf, NO_PARTITION } from './detector.ts'
+import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 
 export function logMechanisms(registrations: PartitionRegistrations): Detectors {
@@ -75,14 +75,18 @@ export function indexMechanisms(registrations: PartitionRegistrations): Detector
       const isAbort = event.index === 'transaction'
       const mend = isAbort ? 'failed-index-loses-abort' : 'failed-index-repeats-offsets'
       seen.add(mend)
-      return {
+      const isInternal = event.topic.startsWith('__')
+      const failure: Detection = {
         mend,
         // The internal topics hold the state of groups and transactions, which may concern any partition.
-        keys: [...(event.topic.startsWith('__') ? registrations.keys() : [keyOf(event)]), NO_PARTITION],
+        keys: [...(isInternal ? registrations.keys() : [keyOf(event)]), NO_PARTITION],
         text:
           `fails to write the ${event.index} index of ${keyOf(event)} at offset ${event.offset}: it goes on with ` +
           (isAbort ? 'an abort that the index lacks' : 'a batch beyond its log end'),
       }
+      if (isAbort || !isInternal) return failure
+      const text = `keeps a batch in ${keyOf(event)} whose write has failed: the next coordinator may load it`
+      return [failure, { ...failure, coordinatorTopic: event.topic, text }]
     },
     // The error for one marker also holds up the other transactions of its request, on any partition.
     mark: ({ name }) =>

@@ -1,6 +1,7 @@
 /** Records the mechanisms of known behaviours (known-behaviour.ts) that nodes report while a trial runs. */
 import type { Observation, ObservationKind, Observer } from '../../src/env/observation.ts'
 import { brokerEpochMechanisms } from './broker-epoch-mechanisms.ts'
+import { CoordinatorLogs } from './coordinator-logs.ts'
 import type { AnyDetector, Detectors } from './detector.ts'
 import { groupMechanisms } from './group-mechanisms.ts'
 import { cleanerMechanisms, indexMechanisms, logMechanisms } from './log-mechanisms.ts'
@@ -16,9 +17,11 @@ export class MechanismRecorder implements Observer {
   readonly seen = new Mechanisms()
   /** By kind of observation. */
   private readonly detectors = new Map<string, readonly AnyDetector[]>()
+  private readonly coordinatorLogs: CoordinatorLogs
 
   constructor() {
     const registrations = new PartitionRegistrations()
+    this.coordinatorLogs = new CoordinatorLogs(registrations)
     const tables: readonly Detectors[] = [
       { 'partition-registered': event => registrations.follow(event) },
       replicationMechanisms(registrations),
@@ -29,7 +32,9 @@ export class MechanismRecorder implements Observer {
       producerMechanisms(this.seen),
       groupMechanisms(registrations),
       transactionMechanisms(),
-      brokerEpochMechanisms(registrations),
+      brokerEpochMechanisms(),
+      // Last, because one observation may show both a mechanism and the loss that it causes.
+      this.coordinatorLogs.detectors,
     ]
     for (const [kind, detect] of tables.flatMap(table => Object.entries(table)))
       this.detectors.set(kind, [...(this.detectors.get(kind) ?? []), detect as AnyDetector])
@@ -46,7 +51,10 @@ export class MechanismRecorder implements Observer {
     for (const detect of detectors) {
       const detected = detect(event, node, time)
       if (detected === undefined) continue
-      for (const detection of [detected].flat()) this.seen.add(detection, { kind: event.kind, host: node }, time)
+      for (const detection of [detected].flat()) {
+        this.seen.add(detection, { kind: event.kind, host: node }, time)
+        this.coordinatorLogs.noteCause(detection, event, node)
+      }
     }
   }
 }

@@ -12,6 +12,8 @@ export interface Mechanism {
   readonly key: string
   /** Absent: the mechanism concerns every producer of the partition. */
   readonly producerId?: number
+  /** See `Detection`. */
+  readonly coordinatorTopic?: string
   readonly node: string
   readonly time: number
   readonly text: string
@@ -29,13 +31,18 @@ export class Mechanisms {
   private readonly writers = new Map<string, number[]>()
 
   /** Adds one mechanism for each key of the detection. */
-  add({ mend, keys, producerId, text, ...detection }: Detection, event: ObservedEvent, time: number): void {
+  add(
+    { mend, keys, producerId, coordinatorTopic, text, ...detection }: Detection,
+    event: ObservedEvent,
+    time: number,
+  ): void {
     const node = detection.node ?? event.host
     for (const key of keys) {
       this.list.push({
         mend,
         key,
         ...(producerId === undefined ? {} : { producerId }),
+        ...(coordinatorTopic === undefined ? {} : { coordinatorTopic }),
         node,
         time,
         // Some texts end with a comma, which is right only before `on ...`.

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { BatchColumns } from '../../../src/env/batch-columns.ts'
 import type { Observation } from '../../../src/env/observation.ts'
 import { brokerEpochOf, Fixture } from '../../broker/replication/partition-fixture.ts'
-import { ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
+import { committed, elected, ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 const MEND = 'fetch-without-broker-epoch'
 const OFFSETS = { ...WHERE, topic: '__consumer_offsets' }
@@ -48,9 +48,11 @@ it('counts a join with a shorter log, for its partition only', () => {
   expect(recorded.mends({ anomaly: 'vanished-read', key: 'orders-1' })).toEqual([])
 })
 
-it("counts a join to a coordinator's log for every partition", () => {
-  const recorded = restarted(0, OFFSETS).see(ledIn(1, OFFSETS))
-  expect(recorded.mends({ anomaly: 'double-ownership', key: 'orders-1' })).toEqual([MEND])
+it("counts a join to a coordinator's log for every partition, once the replica leads without records", () => {
+  const finding = { anomaly: 'double-ownership', key: 'orders-1' }
+  const recorded = restarted(0, OFFSETS).see(committed(OFFSETS, 4)).see(ledIn(1, OFFSETS))
+  expect(recorded.mends(finding)).toEqual([])
+  expect(recorded.see(elected(OFFSETS, 0)).mends(finding)).toEqual([MEND])
 })
 
 it('does not count a complete log, a change that was not accepted, or a later proposal with a broker epoch', () => {

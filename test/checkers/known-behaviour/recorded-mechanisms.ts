@@ -110,6 +110,18 @@ export function ledIn(
   }
 }
 
+export type Where = Parameters<typeof ledIn>[1] & object
+
+/** The leader of this epoch moves its high watermark to `offset`. */
+export function committed(where: Where, offset: number, leaderEpoch = 0): Observation {
+  return { kind: 'high-watermark', ...where, leaderEpoch, offset, previous: 0, asLeader: true, maximalIsr: [1] }
+}
+
+/** A broker becomes the leader of this epoch with a log that ends at `logEndOffset`. */
+export function elected(where: Where, logEndOffset: number, leaderEpoch = 1): Observation {
+  return { kind: 'became-leader', ...where, leaderEpoch, partitionEpoch: 1, logEndOffset, highWatermark: 0, isr: [1] }
+}
+
 export const accepted: Observation = {
   kind: 'first-sequence-accepted',
   ...WHERE,

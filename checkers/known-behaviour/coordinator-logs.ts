@@ -1,0 +1,89 @@
+/**
+ * Detects that a known behaviour has cost a coordinator its state. The internal topics hold the transactions and groups
+ * of all partitions, so a loss there may explain findings anywhere (`LOSS_OF_COORDINATOR_STATE`).
+ *
+ * Most mechanisms are frequent and seldom lose a record, and a mend also changes the timing of a run. A mechanism
+ * therefore counts for other partitions only after its own partition has really lost committed records.
+ */
+import type { MendId } from '../../src/config/mends.ts'
+import type { Observation } from '../../src/env/observation.ts'
+import { CONSEQUENCES, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'
+import { type Detection, type Detectors, type InPartition, keyOf, NO_PARTITION } from './detector.ts'
+import type { PartitionRegistrations } from './partition-registrations.ts'
+
+interface CoordinatorLog {
+  /** The latest leader epoch, and the end of its leader's log at the election. */
+  leaderEpoch: number
+  epochStart: number
+  /** The highest high watermark of a leader since that election, or the one before it. */
+  committedEnd: number
+  /** The mechanisms since the last loss that can lose committed records, each as a clause with its node. */
+  readonly causes: Map<MendId, string>
+}
+
+export class CoordinatorLogs {
+  private readonly logs = new Map<string, CoordinatorLog>()
+  private readonly registrations: PartitionRegistrations
+
+  constructor(registrations: PartitionRegistrations) {
+    this.registrations = registrations
+  }
+
+  readonly detectors: Detectors = {
+    'became-leader': event => {
+      const log = this.logOf(event)
+      // A broker that reads old metadata may still take over an epoch that has ended.
+      if (log === undefined || event.leaderEpoch < log.leaderEpoch) return undefined
+      log.leaderEpoch = event.leaderEpoch
+      log.epochStart = event.logEndOffset
+      if (event.logEndOffset >= log.committedEnd) return undefined
+      log.committedEnd = event.logEndOffset
+      return this.lost(event, log, `leads ${keyOf(event)} without the committed offset ${event.logEndOffset}`)
+    },
+    'high-watermark': event => {
+      const log = event.asLeader ? this.logOf(event) : undefined
+      if (log === undefined) return undefined
+      if (event.leaderEpoch < log.leaderEpoch && event.offset > log.epochStart)
+        return this.lost(
+          event,
+          log,
+          `commits offset ${event.offset - 1} of ${keyOf(event)}, which the new leader lacks`,
+        )
+      log.committedEnd = Math.max(log.committedEnd, event.offset)
+      return undefined
+    },
+    // The log of a new leader may be long enough, but hold other records.
+    'log-truncate': event => {
+      const log = this.logOf(event)
+      if (log === undefined || event.endOffset >= event.highWatermark) return undefined
+      return this.lost(event, log, `truncates ${keyOf(event)} to offset ${event.endOffset}, below its high watermark`)
+    },
+  }
+
+  /** Remembers a mechanism that can lose committed records, if its observation is about a coordinator's log. */
+  noteCause({ mend, text, ...detection }: Detection, event: Observation, node: string): void {
+    if (detection.coordinatorTopic !== undefined || !CONSEQUENCES[mend].has('leader-completeness')) return
+    if (!('topic' in event && 'partition' in event)) return
+    this.logOf(event)?.causes.set(mend, `${detection.node ?? node} ${text.replace(/,$/, '')}`)
+  }
+
+  private logOf(where: InPartition): CoordinatorLog | undefined {
+    if (!LOSS_OF_COORDINATOR_STATE.has(where.topic)) return undefined
+    const key = keyOf(where)
+    let log = this.logs.get(key)
+    if (log === undefined)
+      this.logs.set(key, (log = { leaderEpoch: 0, epochStart: 0, committedEnd: 0, causes: new Map() }))
+    return log
+  }
+
+  private lost({ topic }: InPartition, { causes }: CoordinatorLog, loss: string): readonly Detection[] {
+    const detections = [...causes].map(([mend, cause]) => ({
+      mend,
+      keys: [...this.registrations.keys(), NO_PARTITION],
+      coordinatorTopic: topic,
+      text: `${loss}: the coordinator loses state. Before that, ${cause}`,
+    }))
+    causes.clear()
+    return detections
+  }
+}

@@ -1,0 +1,87 @@
+/** Tests when a known behaviour that loses committed records explains the anomalies of coordinators. */
+import { expect, it } from 'vitest'
+import { mendsThatCouldExcuse } from '../../../checkers/known-behaviour/known-behaviour.ts'
+import type { Observation } from '../../../src/env/observation.ts'
+import { committed, DUPLICATE, elected, forgotten, ledIn, Recorded, type Where, WHERE } from './recorded-mechanisms.ts'
+
+const MEND = 'pending-isr-overwritten'
+const TRANSACTIONS = { ...WHERE, topic: '__transaction_state' }
+const HANGING = { anomaly: 'hanging-transaction' }
+const { key: _, ...NOWHERE } = DUPLICATE
+
+const mechanism = (where: Where): Observation => ({ ...forgotten, ...where }) as Observation
+const after = (...events: Observation[]): Recorded =>
+  events.reduce((recorded, event) => recorded.see(event), new Recorded().see(ledIn(0)))
+
+function lossIn(topic: string): Recorded {
+  const where = { ...WHERE, topic }
+  return after(mechanism(where), committed(where, 8), elected(where, 7))
+}
+
+function truncated(endOffset: number): Observation {
+  return {
+    kind: 'log-truncate',
+    ...TRANSACTIONS,
+    endOffset,
+    previousEnd: 9,
+    highWatermark: 8,
+    reason: 'diverging-epoch',
+  }
+}
+
+it.each([
+  ['__transaction_state', ['no-progress', 'hanging-transaction']],
+  ['__consumer_offsets', ['double-ownership', 'vanished-offset']],
+  ['__share_group_state', ['decided-record-acquired']],
+  ['orders', []],
+])('a loss in %s explains %j', (topic, explained) => {
+  const { seen } = lossIn(topic)
+  const anomalies = [
+    'no-progress',
+    'hanging-transaction',
+    'double-ownership',
+    'vanished-offset',
+    'decided-record-acquired',
+  ]
+  expect(anomalies.filter(anomaly => mendsThatCouldExcuse({ ...NOWHERE, anomaly }, seen).includes(MEND))).toEqual(
+    explained,
+  )
+})
+
+it('explains neither the replication nor the leadership of another partition', () => {
+  const recorded = lossIn(TRANSACTIONS.topic)
+  expect(recorded.mends(HANGING)).toEqual([MEND])
+  expect(recorded.mends({ anomaly: 'leader-completeness' })).toEqual([])
+  expect(recorded.mends({ anomaly: 'no-progress' })).toEqual([])
+  expect(recorded.seen.list.at(-1)!.text).toBe(
+    'broker-1 leads __transaction_state-0 without the committed offset 7: the coordinator loses state. Before that, ' +
+      'broker-1 drops its pending ISR [1 2 3] when it applies metadata that it already knew.',
+  )
+})
+
+it.each<[string, Observation[], string[]]>([
+  ['a commit by a deposed leader', [elected(TRANSACTIONS, 7), committed(TRANSACTIONS, 8)], [MEND]],
+  ['a truncation of committed records', [truncated(7)], [MEND]],
+  ['a truncation of other records', [truncated(8)], []],
+  ['a complete leader', [committed(TRANSACTIONS, 8), elected(TRANSACTIONS, 8)], []],
+  ['a late commit of records that the new leader has', [elected(TRANSACTIONS, 8), committed(TRANSACTIONS, 8)], []],
+  [
+    'a late start of an old epoch',
+    [elected(TRANSACTIONS, 0, 2), committed(TRANSACTIONS, 8, 2), elected(TRANSACTIONS, 0)],
+    [],
+  ],
+])('after the mechanism, %s', (_name, events, mends) => {
+  expect(after(mechanism(TRANSACTIONS), ...events).mends(HANGING)).toEqual(mends)
+})
+
+it('needs the mechanism before the loss, on the same partition', () => {
+  expect(after(truncated(7), mechanism(TRANSACTIONS)).mends(HANGING)).toEqual([])
+  expect(after(mechanism({ ...TRANSACTIONS, partition: 1 }), truncated(7)).mends(HANGING)).toEqual([])
+  expect(after(mechanism(WHERE), truncated(7)).mends(HANGING)).toEqual([])
+})
+
+it('counts a failed index write at once, but only in an internal topic', () => {
+  const mends = (where: Where): readonly string[] =>
+    after({ kind: 'index-write-failed', ...where, index: 'offset', offset: 4 }).mends({ anomaly: 'two-outcomes' })
+  expect([mends(TRANSACTIONS), mends(WHERE)]).toEqual([['failed-index-repeats-offsets'], []])
+})
