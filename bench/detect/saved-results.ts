@@ -11,7 +11,7 @@ import { TrialError } from '../../src/base/trial-error.ts'
 type Key = readonly (string | number)[]
 
 export class SavedResults {
-  private readonly path: string
+  readonly path: string
   private readonly build: string
   private readonly results = new Map<string, unknown>()
 

@@ -1,10 +1,16 @@
 /** Measures the trials until a defect is found, with one search for each base seed. Saved searches do not run again. */
+import { dirname, join } from 'node:path'
+import { toJson } from '../../src/artifacts/write-artifacts.ts'
+import { writeWhole } from '../../src/artifacts/write-file.ts'
 import type { Defect, DefectId } from '../../src/config/defects.ts'
 import type { FaultRate } from '../../src/plan/generate-options.ts'
 import type { Means } from '../../src/plan/leave-out.ts'
+import { PLAN_FORMAT } from '../../src/plan/plan.ts'
+import { buildId } from '../../src/trial/build-id.ts'
 import { detect } from '../../src/trial/campaign/detect.ts'
 import type { WorkerPool } from '../../src/trial/campaign/worker-pool.ts'
 import type { Search } from '../../src/trial/search/blocks.ts'
+import type { Failure } from '../../src/trial/shrink-failure.ts'
 import { processorSeconds, sumOf } from './processor-time.ts'
 import type { SavedResults } from './saved-results.ts'
 
@@ -58,6 +64,16 @@ export function median(values: readonly (number | null)[]): number {
 export function isSettled(saved: SearchResult, { trials, timeMs, jobs }: Effort): boolean {
   if (saved.trials !== null) return saved.trials <= trials
   return saved.tried >= trials || (timeMs > 0 && saved.workerMs >= timeMs * jobs)
+}
+
+/** Writes the plan to a file, because the seed of a varied plan does not draw it again. */
+function keepUnrelated({ plan, finding }: Failure, folder: string): void {
+  const path = join(folder, `unrelated-${plan.seed}.trial.json`)
+  writeWhole(path, toJson({ format: PLAN_FORMAT, build: buildId(), plan: { ...plan, defects: [] } }))
+  console.error(
+    `not counted: ${path} shows ${finding.anomaly} without the defect as well, ` +
+      'so the faithful build is wrong, or a checker',
+  )
 }
 
 export class Searches {
@@ -119,11 +135,7 @@ export class Searches {
       checkers: ORACLES[oracle],
       pool: this.pool,
     })
-    for (const { finding, plan } of unrelated)
-      console.error(
-        `not counted: ${plan.workload}, seed ${plan.seed}, shows ${finding.anomaly} without the defect as well, ` +
-          'so the faithful build is wrong, or a checker',
-      )
+    for (const failure of unrelated) keepUnrelated(failure, dirname(this.saved.path))
     return {
       trials: trials ?? null,
       tried,

@@ -1,6 +1,6 @@
 /**
- * A controller without brokers, for the APIs that only controllers serve. Conversations imitate the brokers and the other
- * voters themselves. They change what all of them would share, so they take turns.
+ * A controller without brokers, for the APIs that only controllers serve. Conversations imitate the brokers and the
+ * other voters themselves. They change what all of them would share, so they take turns.
  */
 import { CONTROLLER, SERVER, type Setup } from '../cluster.ts'
 
