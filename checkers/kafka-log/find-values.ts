@@ -219,13 +219,12 @@ function findDuplicate(send: SendRecord, story: Story, found: FindingCollector):
     const oneLog = send.drainAt !== -1 && send.elsewhere!.some(one => one.drain && one.offset !== send.drainOffset)
     found.add(
       'duplicate',
-      () =>
-        duplicate(story, send, [
-          [send.seenOffset, story.read(send.seenAt, key, send.seenOffset, send.value)],
-          ...send
-            .elsewhere!.slice(0, 3)
-            .map(one => [one.offset, story.read(one.at, key, one.offset, send.value)] as const),
-        ]),
+      () => {
+        const copies = [{ offset: send.seenOffset, at: send.seenAt }, ...send.elsewhere!.slice(0, 3)]
+        const places = copies.map(({ offset, at }) => [offset, story.read(at, key, offset, send.value)] as const)
+        const finding = duplicate(story, send, places)
+        return oneLog ? { ...finding, evidence: { ...finding.evidence, inOneLog: true } } : finding
+      },
       oneLog ? ['no-duplicate'] : ['no-duplicate', 'read-stays'],
       // The report prefers copies that readers got to a copy that only an acknowledgement shows.
       1,

@@ -4,7 +4,10 @@
  */
 import type { MendId } from '../../src/config/mends.ts'
 
-/** Anomalies that can follow when a log with fewer committed records replaces another log. */
+/**
+ * Anomalies that can follow when a log with fewer committed records replaces another log. A `duplicate` follows only if
+ * its copies lie in different logs, which known-behaviour.ts decides for each finding.
+ */
 const LOSS_OF_COMMITTED = [
   'leader-completeness',
   'candidate-completeness',
@@ -126,9 +129,8 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'validation-ignores-epoch': new Set(['missed-truncation']),
   'timestamp-below-log-start': new Set(['wrong-offset-for-timestamp']),
   'pending-isr-overwritten': new Set(['quorum-superset', ...LOSS_OF_COMMITTED]),
-  // A record that was read and then lost may be written again at another offset.
-  'follower-offsets-outlive-epoch': new Set(['duplicate', ...LOSS_OF_COMMITTED]),
-  'fetch-without-broker-epoch': new Set(['duplicate', ...LOSS_OF_COMMITTED]),
+  'follower-offsets-outlive-epoch': new Set(LOSS_OF_COMMITTED),
+  'fetch-without-broker-epoch': new Set(LOSS_OF_COMMITTED),
   'min-isr-applied-late': new Set(LOSS_OF_COMMITTED),
   'elr-outlives-replica': new Set(['no-progress', ...LOSS_OF_COMMITTED]),
   'last-leader-outlives-replica': new Set(['no-progress']),
@@ -328,4 +330,9 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
     'missing-output',
     'unexpected-output',
   ]),
+}
+
+/** True if the known behaviour can make a log with fewer committed records replace another log. */
+export function canLoseCommitted(mend: MendId): boolean {
+  return CONSEQUENCES[mend].has('leader-completeness')
 }

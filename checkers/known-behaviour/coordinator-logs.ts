@@ -7,7 +7,7 @@
  */
 import type { MendId } from '../../src/config/mends.ts'
 import type { Observation } from '../../src/env/observation.ts'
-import { CONSEQUENCES, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'
+import { canLoseCommitted, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'
 import { type Detection, type Detectors, type InPartition, keyOf, NO_PARTITION } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 
@@ -62,7 +62,7 @@ export class CoordinatorLogs {
 
   /** Remembers a mechanism that can lose committed records, if its observation is about a coordinator's log. */
   noteCause({ mend, text, ...detection }: Detection, event: Observation, node: string): void {
-    if (detection.coordinatorTopic !== undefined || !CONSEQUENCES[mend].has('leader-completeness')) return
+    if (detection.coordinatorTopic !== undefined || !canLoseCommitted(mend)) return
     if (!('topic' in event && 'partition' in event)) return
     this.logOf(event)?.causes.set(mend, `${detection.node ?? node} ${text.replace(/,$/, '')}`)
   }

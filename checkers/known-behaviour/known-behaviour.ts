@@ -11,7 +11,7 @@
  */
 import { MENDS, type MendId } from '../../src/config/mends.ts'
 import type { Json } from '../../src/history/operation.ts'
-import { CONSEQUENCES, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'
+import { canLoseCommitted, CONSEQUENCES, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'
 import type { Finding } from '../contract.ts'
 import type { Mechanism, Mechanisms } from './mechanisms.ts'
 
@@ -42,17 +42,33 @@ export function excusesFor(finding: Finding, seen: Mechanisms, after?: MendId): 
   for (const { id, link } of MENDS) {
     const mend = id as MendId
     if (after !== undefined && PROVOKED[after]?.has(mend) === true) continue
-    const mechanisms = seen.list.filter(one => one.mend === mend && canCause(one, finding) && concerns(one))
+    const mechanisms = seen.list.filter(one => one.mend === mend && canCause(one, finding, seen) && concerns(one))
     if (mechanisms.length > 0) excuses.push({ mend, link, mechanisms })
   }
   return excuses
 }
 
-function canCause({ mend, coordinatorTopic }: Mechanism, { anomaly, key }: Finding): boolean {
-  if (coordinatorTopic === undefined) return CONSEQUENCES[mend].has(anomaly)
+function canCause({ mend, coordinatorTopic }: Mechanism, finding: Finding, seen: Mechanisms): boolean {
+  const { anomaly, key } = finding
+  if (coordinatorTopic === undefined)
+    return CONSEQUENCES[mend].has(anomaly) || (canLoseCommitted(mend) && isDuplicateAcrossLogs(finding, seen))
   // Missing progress names a partition if its leader or ISR does not recover, and neither depends on a coordinator.
   if (anomaly === 'no-progress' && key !== undefined) return false
   return LOSS_OF_COORDINATOR_STATE.get(coordinatorTopic)?.has(anomaly) === true
+}
+
+/**
+ * A producer may retry a record that consumers have read from a log that is then lost. The new log gets the record at
+ * another offset. The log with the later copy then has another record at the offset of the earlier copy, so leaders
+ * have written this offset twice. A loss does not explain two copies in one log.
+ */
+function isDuplicateAcrossLogs(finding: Finding, seen: Mechanisms): boolean {
+  const { anomaly, key, evidence } = finding
+  if (anomaly !== 'duplicate' || key === undefined || recordOf(evidence)['inOneLog'] === true) return false
+  const offsets = offsetsOf(finding)
+  const last = Math.max(...offsets)
+  const earlier = offsets.filter(offset => offset < last)
+  return earlier.length > 0 && earlier.every(offset => seen.isRewritten(key, offset))
 }
 
 function concernsPartition(finding: Finding, key: string, seen: Mechanisms): (mechanism: Mechanism) => boolean {

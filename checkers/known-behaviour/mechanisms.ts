@@ -70,6 +70,12 @@ export class Mechanisms {
     return producers
   }
 
+  /** True if leaders appended more than one batch at this offset, so that one log has replaced another there. */
+  isRewritten(key: string, offset: number): boolean {
+    const batches = this.writers.get(key) ?? []
+    return batches.filter((first, i) => i % 3 === 0 && first <= offset && offset <= batches[i + 1]!).length > 1
+  }
+
   /** Producers of the batches that end below `offset`. Every third number in `writers` is a producer id. */
   producersBelow(key: string, offset: number): ReadonlySet<number> {
     const batches = this.writers.get(key) ?? []

@@ -114,6 +114,13 @@ describe('an explanation', () => {
     ])
   })
 
+  it('of a duplicate says whether the drain read two copies', () => {
+    const inOneLog = only(h => h.send(1, 'a', 0).drain('0:a 1:a'), 'duplicate')
+    expect(inOneLog.evidence).toMatchObject({ offsets: [0, 1], inOneLog: true })
+    const inTwoLogs = only(h => h.send(1, 'a', 0).poll(2, '1:a').drain('0:a'), 'duplicate')
+    expect(inTwoLogs.evidence).not.toHaveProperty('inOneLog')
+  })
+
   it('shortens long records in sentences, not in the evidence', () => {
     const long = 'x'.repeat(500)
     const finding = only(h => h.send(1, long, 0).drain(''), 'unseen')

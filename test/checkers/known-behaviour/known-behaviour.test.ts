@@ -116,6 +116,31 @@ describe('no excuse', () => {
   })
 })
 
+describe('a duplicate at offsets 4 and 5 after a mechanism that loses committed records', () => {
+  const rewritten = (offset: number): Recorded => written().wrote(offset, { leaderEpoch: 2, producerId: 8 })
+
+  it.each<[MendId, Observation]>([
+    ['pending-isr-overwritten', forgotten],
+    ['elr-cleared-without-leader', { kind: 'elr-cleared-without-leader', ...WHERE }],
+    ['elr-outlives-replica', { kind: 'elr-kept-removed-replica', ...WHERE, brokers: [3] }],
+  ])('is excused by %s only if leaders wrote the lower offset twice', (mend, event) => {
+    expect(rewritten(4).see(event).mends()).toEqual([mend])
+    expect(rewritten(5).see(event).mends()).toEqual([])
+    expect(written().see(event).mends()).toEqual([])
+  })
+
+  it('is not excused if two copies lie in one log', () => {
+    const recorded = rewritten(4).see(forgotten)
+    expect(recorded.mends({ evidence: { offsets: [4, 5], inOneLog: true } })).toEqual([])
+    expect(recorded.mends({ evidence: { offsets: [4, 5, 6] } })).toEqual([])
+  })
+
+  it('is not excused by a mechanism that loses nothing', () => {
+    const recorded = rewritten(4).see({ kind: 'watermark-left-behind', ...WHERE, offset: 4 })
+    expect(recorded.mends()).toEqual([])
+  })
+})
+
 describe('marked as known', () => {
   it('a finding keeps its story, followed by at most two mechanisms, and the link', () => {
     const [excuse] = excusesFor(DUPLICATE, written().see(accepted).see(accepted).see(accepted).seen)
