@@ -22,7 +22,8 @@ export const MEMBER_ANOMALIES = defineAnomalies([
     ],
     falseAlarm:
       'A history that lacks a revocation or a request; time-outs that are shorter than the history says; a ' +
-      'coordinator whose clock runs more than a tenth too fast.',
+      'coordinator whose clock runs more than a tenth too fast; a classic member that is removed between SyncGroup ' +
+      'and its first heartbeat, if a coordinator that is loading accepts that heartbeat.',
   },
   {
     id: 'removed-healthy-member',

@@ -3,13 +3,18 @@
  * newer instance replaces it, when its session ends, or when it has not done its part of a rebalance in time. So a
  * member is in good standing until the earlier of two times:
  *
- * - one session time-out after it sent its last accepted request;
+ * - one session time-out after it sent the last request that renewed its session;
  * - one rebalance time-out after it sent its last accepted request that showed no rebalance.
  *
  * A new coordinator begins both periods anew. Whatever delays or pauses the member only makes its standing run out.
  *
  * The standing begins with SyncGroup, or under KIP-848 with the heartbeat that joins. Once it has run out, later
  * heartbeats do not renew it: a classic coordinator accepts every heartbeat while it loads its state.
+ *
+ * Every accepted heartbeat renews the session. SyncGroup does not if the group is already stable
+ * (`GroupMetadataManager#classicGroupSyncToClassicGroup`), nor does a JoinGroup that is answered with the present
+ * generation (`#classicGroupJoinExistingMember`). So until its first heartbeat, the session of a classic member counts
+ * from a JoinGroup that took part in the rebalance, or else is unknown.
  */
 import { type Micros, msToUs } from '../../src/base/time.ts'
 import type { Operation } from '../../src/history/operation.ts'
@@ -38,9 +43,13 @@ interface Standing {
   /** The invocations of the last accepted request, and of the last that showed no rebalance. */
   accepted: Operation
   calm: Operation
+  /** The invocation of the last request that certainly renewed the session. */
+  renewal: Operation | undefined
   /** A request since then may have changed the member's generation or epoch without its knowledge. */
   mayBeBehind: boolean
 }
+
+const isWithin = (time: Micros, since: Operation, ms: number): boolean => time - since.time < RELIABLE * msToUs(ms)
 
 export class MemberStanding {
   /** The partitions that the member has got during its present standing, each with the operation that assigned it. */
@@ -50,6 +59,9 @@ export class MemberStanding {
   private readonly settings: MemberSettings
   private standing: Standing | undefined = undefined
   private endings = 0
+  private hasJoined = false
+  /** The last JoinGroup, unless the group may have begun a generation before it that the member has not seen. */
+  private timelyJoin: Operation | undefined = undefined
 
   constructor(settings: MemberSettings, hasStrayRequest: boolean) {
     this.settings = settings
@@ -58,13 +70,23 @@ export class MemberStanding {
 
   /** The request that proves the member's good standing at this time; undefined: it may have been removed. */
   proofAt(time: Micros): Operation | undefined {
+    const renewal = this.standing?.renewal
+    if (renewal === undefined || !this.isUnbrokenAt(time)) return undefined
+    return isWithin(time, renewal, this.settings.sessionTimeoutMs) ? renewal : undefined
+  }
+
+  /** Whether the accepted requests have followed each other in time, so that a heartbeat can continue the standing. */
+  isUnbrokenAt(time: Micros): boolean {
     const { standing, settings } = this
-    if (standing === undefined || this.hasStrayRequest) return undefined
-    const isWithin = (since: Operation, ms: number): boolean => time - since.time < RELIABLE * msToUs(ms)
+    if (standing === undefined || this.hasStrayRequest) return false
     const { accepted, calm } = standing
-    return isWithin(accepted, settings.sessionTimeoutMs) && isWithin(calm, settings.rebalanceTimeoutMs)
-      ? accepted
-      : undefined
+    return isWithin(time, accepted, settings.sessionTimeoutMs) && isWithin(time, calm, settings.rebalanceTimeoutMs)
+  }
+
+  /** Whether both are classic members, and this member's generation is the same or a later one. */
+  hasReachedGenerationOf(other: MemberStanding): boolean {
+    if (!this.settings.isClassic || !other.settings.isClassic) return false
+    return this.standing !== undefined && this.standing.generation >= (other.standing?.generation ?? Infinity)
   }
 
   send(operation: Operation, generation: number): SentRequest {
@@ -73,6 +95,8 @@ export class MemberStanding {
     const staysMember = this.settings.isClassic && generation === standing?.generation
     if (operation.f === 'leave-group' || (operation.f === 'join-group' && !staysMember)) this.end()
     else if (operation.f === 'join-group') standing!.mayBeBehind = true
+    if (operation.f === 'join-group')
+      this.timelyJoin = !this.hasJoined || this.isUnbrokenAt(operation.time) ? operation : undefined
     return { operation, generation, endings: this.endings }
   }
 
@@ -89,16 +113,25 @@ export class MemberStanding {
 
   private accept(request: SentRequest, { time, value }: Operation): void {
     const { operation, generation } = request
-    const isUnbroken = this.proofAt(time) !== undefined
+    const isUnbroken = this.isUnbrokenAt(time)
+    this.hasJoined ||= operation.f === 'join-group'
     if (operation.f === (this.settings.isClassic ? 'sync-group' : 'join-group')) {
       if (!isUnbroken) this.owned.clear()
-      this.standing = { generation, accepted: operation, calm: operation, mayBeBehind: false }
+      const renewal = this.renewalBefore(request)
+      this.standing = { generation, accepted: operation, calm: operation, renewal, mayBeBehind: false }
     } else if (operation.f === 'heartbeat' && isUnbroken && this.isOfStanding(request)) {
       const standing = this.standing!
       standing.accepted = operation
+      standing.renewal = operation
       if (value !== 'rebalancing') standing.calm = operation
       if (!this.settings.isClassic) standing.mayBeBehind = false
     }
+  }
+
+  /** The request from which the session counts when `request` begins a standing. */
+  private renewalBefore({ operation, generation }: SentRequest): Operation | undefined {
+    if (!this.settings.isClassic) return operation
+    return generation === this.standing?.generation ? this.standing.renewal : this.timelyJoin
   }
 
   private reject(request: SentRequest, { time, error }: Operation): Operation | undefined {

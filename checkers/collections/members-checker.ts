@@ -113,13 +113,15 @@ class Members {
 
   private assign(member: Member, partition: string, assignment: Operation): void {
     const { group, name, standing } = member
-    if (standing.proofAt(assignment.time) === undefined) return
+    if (!standing.isUnbrokenAt(assignment.time)) return
     standing.owned.set(partition, assignment)
     if (this.deletedTopics.has(partition.slice(0, partition.lastIndexOf('-')))) return
     for (const other of this.members.values()) {
       const earlier = other.standing.owned.get(partition)
       const proof = other.standing.proofAt(assignment.time)
       if (other === member || other.group !== group || earlier === undefined || proof === undefined) continue
+      // A member whose session is unknown may have been removed, and its partition given to a later generation.
+      if (standing.proofAt(assignment.time) === undefined && !standing.hasReachedGenerationOf(other.standing)) continue
       this.found.add('overlapping-ownership', () => ({
         title: `${other.name} and ${name} of group ${group} own ${partition} at the same time.`,
         evidence: { group, partition, members: [other.name, name] },

@@ -29,7 +29,8 @@ describe.each(['classic', 'consumer'])('protocol %s', protocol => {
   }
   const enters = (ms: number, member: string): Step[] => [
     starts(ms, member),
-    [ms, member, protocol === 'classic' ? 'sync-group' : 'join-group'],
+    [ms, member, 'join-group', 'ok', { generation: -1 }],
+    ...(protocol === 'classic' ? [[ms, member, 'sync-group'] as const] : []),
   ]
   const owner: readonly Step[] = [...enters(0, 'a'), [0, 'a', 'assign']]
   const beats = (outcome: string, ...times: number[]): Step[] => times.map(ms => [ms, 'a', 'heartbeat', outcome])
@@ -68,5 +69,42 @@ describe.each(['classic', 'consumer'])('protocol %s', protocol => {
     const fenced = beats(isClassic ? 'ILLEGAL_GENERATION' : 'FENCED_MEMBER_EPOCH', 200)
     expect(anomaliesOf([...owner, ...fenced])).toEqual(['removed-healthy-member'])
     expect(anomaliesOf([...owner, change, ...fenced])).toEqual([])
+  })
+})
+
+describe('the session of a classic member', () => {
+  const settings = { protocol: 'classic', sessionTimeoutMs: 1_000, rebalanceTimeoutMs: 5_000 }
+  const joins = (ms: number, member: string): Step[] => [
+    [ms, member, 'start-member', 'ok', settings],
+    [ms, member, 'join-group', 'ok', { generation: -1 }],
+  ]
+  const takes = (ms: number, member: string, generation: number): Step[] => [
+    [ms, member, 'sync-group', 'ok', { generation }],
+    [ms, member, 'assign'],
+  ]
+  const rejoins = (ms: number, generation: number): Step[] => [[ms, 'a', 'join-group'], ...takes(ms, 'a', generation)]
+
+  it.each<[string, readonly Step[], number, boolean]>([
+    ['counts from JoinGroup', takes(500, 'a', 1), 800, true],
+    ['is not renewed by SyncGroup', takes(500, 'a', 1), 1_100, false],
+    ['is renewed by a heartbeat after a long join', [...takes(2_000, 'a', 1), [2_100, 'a', 'heartbeat']], 2_900, true],
+    ['is renewed by joining a new generation', [...takes(0, 'a', 1), ...rejoins(500, 2)], 1_100, true],
+    ['is not renewed by joining the same generation', [...takes(0, 'a', 1), ...rejoins(500, 1)], 1_100, false],
+    ['is unknown if it may have missed the rebalance', [...takes(0, 'a', 1), ...rejoins(6_000, 2)], 6_100, false],
+  ])('%s', (_, steps, ms, isGood) => {
+    const owner = [...joins(0, 'a'), ...steps]
+    const generation = steps.findLast(([, , f]) => f === 'sync-group')![4]!
+    const removed = anomaliesOf([...owner, [ms, 'a', 'heartbeat', 'UNKNOWN_MEMBER_ID', generation]])
+    expect(removed).toEqual(isGood ? ['removed-healthy-member'] : [])
+    const shared = anomaliesOf([...owner, ...joins(ms, 'b'), ...takes(ms, 'b', 3)])
+    expect(shared).toEqual(isGood ? ['overlapping-ownership'] : [])
+  })
+
+  it('need not be known of a member that takes a partition in the same or a later generation', () => {
+    const takenIn = (generation: number): readonly string[] =>
+      anomaliesOf([...joins(0, 'b'), ...joins(2_000, 'a'), ...takes(2_000, 'a', 2), ...takes(2_100, 'b', generation)])
+    expect(takenIn(3)).toEqual(['overlapping-ownership'])
+    expect(takenIn(2)).toEqual(['overlapping-ownership'])
+    expect(takenIn(1)).toEqual([])
   })
 })
