@@ -24,7 +24,7 @@ const INVISIBLE = /[\u00ad\u200b\u2060\ufeff]/g
 
 /** @param most the number of runs that the command takes */
 export function pastedNames(words: readonly string[], most: number): PastedNames {
-  const pieces = words.flatMap(word => (existsSync(word) ? [word] : piecesOf(word)))
+  const pieces = withWholeBeginnings(words.flatMap(word => (existsSync(word) ? [word] : piecesOf(word))))
   const isProgram = (piece: string, at: number): boolean =>
     PROGRAM.test(piece) && (COMMAND.test(pieces[at + 1] ?? '') || isToken(pieces[at + 1] ?? ''))
   const first = pieces.findIndex(isProgram)
@@ -52,6 +52,18 @@ function piecesOf(text: string): string[] {
     .split(/\s+/)
     .map(piece => piece.replace(AROUND, ''))
     .filter(piece => piece !== '')
+}
+
+/** A line may end so early in a token that its first piece is too short to count as a token. */
+function withWholeBeginnings(pieces: readonly string[]): string[] {
+  const joined: string[] = []
+  for (const piece of pieces) {
+    const last = joined.at(-1) ?? ''
+    const isBeginning = last !== '' && !isToken(last) && !existsSync(last) && !existsSync(piece)
+    if (isBeginning && /^[\da-zA-Z]+$/.test(last + piece) && isToken(last + piece)) joined[joined.length - 1] += piece
+    else joined.push(piece)
+  }
+  return joined
 }
 
 /**

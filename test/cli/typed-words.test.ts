@@ -98,6 +98,10 @@ describe('a pasted run', () => {
     }
   })
 
+  it.each([1, 2, 20, 25])('may be broken after its first %i letters', at => {
+    expect(pastedNames([`trial replay ${LONG.slice(0, at)}\n  ${LONG.slice(at)}`], 1).names).toEqual([LONG])
+  })
+
   it('keeps two runs apart', () => {
     expect(pastedNames([DASHED, LONG], 2).names).toEqual([DASHED, LONG])
     expect(pastedNames([LONG, LONG], 2).names).toEqual([LONG, LONG])
