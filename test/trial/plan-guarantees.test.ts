@@ -19,6 +19,7 @@ const withTopic = (configs: Readonly<Record<string, string>>, change: Partial<Pl
   ...base,
   topics: [{ name: 'orders', partitions: 2, replicationFactor: 3, configs }],
   operations: [],
+  faults: [],
   ...change,
 })
 const server = (change: Partial<Plan['cluster']['server']>): Partial<Plan> => ({

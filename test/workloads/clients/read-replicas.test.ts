@@ -13,7 +13,7 @@ import { produceConsume } from '../../../workloads/produce-consume.ts'
 describe('reading every replica', () => {
   it('reads the same from each broker', () => {
     const plan = generatePlan(
-      trialSeed('replicas', 0),
+      trialSeed('replicas', 1),
       { ...DEFAULT_GENERATE_OPTIONS, profile: 'acks-all-min-2', families: [], brokers: 3 },
       produceConsume,
     )
