@@ -105,3 +105,12 @@ export function producersBelow(offset: number, snapshot: Uint8Array): ProducerEn
   }
   return producers
 }
+
+/**
+ * A snapshot has only the last batch of each producer. If that batch is still to be fetched, the replica keeps what it
+ * has known of the producer itself (`own`), so that it does not lose the producer until then.
+ */
+export function producersToBeFetched(offset: number, snapshot: Uint8Array, own: Uint8Array): ProducerEntry[] {
+  const later = (decodeSnapshot(snapshot) ?? []).filter(({ batches: [first] }) => (first?.lastOffset ?? -1) >= offset)
+  return producersBelow(offset, own).filter(({ producerId }) => later.some(entry => entry.producerId === producerId))
+}

@@ -5,7 +5,7 @@
 import type { Env } from '../env/env.ts'
 import { batchSizeOf, isTransactionalOf, isWholeBatchAt } from '../protocol/records/record-batch.ts'
 import { readBatchHeader } from './batch-header.ts'
-import { producersBelow } from './producer-snapshot.ts'
+import { encodeSnapshot, producersBelow, producersToBeFetched } from './producer-snapshot.ts'
 import type { ProducerState } from './producer-state.ts'
 import type { Segment } from './segment.ts'
 import type { SegmentList } from './segment-list.ts'
@@ -87,8 +87,9 @@ export function beginProducerState(env: Env, producers: ProducerState, offset: n
     for (const { producerId, batches } of earlier) if (batches.length > 0) producers.lost.below(producerId)
     return
   }
-  producers.truncateFullyAndStartAt(offset, earlier)
-  if (earlier.length > 0) takeSnapshot(env, producers)
+  const kept = [...earlier, ...producersToBeFetched(offset, snapshot, encodeSnapshot(producers.producers, true))]
+  producers.truncateFullyAndStartAt(offset, kept)
+  if (kept.length > 0) takeSnapshot(env, producers)
 }
 
 function takeSnapshot(env: Env, producers: ProducerState): void {
