@@ -15,7 +15,7 @@ interface CoordinatorLog {
   /** The latest leader epoch, and the end of its leader's log at the election. */
   leaderEpoch: number
   epochStart: number
-  /** The highest high watermark of a leader since that election, or the one before it. */
+  /** The highest high watermark that a leader has reported. An election that loses records lowers it. */
   committedEnd: number
   /** The mechanisms since the last loss that can lose committed records, each as a clause with its node. */
   readonly causes: Map<MendId, string>

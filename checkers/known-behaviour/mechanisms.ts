@@ -70,7 +70,7 @@ export class Mechanisms {
     return producers
   }
 
-  /** True if leaders appended more than one batch at this offset, so that one log has replaced another there. */
+  /** True if leaders appended several batches at this offset: a later log has replaced an earlier log there. */
   isRewritten(key: string, offset: number): boolean {
     const batches = this.writers.get(key) ?? []
     return batches.filter((first, i) => i % 3 === 0 && first <= offset && offset <= batches[i + 1]!).length > 1

@@ -91,7 +91,7 @@ function* runApp(pipeline: PipelineDefinition, context: ClientContext): Task<voi
   )
 }
 
-/** Runs a last instance until the whole input is processed. Returns the end offsets that it has reached, by partition. */
+/** Runs a last instance until the whole input is processed. Returns the end offsets reached, by partition. */
 function* processRest(
   pipeline: PipelineDefinition,
   context: DrainContext,

@@ -73,7 +73,7 @@ export const FETCH = move<T.FetchRequest, T.FetchResponse>('Fetch', 6, turn => {
 
 const WITH_SESSIONS = [7, apiDescription(ApiKey.Fetch).max] as const
 
-/** @param epochOf the epoch of the request, from the one that the broker expects */
+/** @param epochOf computes the request's epoch from the epoch that the broker expects */
 function fetchInSession(epochOf: (expected: number, dice: Dice) => number): Move {
   return move<T.FetchRequest, T.FetchResponse>(
     'Fetch',
