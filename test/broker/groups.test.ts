@@ -2,98 +2,25 @@
  * Tests groups in a whole cluster with raw requests: members join and crash, coordinators crash, and outdated members
  * are fenced.
  */
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { partitionForId } from '../../src/base/java-hash.ts'
 import type { Task } from '../../src/base/task.ts'
 import { msToUs } from '../../src/base/time.ts'
 import { brokersOf } from '../../src/config/cluster.ts'
-import { OffsetStore } from '../../src/coordinator/group/offsets/offset-store.ts'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
-import { ErrorCode, errorName } from '../../src/protocol/errors.ts'
+import { errorName } from '../../src/protocol/errors.ts'
 import type {
   ConsumerGroupDescribeResponse,
   ConsumerGroupHeartbeatResponse,
   DeleteGroupsResponse,
   DescribeGroupsResponse,
-  FindCoordinatorResponse,
   HeartbeatResponse,
-  JoinGroupResponse,
   LeaveGroupResponse,
   ListGroupsResponse,
-  OffsetCommitResponse,
   OffsetDeleteResponse,
-  OffsetFetchResponse,
-  SyncGroupResponse,
-  TxnOffsetCommitResponse,
 } from '../../src/protocol/generated/types.ts'
-import { TransactionClient } from '../scenarios/transaction-client.ts'
-import type { Producer } from '../scenarios/transaction-client.ts'
-import { TestClient, World } from './simulated-cluster.ts'
-
-const SERVER = {
-  offsetsTopicNumPartitions: 3,
-  groupInitialRebalanceDelayMs: 200,
-  groupMinSessionTimeoutMs: 500,
-  groupConsumerSessionTimeoutMs: 2_000,
-  groupConsumerAssignmentIntervalMs: 0,
-}
-const RETRIED: readonly number[] = [
-  ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  ErrorCode.NOT_COORDINATOR,
-  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-  ErrorCode.CONCURRENT_TRANSACTIONS,
-]
-
-/**
- * Sends a request to the current coordinator of group `g`, and retries until the response is not an error about the
- * coordinator itself.
- */
-function* ask<T>(
-  client: TestClient,
-  apiKey: number,
-  body: object,
-  codeOf: (response: T) => number | undefined,
-  version?: number,
-): Task<T> {
-  for (;;) {
-    const host = yield* client.until<FindCoordinatorResponse, string>(
-      ApiKey.FindCoordinator,
-      { keyType: 0, coordinatorKeys: ['g'] },
-      ({ coordinators: [found] }) => (found?.errorCode === 0 ? found.host : undefined),
-    )
-    const response = yield* client.ask<T>(host, apiKey, body, version)
-    const code = response === undefined ? undefined : (codeOf(response) ?? ErrorCode.NONE)
-    if (response !== undefined && !RETRIED.includes(code!)) return response
-    yield* client.env.sleep(msToUs(50)).wait()
-  }
-}
-
-function* join(client: TestClient, memberId: string, groupInstanceId: string | null = null): Task<JoinGroupResponse> {
-  const body = {
-    groupId: 'g',
-    sessionTimeoutMs: 1_000,
-    rebalanceTimeoutMs: 3_000,
-    memberId,
-    groupInstanceId,
-    protocolType: 'consumer',
-    protocols: [{ name: 'range', metadata: Uint8Array.of(0, 0, 0, 0, 0, 0) }],
-  }
-  return yield* ask<JoinGroupResponse>(client, ApiKey.JoinGroup, body, response => response.errorCode)
-}
-
-function* sync(
-  client: TestClient,
-  memberId: string,
-  generationId: number,
-  assignments: object[] = [],
-): Task<SyncGroupResponse> {
-  return yield* ask<SyncGroupResponse>(
-    client,
-    ApiKey.SyncGroup,
-    { groupId: 'g', memberId, generationId, protocolType: 'consumer', protocolName: 'range', assignments },
-    response => response.errorCode,
-  )
-}
+import { ask, commit, coordinatorHost, fetch, form, forming, join, SERVER, setUp, sync } from './group-requests.ts'
+import { type TestClient, World } from './simulated-cluster.ts'
 
 function* heartbeat(client: TestClient, memberId: string, generationId: number): Task<string> {
   return errorName(
@@ -103,79 +30,6 @@ function* heartbeat(client: TestClient, memberId: string, generationId: number):
       { groupId: 'g', memberId, generationId },
       response => response.errorCode,
     )).errorCode,
-  )
-}
-
-function* commit(client: TestClient, offset: number, by: object = { generationIdOrMemberEpoch: -1 }): Task<string> {
-  const { topicId } = yield* client.leaderOf('orders')
-  const body = {
-    groupId: 'g',
-    ...by,
-    topics: [{ topicId, partitions: [{ partitionIndex: 0, committedOffset: offset, committedMetadata: '' }] }],
-  }
-  const codeOf = ({ topics }: OffsetCommitResponse) => topics[0]?.partitions[0]?.errorCode
-  return errorName(codeOf(yield* ask<OffsetCommitResponse>(client, ApiKey.OffsetCommit, body, codeOf))!)
-}
-
-function* fetch(client: TestClient, requireStable = false): Task<number | string> {
-  const { topicId } = yield* client.leaderOf('orders')
-  const body = {
-    groups: [{ groupId: 'g', memberId: null, memberEpoch: -1, topics: [{ topicId, partitionIndexes: [0] }] }],
-    requireStable,
-  }
-  const response = yield* ask<OffsetFetchResponse>(
-    client,
-    ApiKey.OffsetFetch,
-    body,
-    ({ groups }) => groups[0]?.errorCode,
-  )
-  const { committedOffset, errorCode } = response.groups[0]!.topics[0]!.partitions[0]!
-  return errorCode === 0 ? committedOffset : errorName(errorCode)
-}
-
-interface Formed {
-  readonly members: [string, string]
-  readonly generation: number
-}
-
-/** Two members that have joined over separate connections and received their assignments. */
-function form(world: World): Formed {
-  return world.client(client => forming(client, world))
-}
-
-function* forming(client: TestClient, world: World): Task<Formed> {
-  const members: string[] = []
-  for (let i = 0; i < 2; i++) members.push((yield* join(client, '')).memberId)
-  const answers: JoinGroupResponse[] = []
-  for (const memberId of members)
-    client.env.spawn(
-      'member',
-      (function* () {
-        answers.push(yield* join(new TestClient(client.env, world.cluster), memberId))
-      })(),
-    )
-  while (answers.length < 2) yield* client.env.sleep(msToUs(20)).wait()
-  const { leader, generationId } = answers[0]!
-  const assignments = members.map((memberId, i) => ({ memberId, assignment: Uint8Array.of(i + 1) }))
-  const assigned: number[] = []
-  for (const memberId of [leader, ...members.filter(one => one !== leader)])
-    assigned.push((yield* sync(client, memberId, generationId, memberId === leader ? assignments : [])).assignment[0]!)
-  expect(assigned.sort()).toEqual([1, 2])
-  return { members: members as [string, string], generation: generationId }
-}
-
-function* setUp(client: TestClient): Task<void> {
-  yield* client.brokersUp(3)
-  yield* client.createTopic('orders', {})
-}
-
-function coordinatorHost(world: World): string {
-  return world.client(client =>
-    client.until<FindCoordinatorResponse, string>(
-      ApiKey.FindCoordinator,
-      { keyType: 0, coordinatorKeys: ['g'] },
-      ({ coordinators: [found] }) => (found?.errorCode === 0 ? found.host : undefined),
-    ),
   )
 }
 
@@ -325,68 +179,6 @@ describe('the classic protocol', () => {
   })
 })
 
-describe.each([1, 2] as const)('a transaction (version %d)', version => {
-  /** Commits offset 8 within the transaction, as a member of this generation. */
-  function* send(
-    client: TestClient,
-    transaction: TransactionClient,
-    producer: Producer,
-    memberId: string,
-    generationId: number,
-  ): Task<string> {
-    if (version === 1) yield* transaction.addOffsets(producer, 'g')
-    const body = {
-      transactionalId: 't',
-      groupId: 'g',
-      ...producer,
-      generationId,
-      memberId,
-      topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 8, committedMetadata: '' }] }],
-    }
-    const codeOf = ({ topics }: TxnOffsetCommitResponse) => topics[0]?.partitions[0]?.errorCode
-    return errorName(
-      codeOf(yield* ask<TxnOffsetCommitResponse>(client, ApiKey.TxnOffsetCommit, body, codeOf, version === 1 ? 3 : 5))!,
-    )
-  }
-
-  test('brings its offsets with its marker, over a failover of the coordinator; who is no member any more cannot send them', () => {
-    const world = new World({ server: { ...SERVER, transactionVersion: version, transactionStateLogNumPartitions: 2 } })
-    world.client(setUp)
-    const {
-      members: [memberId],
-      generation,
-    } = form(world)
-    const started = world.client(function* (client) {
-      const transaction = new TransactionClient(client.env, 't', version)
-      const producer = yield* transaction.init()
-      const codes = [
-        yield* send(client, transaction, producer, memberId, generation - 1),
-        yield* send(client, transaction, producer, memberId, generation),
-        yield* fetch(client),
-        yield* fetch(client, true),
-      ]
-      return { producer, codes }
-    })
-    expect(started.codes).toEqual(['ILLEGAL_GENERATION', 'NONE', -1, 'UNSTABLE_OFFSET_COMMIT'])
-    world.simulation.machine(coordinatorHost(world)).crashProcess()
-    const ended = world.client(function* (client) {
-      const before = yield* fetch(client, true)
-      const transaction = new TransactionClient(client.env, 't', version)
-      const next = yield* transaction.end(started.producer, true)
-      let offset = yield* fetch(client, true)
-      while (offset === 'UNSTABLE_OFFSET_COMMIT') offset = yield* fetch(client, true)
-      if (typeof next === 'string') throw new Error(next)
-      yield* transaction.untilState('CompleteCommit')
-      return [
-        before,
-        offset,
-        yield* send(client, transaction, { producerId: 999, producerEpoch: 0 }, memberId, generation),
-      ]
-    })
-    expect(ended).toEqual(['UNSTABLE_OFFSET_COMMIT', 8, 'INVALID_PRODUCER_ID_MAPPING'])
-  })
-})
-
 describe('KIP-848', () => {
   function* beat(
     client: TestClient,
@@ -456,55 +248,6 @@ describe('KIP-848', () => {
       offset: 2,
     })
   })
-})
-
-test('a commit that too few replicas have is not acknowledged, and counts once they are back', () => {
-  const world = new World({ server: { ...SERVER, minInsyncReplicas: 2, offsetCommitTimeoutMs: 800 } })
-  world.client(setUp)
-  expect(world.client(client => commit(client, 1))).toBe('NONE')
-  const host = coordinatorHost(world)
-  const others = brokersOf(world.cluster)
-    .map(broker => broker.host)
-    .filter(one => one !== host)
-  for (const one of others) world.simulation.machine(one).crashProcess()
-  const code = world.client(function* (client) {
-    // Wait until the ISR has shrunk to the coordinator alone.
-    yield* client.env.sleep(msToUs(4_000)).wait()
-    const body = {
-      groupId: 'g',
-      generationIdOrMemberEpoch: -1,
-      topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 2, committedMetadata: '' }] }],
-    }
-    return errorName(
-      (yield* client.ask<OffsetCommitResponse>(host, ApiKey.OffsetCommit, body, 9))!.topics[0]!.partitions[0]!
-        .errorCode,
-    )
-  })
-  expect(code).toBe('COORDINATOR_NOT_AVAILABLE')
-  expect(world.marks('produce-refused-below-min-isr')).toBe(0)
-  for (const one of others) world.start(one)
-  const offset = world.client(function* (client) {
-    for (;;) {
-      const found = yield* fetch(client)
-      if (found === 2) return found
-      yield* client.env.sleep(msToUs(100)).wait()
-    }
-  })
-  expect(offset).toBe(2)
-})
-
-test('an offset that is committed by name is stored with the id of its topic', () => {
-  const put = vi.spyOn(OffsetStore.prototype, 'put')
-  const world = new World({ server: SERVER })
-  const { topicId } = world.client(function* (client) {
-    yield* setUp(client)
-    const body = { groupId: 'g', topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 4 }] }] }
-    const codeOf = ({ topics }: OffsetCommitResponse) => topics[0]?.partitions[0]?.errorCode
-    yield* ask<OffsetCommitResponse>(client, ApiKey.OffsetCommit, body, codeOf, 9)
-    return yield* client.leaderOf('orders')
-  })
-  expect(put.mock.lastCall?.[3]).toMatchObject({ offset: 4, topicId })
-  put.mockRestore()
 })
 
 test('the same requests do the same things twice', () => {
