@@ -2,48 +2,21 @@
  * Tests `trial check` from the command line: exit codes, models and checkers by name, Jepsen's histories, and hostile
  * input. Hostile input must give an error or a verdict, never a crash or a wrong verdict.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { emptyFolder, filesIn, interruptedTrial, type Outcome, removeFolders, trial, trials } from './run-cli.ts'
+import { CYCLE, did, jsonl, KNOSSOS, STALE } from './histories.ts'
+import { emptyFolder, type Outcome, removeFolders, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
 
-type Line = readonly [process: number, type: string, f: string, value: unknown]
-const jsonl = (...lines: readonly Line[]): string =>
-  lines
-    .map(([process, type, f, value], index) => `${JSON.stringify({ index, time: index, process, type, f, value })}\n`)
-    .join('')
-const did = (process: number, f: string, asked: unknown, answer: unknown): Line[] => [
-  [process, 'invoke', f, asked],
-  [process, 'ok', f, answer],
-]
-
 const GOOD = jsonl(...did(0, 'write', 1, 1), ...did(1, 'read', null, 1))
-const STALE = jsonl(...did(0, 'write', 1, 1), ...did(0, 'write', 2, 2), ...did(1, 'read', null, 1))
-/**
- * A history in the form of Knossos: without times and indices, as a list, with a comment and an operation that never
- * ended.
- */
-const KNOSSOS = `({:type :invoke, :f :write, :value 0, :process 0}
- {:type :ok, :f :write, :value 0, :process 0}
- ; concurrently write 4 and read something else
- {:type :invoke, :f :read, :value nil, :process 1}
- {:type :invoke, :f :cas, :value [0 4], :process 2}
- {:type :ok, :f :read, :value READ, :process 1}
- {:process :nemesis, :type :info, :f :start, :value "cut off #{n1}"})`
 const TUPLES = (read: number): string => `{:process 0, :type :invoke, :f :write, :value [:x 1]}
 {:process 0, :type :ok, :f :write, :value [:x 1]}
 {:process 1, :type :invoke, :f :write, :value ["x" 2]}
 {:process 1, :type :ok, :f :write, :value ["x" 2]}
 {:process 0, :type :invoke, :f :read, :value [:x nil]}
 {:process 0, :type :ok, :f :read, :value [:x ${read}]}`
-const CYCLE = `{:process 0, :type :invoke, :f :txn, :value [[:append :x 1] [:append :y 1]]}
-{:process 1, :type :invoke, :f :txn, :value [[:append :x 2] [:append :y 2]]}
-{:process 0, :type :ok, :f :txn, :value [[:append :x 1] [:append :y 1]]}
-{:process 1, :type :ok, :f :txn, :value [[:append :x 2] [:append :y 2]]}
-{:process 0, :type :invoke, :f :txn, :value [[:r :x nil] [:r :y nil]]}
-{:process 0, :type :ok, :f :txn, :value [[:r :x [1 2]] [:r :y [2 1]]]}`
 /** Two acknowledged records, and a reader that received none. */
 const UNREAD = jsonl(
   ...[1, 2].flatMap((value, offset) => did(0, 'send', [['send', 'x-0', value]], [['send', 'x-0', [offset, value]]])),
@@ -347,154 +320,5 @@ describe('trial check', () => {
     })
     expect(outcome.stderr).not.toMatch(/internal error|\n\s+at /)
     if (code !== 64) expect(outcome.stdout).toMatch(/^(valid|invalid|unknown): \d+ operations?\b/)
-  })
-
-  it('writes a page, and prints JSON', async () => {
-    const cwd = emptyFolder()
-    writeFileSync(join(cwd, 'stale.jsonl'), STALE.replaceAll('"value":2', '"value":"<script>"'))
-    writeFileSync(join(cwd, 'cycle.edn'), CYCLE)
-    const [stale, cycle] = await trials([
-      { cwd, args: ['check', 'stale.jsonl', '--model', 'register', '--report', 'stale.html', '--json'] },
-      { cwd, args: ['check', 'cycle.edn', '--checker', 'list-append', '--report', 'cycle.html', '--json'] },
-    ])
-    expect(JSON.parse(stale!.stdout)).toMatchObject({
-      verdict: 'invalid',
-      operations: 3,
-      model: 'register',
-      results: [{ checker: 'linearizable', counts: { nonlinearizable: 1 } }],
-    })
-    expect(JSON.parse(cycle!.stdout)).toMatchObject({ verdict: 'invalid', results: [{ checker: 'list-append' }] })
-    expect(readFileSync(join(cwd, 'stale.html'), 'utf8')).toMatch(/<svg[\s\S]*class="bar impossible ok"/)
-    expect(readFileSync(join(cwd, 'stale.html'), 'utf8')).toContain('write &lt;script&gt;')
-    expect(readFileSync(join(cwd, 'cycle.html'), 'utf8')).toMatch(/<g class="edge ww">/)
-  })
-
-  it('ends in time with what is known', async () => {
-    const cwd = emptyFolder()
-    // 64 compare-and-set operations with unknown outcomes, and more reads than they can explain.
-    const open = Array.from({ length: 64 }, (_, at): Line => [
-      at + 1,
-      'invoke',
-      'cas',
-      [at % 8, (at + 1 + (at % 7)) % 8],
-    ])
-    const reads = Array.from({ length: 120 }, (_, at) => did(0, 'read', null, (at * 3) % 8)).flat()
-    writeFileSync(join(cwd, 'hard.jsonl'), jsonl(...did(0, 'write', 0, 0), ...open, ...reads))
-    // No operation writes 99, so the read is impossible, whichever of the 64 operations took effect.
-    writeFileSync(
-      join(cwd, 'never.jsonl'),
-      jsonl(...did(0, 'write', 0, 0), ...open, ...reads.slice(0, 80), ...did(0, 'read', null, 99)),
-    )
-    const never = await trial(cwd, 'check', 'never.jsonl', '--model', 'cas-register', '--json')
-    expect(JSON.parse(never.stdout)).toMatchObject({
-      verdict: 'invalid',
-      results: [{ findings: [{ evidence: { first: false, prefix: null, impossible: { output: 99 } } }] }],
-    })
-    const { code, stdout } = await trial(cwd, 'check', 'hard.jsonl', '--model', 'cas-register', '--time', '2s')
-    expect(code).toBe(2)
-    expect(stdout).toMatch(/^unknown: \d+ operations[\s\S]*the time was up/)
-    const [a, b] = await trials(
-      [1, 2].map(() => ({
-        cwd,
-        args: ['check', 'hard.jsonl', '--model', 'cas-register', '--budget', '2000', '--json'],
-      })),
-    )
-    expect(a).toEqual(b)
-    expect(a!.code).toBe(2)
-  })
-
-  it('writes what is known when it is interrupted', async () => {
-    const cwd = emptyFolder()
-    const open = Array.from({ length: 64 }, (_, at): Line => [
-      at + 1,
-      'invoke',
-      'cas',
-      [at % 8, (at + 1 + (at % 7)) % 8],
-    ])
-    const reads = Array.from({ length: 120 }, (_, at) => did(0, 'read', null, (at * 3) % 8)).flat()
-    const hard = jsonl(...did(0, 'write', 0, 0), ...open, ...reads).replace('\n', '\n'.repeat(2 << 20))
-    const { code, stdout } = await interruptedTrial(
-      cwd,
-      hard,
-      'check',
-      '-',
-      '--model',
-      'cas-register',
-      '--budget',
-      '9000000000',
-      '--json',
-    )
-    expect(code).toBe(130)
-    const told = JSON.parse(stdout)
-    expect(told).toMatchObject({ verdict: 'unknown', operations: 185, interrupted: { why: 'interrupt' } })
-    expect(told.interrupted.doing).toMatch(/linearizable: judging 185 operations|explained/)
-  })
-
-  it('keeps an order that nobody asked for out of standard output, also for a call that never ended', async () => {
-    const cwd = emptyFolder()
-    writeFileSync(join(cwd, 'open.edn'), KNOSSOS.replace('READ', '4'))
-    expect(await trial(cwd, 'check', 'open.edn', '--model', 'cas-register')).toMatchObject({
-      code: 0,
-      stdout: 'valid: 3 operations, model cas-register\n',
-      stderr: expect.stringContaining('An order that explains every answer:'),
-    })
-  })
-
-  it('takes a million processes, in little memory', async () => {
-    const cwd = emptyFolder()
-    const lines: string[] = []
-    for (let process = 0; process < 1_000_000; process++)
-      lines.push(`{"process":${process},"type":"invoke","f":"write","value":${process}}\n`)
-    lines.push(
-      '{"process":7,"type":"ok","f":"write","value":7}\n',
-      '{"process":1000000,"type":"invoke","f":"read","value":null}\n',
-      '{"process":1000000,"type":"ok","f":"read","value":999999}\n',
-    )
-    writeFileSync(join(cwd, 'many.jsonl'), lines.join(''))
-    const { code, stdout } = await trial(cwd, 'check', 'many.jsonl', '--model', 'register', '--json')
-    expect({ code, told: JSON.parse(stdout) }).toMatchObject({
-      code: 0,
-      told: { verdict: 'valid', operations: 1_000_001 },
-    })
-  })
-})
-
-describe('trial convert', () => {
-  it('writes what it read, in the other format', async () => {
-    const cwd = emptyFolder()
-    writeFileSync(join(cwd, 'cycle.edn'), CYCLE)
-    const [there, back, again] = await trials(
-      [
-        ['convert', 'cycle.edn', 'a.jsonl'],
-        ['convert', 'a.jsonl', 'b.edn'],
-        ['convert', 'b.edn', 'c.txt', '--format', 'jsonl'],
-      ].map(args => ({ cwd, args })),
-    )
-    expect([there!.code, back!.code, again!.code]).toEqual([0, 0, 0])
-    expect(readFileSync(join(cwd, 'c.txt'), 'utf8')).toBe(readFileSync(join(cwd, 'a.jsonl'), 'utf8'))
-    expect(readFileSync(join(cwd, 'b.edn'), 'utf8').split('\n')[0]).toBe(
-      '{:index 0, :time 0, :process 0, :type :invoke, :f :txn, :value [[:append :x 1] [:append :y 1]]}',
-    )
-    writeFileSync(join(cwd, 'bad.jsonl'), 'nonsense\n')
-    const [bad] = await trials([{ cwd, args: ['convert', 'bad.jsonl', 'out.edn'] }])
-    expect(bad).toMatchObject({ code: 64, stderr: expect.stringContaining('line 1: not JSON') })
-    expect(filesIn(cwd)).not.toContain('out.edn')
-  })
-
-  it('writes over the history that it reads, and leaves it when that breaks off', async () => {
-    const cwd = emptyFolder()
-    const lines = Array.from({ length: 5_000 }, (_, value) => did(0, 'write', value, value)).flat()
-    const [whole, broken] = [jsonl(...lines), `${jsonl(...lines)}nonsense\n`]
-    writeFileSync(join(cwd, 'a.jsonl'), whole)
-    writeFileSync(join(cwd, 'b.jsonl'), broken)
-    const outcomes = await trials(
-      ['a.jsonl', 'b.jsonl'].map(name => ({ cwd, args: ['convert', name, name, '--format', 'edn'] })),
-    )
-    expect(outcomes.map(({ code }) => code)).toEqual([0, 64])
-    expect(readFileSync(join(cwd, 'a.jsonl'), 'utf8').match(/:type :ok/g)).toHaveLength(5_000)
-    expect([readFileSync(join(cwd, 'b.jsonl'), 'utf8') === broken, filesIn(cwd)]).toEqual([
-      true,
-      ['a.jsonl', 'b.jsonl'],
-    ])
   })
 })
