@@ -1,5 +1,5 @@
 /**
- * `npm run wording`: counts turns of phrase in comments that make a reader guess who or what is meant, for each 1 000
+ * `npm run wording`: counts turns of phrase in comments that make a reader guess what is meant, for each 1 000
  * words, and exits with 1 when one of them stands more often than its limit. `-- --show` prints each place.
  * The limits are the highest rates found in fast-check, turmoil, TigerBeetle and Kafka's raft module.
  */

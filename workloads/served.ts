@@ -1,5 +1,5 @@
 /**
- * What `trial serve` runs: a cluster whose clients are outside the simulation. It draws nothing, so `trial run` does
+ * What `trial serve` runs: a cluster with clients outside the simulation. It draws nothing, so `trial run` does
  * not offer it; `trial replay` finds it by its name in a recorded session.
  */
 import { InvariantError } from '../src/base/assert.ts'

@@ -48,7 +48,7 @@ class Dialogue {
   private readonly pace: Pace
   private readonly memory = new Memory(`q${(dialogues++).toString(36).padStart(5, '0')}_`)
   private readonly asked: Asked[] = []
-  /** By client and broker. A client whose request waits opens another connection. */
+  /** By client and broker. A client opens another connection while its request waits. */
   private readonly latest = new Map<string, Connection>()
   private readonly opened: Connection[] = []
 
@@ -80,8 +80,8 @@ class Dialogue {
   }
 
   /**
-   * The broker releases the records of a share session whose connection closes. If the group's last two sessions end at
-   * once, Kafka may drop the share-partition first.
+   * The broker releases the records of a share session when its connection closes. If the group's last two sessions end
+   * at once, Kafka may drop the share-partition first.
    */
   async hangUpInTurn(): Promise<void> {
     for (const connection of this.opened.splice(0)) {

@@ -23,7 +23,7 @@ const FOREIGN = /^q[\da-z]{5}_|^__(?:consumer|transaction|share)|^(?:first|marke
 const ADDRESSES = new Set(['host', 'port', 'clientHost', 'logDir'])
 /** Their values are free, but for being set. */
 const NUMBERED = new Set(['sessionId', 'totalBytes', 'usableBytes'])
-/** Lists whose order has a meaning. In all others Kafka has the order of a hash table. */
+/** Lists with a meaningful order. In all others Kafka has the order of a hash table. */
 const ORDERED = new Set([
   'records',
   'replicas',

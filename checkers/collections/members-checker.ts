@@ -120,7 +120,7 @@ class Members {
       const earlier = other.standing.owned.get(partition)
       const proof = other.standing.proofAt(assignment.time)
       if (other === member || other.group !== group || earlier === undefined || proof === undefined) continue
-      // A member whose session is unknown may have been removed, and its partition given to a later generation.
+      // A member with an unknown session may have been removed, and its partition given to a later generation.
       if (standing.proofAt(assignment.time) === undefined && !standing.hasReachedGenerationOf(other.standing)) continue
       this.found.add('overlapping-ownership', () => ({
         title: `${other.name} and ${name} of group ${group} own ${partition} at the same time.`,

@@ -4,8 +4,8 @@
  *
  * The first passage starts at the position that an operation set (`earliest` or an offset). If none did, it starts at
  * the first record that the reader got. A reader may also reset its position itself, during a poll. The history shows
- * this as a `reset` right after the poll, whose passage is then dropped, because the position jumped within it. The
- * passages of one reading are in order.
+ * this as a `reset` right after the poll. The poll's passage is then dropped, because the position jumped within it.
+ * The passages of one reading are in order.
  *
  * The drain, which reads everything at the end of a trial, begins at the start of every partition. Its reads from
  * followers are left out: a record missing on one of them is divergence, not a compaction error.

@@ -4,7 +4,7 @@
  *
  *   list-group-offsets  {group, protocol}   ok: {group, protocol, offsets: {partition: offset}}
  *
- * `assign`, `revoke` and `commit` are those of the checker `groups`. A member whose commit succeeds has been in the
+ * `assign`, `revoke` and `commit` are those of the checker `groups`. If a commit succeeds, the member has been in the
  * group ever since it got this generation. All members must stay subscribed to the topics of their commits.
  */
 import type { Micros } from '../../src/base/time.ts'

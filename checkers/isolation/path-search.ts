@@ -59,7 +59,7 @@ export interface Region {
   readonly component: Int32Array
   /**
    * Numbers the nodes so that no edge of the mask leads to a higher number. A path therefore visits only transactions
-   * whose numbers lie between those of its two ends, and the search skips all others.
+   * with numbers between those of its two ends, and the search skips all others.
    */
   readonly window?: Int32Array
 }

@@ -137,7 +137,7 @@ function linkRealtime(history: RegisterHistory, link: Link, budget: Budget): voi
   }
   for (const ofKey of touches.values()) {
     const completions = ofKey.filter(({ completed }) => completed !== NONE).sort((a, b) => a.completed - b.completed)
-    /** Completed transactions after whose completion no other completed transaction was invoked. */
+    /** The latest completed transactions: no other completed transaction was invoked after they completed. */
     let frontier: Touch[] = []
     let next = 0
     for (const touch of ofKey) {

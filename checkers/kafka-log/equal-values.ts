@@ -1,5 +1,5 @@
 /**
- * Checks histories whose clients sent equal values, which offsets tell apart (`numberEqualRecords`). That needs the
+ * Checks histories in which clients sent equal values, which offsets tell apart (`numberEqualRecords`). That needs the
  * whole history, packed, before the check begins.
  */
 import { numberEqualRecords } from '../../src/history/number-equal-records.ts'

@@ -1,5 +1,5 @@
 /**
- * Finds offsets with two values, one of them from a send whose outcome is unknown although it returned the offset:
+ * Finds offsets with two values, one of them from a send that returned the offset but has an unknown outcome:
  * `[offset, value]` in a completion of type `info`. Such a send counts only if a reader got a record of the same
  * operation, because that proves that the operation was committed (as in Jepsen's Kafka workload).
  */

@@ -68,7 +68,7 @@ function judgePart(
     'torn-transaction',
     () => torn(scan, story, there, missing),
     ['integrity', 'no-loss'],
-    // The report prefers transactions whose commit was acknowledged.
+    // The report prefers transactions with an acknowledged commit.
     scan.sends.outcomes[first] === ACKNOWLEDGED ? 1 : 0,
   )
 }

@@ -58,7 +58,7 @@ interface Reader {
   recentLate: LateBegin[]
 }
 
-/** Replaces the partition of a passage whose moves a reset explains. */
+/** Replaces the partition of a passage if a reset explains its moves. */
 const STRUCK_OFF = -1
 /** Stands for a distance that does not fit into a byte: the offset is in `far`. */
 const FAR = 0

@@ -15,7 +15,7 @@ export interface Detection {
   readonly producerId?: number
   /** The internal topic whose coordinator has lost state. The detection then explains only what follows from that. */
   readonly coordinatorTopic?: string
-  /** The node whose behaviour it is; absent: the node that published the observation. */
+  /** The node that shows the behaviour; absent: the node that published the observation. */
   readonly node?: string
   /**
    * What the node does, in words that fit between its name and `on topic-partition`. If it ends with a subordinate

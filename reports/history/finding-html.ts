@@ -1,4 +1,4 @@
-/** One finding of a check as HTML: its story, whose steps lead to operations, its picture, and why it is wrong. */
+/** One finding of a check as HTML: its story with steps that lead to operations, its picture, and why it is wrong. */
 import { findAnomaly } from '../../checkers/anomalies.ts'
 import type { ExplanationStep, Finding } from '../../checkers/contract.ts'
 import { escapeHtml, link } from '../html/escape.ts'

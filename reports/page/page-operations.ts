@@ -6,7 +6,7 @@ import { cut, valueText } from './value-text.ts'
 
 type Open = { -readonly [K in keyof PageOperation]: PageOperation[K] }
 
-/** Operations whose answer may be that there is no value. */
+/** Operations that may answer that there is no value. */
 const ASKS: ReadonlySet<string> = new Set(['read', 'dequeue', 'fetch'])
 
 export function pageOperations(history: Iterable<Operation>, findings: readonly Finding[]): PageOperation[] {

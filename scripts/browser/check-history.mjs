@@ -1,4 +1,4 @@
-/** Checks of the diagram of a history from elsewhere, whose operations are bars. */
+/** Checks of the diagram of a history from elsewhere, which draws operations as bars. */
 import assert from 'node:assert/strict'
 import { deafTo } from './break-page.mjs'
 import { eventually } from './open-page.mjs'

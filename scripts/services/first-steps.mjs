@@ -1,5 +1,5 @@
 /**
- * The first steps of a person whose service loses records: `trial init` and `trial run`, with no line written by hand.
+ * The first steps with a service that loses records: `trial init` and `trial run`, with no line written by hand.
  * The loss must be found, shrunk and told with the lines of the service; after the mend its token must be valid.
  */
 import { readFileSync, rmSync } from 'node:fs'

@@ -35,7 +35,7 @@ export async function install({ name, folder, overlays = [], mend, twin, definit
     await execute('npm', ['install', ...flags, '--no-save', `${pglite}@${devDependencies[pglite]}`], { cwd: path })
   }
   symlinkSync(ROOT, join(path, 'node_modules/kafka-trial'), 'dir')
-  // In the place of one that somebody has tried in this folder.
+  // Overwrites any trial.config.ts that a manual run has left in the copied folder.
   writeFileSync(join(path, 'trial.config.ts'), configOf(name))
   copyInstalled(path, `${path}-twin`)
   change(`${path}-twin`, twin)

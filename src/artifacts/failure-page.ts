@@ -9,7 +9,7 @@ import { bodyText } from '../trace/trace-lines.ts'
 import type { TracedRun } from './failure-report.ts'
 
 /**
- * @param run with the `model` that `reportIn` gives, whose commands find the plan even if it has no token
+ * @param run with the `model` that `reportIn` gives; its commands find the plan even if it has no token
  * @param whatIf runs of the plan with one element switched off; absent when none were made
  */
 export function failurePage(run: TracedRun, whatIf?: WhatIf): string {

@@ -27,7 +27,7 @@ export interface WhatIfBudget {
 /** Events of some five seconds of one processor. */
 export const WHAT_IF_BUDGET: WhatIfBudget = { runs: 8, events: 100_000 }
 
-/** Events whose text names their hosts already, so that the page need not write the host before the text. */
+/** These events name their hosts in their text, so the page need not write the host before it. */
 const NAMES_HOSTS: ReadonlySet<TimelineEvent['kind']> = new Set(['fault', 'fault-ended'])
 /** Events of one run that are compared. */
 const MOST_EVENTS = 300

@@ -162,7 +162,7 @@ function writeFile(path: string, before: Stats | undefined, content: Content): v
 
 /**
  * Returns false if the draft cannot take the place of the file, because the file has hard links, is a mount point, is
- * on another file system, or belongs to a user to whom only root can give the draft. The caller then replaces only the
+ * on another file system, or has an owner that only root can set on the draft. The caller then replaces only the
  * content.
  */
 function replaceBy(draft: string, path: string, before: Stats): boolean {

@@ -82,7 +82,7 @@ export const isListOf = <T>(expected: Check<T>): Check<readonly T[]> =>
     },
   )
 
-/** An object whose named fields pass their checks; further fields are left alone. */
+/** Accepts an object if the named fields pass their checks; further fields are left alone. */
 export const isShaped = (shape: Readonly<Record<string, Check<unknown>>>): Check<Fields> => {
   const wrongField = (value: Fields): [string, Check<unknown>] | undefined =>
     Object.entries(shape).find(([field, expected]) => !expected(value[field]))

@@ -49,7 +49,7 @@ export class ClientQuotas {
     return this.image.quotas.size > 0
   }
 
-  /** True once anybody has a quota of this kind: then clients without a quota are measured, too. */
+  /** True once any client has a quota of this kind: then clients without a quota are measured, too. */
   measures(clientId: string | null): boolean {
     return this.quotaOf(clientId) !== undefined
   }

@@ -37,7 +37,7 @@ export class TopicCreation {
     if (names.length > 0) this.end(names, this.channel.send(ApiKey.CreateTopics, this.requestFor(names)))
   }
 
-  /** Creates topics that a client has asked for. The envelope names the client, whose quota applies. */
+  /** Creates topics that a client has asked for. The envelope names the client, so the client's quota applies. */
   createFor(clientId: string | null, topics: readonly string[]): void {
     const names = this.begin(topics)
     if (names.length === 0) return

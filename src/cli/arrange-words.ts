@@ -21,7 +21,7 @@ interface TypedWords {
   readonly rest: readonly string[]
 }
 
-/** Commands whose arguments name runs, with the number of runs that each command takes. */
+/** Commands that take runs as arguments, with the number of runs that each command takes. */
 const namesRuns = new WeakMap<Command, number>()
 
 /** Lets the arguments of a command be tokens in quotes, tokens broken into several lines, and lines with a token. */

@@ -66,8 +66,8 @@ function checkConfig(config: ProducerConfig): void {
 }
 
 /**
- * Unlike Kafka, whose producer refuses to start with a delivery timeout that is too short for one request: workloads
- * and plan files with such a value must go on running.
+ * Kafka's producer refuses to start with a delivery timeout that is too short for one request. Unlike Kafka, this
+ * raises the timeout: workloads and plan files with such a value must go on running.
  */
 function withUsableDeliveryTimeout(env: Env, config: ProducerConfig): ProducerConfig {
   const least = leastDeliveryTimeoutMs(config)

@@ -110,5 +110,5 @@ export function leastDeliveryTimeoutMs(config: Pick<ProducerConfig, 'lingerMs' |
   return config.lingerMs + config.requestTimeoutMs
 }
 
-/** The mark of a producer whose delivery timeout was too short. A campaign that reaches it prints a warning. */
+/** A producer sets this mark if its delivery timeout was too short. A campaign that reaches it prints a warning. */
 export const DELIVERY_TIMEOUT_RAISED = 'delivery-timeout-raised'

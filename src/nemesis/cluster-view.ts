@@ -36,7 +36,8 @@ export class ObservedCluster implements ClusterView, Observer {
   private readonly unfenced = new Set<string>()
   /**
    * By partition, ISR members that joined while they were fenced or shutting down, which Kafka forbids. This is kept
-   * when the controller changes, because the new controller reports who is in the ISR, but not how they joined.
+   * when the controller changes, because the new controller reports which replicas are in the ISR, but not how they
+   * joined.
    */
   private readonly inactiveJoiners = new Map<string, readonly number[]>()
 

@@ -30,7 +30,7 @@ export class Survival {
   private readonly budget: SurvivalBudget
   private readonly isRunning: (host: string) => boolean
   private readonly unclean = new Map<string, UncleanBroker>()
-  /** Brokers whose unclean start is still to come, once for each cause. */
+  /** Brokers with an unclean start still to come, once for each cause. */
   private readonly doomed: string[] = []
   private isLifted = false
   /** How many brokers counted at the same time at most, while one of them had lost data. */
@@ -82,7 +82,7 @@ export class Survival {
   }
 
   /**
-   * Counts a broker that keeps running, but whose next start will be unclean: it may rejoin every ISR meanwhile.
+   * Counts a broker that keeps running, but will start uncleanly next time: it may rejoin every ISR meanwhile.
    * Returns the function to call when the broker is stopped for that start.
    */
   markUntilRestart(host: string): () => void {

@@ -95,7 +95,7 @@ export class Additions {
   }
 
   /**
-   * Draws an addition whose faults count against the limit. `stream`: name of the addition's random stream. It must
+   * Draws an addition, and counts its faults against the limit. `stream`: name of the addition's random stream. It must
    * never change, because it decides what is drawn.
    */
   add<A extends Addition>(stream: string, draw: Draw<A>): A {

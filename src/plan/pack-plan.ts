@@ -18,7 +18,7 @@ const load = createRequire(import.meta.url)
 let loaded: typeof Pako | undefined
 const pako = (): typeof Pako => (loaded ??= load('pako') as typeof Pako)
 
-/** Fields whose numbers go into the list. */
+/** The numbers of these fields go into the list. */
 const LISTED: ReadonlySet<string> = new Set(
   (
     'at id pick durationUs after within since workUs forUs rootKey size partition nth value chaosUs settleUs startUs ' +

@@ -1,6 +1,6 @@
 /**
- * What came from outside into a cluster that `trial serve` ran: the bytes of real clients, and faults that somebody
- * asked for. A plan that contains it runs again without sockets, and gives the same digests.
+ * What came from outside into a cluster that `trial serve` ran: the bytes of real clients, and faults injected on
+ * request. A plan that contains it runs again without sockets, and gives the same digests.
  */
 import type { Micros, Millis } from '../base/time.ts'
 import { check, type Check, isCount, isListOf, isText, isWholeNumber } from '../base/value-checks.ts'

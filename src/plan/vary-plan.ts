@@ -98,7 +98,7 @@ function branch(parent: Varied, moment: Branch, bounds: FaultBounds, random: Ran
   return replaced(parent, moment.struck, drafts.slice(0, room))
 }
 
-/** Replaces the free faults, except those whose ids are `staying`. `since` of a draft is an index of `drafts`. */
+/** Replaces the free faults, except those with an id in `staying`. `since` of a draft is an index of `drafts`. */
 function replaced({ plan, free }: Varied, staying: readonly number[], drafts: readonly Draft[]): Varied {
   const kept = withPredecessors(plan.faults, ({ id }) => !free.has(id) || staying.includes(id))
   const firstId = Math.max(-1, ...plan.faults.map(({ id }) => id)) + 1

@@ -171,7 +171,7 @@ export class PostgresServer {
     this.wakeNext()
   }
 
-  /** Continues a statement whose lock has become free. */
+  /** Continues a statement that waited for a lock, if the lock has become free. */
   private wakeNext(): void {
     const process = this.database.forClients.find(one => this.statements.isWoken(one))
     if (process !== undefined) this.settle(process, this.statements.resume(process, this.outsides.get(process)!))

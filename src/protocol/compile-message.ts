@@ -181,8 +181,8 @@ return {
   }
 
   /**
-   * Measures a struct that is already projected. `encode` needs this only for tagged fields, whose length precedes the
-   * value.
+   * Measures a struct that is already projected. `encode` needs this only for tagged fields, because their length
+   * precedes the value.
    */
   private sizeFunction({ name, plain, tagged }: Struct): string[] {
     const lines = [`function size_${name}(o) {`, 'let n = 0']

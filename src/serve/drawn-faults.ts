@@ -1,6 +1,6 @@
 /**
- * Draws faults for a session whose length is not known: one part after another, each from the seed and its number. A
- * part has as many faults as a trial of `trial run`, over as many session time-outs of a broker.
+ * Draws faults for a session of unknown length: one part after another, each from the seed and its number. A part has
+ * as many faults as a trial of `trial run`, over as many session time-outs of a broker.
  */
 import fc from 'fast-check'
 import { type Micros, US_PER_MS } from '../base/time.ts'

@@ -1,4 +1,4 @@
-/** Runs the command whose clients a cluster serves, such as a test suite. Its input and output are those of `trial`. */
+/** Runs the command that uses a served cluster, such as a test suite. Its input and output are those of `trial`. */
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { TrialError } from '../base/trial-error.ts'

@@ -1,6 +1,6 @@
 /**
- * Compiles modules of a service once for each process of the harness. Their code becomes a function whose parameters
- * are the globals that the service sees, so that each life of the service can run it anew with globals of its own.
+ * Compiles modules of a service once for each process of the harness. Their code becomes a function that takes the
+ * service's globals as parameters, so that each life of the service can run it anew with globals of its own.
  */
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -38,8 +38,8 @@ export interface ModuleCode extends Omit<Converted, 'text'> {
   readonly kind: 'module'
   readonly isTyped: boolean
   /**
-   * TypeScript outside of packages with `"type": "module"`: it would be compiled to CommonJS, whose variables it sees.
-   * They follow the other arguments of `code`.
+   * TypeScript outside of packages with `"type": "module"`: it would be compiled to CommonJS, so it sees the variables
+   * of CommonJS. They follow the other arguments of `code`.
    */
   readonly isCommon: boolean
   /** Returns a generator function. It first exports names, and runs the module when it goes on. */

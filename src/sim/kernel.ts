@@ -164,8 +164,8 @@ export class Kernel {
   }
 
   /**
-   * Queues a task whose wait is over. What ends the wait is the cause of what the task does next. A task that waited
-   * only for its turn, as at a lock, keeps its own cause (see `Turn`).
+   * Queues a task at the end of its wait. What ends the wait is the cause of what the task does next. A task that
+   * waited only for its turn, as at a lock, keeps its own cause (see `Turn`).
    */
   wake(task: RunningTask): void {
     if (this.trace !== undefined && !task.awaitsTurn) task.cause = this.trace.cause

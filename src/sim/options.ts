@@ -106,7 +106,7 @@ export interface SimulationOptions {
   readonly observers: readonly Observer[]
   readonly trace?: TraceSink
   /**
-   * Whether the operating systems give up connections whose other end confirms nothing, see time-outs.ts. Absent:
+   * Whether the operating systems give up a connection if the other end confirms nothing, see time-outs.ts. Absent:
    * false, because the clients of a simulation all have time-outs of their own, which are shorter.
    */
   readonly connectionsTimeOut?: boolean

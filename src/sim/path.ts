@@ -120,7 +120,7 @@ export class Path {
   }
 
   /**
-   * When the sender closes a connection whose path is blocked: whether this frame, which was sent but still waits, is
+   * When the sender closes a connection on a blocked path: whether this frame, which was sent but still waits, is
    * lost together with all frames behind it.
    */
   isDropped(index: number, nth: number): boolean {

@@ -1,6 +1,6 @@
 /**
- * When an operating system gives a connection up whose other end confirms nothing: Linux with its default settings.
- * Until then it sends the first packet without confirmation again, and waits twice as long after each time.
+ * When an operating system gives up a connection because the other end confirms nothing: Linux with its default
+ * settings. Until then it sends the first packet without confirmation again, and waits twice as long after each time.
  */
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
 

@@ -17,7 +17,7 @@ export class IndexFailure extends ApiError {
   }
 }
 
-/** Runs a step whose failure Kafka only logs. Returns false if it has failed. */
+/** Runs a step and returns false if it fails: Kafka only logs such a failure. */
 export function unlessIndexFails(step: () => void): boolean {
   try {
     step()

@@ -1,4 +1,4 @@
-/** A trace of a run whose length is not known before. When it has become too long to be shown, it keeps nothing. */
+/** A trace of a run of unknown length. When it has become too long to be shown, it keeps nothing. */
 import type { Micros } from '../base/time.ts'
 import type { Observation } from '../env/observation.ts'
 import { ColumnarTrace } from './columnar-trace.ts'

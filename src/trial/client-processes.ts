@@ -91,7 +91,7 @@ export class ClientProcesses implements Observer {
     return kind === 'process-stopped'
   }
 
-  /** True for a process that ended with an error of its own, and whose client has started again since. */
+  /** True for a process that ended with an error of its own, if its client has started again since. */
   readonly cameBack = (host: string, incarnation: number): boolean => this.replaced.has(`${host}/${incarnation}`)
 
   observe(event: Observation, node: string, incarnation: number): void {

@@ -14,7 +14,7 @@ const eventBitsOf = ({ events }: Digests): number => Number.parseInt(events.slic
 const historyBitsOf = ({ history }: Digests): number => Number.parseInt(history.slice(-3), 16)
 const buildBitsOf = (): number => Number.parseInt(buildId().slice(0, 4), 16)
 
-/** The token of a plan whose run shows `finding`, or undefined when it would be too long. */
+/** The token of a plan that shows `finding` when run, or undefined when it would be too long. */
 export function tokenOf(plan: Plan, digests: Digests, finding: Finding): string | undefined {
   const token = encodeToken({
     plan,

@@ -1,6 +1,6 @@
 /**
  * One TCP connection of a client outside: turns its bytes into requests of a simulated connection, and the responses
- * into bytes. The simulated connection begins with the first request, whose header names the client.
+ * into bytes. The simulated connection begins with the first request, because its header names the client.
  */
 import type { Connection, Frame } from '../env/network.ts'
 import { apiDescription, ApiKey } from '../protocol/api-keys.ts'
@@ -45,7 +45,7 @@ export class GatewayConnection {
     this.options = options
   }
 
-  /** Connects before the first request, for a client whose id is not needed to find its machine. */
+  /** Connects before the first request, if the client's machine can be found without the client id. */
   open(clientId: string | null): void {
     this.inside ??= this.connect(clientId)
   }

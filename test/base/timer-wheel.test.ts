@@ -41,7 +41,7 @@ describe('TimerWheel', () => {
           const popped = wheel.pop(until)
           if (next === undefined || next.time > until) {
             expect(popped).toBeUndefined()
-            // Who waits until then never waits for the same time again.
+            // A caller that waits until then never waits for the same time again.
             expect(wheel.earliest).toBeGreaterThan(until)
             now = until
           } else {

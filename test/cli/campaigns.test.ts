@@ -7,7 +7,7 @@ import { emptyFolder, ENTRY, MAIN, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)
 
-/** Two workloads whose trials take half a second: `fine` succeeds, `doomed` fails. */
+/** Two workloads that take half a second for a trial: `fine` succeeds, `doomed` fails. */
 const CONFIG = `import { defineWorkload } from '${ENTRY}'
 const wait = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500)
 const slow = (name, check) => defineWorkload({ name, producers: 0, topics: [{ name: 't', partitions: 1 }], clients: { async idle({ record }) { record('beat', null).ok(null) } }, checkers: [], check })

@@ -1,4 +1,4 @@
-/** Faults that somebody asks for by kind and a few fields. */
+/** Tests faults that are requested by kind and a few fields. */
 import { describe, expect, it } from 'vitest'
 import { askedFault } from '../../src/nemesis/asked-fault.ts'
 import { describeAction } from '../../src/nemesis/describe-fault.ts'

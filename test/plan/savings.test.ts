@@ -30,7 +30,7 @@ test('several voters, snapshots and faults that wait for an append keep the empt
   expect(needsEmptyRecords(1, {}, [waiting])).toBe(true)
 })
 
-/** Length of a trial in seconds, whose phase with faults may last 5 s and has one send. */
+/** Length of a trial in seconds. Its phase with faults may last 5 s and has one send. */
 function secondsOf(faults: readonly Omit<Fault, 'id'>[], { endsWhenIdle = true, sendAt = 0 } = {}): number {
   const plan: Plan = {
     ...SMALL,

@@ -1,4 +1,4 @@
-/** Members of share groups in users' code: a queue whose jobs are done at least once, whoever dies. */
+/** Members of share groups in users' code: each job of a queue is done at least once, whichever member dies. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** A served cluster whose clients are in the test: they send bytes, as real ones do, while virtual time passes. */
+/** A served cluster with clients in the test: they send bytes, as real ones do, while virtual time passes. */
 import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../src/config/cluster.ts'
 import type { DefectId } from '../../src/config/defects.ts'
 import type { FaultAction } from '../../src/nemesis/fault.ts'

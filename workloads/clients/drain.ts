@@ -118,7 +118,7 @@ function* drainOnce(
         logStart[key] = Math.max(logStart[key] ?? 0, starts[index]!)
       })
       end = { ...end }
-      // A partition whose log start is its end has no record that the drain could read.
+      // If the log start is the end, the partition has no record that the drain could read.
       const unread = keys.filter(key => (read.get(key) ?? 0) < end[key]! && end[key] !== logStart[key])
       context.awaits(unread)
       if (same && unread.length === 0) return { complete: true, logStart, end }

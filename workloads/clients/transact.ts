@@ -33,7 +33,7 @@ export function transactedValue(operation: number, index: number): number {
   return (operation + 1_000) * 1_000 + index
 }
 
-/** True for a side application: it runs transactions of its own in a workload whose applications do other work. */
+/** True for a side application: it runs transactions of its own while the workload's applications do other work. */
 export const hasTransactions = ({ operations }: ClientContext): boolean => operations.some(({ f }) => f === 'transact')
 
 export function* runTransactions(context: ClientContext, payload: PayloadOf): Task<void> {

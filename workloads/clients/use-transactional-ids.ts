@@ -26,7 +26,7 @@ type App = Extract<ClientSpec, { kind: 'app' }>
 
 /**
  * Returns the error of the last attempt for the first id that failed in every attempt, or undefined if all ids work.
- * A call whose error allows a retry is repeated without a limit, so this waits until the id's coordinator is available.
+ * A call with a retriable error is repeated without a limit, so this waits until the id's coordinator is available.
  */
 export function* useTransactionalIds(context: DrainContext, payload: PayloadOf): Task<string | undefined> {
   const ids = new Map<string, App>()

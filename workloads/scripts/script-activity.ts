@@ -39,7 +39,7 @@ interface Readers {
   mayFindNothing: boolean
   records: number
   /**
-   * Only for share groups, whose members have no positions: when a poll last returned a record, or returned first.
+   * Only for share groups, where members have no positions: when a poll last returned a record, or returned first.
    * Infinity: none has returned.
    */
   sharedAt?: Micros
@@ -191,7 +191,7 @@ export class ScriptActivity {
 
   /**
    * True when the consumers of this machine have read everything and no running client writes their input.
-   * @param quietSince share groups must have got no record since then: records whose locks expire come again
+   * @param quietSince share groups must have got no record since then: records come again when their locks expire
    */
   hasReadAll(
     host: string,

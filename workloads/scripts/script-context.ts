@@ -47,7 +47,7 @@ export interface ScriptContext {
   readonly isStopping: boolean
   /** Clients with time-outs that fit the cluster of the plan; pass only the settings that you change. */
   consumer(config?: Partial<ConsumerConfig>): AsyncConsumer
-  /** A member of a share group, a queue whose members get single records instead of partitions. */
+  /** A member of a share group, which is a queue: members get single records instead of partitions. */
   shareConsumer(config: Partial<ShareConsumerConfig> & { readonly groupId: string }): AsyncShareConsumer
   producer(config?: Partial<ProducerConfig>): AsyncProducer
   admin(config?: Partial<AdminConfig>): AsyncAdmin

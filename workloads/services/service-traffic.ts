@@ -99,7 +99,7 @@ export class ServiceTraffic {
     return known instanceof ServiceTraffic ? known : undefined
   }
 
-  /** Follows a connection of this program, whose process `env` belongs to, to a broker. */
+  /** Follows a connection from this program to a broker. `env` belongs to the program's process. */
   follow(program: string, env: Env, broker: string): ConnectionTap {
     const connection = new BrokerConnection(this, program, env, broker)
     this.connections.add(connection)
@@ -196,7 +196,7 @@ export class ServiceTraffic {
 
   /**
    * For each `topic-partition` the first offset that a service has asked for. By default many clients begin at the end
-   * of a log when their group is new: nobody owes the records before.
+   * of a log when their group is new: a service need not handle the records before that offset.
    */
   get beginnings(): ReadonlyMap<string, number> {
     return new Map(

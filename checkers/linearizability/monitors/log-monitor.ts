@@ -96,10 +96,10 @@ class Sweep {
   private nextCall: number
   /** The largest offset that a returned operation has shown to exist, or -1. */
   private known = -1
-  /** Appends called before the current event, and those among them whose offset is unknown. */
+  /** Appends called before the current event, and those among them with an unknown offset. */
   private called = 0
   private unseenCalled = 0
-  /** Offsets up to `known` whose append is unknown. */
+  /** Offsets up to `known` without a known append. */
   private holes = 0
   /**
    * True if offsets that became known only later influenced the decision. Then another return, earlier or later, may be

@@ -130,7 +130,7 @@ class QueueMonitor {
     for (const [value, row] of this.enqueued) {
       const taker = this.dequeued.get(value)
       const returnedAt = returns[row]! < until ? returns[row]! : NEVER
-      // An enqueue of unknown outcome whose value never came out counts as not having happened.
+      // An enqueue of unknown outcome counts as not having happened if its value never came out.
       if (taker === undefined && returnedAt === NEVER) continue
       const out = taker === undefined || returns[taker]! >= until ? NEVER : returns[taker]!
       stays.push({

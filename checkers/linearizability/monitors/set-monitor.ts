@@ -127,7 +127,7 @@ class SetMonitor {
     return undefined
   }
 
-  /** Like `findLate`, for first additions that did not return, but whose element was read. */
+  /** Like `findLate`, for first additions that did not return, if their element was read. */
   private findLateLostAdd(): MonitorVerdict | undefined {
     const { calls, returns } = this.table
     for (const [element, row] of this.firstAdd) {

@@ -152,7 +152,7 @@ function resultOf({ transactionalId, topics }: Transaction, errorOf: (name: stri
   }
 }
 
-/** Replaces PRODUCER_FENCED for requests below `fencedVersion`, whose clients do not know this error. */
+/** Replaces PRODUCER_FENCED for requests below `fencedVersion`, because such clients do not know this error. */
 export function forVersion(errorCode: number, apiVersion: number, fencedVersion = PRODUCER_FENCED_VERSION): number {
   return errorCode === ErrorCode.PRODUCER_FENCED && apiVersion < fencedVersion
     ? ErrorCode.INVALID_PRODUCER_EPOCH

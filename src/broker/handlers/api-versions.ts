@@ -15,7 +15,7 @@ const EPOCH_BUMP_VERSION = 2
 /** The first request version with the name and version of the client's software. */
 const SOFTWARE_VERSION = 3
 const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?$/
-/** Clients read features whose lowest level is 0 since this version (KAFKA-17492). */
+/** Clients read features with a lowest level of 0 since this version (KAFKA-17492). */
 const LEVEL_0_VERSION = 4
 /** Not listed, because no plugin exports telemetry. */
 const TELEMETRY: readonly number[] = [ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry]
@@ -31,7 +31,7 @@ export function handleApiVersions(context: BrokerContext, request: RpcRequest, a
   const { offset } = context.image
   const features = new Map(context.image.features)
   // `--mend KAFKA-17754` corrects the effect of delayed copies of EndTxn and of markers: clients then use
-  // transaction.version 2, whose producer epochs identify such copies.
+  // transaction.version 2, where producer epochs identify such copies.
   if (context.env.mends.has('KAFKA-17754')) features.set(TRANSACTION_VERSION_FEATURE, EPOCH_BUMP_VERSION)
   const finalized = {
     finalizedFeaturesEpoch: offset,

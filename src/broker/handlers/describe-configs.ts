@@ -93,7 +93,7 @@ const rootLogger: ConfigEntry = {
 const serverConfigs = (context: BrokerContext): ServerConfigs =>
   new ServerConfigs(context.image, context.brokerId, context.properties())
 
-/** @throws ApiError for the name of another broker, whose settings this one does not know. */
+/** @throws ApiError for the name of another broker, because a broker knows only its own settings. */
 export function checkNodeId(name: string, brokerId: number): void {
   if (!/^[+-]?\d+$/.test(name))
     throw new ApiError(ErrorCode.INVALID_REQUEST, `Node id must be an integer, but it is: ${name}`)

@@ -93,7 +93,7 @@ function paramsOf(context: BrokerContext, request: RpcRequest): FetchParams {
 }
 
 /**
- * Looks up the topics of the requested partitions. `unknown`: error codes of partitions whose topic this broker does
+ * Looks up the topics of the requested partitions. `unknown`: error codes of partitions of topics that this broker does
  * not know, by index in `requested`.
  */
 function resolveTopics(
@@ -237,7 +237,7 @@ function bodyOf(
 
 /**
  * null unless the log was read with read_committed. For a partition that is not in the metadata Kafka does not set the
- * field, whose default is an empty list.
+ * field, so it has its default: an empty list.
  */
 function abortedOf(result: FetchResult, isCommitted: boolean): FetchResult['aborted'] | null {
   const { errorCode, divergingEpoch, preferredReadReplica } = result

@@ -233,9 +233,9 @@ export function* handleOffsetFetch(context: BrokerContext, request: RpcRequest):
 }
 
 /**
- * Fetches the offsets of one group. A request may name several groups, whose latest states are read at the same time:
- * this function starts the read, and the returned task waits for its result. If the committed state is sufficient (see
- * `readLatest`), nothing is started, and the task reads that state.
+ * Fetches the offsets of one group. A request may name several groups, and their latest states are read at the same
+ * time: this function starts the read, and the returned task waits for its result. If the committed state is sufficient
+ * (see `readLatest`), nothing is started, and the task reads that state.
  */
 function fetchGroup(
   context: BrokerContext,

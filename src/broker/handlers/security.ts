@@ -1,6 +1,6 @@
 /**
- * The security APIs of a broker without an authorizer, whose clients connect without authentication (AclApis,
- * KafkaApis): access control lists are disabled, and delegation tokens are refused.
+ * The security APIs of a broker without an authorizer and without client authentication (AclApis, KafkaApis): access
+ * control lists are disabled, and delegation tokens are refused.
  */
 import { describeScramCredentials } from '../../controller/scram-credentials.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

@@ -1,5 +1,5 @@
 /**
- * StreamsGroupHeartbeat and StreamsGroupDescribe (KIP-1071) of a cluster whose feature streams.version has level 0:
+ * StreamsGroupHeartbeat and StreamsGroupDescribe (KIP-1071) of a cluster with the feature streams.version at level 0:
  * Kafka Streams then uses classic groups.
  */
 import { ErrorCode } from '../../protocol/errors.ts'

@@ -173,8 +173,8 @@ export class Replicas {
   }
 
   /**
-   * Deletes logs whose partition was deleted, or reassigned to other brokers, while this broker was down. Called once,
-   * after the first image.
+   * Deletes the logs of partitions that were deleted, or reassigned to other brokers, while this broker was down.
+   * Called once, after the first image.
    */
   deleteStrayLogs(): void {
     for (const log of this.logs.logs()) {

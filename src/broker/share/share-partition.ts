@@ -344,7 +344,7 @@ export class SharePartition {
     this.host.onAvailable(this)
   }
 
-  /** The decisions were not persisted: the member holds the records again, except those whose lock has expired. */
+  /** The decisions were not persisted: the member holds the records again, except those with an expired lock. */
   private rollBack(memberId: string, batches: readonly StateBatch[]): void {
     this.host.env.observe({ kind: 'mark', name: 'share-state-write-failed' })
     const expired = batches

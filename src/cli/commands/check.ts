@@ -60,7 +60,7 @@ Exit codes: 0 valid, 1 invalid, 2 unknown. Histories are JSON, one object a line
 or EDN, as Jepsen writes them, also packed with gzip; or a folder such as store/latest. A path of - reads standard input.
 `
 
-/** Operations whose order fits on one screen. */
+/** The order of this many operations fits on one screen. */
 const SHORT_HISTORY = 20
 
 export function defineCheck(command: Command): void {

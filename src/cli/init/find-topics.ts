@@ -12,7 +12,7 @@ export interface Traffic {
   readonly reads: readonly FoundTopic[]
   readonly writes: readonly FoundTopic[]
   readonly groups: readonly FoundTopic[]
-  /** Calls whose topic is not known before the program runs. */
+  /** Calls with a topic that is known only at run time. */
   readonly unknown: readonly Place[]
 }
 

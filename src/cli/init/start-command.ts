@@ -13,7 +13,7 @@ export interface StartedFile {
 /** Programs that run the file that is their first plain argument. */
 const RUNNERS =
   /^(?:node|nodejs|tsx|ts-node|ts-node-dev|ts-node-esm|tsnd|nodemon|swc-node|esno|jiti|bun|babel-node|pm2(?:-runtime)?)$/
-/** Options of those programs whose value is a word of its own. */
+/** Options of those programs that take their value as a separate word. */
 const WITH_VALUE =
   /^(?:-r|--require|--import|--loader|--experimental-loader|--env-file|--env-file-if-exists|-P|--project|--tsconfig|-w|--watch-path|-e|--ext|--ignore|--signal|--delay|-C|--conditions)$/
 /** Programs that run the rest of their command line. */

@@ -11,8 +11,8 @@
  * (auto-commit), revokes them, and then takes over the new partitions. A newer assignment waits until this one is
  * reconciled. A member that is fenced or leaves meanwhile takes over nothing.
  *
- * Topics whose names the metadata lacks are left out until it has them. Unlike Kafka, the member acknowledges the rest
- * only once; Kafka's member repeats that heartbeat without a pause.
+ * A topic is left out until the metadata has its name. Unlike Kafka, the member acknowledges the rest only once;
+ * Kafka's member repeats that heartbeat without a pause.
  */
 import { msToUs } from '../../base/time.ts'
 import type { Micros } from '../../base/time.ts'

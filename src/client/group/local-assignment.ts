@@ -17,7 +17,7 @@ export interface LocalAssignment {
   readonly key: string
 }
 
-/** The part of an assignment whose topic names are known. */
+/** The part of an assignment with known topic names. */
 export interface ResolvedAssignment extends LocalAssignment {
   readonly partitions: readonly TopicPartition[]
 }

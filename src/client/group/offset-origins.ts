@@ -66,8 +66,8 @@ export class OffsetOrigins {
   }
 
   /**
-   * Notes the records of a poll. Returns the partitions that must begin again, and whose records must not be returned:
-   * none without the mend.
+   * Notes the records of a poll. Returns the partitions that must begin again (none without the mend). The poll must
+   * not return their records.
    */
   reads(records: readonly ConsumerRecord[]): readonly TopicPartition[] {
     const replaced: TopicPartition[] = []

@@ -221,7 +221,7 @@ export class Transactions {
     const { transactionalId } = this.state
     const sent = { kind: 'client-end-sent', transactionalId, producerId, producerEpoch, commit: committed } as const
     end.onSend = () => void this.env.observe(sent)
-    // Only after `endTxn`, whose request still belongs to the protocol of this transaction.
+    // Only after `endTxn`, because its request still belongs to the protocol of this transaction.
     this.chooseProtocol(false)
     this.enqueue(end)
     if (!this.state.epochBumpRequired) return end.outcome

@@ -116,7 +116,7 @@ export class GroupScope {
     this.initializing.delete(sharePartitionKey(id))
   }
 
-  /** Informs the checkers: a later group with this id is a different group, whose generations start again. */
+  /** Informs the checkers: a later group with this id is a different group, and its generations start again. */
   noteDeletion(groupId: string, generation: number): void {
     this.shard.env.observe({ kind: 'group-deleted', groupId, generation })
   }

@@ -30,7 +30,7 @@ export interface StateToWrite {
   readonly leaderEpoch: number
   /** -1: unchanged. */
   readonly startOffset: number
-  /** Number of offsets from the start offset on whose delivery is complete (KIP-1226); -1: unknown. */
+  /** Number of offsets with completed delivery, from the start offset on (KIP-1226); -1: unknown. */
   readonly deliveryCompleteCount: number
   readonly batches: readonly StateBatch[]
 }

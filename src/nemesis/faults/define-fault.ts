@@ -97,7 +97,7 @@ export function defineFault<const K extends string, F extends FieldChecks>(
   return { kind, fields, ...rules }
 }
 
-/** Duration of an action that lasts until somebody ends it, or the session ends. */
+/** Duration of an action that lasts until it is healed on request, or the session ends. */
 export const UNTIL_HEALED: Micros = 2 ** 42
 
 export const HARMLESS: Cost = { losesData: false, uncleanStops: 'none' }

@@ -68,7 +68,7 @@ export class StrikeContext {
     return this.find(target) ?? refuse('no such target now')
   }
 
-  /** A host whose process runs, and may be stopped. */
+  /** A host with a running process that may be stopped. */
   runningHost(target: Target): string {
     const host = this.hostOf(target)
     this.requireRunning(host)

@@ -4,8 +4,8 @@
  * strikes the broker that holds the state just before or after the expiry. An administrator watches the state
  * (checker `expiry`).
  *
- * Only workloads whose checkers know what may expire get these settings, and only while clocks agree. These draws have
- * their own random stream, see `additions.ts`.
+ * A workload gets these settings only if its checkers know what may expire, and only while clocks agree. These draws
+ * have their own random stream, see `additions.ts`.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
@@ -235,7 +235,7 @@ function withIdleTime({ operations, chaosUs }: AdditionBounds, { idleAt, idleUs 
 
 const oneOf = <T>(list: readonly T[], { pick }: Drawn): T | undefined => list[pick % Math.max(1, list.length)]
 
-/** A partition whose log lasts, and keeps the last batch of each producer as it was written. */
+/** A partition with a log that lasts and keeps the last batch of each producer as it was written. */
 function watchedPartition({ topics, operations }: AdditionBounds, drawn: Drawn): Focus | undefined {
   const isDeleted = (name: string): boolean =>
     operations.some(one => (one.f === 'delete-topic' || one.f === 'recreate-topic') && one.topic === name)

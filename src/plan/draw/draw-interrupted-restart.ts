@@ -87,7 +87,7 @@ function faultsAround(writes: readonly Write[], machine: boolean, bounds: Additi
   ])
 }
 
-/** The last three planned writes that leave time for the faults. For scripts, whose writes are unknown: any time. */
+/** The last three planned writes that leave time for the faults. For scripts any time: their writes are unknown. */
 function lastWrites(bounds: AdditionBounds): readonly Write[] {
   const latest = bounds.isChaosFixed ? bounds.chaosUs / 3 : bounds.chaosUs
   const planned = bounds.operations.flatMap(operation => {

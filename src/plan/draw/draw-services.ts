@@ -1,5 +1,5 @@
 /**
- * Faults aimed at users' services, in plans whose workload runs them. What goes wrong in a service goes wrong between
+ * Faults aimed at users' services, in plans that run such services. What goes wrong in a service goes wrong between
  * two of its steps: after the write and before the commit of the offset, or after the commit and before the write;
  * while a rebalance takes a partition away from a handler that has not finished; when a send fails or times out, and is
  * repeated. The faults therefore wait for a request with which a service writes, commits or joins its group, and stop

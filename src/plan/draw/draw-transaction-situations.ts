@@ -18,7 +18,7 @@ import {
 import { type Extension, withDrafts } from './extension.ts'
 import type { Prelude } from './prelude.ts'
 
-/** Workloads that carry out `transact` operations, and whose drain reads only committed records. */
+/** Workloads that carry out `transact` operations, and read only committed records in the drain. */
 const WORKLOADS: readonly string[] = ['transactions', 'bank', 'copy-exactly-once', 'compacted-table']
 
 export interface TransactionSituations extends Extension {

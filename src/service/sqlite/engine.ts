@@ -37,7 +37,7 @@ const POWERSAFE_OVERWRITE = 0x1000
 const LONGEST_PATH = 4_096
 /** Position and length of the bytes of the header that are 2 in a database with a write-ahead log, and else 1. */
 export const LOG_MARK = [18, 2] as const
-/** Files whose names begin so are in memory. */
+/** Files with this prefix are in memory. */
 const SCRATCH = '/dev/sqlite/'
 
 interface OpenFile {

@@ -34,7 +34,7 @@ class TimelineBuilder {
   private readonly contents = new RecordContents()
   private readonly messages: MessageColumns
   private readonly events: TimelineEvent[] = []
-  /** Row -> the message in whose handling it happened; -1: none. */
+  /** Row -> the message that was being handled when it happened; -1: none. */
   private readonly handled: Int32Array
   /** By row: the line of the user's own code that led to the event. */
   private readonly lines: CallLines
@@ -116,7 +116,7 @@ class TimelineBuilder {
     if (event.kind === 'fault') this.faults.observe(event, time)
   }
 
-  /** The host under whose name an event is listed: for a fault, the first host that it struck. */
+  /** The host that an event is listed under: for a fault, the first host that it struck. */
   private hostOf(event: TraceEvent): string {
     if (event.type === 'observation' && event.event.kind === 'fault') return this.faults.hostOf(event.event.id)
     return 'node' in event ? event.node : ''

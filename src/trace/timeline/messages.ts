@@ -56,7 +56,7 @@ export class MessageColumns {
     this.names = names
   }
 
-  /** @param during index of the message in whose handling it was sent; -1: none. Returns the index of the message. */
+  /** @param during index of the message that the sender was handling; -1: none. Returns the index of the message. */
   sent({ id, time, connection, from, to, frame }: FrameEvent, row: number, during: number): number {
     const index = this.row.length
     this.byFrame.set(id, index + 1)

@@ -39,7 +39,7 @@ const WORDS: WordsFor<Observation> = {
   ...EFFECT_WORDS,
 }
 
-/** The host whose name the text follows; '' for faults and chance events, whose texts name their hosts. */
+/** The host to name before the text; '' for faults and chance events, because their texts name their hosts. */
 export function hostOf(event: TraceEvent): string {
   if (event.type === 'frame') return event.kind === 'delivered' ? event.to : event.from
   return event.type === 'choice' ? '' : event.node

@@ -1,6 +1,6 @@
 /**
  * One trial of a campaign, from job to summary. Runs in a worker thread. Trials run in the main thread instead if Kafka
- * Trial runs from source, or if the workload is an object, whose functions cannot be sent to a worker.
+ * Trial runs from source, or if the workload is an object, because its functions cannot be sent to a worker.
  */
 import { readFileSync } from 'node:fs'
 import { WORKLOADS } from '../../../workloads/index.ts'

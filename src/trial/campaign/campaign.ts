@@ -26,7 +26,7 @@ export interface CampaignJob {
   readonly index: number
   readonly seed: string
   readonly workload: string
-  /** Set for a varied plan, whose `seed` is only its name. */
+  /** Set for a varied plan. Its `seed` is only its name. */
   readonly descent?: Descent
 }
 
@@ -144,7 +144,7 @@ export interface CampaignTotals {
   events: number
   /** Trials without a result, because of an error in Kafka Trial itself. */
   crashes: number
-  /** Trials whose second run had another digest. */
+  /** Trials that gave another digest in a second run. */
   nondeterminism: number
   readonly marks: MarkCounts
   readonly anomalies: MarkCounts

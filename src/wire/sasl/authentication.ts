@@ -16,7 +16,7 @@ const LENGTH_SIZE = 4
 
 export interface AuthenticationOptions {
   readonly users: Users
-  /** Without `users`: the password with which anybody passes SCRAM. */
+  /** Without `users`: the password that SCRAM accepts for every user name. */
   readonly scramPassword?: string
   readonly randomBytes: (length: number) => Buffer
   readonly write: (bytes: Uint8Array) => void

@@ -1,4 +1,6 @@
-/** Transactional producers outside: who has a transactional id, who was fenced, and what each transaction wrote. */
+/**
+ * Transactional producers outside: their transactional ids, which of them were fenced, and what each transaction wrote.
+ */
 import type { Frame } from '../../env/network.ts'
 import type { RecordedOperation } from '../../history/history-recorder.ts'
 import { ErrorCode, errorName, isRetriable } from '../../protocol/errors.ts'

@@ -1,4 +1,4 @@
-/** Projects in temporary folders, whose programs run in the loader and in Node itself. */
+/** Projects in temporary folders. Their programs run in the loader and in Node itself. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

@@ -1,4 +1,4 @@
-/** Tests saved plans whose definition of services has changed since. */
+/** Tests plans that were saved before their definition of services changed. */
 import { expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'

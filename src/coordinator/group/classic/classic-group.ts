@@ -51,7 +51,7 @@ export interface ClassicGroupInit {
 /** What a group needs of its coordinator. */
 export interface GroupHooks {
   /**
-   * Returns the error for a request whose instance id belongs to another member id, unless this coordinator itself has
+   * Returns the error for a request if its instance id belongs to another member id, unless this coordinator itself has
    * replaced the member id of the request (`formerIds`): such a request is always fenced.
    */
   readonly errorOfUnknownMember: (memberId: string) => number
@@ -79,7 +79,7 @@ export class ClassicGroup {
   readonly pendingSync = new Set<string>()
   /** Topics that the members consume; undefined when the coordinator cannot determine them. */
   subscribedTopics: ReadonlySet<string> | undefined = undefined
-  /** Ids of members with a parked JoinGroup, whose response waits for the other members. */
+  /** Ids of members with a parked JoinGroup. Its response waits for the other members. */
   private readonly awaitingJoin = new Set<string>()
   /** Number of members that support each protocol. */
   private readonly supporters = new Map<string, number>()

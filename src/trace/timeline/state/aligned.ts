@@ -1,4 +1,4 @@
-/** Lines whose columns begin at the same place. */
+/** Lines with aligned columns. */
 export function aligned(rows: readonly (readonly string[])[], indent = ''): string[] {
   const widths: number[] = []
   for (const row of rows)
