@@ -17,6 +17,7 @@ import { buildId } from '../src/trial/build-id.ts'
 import { defaultJobs } from '../src/trial/campaign/campaign.ts'
 import { WorkerPool } from '../src/trial/campaign/worker-pool.ts'
 import { SEARCHES } from '../src/trial/search/blocks.ts'
+import { comparisonLines } from './detect/compare-searches.ts'
 import { MeasuredBuild } from './detect/measured-build.ts'
 import { FREQUENT_DEFECTS, measureRates, rateLines, type RateOptions } from './detect/rates.ts'
 import { SavedResults } from './detect/saved-results.ts'
@@ -132,13 +133,13 @@ async function runSearches(flags: Flags, searches: Searches): Promise<number> {
 
 /** Of all saved searches by what clients see. For a defect that only monitors can see, their search counts. */
 function printSearchSummary(searches: Searches): void {
-  const all = HISTORICAL_DEFECTS.map(defect => ({
-    defect,
-    results: searches.savedFor(defect, ORACLE_CHOICES['fitting']!(defect)[0]!),
-  }))
+  const oracleOf = (defect: Defect): Oracle => ORACLE_CHOICES['fitting']!(defect)[0]!
+  const all = HISTORICAL_DEFECTS.map(defect => ({ defect, results: searches.savedFor(defect, oracleOf(defect)) }))
   if (all.every(({ results }) => results.length === 0)) return
   const { seeds, search } = searches.effort
   console.log(`\nSaved searches of build ${buildId()}, ${search}\n${summaryOf(all, seeds).join('\n')}`)
+  const comparison = comparisonLines(HISTORICAL_DEFECTS.flatMap(defect => searches.pairsFor(defect, oracleOf(defect))))
+  if (comparison.length > 0) console.log(`\n${comparison.join('\n')}`)
 }
 
 function rateOptionsOf(flags: Flags, { jobs }: Effort): RateOptions[] {

@@ -41,6 +41,12 @@ export interface SearchResult {
   readonly processorSeconds: number
 }
 
+/** Two searches for one defect from one base seed: the learning search with all techniques, and another. */
+export interface Pair {
+  readonly usual: SearchResult
+  readonly changed: SearchResult
+}
+
 export interface Row {
   readonly defect: string
   readonly depth: number
@@ -92,6 +98,17 @@ export class Searches {
     return this.baseSeeds().flatMap(seed => this.saved.get<SearchResult>(this.keyOf(defect, oracle, seed)) ?? [])
   }
 
+  /** The saved results beside those of the usual search. None if this is the usual search. */
+  pairsFor(defect: Defect, oracle: Oracle): Pair[] {
+    const { without, ...effort } = this.effort
+    if (without === undefined && effort.search === 'learning') return []
+    return this.baseSeeds().flatMap(seed => {
+      const usual = this.saved.get<SearchResult>(this.keyOf(defect, oracle, seed, { ...effort, search: 'learning' }))
+      const changed = this.saved.get<SearchResult>(this.keyOf(defect, oracle, seed))
+      return usual === undefined || changed === undefined ? [] : [{ usual, changed }]
+    })
+  }
+
   async measure(defect: Defect, oracle: Oracle): Promise<Row> {
     const found: SearchResult[] = []
     for (const seed of this.baseSeeds()) {
@@ -121,8 +138,8 @@ export class Searches {
     return Array.from({ length: this.effort.seeds }, (_, index) => `detect-${index + 1}`)
   }
 
-  private keyOf({ id }: Defect, oracle: Oracle, baseSeed: string): string[] {
-    const { search, faultRate, without } = this.effort
+  private keyOf({ id }: Defect, oracle: Oracle, baseSeed: string, effort = this.effort): string[] {
+    const { search, faultRate, without } = effort
     return ['search', id, oracle, baseSeed, search, faultRate, without ?? '']
   }
 

@@ -3,11 +3,14 @@ import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { comparisonLines } from '../../bench/detect/compare-searches.ts'
 import { measureRates, rateLines, type RateOptions } from '../../bench/detect/rates.ts'
 import { SavedResults } from '../../bench/detect/saved-results.ts'
 import { summaryOf } from '../../bench/detect/search-summary.ts'
-import { type Effort, isSettled, type SearchResult } from '../../bench/detect/searches.ts'
+import { type Effort, isSettled, Searches, type SearchResult } from '../../bench/detect/searches.ts'
 import type { Batch } from '../../bench/detect/trial-process.ts'
+import { DEFECTS } from '../../src/config/defects.ts'
+import { WorkerPool } from '../../src/trial/campaign/worker-pool.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'detect-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -61,6 +64,30 @@ test('the summary has geometric means, marks lower bounds, and counts deep defec
   ])
   expect(lines[4]).toMatch(/^depth 4 and 5: 1 of 3 defects found by 2 of 3 base seeds/)
   expect(lines[5]).toMatch(/D +found by 2 of 3, processor seconds: 10, 10, missed in 10$/)
+})
+
+test('searches without a technique are compared with the usual searches of the same base seeds', () => {
+  const defect = DEFECTS[0]!
+  const saved = new SavedResults(join(folder, 'pairs.jsonl'), 'a')
+  const save = (seed: number, without: string, found: SearchResult): SearchResult =>
+    saved.save(['search', defect.id, 'black-box', `detect-${seed}`, 'learning', 'normal', without], found)
+  save(1, '', result(10, 1))
+  save(1, 'pct', result(10, 3))
+  save(2, '', result(250, 2))
+  save(2, 'pct', result(null, 6))
+  save(3, '', result(5))
+  save(4, 'pct', result(7))
+  const usual: Effort = { seeds: 5, timeMs: 0, trials: 1_000, jobs: 1, search: 'learning', faultRate: 'normal' }
+  const linesOf = (effort: Effort): string[] =>
+    comparisonLines(new Searches(effort, saved, new WorkerPool()).pairsFor(defect, 'black-box'))
+  expect(linesOf({ ...usual, without: 'pct' })).toEqual([
+    'Relative to the learning search with all techniques, over 2 pairs of searches',
+    '  trials: 2.00 times as many (0.50 to 8.00)',
+    '  processor seconds: 3.00 times as many (3.00 to 3.00)',
+    '  missed: 1 against 0',
+  ])
+  expect(linesOf(usual)).toEqual([])
+  expect(linesOf({ ...usual, search: 'random' })).toEqual([])
 })
 
 test('builds take turns until each has its detections, and a later call goes on from the saved batches', async () => {

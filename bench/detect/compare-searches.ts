@@ -1,0 +1,30 @@
+/**
+ * Compares searches that lack a technique with the default searches for the same defects and base seeds. The trials
+ * until a detection vary by orders of magnitude, so only a mean over many pairs shows what a technique is worth.
+ */
+import { sumOf } from './processor-time.ts'
+import type { Pair, SearchResult } from './searches.ts'
+
+/** A search that has missed counts with what it has spent. Empty if there are too few pairs for an error. */
+export function comparisonLines(pairs: readonly Pair[]): string[] {
+  if (pairs.length < 2) return []
+  const ratio = (costOf: (result: SearchResult) => number): string =>
+    geometricMeanOf(pairs.map(({ usual, changed }) => costOf(changed) / costOf(usual)))
+  const missed = (side: keyof Pair): number => pairs.filter(pair => pair[side].trials === null).length
+  return [
+    `Relative to the learning search with all techniques, over ${pairs.length} pairs of searches`,
+    `  trials: ${ratio(({ trials, tried }) => trials ?? tried)}`,
+    `  processor seconds: ${ratio(({ processorSeconds }) => processorSeconds)}`,
+    `  missed: ${missed('changed')} against ${missed('usual')}`,
+  ]
+}
+
+/** With the range of two standard errors to each side. */
+function geometricMeanOf(ratios: readonly number[]): string {
+  const logs = ratios.map(Math.log)
+  const mean = sumOf(logs) / logs.length
+  const variance = sumOf(logs.map(log => (log - mean) ** 2)) / (logs.length - 1)
+  const margin = 2 * Math.sqrt(variance / logs.length)
+  const [middle, low, high] = [mean, mean - margin, mean + margin].map(log => Math.exp(log).toFixed(2))
+  return `${middle} times as many (${low} to ${high})`
+}
