@@ -246,6 +246,11 @@ export class Consumer {
     return state.hasValidPosition ? state.position!.offset : undefined
   }
 
+  /** The log start that the leader reported for the last reset, if that went to the beginning; sends no request. */
+  resetLogStart(topic: string, partition: number): number | undefined {
+    return this.stateOf(topic, partition).resetLogStart
+  }
+
   /**
    * Continues at `offset`. With `leaderEpoch` (of the record before `offset`; -1: unknown), the consumer first
    * validates the position, with the leader known before this call, even if `leaderEpoch` is newer (KafkaConsumer#seek

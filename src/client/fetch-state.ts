@@ -49,6 +49,8 @@ export class FetchState {
   position: FetchPosition | undefined = undefined
   /** Set only in the phase `await-reset`. */
   reset: PendingReset | undefined = undefined
+  /** The log start to which the last reset has moved the position; undefined: there was no such reset. */
+  resetLogStart: number | undefined = undefined
   isPaused = false
   /** The partition will be revoked: polls return no more of its records (KAFKA-14196). */
   isPendingRevocation = false
@@ -87,6 +89,7 @@ export class FetchState {
     this.phase = 'await-reset'
     this.position = undefined
     this.reset = reset
+    this.resetLogStart = undefined
     this.nextRetryAt = 0
   }
 

@@ -171,6 +171,7 @@ export class PositionResolver {
       offsetEpoch: -1,
       leader: this.metadata.currentLeader(state.topic, state.partition),
     })
+    if (reset.strategy === 'earliest') state.resetLogStart = offset
     // Without a reason the application has requested the reset, as by `seekToBeginning`.
     if (reset.reason !== undefined) {
       this.onReset({

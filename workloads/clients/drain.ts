@@ -103,6 +103,11 @@ function* drainOnce(
   recorder.invoke('assign', Object.fromEntries(keys.map(key => [key, 'earliest'])), { drain: true }).ok(null)
   consumer.assign(partitions)
   for (const { topic, partition } of partitions) consumer.seekToBeginning(topic, partition)
+  // The highest log start counts: a follower may become leader before it has learned the newer log start, and then
+  // still has records that earlier readers, and the consumer of the drain, could not read.
+  const noteLogStart = (key: string, start = 0): void => {
+    logStart[key] = Math.max(logStart[key] ?? 0, start)
+  }
   const read = new Map<string, number>()
   let end: { [key: string]: number } = {}
   context.awaits(keys)
@@ -113,9 +118,7 @@ function* drainOnce(
       const same = keys.every((key, index) => end[key] === ends[index])
       keys.forEach((key, index) => {
         end[key] = ends[index]!
-        // Keep the highest log start: a truncated follower may become leader before it has learned the newer log
-        // start, and then still has records that earlier readers could not read.
-        logStart[key] = Math.max(logStart[key] ?? 0, starts[index]!)
+        noteLogStart(key, starts[index])
       })
       end = { ...end }
       // If the log start is the end, the partition has no record that the drain could read.
@@ -132,10 +135,11 @@ function* drainOnce(
     while (quiet < 2) {
       const count = yield* polls.poll(POLL_MS)
       quiet = count === 0 ? quiet + 1 : 0
-      for (const { topic, partition } of partitions) {
+      partitions.forEach(({ topic, partition }, index) => {
         const position = consumer.currentPosition(topic, partition)
-        if (position !== undefined) read.set(`${topic}-${partition}`, position)
-      }
+        if (position !== undefined) read.set(keys[index]!, position)
+        noteLogStart(keys[index]!, consumer.resetLogStart(topic, partition))
+      })
       if (keys.every(key => end[key] !== undefined && (read.get(key) ?? 0) >= end[key]!)) break
     }
   }
