@@ -17,9 +17,8 @@ import { describeAtLast } from './metadata-operations.ts'
 import { readReplicas } from './read-replicas.ts'
 import type { NameOf } from './records.ts'
 import { RecordedPolls } from './recorded-polls.ts'
-import { settledTopics } from './settled-topics.ts'
+import { settledTopics, topicsThatMayBeGone } from './settled-topics.ts'
 import type { SettledTopic } from './settled-topics.ts'
-import { uncertainTopics } from './requested-changes.ts'
 import { recreatedTopics } from './topic-incarnations.ts'
 
 export type IsolationLevel = ConsumerConfig['isolationLevel']
@@ -36,7 +35,7 @@ export function* drainTopics(
 ): Task<DrainResult> {
   const { env, recorder, operations } = context
   const recreated = recreatedTopics(operations)
-  const mayBeGone = new Set([...recreated, ...uncertainTopics(context.outside)])
+  const mayBeGone = topicsThatMayBeGone(context)
   /** True when the clients change neither topic ids nor partition counts, so that the drain need not request them. */
   const isFixed = mayBeGone.size === 0 && !operations.some(({ f }) => f === 'create-partitions')
   const common = {
@@ -61,14 +60,14 @@ export function* drainTopics(
   for (;;) {
     const topics = isFixed
       ? context.topics.map(({ name, partitions }) => ({ name, partitions, topicId: '' }))
-      : yield* settledTopics(context, admin, mayBeGone)
+      : yield* settledTopics(context, admin)
     const result = yield* drainOnce(context, topics, { admin, consumer, polls }, mayBeGone)
     if (result === undefined) continue
     yield* describeAtLast(context, admin)
     consumer.close()
     yield* readReplicas(context, admin, { nameOf, end: result.end, isolationLevel })
     if (recreated.size > 0) {
-      const now = yield* settledTopics(context, admin, recreated)
+      const now = yield* settledTopics(context, admin)
       const read = topics.filter(
         ({ name, topicId }) => recreated.has(name) && now.some(topic => topic.topicId === topicId),
       )
@@ -126,7 +125,7 @@ function* drainOnce(
       context.awaits(unread)
       if (same && unread.length === 0) return { complete: true, logStart, end }
     } else if (mayBeGone.size > 0) {
-      const now = yield* settledTopics(context, admin, mayBeGone)
+      const now = yield* settledTopics(context, admin)
       if (topics.some(({ name, topicId }) => mayBeGone.has(name) && !now.some(topic => topic.topicId === topicId)))
         return undefined
     }

@@ -6,6 +6,8 @@ import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
 import type { Admin } from '../../src/client/admin.ts'
 import type { DrainContext } from '../contract.ts'
+import { uncertainTopics } from './requested-changes.ts'
+import { recreatedTopics } from './topic-incarnations.ts'
 
 export interface SettledTopic {
   readonly name: string
@@ -17,12 +19,15 @@ export interface SettledTopic {
 const APART_MS = 250
 const AGREEING = 3
 
-/** Topics in `mayBeGone` are left out when they do not exist. */
-export function* settledTopics(
-  { env, topics }: DrainContext,
-  admin: Admin,
-  mayBeGone: ReadonlySet<string>,
-): Task<readonly SettledTopic[]> {
+/** Topics that need not exist at the end: a client deletes them, or its request to create them may have failed. */
+export function topicsThatMayBeGone({ operations, outside }: DrainContext): ReadonlySet<string> {
+  return new Set([...recreatedTopics(operations), ...uncertainTopics(outside)])
+}
+
+/** Leaves out a missing topic if it may be gone, and waits for every other topic. */
+export function* settledTopics(context: DrainContext, admin: Admin): Task<readonly SettledTopic[]> {
+  const { env, topics } = context
+  const mayBeGone = topicsThatMayBeGone(context)
   for (let last = '', same = 0; ;) {
     const found: SettledTopic[] = []
     let isWhole = true

@@ -80,7 +80,7 @@ export function* finishImport(context: DrainContext, read: readonly ConsumerReco
   let records: readonly ConsumerRecord[]
   do {
     // A delayed request may delete the topic even now, with all its records.
-    const topics = yield* settledTopics(context, admin, BY_ID)
+    const topics = yield* settledTopics(context, admin)
     if (!topics.some(({ topicId }) => topicId === last.topicId)) return []
     records = yield* poll(consumer)
     note(context, records)
