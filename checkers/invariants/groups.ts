@@ -110,6 +110,8 @@ interface Owners {
 
 export class SingleOwner extends InvariantMonitor {
   private readonly groups = new Map<string, Owners>()
+  /** By topic id. */
+  private readonly topicNames = new Map<string, string>()
 
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('single-owner', context, cluster)
@@ -121,6 +123,14 @@ export class SingleOwner extends InvariantMonitor {
     // the beginning.
     if (event.kind === 'group-state' && event.to === 'CompletingRebalance') this.groups.delete(event.groupId)
     else if (event.kind === 'member-assigned') this.checkAssignment(event, node, time)
+    else if (event.kind === 'topic-created') this.topicNames.set(event.topicId, event.topic)
+  }
+
+  /** Turns the `topicId-index` of a KIP-848 group into `topic-index`. Both a topic and its id may contain `-`. */
+  private nameOf(partition: string): string {
+    const end = partition.lastIndexOf('-')
+    const topic = this.topicNames.get(partition.slice(0, end))
+    return topic === undefined ? partition : topic + partition.slice(end)
   }
 
   private checkAssignment(event: ObservationOf<'member-assigned'>, node: string, time: number): void {
@@ -135,20 +145,23 @@ export class SingleOwner extends InvariantMonitor {
     }
     for (const [partition, owner] of owners.byPartition)
       if (owner.memberId === memberId) owners.byPartition.delete(partition)
+    const named = (list: readonly string[]): string => list.map(one => this.nameOf(one)).join(' ')
     const text =
-      `${node} assigns [${partitions.join(' ')}] to member ${memberId} of group ` +
-      `${groupId}${releasing.length > 0 ? `, to revoke [${releasing.join(' ')}]` : ''} in epoch ${epoch}.`
+      `${node} assigns [${named(partitions)}] to member ${memberId} of group ` +
+      `${groupId}${releasing.length > 0 ? `, to revoke [${named(releasing)}]` : ''} in epoch ${epoch}.`
     for (const partition of [...partitions, ...releasing]) {
       const owner = owners.byPartition.get(partition)
       if (owner === undefined) owners.byPartition.set(partition, { memberId, moment: this.cluster.moment(text) })
       else if (this.isNew(undefined, node, `${groupId} ${partition}`)) {
+        const name = this.nameOf(partition)
+        const members = [owner.memberId, memberId]
         this.report('two-owners', undefined, node, time, {
-          title: `${partition} of group ${groupId} has two owners.`,
-          evidence: { groupId, partition, members: [owner.memberId, memberId], epoch, protocol, coordinatorEpoch },
+          title: `${name} of group ${groupId} has two owners.`,
+          evidence: { groupId, partition: name, members, epoch, protocol, coordinatorEpoch },
           before: [owner.moment],
           event: text,
           contradiction:
-            `${partition} belongs only to ${owner.memberId}, because ${owner.memberId} has not revoked it yet; ` +
+            `${name} belongs only to ${owner.memberId}, because ${owner.memberId} has not revoked it yet; ` +
             `however, ${memberId} owns it, too.`,
         })
       }

@@ -99,6 +99,12 @@ const LOSS_OF_GROUPS = [
 ]
 
 /**
+ * Anomalies that can follow when a group coordinator loads a log that lacks the tombstones of a removed member. The
+ * member returns with its old partitions, which other members own by now.
+ */
+export const RETURN_OF_MEMBERS: ReadonlySet<string> = new Set(['two-owners'])
+
+/**
  * By internal topic: the anomalies that can follow, on any partition, when a coordinator loads a log that lacks
  * committed records (coordinator-logs.ts). A loss in another topic excuses none of them in this way.
  */

@@ -15,6 +15,8 @@ export interface Detection {
   readonly producerId?: number
   /** The internal topic whose coordinator has lost state. The detection then explains only what follows from that. */
   readonly coordinatorTopic?: string
+  /** Anomalies that this instance can cause, besides those of every instance (`CONSEQUENCES`). */
+  readonly alsoCauses?: ReadonlySet<string>
   /** The node that shows the behaviour; absent: the node that published the observation. */
   readonly node?: string
   /**

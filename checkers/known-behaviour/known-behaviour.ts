@@ -48,8 +48,9 @@ export function excusesFor(finding: Finding, seen: Mechanisms, after?: MendId): 
   return excuses
 }
 
-function canCause({ mend, coordinatorTopic }: Mechanism, finding: Finding, seen: Mechanisms): boolean {
+function canCause({ mend, coordinatorTopic, alsoCauses }: Mechanism, finding: Finding, seen: Mechanisms): boolean {
   const { anomaly, key } = finding
+  if (alsoCauses?.has(anomaly) === true) return true
   if (coordinatorTopic === undefined)
     return CONSEQUENCES[mend].has(anomaly) || (canLoseCommitted(mend) && isDuplicateAcrossLogs(finding, seen))
   // Missing progress names a partition if its leader or ISR does not recover, and neither depends on a coordinator.

@@ -3,6 +3,7 @@
  * `mend`: the switch (`--mend`) that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
 import type { MendId } from '../../src/config/mends.ts'
+import { RETURN_OF_MEMBERS } from './consequences.ts'
 import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 
@@ -114,15 +115,17 @@ export function cleanerMechanisms(): Detectors {
       }
     },
     'copied-past-gap': event => {
-      const missed = [...(removed.get(keyOf(event)) ?? [])].find(
+      const missed = [...(removed.get(keyOf(event)) ?? [])].filter(
         ([offset]) => event.from <= offset && offset < event.to,
       )
-      if (missed === undefined) return undefined
-      const [offset, what] = missed
+      if (missed.length === 0) return undefined
+      const ofGroup = event.topic === '__consumer_offsets' ? missed.find(([, kind]) => kind === 'tombstone') : undefined
+      const [offset, what] = ofGroup ?? missed[0]!
       return {
         mend: 'cleaned-before-copied',
         // Findings about groups and transactions, whose state is in the internal topics, name no partition.
         keys: event.topic.startsWith('__') ? [keyOf(event), NO_PARTITION] : [keyOf(event)],
+        ...(ofGroup === undefined ? {} : { alsoCauses: RETURN_OF_MEMBERS }),
         text: `never gets the ${what} at offset ${offset}, because a cleaner has already removed it,`,
       }
     },

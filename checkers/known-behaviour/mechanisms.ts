@@ -14,6 +14,8 @@ export interface Mechanism {
   readonly producerId?: number
   /** See `Detection`. */
   readonly coordinatorTopic?: string
+  /** See `Detection`. */
+  readonly alsoCauses?: ReadonlySet<string>
   readonly node: string
   readonly time: number
   readonly text: string
@@ -32,7 +34,7 @@ export class Mechanisms {
 
   /** Adds one mechanism for each key of the detection. */
   add(
-    { mend, keys, producerId, coordinatorTopic, text, ...detection }: Detection,
+    { mend, keys, producerId, coordinatorTopic, alsoCauses, text, ...detection }: Detection,
     event: ObservedEvent,
     time: number,
   ): void {
@@ -43,6 +45,7 @@ export class Mechanisms {
         key,
         ...(producerId === undefined ? {} : { producerId }),
         ...(coordinatorTopic === undefined ? {} : { coordinatorTopic }),
+        ...(alsoCauses === undefined ? {} : { alsoCauses }),
         node,
         time,
         // Some texts end with a comma, which is right only before `on ...`.

@@ -25,6 +25,8 @@ const gives = (t: ClusterTrace, memberId: string, partitions: readonly string[],
     releasing: [],
     ...o,
   })
+const creates = (t: ClusterTrace, topicId: string): ClusterTrace =>
+  t.see(1, { kind: 'topic-created', topic: 'orders', topicId, partitions: 1 })
 const forms = (t: ClusterTrace): ClusterTrace =>
   t.see(1, {
     kind: 'group-state',
@@ -137,6 +139,9 @@ export const GROUP_CASES: TraceCases = {
   'two-owners': {
     shows: [
       twice('two have it', t => gives(gives(t, 'a', ['orders-0']), 'b', ['orders-0'])),
+      twice('the group names the topic by its id', t =>
+        gives(gives(creates(t, 'x-1'), 'a', ['x-1-0']), 'b', ['x-1-0']),
+      ),
       twice('one has yet to give it back', t =>
         gives(gives(t, 'a', [], { releasing: ['orders-0'] }), 'b', ['orders-0']),
       ),
@@ -149,6 +154,10 @@ export const GROUP_CASES: TraceCases = {
       {
         name: 'who had it is out',
         trace: t => gives(gives(gives(t, 'a', ['orders-0']), 'a', [], { epoch: -1 }), 'b', ['orders-0']),
+      },
+      {
+        name: 'of two topics with one name',
+        trace: t => gives(creates(gives(creates(t, 'old'), 'a', ['old-0']), 'new'), 'b', ['new-0']),
       },
       { name: 'in another group', trace: t => gives(gives(t, 'a', ['orders-0']), 'b', ['orders-0'], { groupId: 'h' }) },
       {

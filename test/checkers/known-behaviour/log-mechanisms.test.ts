@@ -84,6 +84,19 @@ describe('a cleaner', () => {
     expect(mends(cleaned('tombstone', 3), cleaned('value', 5), copied(3, 6))).toEqual(['cleaned-before-copied'])
   })
 
+  it('explains two owners only by a missed tombstone of a group', () => {
+    const { key: _, ...nowhere } = DUPLICATE
+    const excuses = (topic: string, ...removed: readonly Observation[]): readonly string[] => {
+      const recorded = new Recorded()
+      for (const event of [...removed, copied(3, 6)]) recorded.see({ ...event, topic } as Observation)
+      return mendsThatCouldExcuse({ ...nowhere, anomaly: 'two-owners' }, recorded.seen)
+    }
+    const [marker, tombstone] = [cleaned('marker', 3), cleaned('tombstone', 4)]
+    expect(excuses('__consumer_offsets', marker, tombstone)).toEqual(['cleaned-before-copied'])
+    expect(excuses('__consumer_offsets', marker, cleaned('tombstone', 6))).toEqual([])
+    expect(excuses('__transaction_state', tombstone)).toEqual([])
+  })
+
   it.each<[string, readonly Observation[]]>([
     ['a value, for a newer one is there', [cleaned('value', 4), copied(3, 6)]],
     ['what the replica had', [cleaned('marker', 2), copied(3, 6)]],
