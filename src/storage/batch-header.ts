@@ -17,12 +17,15 @@ import {
   lastOffsetOf,
   lastSequenceOf,
   leaderEpochOf,
+  type LogRecord,
   magicOf,
   maxTimestampOf,
   producerEpochOf,
   producerIdOf,
+  readRecords,
   recordCountOf,
 } from '../protocol/records/record-batch.ts'
+import { DecodeError } from '../protocol/wire.ts'
 import type { EndMarker } from './producer-append.ts'
 import type { ProducerBatch } from './producer-entry.ts'
 
@@ -67,6 +70,16 @@ export function readBatchHeader(bytes: Uint8Array, at: number): BatchHeader {
 export function inspectBatch(bytes: Uint8Array, at: number): BatchHeader {
   const header = readBatchHeader(bytes, at)
   return isValidBatch(bytes, at) ? header : { ...header, crc: DAMAGED }
+}
+
+/** Reads the records for observers; returns none if the disk has corrupted the batch. */
+export function inspectRecords(bytes: Uint8Array, at: number): readonly LogRecord[] {
+  try {
+    return readRecords(bytes, at)
+  } catch (error) {
+    if (error instanceof DecodeError) return []
+    throw error
+  }
 }
 
 /** Returns the end-of-transaction marker in a control batch; undefined for other control records. */

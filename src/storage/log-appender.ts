@@ -103,7 +103,7 @@ export class LogAppender {
       observer?.duplicate(first, changes.duplicate)
       return appendedBefore(changes.duplicate, first.leaderEpoch)
     }
-    if (origin === 'replication') observer?.copied(headers, log.logStartOffset, local.endOffset)
+    if (origin === 'replication') observer?.copied(bytes, headers, log.logStartOffset, local.endOffset)
     // The log end advances before the transaction index is written, so that a failure there repeats no offsets.
     local.append(bytes, headers, this.indexWrites)
     // The metadata log tracks no producers, and neither does a copy that is still being made in another log directory.

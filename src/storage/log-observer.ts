@@ -8,7 +8,7 @@ import type { IndexName } from '../env/disk.ts'
 import type { Env } from '../env/env.ts'
 import type { ObservationOf } from '../env/observation.ts'
 import { batchSizeOf, isWholeBatchAt, lastOffsetOf } from '../protocol/records/record-batch.ts'
-import { inspectBatch } from './batch-header.ts'
+import { inspectBatch, inspectRecords } from './batch-header.ts'
 import type { BatchHeader } from './batch-header.ts'
 import type { LogStartReason } from './log-options.ts'
 import type { SkippedEpoch } from './lost-producers.ts'
@@ -200,12 +200,24 @@ export class LogObserver {
   }
 
   /**
-   * Reports the known behaviour cleaned-before-copied: a follower has appended batches with a gap before them.
+   * Reports the known behaviour cleaned-before-copied: a follower has appended records with a gap before or after them.
+   * A gap may lie within a batch, because a batch keeps its range of offsets when the cleaner removes records from it.
    */
-  copied(headers: readonly BatchHeader[], logStartOffset: number, previousEnd: number): void {
+  copied(bytes: Uint8Array, headers: readonly BatchHeader[], logStartOffset: number, previousEnd: number): void {
     let from = previousEnd
-    for (const { baseOffset: to, lastOffset } of headers) {
+    const skipTo = (to: number): void => {
       if (to > from && from > logStartOffset) this.env.observe({ kind: 'copied-past-gap', ...this.identity, from, to })
+    }
+    for (const { baseOffset, lastOffset, recordCount, position } of headers) {
+      skipTo(baseOffset)
+      from = baseOffset
+      if (recordCount <= lastOffset - baseOffset) {
+        for (const { offset } of inspectRecords(bytes, position)) {
+          skipTo(offset)
+          from = offset + 1
+        }
+        skipTo(lastOffset + 1)
+      }
       from = lastOffset + 1
     }
   }

@@ -12,10 +12,8 @@ import {
   isValidBatch,
   isWholeBatchAt,
   type LogRecord,
-  readRecords,
 } from '../../protocol/records/record-batch.ts'
-import { DecodeError } from '../../protocol/wire.ts'
-import { inspectBatch } from '../batch-header.ts'
+import { inspectBatch, inspectRecords } from '../batch-header.ts'
 import type { BatchHeader } from '../batch-header.ts'
 import type { Segment } from '../segment.ts'
 import type { LastRecord } from './last-records.ts'
@@ -287,20 +285,10 @@ function batchesIn(segment: Segment): InspectedBatch[] {
       bytes,
       header: inspectBatch(bytes, at),
       horizon: deleteHorizonOf(bytes, at) ?? NONE,
-      records: recordsOf(bytes, at),
+      records: inspectRecords(bytes, at),
     })
   }
   return found
-}
-
-/** Returns no records if the disk has corrupted the batch. */
-function recordsOf(bytes: Uint8Array, at: number): readonly LogRecord[] {
-  try {
-    return readRecords(bytes, at)
-  } catch (error) {
-    if (error instanceof DecodeError) return []
-    throw error
-  }
 }
 
 function isSame(a: LogRecord, b: LogRecord): boolean {

@@ -63,6 +63,34 @@ describe('a replica that comes back when the cleaner has removed', () => {
   )
 })
 
+describe('a replica misses a tombstone in a batch that remains', () => {
+  it.each([
+    ['at its start', 'a c=1', [2, 3]],
+    ['in its middle', 'c=1 a d=1', [3, 4]],
+    ['at its end', 'c=1 a', [3, 4]],
+    ['empty, as the last batch of its producer', 'a', [2, 3]],
+  ])('%s', (_, batch, gap) => {
+    const { contents, gaps } = copiedLate(
+      false,
+      leader => leader.write('a=1', 'b=1'),
+      leader => leader.send(batch, 7, 0, { isTransactional: false }).write('y=1', 'z=1'),
+    )
+    expect(contents.filter(text => text.includes(':a'))).toEqual(['0:a=1'])
+    // The second gap holds the older values of z.
+    expect(gaps).toEqual([gap, expect.anything()])
+  })
+})
+
+it('a replica misses a marker whose batch remains empty to keep the producer epoch', () => {
+  const { contents, gaps } = copiedLate(
+    false,
+    leader => leader.send('a=1', 7, 0),
+    leader => leader.end(7, false, 1).write('y=1', 'z=1'),
+  )
+  expect(contents).toContain('1:!')
+  expect(gaps).toContainEqual([1, 2])
+})
+
 it('a log that begins with a gap has missed nothing', () => {
   const leader = new CompactedLog().write('a=1', 'a=2', 'b=1').clean()
   const env = new FakeEnv()
