@@ -10,6 +10,7 @@ import type { TopicConfig } from '../config/topic.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { futureDirectoryName } from './file-names.ts'
+import { isStorageError } from './guarded-disk.ts'
 import type { LogDirectory } from './log-directory.ts'
 import { LOG_DIRECTORY } from './log-directory.ts'
 import { Log } from './log.ts'
@@ -67,11 +68,20 @@ export class FutureLogs {
     return this.open(env, name, of, { ...NEW, clean })
   }
 
-  /** Deletes a copy. */
-  discard(log: Log): void {
+  /**
+   * Deletes a copy. Returns false if its directory is offline or fails now: the copy is then closed, but its files stay
+   * (LogManager#asyncDelete).
+   */
+  discard(log: Log): boolean {
     this.release(log)
     const directory = this.directories.find(({ env }) => env === log.env)!
-    directory.removeLater(log.directory.slice(LOG_DIRECTORY.length + 1), this.server.logSegmentDeleteDelayMs)
+    try {
+      directory.removeLater(log.directory.slice(LOG_DIRECTORY.length + 1), this.server.logSegmentDeleteDelayMs)
+      return true
+    } catch (error) {
+      if (!isStorageError(error)) throw error
+      return false
+    }
   }
 
   /** Closes a copy because it becomes the log, or is deleted. Its files are kept. */

@@ -109,16 +109,21 @@ export class LogManager {
    * when a topic was recreated, or a replica was placed again, while the first directory was offline.
    *
    * Unlike Kafka, which does not start until an operator has deleted one of the logs, this method keeps the log in the
-   * directory that the metadata names, and deletes the other log.
+   * directory that the metadata names, and deletes the other log. A directory that fails here only goes offline
+   * (LogManager#loadLogs).
    */
   resolveDuplicates(assignedDirectory: AssignedDirectory): void {
     for (const { directory, topic, topicId, partition, how } of this.duplicates.splice(0)) {
       const name = partitionDirectoryName(topic, partition)
       const assigned = assignedDirectory(topicId, partition)
       if (assigned === directory.id && this.get(topicId, partition) !== undefined) this.delete(topicId, partition)
-      if (assigned === undefined || this.byName.has(name))
-        directory.removeLater(name, this.server.logSegmentDeleteDelayMs)
-      else this.open(directory, topic, topicId, partition, how)
+      try {
+        if (assigned === undefined || this.byName.has(name))
+          directory.removeLater(name, this.server.logSegmentDeleteDelayMs)
+        else this.open(directory, topic, topicId, partition, how)
+      } catch (error) {
+        if (!isStorageError(error)) throw error
+      }
       this.env.observe({ kind: 'mark', name: 'log-in-two-directories' })
     }
   }

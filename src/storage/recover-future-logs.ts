@@ -3,7 +3,9 @@
  * that a broker makes to move a replica to another log directory. A copy in the directory assigned by the metadata
  * replaces its log now. A copy of a replica that has left this broker is deleted. All other copies are completed later.
  */
+import { DiskError } from '../env/disk.ts'
 import type { Env } from '../env/env.ts'
+import { isStorageError } from './guarded-disk.ts'
 import type { LogManager } from './log-manager.ts'
 import type { Log } from './log.ts'
 
@@ -16,8 +18,20 @@ export function recoverAbandonedFutureLogs(env: Env, logs: LogManager, assignedD
     if (assigned === undefined) logs.futures.discard(future)
     else if (assigned === logs.directoryOf(future).id && !mustBeCompletedFirst(env, logs, future)) {
       env.observe({ kind: 'mark', name: 'abandoned-future-log-recovered' })
-      logs.replaceWithFuture(future)
+      replaceOrHalt(logs, future)
     }
+  }
+}
+
+/**
+ * If the directory of the copy fails, the process stops, as for a failure of the first directory. In Kafka every error
+ * in this step is fatal (BrokerMetadataPublisher#initializeManagers).
+ */
+function replaceOrHalt(logs: LogManager, future: Log): void {
+  try {
+    logs.replaceWithFuture(future)
+  } catch (error) {
+    throw isStorageError(error) ? new DiskError('EIO', future.directory) : error
   }
 }
 

@@ -6,11 +6,13 @@ import type { Task } from '../../src/base/task.ts'
 import { US_PER_SECOND } from '../../src/base/time.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
 import type { TopicConfig } from '../../src/config/topic.ts'
+import { DiskError } from '../../src/env/disk.ts'
 import { objectFrameCodec } from '../../src/protocol/frame-codec.ts'
 import { Simulation } from '../../src/sim/simulation.ts'
 import { META_PROPERTIES } from '../../src/storage/file-names.ts'
 import type { LogDirectory } from '../../src/storage/log-directory.ts'
 import { LogManager } from '../../src/storage/log-manager.ts'
+import { recoverAbandonedFutureLogs } from '../../src/storage/recover-future-logs.ts'
 import { keyed } from './cleaner/compacted-log.ts'
 import { batch, contents, topicConfig } from './log-fixture.ts'
 
@@ -200,4 +202,66 @@ describe('several log directories', () => {
       })
     },
   )
+})
+
+describe('a log directory that fails after its logs were loaded, before the first metadata image', () => {
+  const [old, next] = IDS
+
+  it.each([
+    { step: 'deleted', isAssigned: false },
+    { step: 'opened', isAssigned: true },
+  ])('only goes offline when the second log of a name is $step', ({ isAssigned }) => {
+    const { run, simulation } = machine(2)
+    const disk = simulation.machine('broker-1').disks[1]!
+    run(function* (manager) {
+      yield* manager.load()
+      manager.getOrCreate('orders', old!, 0, disk.id).appendAsLeader(batch(['old']), 0, 'client')
+    })
+    disk.setFailing(true)
+    run(function* (manager) {
+      yield* manager.load()
+      manager.getOrCreate('orders', next!, 0).appendAsLeader(batch(['new']), 0, 'client')
+    })
+    disk.setFailing(false)
+    run(function* (manager, failed) {
+      yield* manager.load()
+      if (isAssigned) manager.delete(next!, 0)
+      disk.setFailing(true)
+      manager.resolveDuplicates(() => (isAssigned ? disk.id : undefined))
+      expect(failed).toEqual([manager.directories[1]])
+      expect([...manager.logs()].map(log => log.topicId)).toEqual(isAssigned ? [] : [next])
+    })
+  })
+
+  /** Restarts with a log in the first directory and its complete copy in the second, whose disk then fails. */
+  function withFailedCopy(check: (manager: LogManager, failed: LogDirectory[]) => void): void {
+    const { run, simulation } = machine(2)
+    run(function* (manager) {
+      yield* manager.load()
+      const log = manager.getOrCreate('orders', old!, 0, manager.directories[0]!.id)
+      log.appendAsLeader(batch(['v']), 0, 'client')
+      manager.futures.create(manager.directories[1]!, 'orders', old!, 0).appendAsFollower(log.read(0, 1000, 1, true), 0)
+    })
+    run(function* (manager, failed) {
+      yield* manager.load()
+      simulation.machine('broker-1').disks[1]!.setFailing(true)
+      check(manager, failed)
+    })
+  }
+
+  it('only goes offline when a copy in it is deleted', () => {
+    withFailedCopy((manager, failed) => {
+      expect(manager.futures.discard(manager.futures.get(old!, 0)!)).toBe(false)
+      expect(failed).toEqual([manager.directories[1]])
+      expect([...manager.futures.all()]).toEqual([])
+    })
+  })
+
+  it('stops the process with a disk error when a copy in it replaces its log', () => {
+    withFailedCopy(manager => {
+      const [first, second] = manager.directories
+      expect(() => recoverAbandonedFutureLogs(first!.env, manager, () => second!.id)).toThrow(DiskError)
+      expect(contents(manager.get(old!, 0)!)).toEqual(['0:v'])
+    })
+  })
 })

@@ -212,7 +212,7 @@ export class Replicas {
     const copy = hosted === undefined ? undefined : directories.logs.futures.get(hosted.topicId, index)
     if (hosted !== undefined && copy !== undefined && copy.env !== directory.env) {
       directories.moves.cancel(hosted.key)
-      directories.logs.futures.discard(copy)
+      if (!directories.logs.futures.discard(copy)) throw new ApiError(ErrorCode.KAFKA_STORAGE_ERROR)
     }
     if (hosted === undefined) directories.logs.prefer(topic, index, directory)
     const partition = this.requireNamed(topic, index)
