@@ -105,6 +105,12 @@ const LOSS_OF_GROUPS = [
 export const RETURN_OF_MEMBERS: ReadonlySet<string> = new Set(['two-owners'])
 
 /**
+ * Anomalies that can follow when a transaction with offsets of a group gets the wrong outcome. The group then has an
+ * offset that was aborted, or lacks an offset that was committed.
+ */
+export const WRONG_OUTCOME_OF_OFFSETS: ReadonlySet<string> = new Set(['nonlinearizable'])
+
+/**
  * By internal topic: the anomalies that can follow, on any partition, when a coordinator loads a log that lacks
  * committed records (coordinator-logs.ts). A loss in another topic excuses none of them in this way.
  */

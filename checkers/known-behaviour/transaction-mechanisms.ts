@@ -5,6 +5,7 @@
 import { msToUs, usToMs } from '../../src/base/time.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { OperatorAborts } from '../operator-aborts.ts'
+import { WRONG_OUTCOME_OF_OFFSETS } from './consequences.ts'
 import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
 import { LostDecisions } from './lost-decisions.ts'
 import { TransactionDecisions } from './transaction-decisions.ts'
@@ -44,16 +45,16 @@ function decisionsAndTimeouts(): Detectors {
   /** By transactional id: when its ongoing transaction began, in virtual microseconds. */
   const ongoing = new Map<string, number>()
   return {
-    'client-transaction': event => decisions.follow(event),
+    'client-transaction': event => withCommittedOffsets(decisions.follow(event)),
     'client-end-sent': event => decisions.follow(event),
     'transaction-decided': event => decisions.follow(event),
     'operator-aborts': event => void operatorAborts.add(event),
-    'marker-written': event => (operatorAborts.has(event) ? undefined : decisions.follow(event)),
+    'marker-written': event => (operatorAborts.has(event) ? undefined : withCommittedOffsets(decisions.follow(event))),
     'transaction-state': (event, node, time) => {
       if (event.state !== 'Ongoing') ongoing.delete(event.transactionalId)
       else if (!ongoing.has(event.transactionalId)) ongoing.set(event.transactionalId, time)
       decisions.follow(event)
-      return lostDecisions.follow(event, node)
+      return withCommittedOffsets(lostDecisions.follow(event, node))
     },
     'transaction-timed-out': (event, _node, time) => {
       const since = ongoing.get(event.transactionalId)
@@ -70,8 +71,15 @@ function decisionsAndTimeouts(): Detectors {
   }
 }
 
+/** A mechanism that gives a transaction the wrong outcome affects a group only if the transaction has its offsets. */
+function withCommittedOffsets(detection: Detection | undefined): Detection | undefined {
+  if (detection === undefined) return undefined
+  const hasOffsets = [...detection.keys].some(key => key.startsWith('__consumer_offsets-'))
+  return hasOffsets ? { ...detection, alsoCauses: WRONG_OUTCOME_OF_OFFSETS } : detection
+}
+
 const COORDINATORS: Detectors = {
-  'coordinator-half-loaded': halfLoadedCoordinator,
+  'coordinator-half-loaded': event => withCommittedOffsets(halfLoadedCoordinator(event)),
   'transaction-begins-in-future': event => ({
     mend: 'transaction-timeout-by-wall-clock',
     keys: [...event.partitions, NO_PARTITION],

@@ -220,6 +220,37 @@ describe('KAFKA-17754', () => {
   ])('not: %s', (_, events) => {
     expect(seen(...events)).toEqual([])
   })
+
+  describe.each([
+    ['__consumer_offsets', true],
+    ['orders', false],
+  ])('a wrong outcome in %s explains wrong offsets of a group: %s', (topic, isExplained) => {
+    const partitions = [`${topic}-0`]
+    const inTopic = (name: string, change = {}): Observation =>
+      ({ ...state(name), partitions, ...change }) as Observation
+    const lost = (name: string): readonly Observation[] => [
+      inTopic(name, { offset: 5, isReplicated: false }),
+      inTopic('Empty', { offset: 4, coordinatorEpoch: 2 }),
+    ]
+
+    it.each<[string, readonly Observation[]]>([
+      ['KAFKA-17754', [client('begin'), inTopic('PrepareCommit'), requests(false), client('fatal-error')]],
+      ['KAFKA-17754', [client('begin'), inTopic('Ongoing'), marker(true, { topic })]],
+      ['markers-before-replication', lost('PrepareAbort')],
+      ['verified-before-replication', lost('Ongoing')],
+      [
+        'half-loaded-coordinator',
+        [{ kind: 'coordinator-half-loaded', partition: 0, coordinatorEpoch: 1, lastOffset: 3, partitions }],
+      ],
+    ])('%s', (mend, events) => {
+      const { key: _, ...nowhere } = DUPLICATE
+      const recorded = new Recorded()
+      for (const event of events) recorded.see(event)
+      const mends = (anomaly: string): readonly string[] => mendsThatCouldExcuse({ ...nowhere, anomaly }, recorded.seen)
+      expect(mends('wrong-total')).toEqual([mend])
+      expect(mends('nonlinearizable')).toEqual(isExplained ? [mend] : [])
+    })
+  })
 })
 
 it('a record that was given up may show in a later transaction, in its partition and in totals, if the leader asked whether there is one', () => {
