@@ -11,7 +11,7 @@
  *
  * Decisions keep this invariant, but the replay of a compacted log can break it temporarily. Compaction may remove the
  * record that ended the old ownership before it removes the record that began it. Therefore the later record wins
- * (KAFKA-19862).
+ * (KAFKA-19862). Unlike Kafka, it also wins with an equal or lower member epoch, where Kafka's load of the log fails.
  */
 import { isReconciledTo } from './consumer-member.ts'
 import type { ConsumerMember } from './consumer-member.ts'
