@@ -63,6 +63,9 @@ const LOSS_OF_ABORT = [
   'no-progress',
 ]
 
+/** Anomalies of a partition in which the producer state of a replica does not follow from its log. */
+export const WRONG_PRODUCER_STATE: ReadonlySet<string> = new Set(['producer-state-mismatch', 'forgotten-producer'])
+
 /** Anomalies that can follow when a transaction coordinator does not know a transaction, or its outcome. */
 const LOSS_OF_TRANSACTIONS = [
   'coordinator-state-mismatch',

@@ -3,7 +3,7 @@
  * `mend`: the switch (`--mend`) that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
 import type { MendId } from '../../src/config/mends.ts'
-import { RETURN_OF_MEMBERS } from './consequences.ts'
+import { RETURN_OF_MEMBERS, WRONG_PRODUCER_STATE } from './consequences.ts'
 import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 
@@ -85,7 +85,12 @@ export function indexMechanisms(registrations: PartitionRegistrations): Detector
           `fails to write the ${event.index} index of ${keyOf(event)} at offset ${event.offset}: it goes on with ` +
           (isAbort ? 'an abort that the index lacks' : 'a batch beyond its log end'),
       }
-      if (isAbort || !isInternal) return failure
+      if (isAbort) {
+        // The append ends before the end offset of the producer state advances. Snapshots and truncations rely on it.
+        const text = 'leaves the end offset of its producer state behind the log end'
+        return [failure, { mend, keys: [keyOf(event)], alsoCauses: WRONG_PRODUCER_STATE, text }]
+      }
+      if (!isInternal) return failure
       const text = `keeps a batch in ${keyOf(event)} whose write has failed: the next coordinator may load it`
       return [failure, { ...failure, coordinatorTopic: event.topic, text }]
     },

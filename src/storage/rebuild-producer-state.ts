@@ -32,6 +32,7 @@ export function rebuildProducerState(
   const snapshot = (): void => takeSnapshot(env, producers)
   if (cleanShutdown && producers.snapshots.latest === undefined) {
     // A clean shutdown writes a snapshot unless the log has no records, so nothing need be read here.
+    // Known behaviour failed-index-loses-abort: there is no snapshot either if the only append has failed at the index.
     for (const offset of snapshotAt) {
       producers.mapEndOffset = offset
       snapshot()

@@ -108,6 +108,32 @@ describe('a failed write to the transaction index', () => {
     expect(restarted.lastStableOffset).toBe(2)
     expect(restarted.abortedTransactions(0, 2)).toMatchObject(aborted)
   })
+
+  /** A follower with an empty log copies a transaction and its abort marker in one fetch. */
+  function afterFailedCopy() {
+    const leader = openLog(new FakeEnv(new FakeDisk()))
+    transactional(leader, 7, 0)
+    leader.appendAsLeader(ABORT, 0, 'coordinator')
+    const disk = new FakeDisk()
+    const env = new FakeEnv(disk)
+    const log = openLog(env)
+    failOnce(disk, '.txnindex')
+    expect(() => log.appendAsFollower(leader.segments[0]!.log.view(), 0)).toThrow('UNKNOWN_SERVER_ERROR')
+    return { disk, env, log }
+  }
+
+  it.each([
+    ['keeps the producers of the first fetch after a crash', false, [7]],
+    ['loses the producers of the first fetch after a clean shutdown, which writes no snapshot', true, []],
+  ])('%s', (_, clean, producerIds) => {
+    const { disk, env, log } = afterFailedCopy()
+    if (clean) env.spawn('close', log.close())
+    env.settle()
+    const restarted = new FakeEnv(disk)
+    expect(openLog(restarted, { clean }).logEndOffset).toBe(2)
+    const { producers } = restarted.observed('producer-state').at(-1)!
+    expect(producers.map(({ producerId }) => producerId)).toEqual(producerIds)
+  })
 })
 
 describe.each([

@@ -116,6 +116,19 @@ describe('a failed index write', () => {
     expect(mends('aborted-read')).toEqual([['failed-index-repeats-offsets'], ['failed-index-loses-abort']])
   })
 
+  it.each(['producer-state-mismatch', 'forgotten-producer'])(
+    'excuses %s only in the partition of the abort',
+    anomaly => {
+      expect(failed('transaction').mends({ anomaly })).toEqual(['failed-index-loses-abort'])
+      const elsewhere = new Recorded()
+        .see(ledIn(0))
+        .see({ kind: 'index-write-failed', ...WHERE, topic: '__consumer_offsets', index: 'transaction', offset: 4 })
+        .see({ kind: 'mark', name: 'markers-abandoned' })
+      expect(elsewhere.mends({ anomaly })).toEqual([])
+      expect(elsewhere.mends({ anomaly, key: '__consumer_offsets-0' })).toEqual(['failed-index-loses-abort'])
+    },
+  )
+
   it('concerns other partitions only after a coordinator has abandoned markers because of it', () => {
     const other = new Recorded().see(ledIn(0)).see({ kind: 'mark', name: 'markers-abandoned' })
     expect(other.mends({ anomaly: 'no-progress' })).toEqual([])
