@@ -5,18 +5,30 @@
 import { sumOf } from './processor-time.ts'
 import type { Pair, SearchResult } from './searches.ts'
 
-/** A search that has missed counts with what it has spent. Empty if there are too few pairs for an error. */
+/** Empty if there are too few pairs for a standard error. */
 export function comparisonLines(pairs: readonly Pair[]): string[] {
   if (pairs.length < 2) return []
   const ratio = (costOf: (result: SearchResult) => number): string =>
-    geometricMeanOf(pairs.map(({ usual, changed }) => costOf(changed) / costOf(usual)))
+    geometricMeanOf(pairs.map(pair => ratioOf(pair, costOf)))
   const missed = (side: keyof Pair): number => pairs.filter(pair => pair[side].trials === null).length
   return [
     `Relative to the learning search with all techniques, over ${pairs.length} pairs of searches`,
-    `  trials: ${ratio(({ trials, tried }) => trials ?? tried)}`,
+    `  trials: ${ratio(trialsOf)}`,
     `  processor seconds: ${ratio(({ processorSeconds }) => processorSeconds)}`,
     `  missed: ${missed('changed')} against ${missed('usual')}`,
   ]
+}
+
+const trialsOf = ({ trials, tried }: SearchResult): number => trials ?? tried
+
+/**
+ * If a search has missed, both count only up to its number of trials. Otherwise the search with the lower limit would
+ * seem faster.
+ */
+function ratioOf({ usual, changed }: Pair, costOf: (result: SearchResult) => number): number {
+  const limit = Math.min(...[usual, changed].map(({ trials, tried }) => (trials === null ? tried : Infinity)))
+  const limited = (result: SearchResult): number => costOf(result) * Math.min(1, limit / trialsOf(result))
+  return limited(changed) / limited(usual)
 }
 
 /** With the range of two standard errors to each side. */

@@ -86,6 +86,9 @@ test('searches without a technique are compared with the usual searches of the s
     '  processor seconds: 3.00 times as many (3.00 to 3.00)',
     '  missed: 1 against 0',
   ])
+  // A miss after 1 000 trials is no better than a detection after 4 000.
+  const late = { usual: result(4_000, 40), changed: result(null, 10) }
+  expect(comparisonLines([late, late]).slice(1, 3).join()).toMatch(/trials: 1\.00 .* seconds: 1\.00 /)
   expect(linesOf(usual)).toEqual([])
   expect(linesOf({ ...usual, search: 'random' })).toEqual([])
 })
