@@ -283,6 +283,7 @@ export const CONSEQUENCES: Readonly<Record<MendId, ReadonlySet<string>>> = {
   'failed-index-loses-abort': new Set(LOSS_OF_ABORT),
   'empty-state-skips-replay': new Set(['producer-state-mismatch', ...LOSS_OF_ABORT]),
   'served-beyond-crc': new Set(LOSS_OF_COMMITTED),
+  'observer-ahead-of-leader': new Set(['no-progress']),
   'metadata-log-start-forgotten': new Set(['broker-assertion', 'no-progress']),
   'coordinator-reads-stale-watermark': new Set([
     'vanished-offset',

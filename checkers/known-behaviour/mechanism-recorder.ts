@@ -8,6 +8,7 @@ import { cleanerMechanisms, indexMechanisms, logMechanisms } from './log-mechani
 import { Mechanisms } from './mechanisms.ts'
 import { PartitionRegistrations } from './partition-registrations.ts'
 import { producerMechanisms } from './producer-mechanisms.ts'
+import { quorumMechanisms } from './quorum-mechanisms.ts'
 import { readerMechanisms } from './reader-mechanisms.ts'
 import { replicationMechanisms } from './replication-mechanisms.ts'
 import { transactionMechanisms } from './transaction-mechanisms.ts'
@@ -25,6 +26,7 @@ export class MechanismRecorder implements Observer {
     const tables: readonly Detectors[] = [
       { 'partition-registered': event => registrations.follow(event) },
       replicationMechanisms(registrations),
+      quorumMechanisms(registrations, this.seen),
       logMechanisms(registrations),
       indexMechanisms(registrations),
       cleanerMechanisms(),

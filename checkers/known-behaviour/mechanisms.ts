@@ -56,6 +56,11 @@ export class Mechanisms {
     }
   }
 
+  /** Removes the mechanisms of a behaviour that has ended and leaves no damage. */
+  withdraw(mend: MendId): void {
+    this.list.splice(0, this.list.length, ...this.list.filter(one => one.mend !== mend))
+  }
+
   addBatch(key: string, firstOffset: number, lastOffset: number, producerId: number): void {
     const batches = this.writers.get(key)
     if (batches === undefined) this.writers.set(key, [firstOffset, lastOffset, producerId])

@@ -114,6 +114,14 @@ const mends = [
     link: 'https://github.com/apache/kafka/blob/4.3/raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java',
   },
   {
+    id: 'observer-ahead-of-leader',
+    mechanism:
+      'A broker learns a new epoch from a candidate that cannot reach the other voters. The leader of the older ' +
+      'epoch rejects its fetches but stays leader, so the broker gets no metadata and finds no controller until the ' +
+      'next election. With the mend, such a fetch makes the leader join the new epoch.',
+    link: 'https://github.com/apache/kafka/blob/4.3/raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java',
+  },
+  {
     id: 'coordinator-reads-stale-watermark',
     mechanism:
       'A new coordinator responds with the state below its high watermark. This lags behind what the previous ' +

@@ -51,7 +51,7 @@ export class LeaderReplication {
     yield* this.quorum.log.flush()
   }
 
-  handleFetch(request: RpcRequest): undefined {
+  handleFetch(request: RpcRequest): Task<void> | undefined {
     const body = request.body as FetchRequest
     if (isOfOtherCluster(this.quorum, body.clusterId)) {
       request.respond({ errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID })
@@ -68,7 +68,8 @@ export class LeaderReplication {
       Math.min(body.maxWaitMs, fetchOffset, lastFetchedEpoch) >= 0 && lastFetchedEpoch <= currentLeaderEpoch
     const errorCode = isValid ? errorForLeader(this.quorum, currentLeaderEpoch) : ErrorCode.INVALID_REQUEST
     if (errorCode !== ErrorCode.NONE || this.quorum.role.kind !== 'leader') {
-      return this.refuseFetch(request, errorCode)
+      this.refuseFetch(request, errorCode)
+      return errorCode === ErrorCode.UNKNOWN_LEADER_EPOCH ? this.maybeJoinEpoch(currentLeaderEpoch) : undefined
     }
     const replicaId = body.replicaId === -1 ? body.replicaState.replicaId : body.replicaId
     const check = this.quorum.log.checkFetch(fetchOffset, lastFetchedEpoch)
@@ -104,6 +105,16 @@ export class LeaderReplication {
         this.quorum.env.now() + msToUs(Math.min(body.maxWaitMs, this.quorum.options.config.quorumFetchMaxWaitMs)),
     }
     if (!this.tryComplete(parked)) this.parked.push(parked)
+  }
+
+  /**
+   * Kafka's leader ignores a later epoch in a fetch. With `--mend observer-ahead-of-leader` it joins that epoch, so
+   * that the voters elect a leader which the sender can follow.
+   */
+  private maybeJoinEpoch(epoch: number): Task<void> | undefined {
+    const { quorum } = this
+    if (quorum.role.kind !== 'leader' || !quorum.env.mends.has('observer-ahead-of-leader')) return undefined
+    return quorum.becomeUnattached(epoch, -1, undefined)
   }
 
   /**
