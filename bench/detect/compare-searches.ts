@@ -1,6 +1,7 @@
 /**
- * Compares searches that lack a technique with the default searches for the same defects and base seeds. The trials
- * until a detection vary by orders of magnitude, so only a mean over many pairs shows what a technique is worth.
+ * Compares searches that lack a technique with the usual searches for the same defects and base seeds. The trials until
+ * a detection vary by orders of magnitude, so only a mean over many pairs shows what a technique is worth. Times are
+ * not compared: the two searches of a pair run at different moments, and the speed of the machine varies.
  */
 import { sumOf } from './processor-time.ts'
 import type { Pair, SearchResult } from './searches.ts'
@@ -8,27 +9,25 @@ import type { Pair, SearchResult } from './searches.ts'
 /** Empty if there are too few pairs for a standard error. */
 export function comparisonLines(pairs: readonly Pair[]): string[] {
   if (pairs.length < 2) return []
-  const ratio = (costOf: (result: SearchResult) => number): string =>
-    geometricMeanOf(pairs.map(pair => ratioOf(pair, costOf)))
   const missed = (side: keyof Pair): number => pairs.filter(pair => pair[side].trials === null).length
   return [
     `Relative to the learning search with all techniques, over ${pairs.length} pairs of searches`,
-    `  trials: ${ratio(trialsOf)}`,
-    `  processor seconds: ${ratio(({ processorSeconds }) => processorSeconds)}`,
+    `  trials: ${geometricMeanOf(pairs.map(ratioOf))}`,
     `  missed: ${missed('changed')} against ${missed('usual')}`,
   ]
 }
-
-const trialsOf = ({ trials, tried }: SearchResult): number => trials ?? tried
 
 /**
  * If a search has missed, both count only up to its number of trials. Otherwise the search with the lower limit would
  * seem faster.
  */
-function ratioOf({ usual, changed }: Pair, costOf: (result: SearchResult) => number): number {
-  const limit = Math.min(...[usual, changed].map(({ trials, tried }) => (trials === null ? tried : Infinity)))
-  const limited = (result: SearchResult): number => costOf(result) * Math.min(1, limit / trialsOf(result))
-  return limited(changed) / limited(usual)
+function limitOf({ usual, changed }: Pair): number {
+  return Math.min(...[usual, changed].map(({ trials, tried }) => (trials === null ? tried : Infinity)))
+}
+
+function ratioOf(pair: Pair): number {
+  const limited = ({ trials }: SearchResult): number => Math.min(trials ?? Infinity, limitOf(pair))
+  return limited(pair.changed) / limited(pair.usual)
 }
 
 /** With the range of two standard errors to each side. */

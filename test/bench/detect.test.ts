@@ -71,10 +71,10 @@ test('searches without a technique are compared with the usual searches of the s
   const saved = new SavedResults(join(folder, 'pairs.jsonl'), 'a')
   const save = (seed: number, without: string, found: SearchResult): SearchResult =>
     saved.save(['search', defect.id, 'black-box', `detect-${seed}`, 'learning', 'normal', without], found)
-  save(1, '', result(10, 1))
-  save(1, 'pct', result(10, 3))
-  save(2, '', result(250, 2))
-  save(2, 'pct', result(null, 6))
+  save(1, '', result(10))
+  save(1, 'pct', result(10))
+  save(2, '', result(250))
+  save(2, 'pct', result(null))
   save(3, '', result(5))
   save(4, 'pct', result(7))
   const usual: Effort = { seeds: 5, timeMs: 0, trials: 1_000, jobs: 1, search: 'learning', faultRate: 'normal' }
@@ -83,12 +83,11 @@ test('searches without a technique are compared with the usual searches of the s
   expect(linesOf({ ...usual, without: 'pct' })).toEqual([
     'Relative to the learning search with all techniques, over 2 pairs of searches',
     '  trials: 2.00 times as many (0.50 to 8.00)',
-    '  processor seconds: 3.00 times as many (3.00 to 3.00)',
     '  missed: 1 against 0',
   ])
   // A miss after 1 000 trials is no better than a detection after 4 000.
-  const late = { usual: result(4_000, 40), changed: result(null, 10) }
-  expect(comparisonLines([late, late]).slice(1, 3).join()).toMatch(/trials: 1\.00 .* seconds: 1\.00 /)
+  const late = { usual: result(4_000), changed: result(null) }
+  expect(comparisonLines([late, late])[1]).toBe('  trials: 1.00 times as many (1.00 to 1.00)')
   expect(linesOf(usual)).toEqual([])
   expect(linesOf({ ...usual, search: 'random' })).toEqual([])
 })
