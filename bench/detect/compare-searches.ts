@@ -9,11 +9,12 @@ import type { Pair, SearchResult } from './searches.ts'
 /** Empty if there are too few pairs for a standard error. */
 export function comparisonLines(pairs: readonly Pair[]): string[] {
   if (pairs.length < 2) return []
-  const missed = (side: keyof Pair): number => pairs.filter(pair => pair[side].trials === null).length
+  const limit = Math.min(...pairs.map(limitOf))
+  const found = (side: keyof Pair): number => pairs.filter(pair => (pair[side].trials ?? Infinity) <= limit).length
   return [
     `Relative to the learning search with all techniques, over ${pairs.length} pairs of searches`,
     `  trials: ${geometricMeanOf(pairs.map(ratioOf))}`,
-    `  missed: ${missed('changed')} against ${missed('usual')}`,
+    ...(limit === Infinity ? [] : [`  found within ${limit} trials: ${found('changed')} against ${found('usual')}`]),
   ]
 }
 

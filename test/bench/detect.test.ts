@@ -83,7 +83,7 @@ test('searches without a technique are compared with the usual searches of the s
   expect(linesOf({ ...usual, without: 'pct' })).toEqual([
     'Relative to the learning search with all techniques, over 2 pairs of searches',
     '  trials: 2.00 times as many (0.50 to 8.00)',
-    '  missed: 1 against 0',
+    '  found within 1000 trials: 1 against 2',
   ])
   // A miss after 1 000 trials is no better than a detection after 4 000.
   const late = { usual: result(4_000), changed: result(null) }
