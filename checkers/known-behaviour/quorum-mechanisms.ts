@@ -29,7 +29,9 @@ export function quorumMechanisms(registrations: PartitionRegistrations, seen: Me
         mend: 'observer-ahead-of-leader',
         // A broker without metadata may be a replica of any partition.
         keys: [...registrations.keys(), NO_PARTITION],
-        text: `still leads the metadata quorum in epoch ${epoch}: ${ahead[0]} is in epoch ${ahead[1]} and cannot follow`,
+        text:
+          `still leads the metadata quorum in epoch ${epoch}: ` +
+          `${ahead[0]} is in epoch ${ahead[1]} and cannot follow`,
       }
     },
   }

@@ -38,7 +38,7 @@ describe.each([1, 2] as const)('a transaction (version %d)', version => {
     )
   }
 
-  test('brings its offsets with its marker, over a failover of the coordinator; who is no member any more cannot send them', () => {
+  test('brings its offsets with its marker, over a coordinator failover; a former member cannot send them', () => {
     const world = new World({ server: { ...SERVER, transactionVersion: version, transactionStateLogNumPartitions: 2 } })
     world.client(setUp)
     const {
