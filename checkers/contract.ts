@@ -32,6 +32,15 @@ export interface ObservedEvent {
   readonly host: string
 }
 
+/** The place of a record. */
+export interface RecordPlace {
+  /** `topic-partition` */
+  readonly key: string
+  readonly offset: number
+  /** The group that should have processed the record, if known. */
+  readonly group?: string
+}
+
 export interface Finding {
   /** Anomaly id of the catalogue (`checkers/anomalies.ts`): lost-write, duplicate, two-leaders-one-epoch, ... */
   readonly anomaly: string
@@ -55,6 +64,10 @@ export interface Finding {
   /** `topic-partition`, if the finding concerns one partition. */
   readonly key?: string
   readonly offset?: number
+  /** From a user's `check`, or the default check of services: the name of the anomaly says nothing about its cause. */
+  readonly isUsers?: true
+  /** Only with `isUsers`: the records that the finding is about. Absent: they are not known. */
+  readonly records?: readonly RecordPlace[]
   /**
    * Only for `known`: the `--mend` switch that corrects the behaviour, or the client library that has the fault, and
    * where it is documented.

@@ -1,8 +1,9 @@
 /** Runs a user's check after the trial, and turns its findings into a result. */
 import { runInNewContext } from 'node:vm'
-import type { CheckContext, CheckResult, Finding } from '../../checkers/contract.ts'
+import type { CheckContext, CheckResult, Finding, RecordPlace } from '../../checkers/contract.ts'
 import { KEPT_INSTANCES } from '../../checkers/finding-collector.ts'
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
 import { decodeUtf8 } from '../../src/base/utf8.ts'
 import { shownValue } from '../../src/base/shown-value.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
@@ -57,6 +58,19 @@ export interface UserFinding {
   /** Why the result is wrong. */
   readonly because?: string
   readonly evidence?: Json
+  /**
+   * The records that the finding is about, such as `record` of an entry of `log`. With them the trial can tell whether
+   * Kafka or your code is the cause.
+   */
+  readonly records?: readonly NamedRecord[]
+}
+
+export interface NamedRecord {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  /** The group that should have processed the record. */
+  readonly group?: string
 }
 
 export type UserCheck = (trial: JudgedTrial) => Iterable<UserFinding>
@@ -182,7 +196,7 @@ export function judgeByUser(
   }
   const missing = requires.find(one => !context.guarantees.owed.has(one))
   const findings = (check === undefined ? [] : findingsOf(name, check, trial)).map(
-    ({ anomaly, title, because, evidence }): Finding => ({
+    ({ anomaly, title, because, evidence, records }): Finding => ({
       anomaly,
       checker: name,
       status: missing === undefined ? 'bad' : 'allowed',
@@ -191,6 +205,8 @@ export function judgeByUser(
       evidence: evidence ?? null,
       steps: [],
       contradiction: because ?? `Your \`check\` reported this; add \`because\` to say why.`,
+      isUsers: true,
+      ...placesOf(records),
     }),
   )
   const counts: { [anomaly: string]: number } = {}
@@ -203,6 +219,19 @@ export function judgeByUser(
     bad: missing === undefined ? { ...counts } : {},
   }
   return { result, isOfLog: hasSeenLog && !hasSeenDatabase }
+}
+
+/** Checks are not always typed, and may use the name `records` for something else: that names no record. */
+function placesOf(records: UserFinding['records']): Pick<Finding, 'records'> {
+  const isNamed = (one: NamedRecord | undefined): boolean =>
+    typeof one?.topic === 'string' && Number.isInteger(one.partition) && Number.isInteger(one.offset)
+  if (!Array.isArray(records) || records.length === 0 || !records.every(isNamed)) return {}
+  const placeOf = ({ topic, partition, offset, group }: NamedRecord): RecordPlace => ({
+    key: partitionName(topic, partition),
+    offset,
+    ...(typeof group === 'string' ? { group } : {}),
+  })
+  return { records: records.map(placeOf) }
 }
 
 /** Longer than any check needs, even on a busy machine. */

@@ -3,7 +3,7 @@
  * carries its id, once.
  */
 import type { History } from '../../src/history/operation.ts'
-import type { FinishedTrial, UserFinding } from '../scripts/finished-trial.ts'
+import type { FinishedTrial, NamedRecord, UserFinding } from '../scripts/finished-trial.ts'
 import { FIRST_ID, idsIn, type Trace } from './traces.ts'
 
 const OWN_CHECK = 'If that is right for your service, write a `check` of your own.'
@@ -86,6 +86,7 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
         `It is ${name}, and its producer got an acknowledgement. The service left something for ${handled} of ` +
         `${records.size} records (${listed(where)}), but nothing for this one. ${undeclaredNote(undeclared)}${OWN_CHECK}`,
       evidence: { id, record: name, value },
+      records: [namedRecord({ topic, partition, offset })],
     }
   }
   for (const [id, found] of places) {
@@ -99,10 +100,15 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
           `${record === undefined ? 'It' : `It is ${record.name}, and it`} must be there once. If your service may ` +
           `repeat work after a failure (at least once), accept it with \`allowed: ['handled-twice']\`.`,
         evidence: { id, record: record?.name ?? null, place, copies: same.map(({ name, text }) => name ?? text) },
+        records: record === undefined ? [] : [namedRecord(record)],
       }
     }
     if (isKept && record === undefined && !acknowledged.has(id)) yield handledWithoutRecord(id, [...found.keys()])
   }
+}
+
+function namedRecord({ topic, partition, offset }: Pick<FedRecord, 'topic' | 'partition' | 'offset'>): NamedRecord {
+  return { topic, partition: Number(partition.slice(topic.length + 1)), offset }
 }
 
 /** Kafka may lose records that it has not acknowledged, but no reader must have got them. */
