@@ -1,4 +1,6 @@
 /** Chooses the environment variables of a service in a trial. */
+import { isHarmless, isSecretName } from '../../base/env-file.ts'
+import { placeholderOf } from './placeholder.ts'
 import type { Place } from './project.ts'
 import type { ReadVariable } from './find-reads.ts'
 import type { FoundService } from './survey.ts'
@@ -13,6 +15,8 @@ export interface SetVariable {
   readonly place: Place
   /** No file has a value, and the program needs one. */
   readonly isGuess: boolean
+  /** It is made up, because the value in the file may be confidential. */
+  readonly isPlaceholder?: boolean
 }
 
 const KAFKA = /KAFKA|REDPANDA|BROKER|BOOTSTRAP/
@@ -20,7 +24,6 @@ const ADDRESS =
   /BROKERS?(?:_?(?:URLS?|URIS?|LIST|HOSTS?|ADDRESS(?:ES)?|ENDPOINTS?))?$|BOOTSTRAP|SERVERS?$|HOSTS?$|URLS?$|ADDRESS(?:ES)?$|ENDPOINTS?$|NODES$/
 const SQL = /^(?:PG|POSTGRES|POSTGRESQL|DB|DATABASE|SQL|TYPEORM)(?=[A-Z_]|$)|_(?:PG|POSTGRES|DB|DATABASE)(?:_|$)/
 const URL = /^postgres(?:ql)?:\/\//
-const SECRET = /SECRET|PASS|TOKEN|CREDENTIAL|PRIVATE|KEY(?:_ID)?$|DSN|WEBHOOK/
 /** Name and password in an address. */
 const LOGIN = /\/\/[^/@\s]+@/g
 /** What the program does by itself when they are missing is what it does in production. */
@@ -77,17 +80,14 @@ function unnamedDatabase({ database, addresses }: FoundService, set: readonly Se
   )
 }
 
-function variableOf(
-  read: ReadVariable,
-  { variables, database, reads, addresses }: FoundService,
-): SetVariable | undefined {
+function variableOf(read: ReadVariable, service: FoundService): SetVariable | undefined {
+  const { variables, database, reads, addresses } = service
   const { name, place, isList, isNeeded } = read
-  const given = variables.value(name)
   const text = variables.texts(name)[0]?.text
   const as = (role: Role, value: string): SetVariable => ({ name, value, role, place, isGuess: false })
   if (LEFT_OUT.test(name)) return undefined
   const hasBrokers = addresses.brokerVariables.has(name)
-  if ((hasBrokers || KAFKA.test(name)) && !TLS.test(name) && !SECRET.test(name)) {
+  if ((hasBrokers || KAFKA.test(name)) && !TLS.test(name) && !isSecretName(name)) {
     const hasPort = reads.some(other => other.name === name.replace(/HOST(?:NAME)?$/, 'PORT') && other.name !== name)
     if (name.endsWith('PORT')) return as('kafka', '9092')
     if (hasPort) return as('kafka', ONE_BROKER.replace(/:.*/, ''))
@@ -104,9 +104,22 @@ function variableOf(
   // Programs that can do without TLS and SASL get neither.
   const login = isNeeded ? LOGIN_PARTS.find(([pattern]) => pattern.test(name)) : undefined
   if (TLS.test(name)) return login && as('other', login[1])
-  if (given !== undefined)
-    return { ...as('other', SECRET.test(name) ? 'secret' : given.value.replace(LOGIN, '//')), place: given }
+  if (variables.values(name).length > 0) return fromFiles(name, service)
   return isNeeded ? { ...as('other', guess(name)), isGuess: true } : undefined
+}
+
+/** People commit the config file, so it gets no value that may be confidential. */
+function fromFiles(name: string, { variables, traffic }: FoundService): SetVariable {
+  const given = variables.values(name)
+  const names = [...traffic.reads, ...traffic.writes, ...traffic.groups].filter(({ variable }) => variable === name)
+  const isTopicOrGroup = (value: string): boolean =>
+    value.split(',').every(part => names.some(({ text }) => text.includes(part.trim())))
+  const open = given.find(
+    ({ value, isPrivate }) => isHarmless(name, value) || isTopicOrGroup(value) || !(isPrivate || isSecretName(name)),
+  )
+  const { file, line, value } = open ?? given[0]!
+  const shown = open === undefined ? placeholderOf(name, value) : value.replace(LOGIN, '//')
+  return { name, value: shown, role: 'other', place: { file, line }, isGuess: false, isPlaceholder: open === undefined }
 }
 
 /** For programs that take a single address. */

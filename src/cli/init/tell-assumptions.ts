@@ -49,6 +49,9 @@ export function assumptionsOf(service: FoundService, environment: readonly SetVa
   }
   const guesses = environment.filter(({ isGuess }) => isGuess)
   if (guesses.length > 0) tell('guessed', `${variables(guesses)}: no file has a value`)
+  const placeholders = environment.filter(({ isPlaceholder }) => isPlaceholder === true)
+  if (placeholders.length > 0)
+    tell('replaced', `${variables(placeholders)}: placeholders, since the values may be secret. Put back what is not`)
   return lines
 }
 

@@ -1,50 +1,52 @@
 /** Values of environment variables, as the files of a project give them: `.env`, examples of it, and Docker's files. */
 import { posix } from 'node:path'
+import { isEnvFile, isExampleFile } from '../../base/env-file.ts'
 import type { Place, Project } from './project.ts'
 import type { KnownText } from './values.ts'
 
 export interface GivenValue extends Place {
   readonly value: string
+  /** It is from a `.env` that is no example. */
+  readonly isPrivate: boolean
 }
 
-const DOTENV = /(?:^|\/)(?:[\w-]*\.)?env(?:\.[\w.-]+)?$/
 const COMPOSE = /(?:^|\/)(?:docker-)?compose[\w.-]*\.ya?ml$/
 const DOCKERFILE = /(?:^|\/)(?:Dockerfile[\w.-]*|[\w-]+\.Dockerfile)$/
-const EXAMPLE = /example|sample|template|dist|default/
 
 /** The nearest file wins, then a file in use before an example, then files of Docker. */
 function rankOf(file: string): number {
-  const kind = DOTENV.test(file) ? (EXAMPLE.test(file) ? 2 : file.endsWith('.env') ? 0 : 1) : COMPOSE.test(file) ? 3 : 4
+  const kind = isEnvFile(file) ? (isExampleFile(file) ? 2 : file.endsWith('.env') ? 0 : 1) : COMPOSE.test(file) ? 3 : 4
   return kind - 10 * file.split('/').length
 }
 
 export class Variables {
-  private readonly given = new Map<string, GivenValue>()
+  private readonly given = new Map<string, GivenValue[]>()
   private readonly defaults = new Map<string, readonly KnownText[]>()
 
   /** @param folder of the package; files beside it and in the folders above count */
   constructor(project: Project, folder: string) {
     const files = project.files
-      .filter(file => DOTENV.test(file) || COMPOSE.test(file) || DOCKERFILE.test(file))
+      .filter(file => isEnvFile(file) || COMPOSE.test(file) || DOCKERFILE.test(file))
       .filter(file => `${folder}/`.startsWith(`${posix.dirname(file)}/`) || posix.dirname(file) === '.')
     for (const file of files.sort((a, b) => rankOf(a) - rankOf(b))) {
-      const read = DOTENV.test(file) ? dotenvLine : COMPOSE.test(file) ? composeLine : dockerLine
+      const read = isEnvFile(file) ? dotenvLine : COMPOSE.test(file) ? composeLine : dockerLine
       const content = project.text(file) ?? ''
+      const isPrivate = isEnvFile(file) && !isExampleFile(file)
       content.split(/\r?\n/).forEach((text, index) => {
         const [name, value] = read(text) ?? []
-        if (name !== undefined && value !== undefined && value !== '' && !this.given.has(name))
-          this.given.set(name, { value, file, line: index + 1 })
+        if (name !== undefined && value !== undefined && value !== '')
+          this.given.set(name, [...this.values(name), { value, isPrivate, file, line: index + 1 }])
       })
     }
   }
 
-  /** What a file says, not the default in the code. */
-  value(name: string): GivenValue | undefined {
-    return this.given.get(name)
+  /** What files say, not the default in the code. The first one counts. */
+  values(name: string): readonly GivenValue[] {
+    return this.given.get(name) ?? []
   }
 
   texts(name: string): readonly KnownText[] {
-    const given = this.given.get(name)?.value
+    const given = this.values(name)[0]?.value
     if (given !== undefined) return [{ text: given, variable: name }]
     return (this.defaults.get(name) ?? []).map(known => ({ ...known, variable: name }))
   }

@@ -374,6 +374,6 @@ it('copies no secrets, and sets no more of TLS and SASL than the program needs',
     KAFKA_USERNAME: 'trial',
     KAFKA_PASSWORD: 'secret',
     STRIPE_KEY: 'secret',
-    MAIL_URL: 'smtp://mail.example',
+    MAIL_URL: 'smtp://mail-url.example',
   })
 })
