@@ -26,3 +26,49 @@ export function* decodeParts(parts: Iterable<Uint8Array>, name: string): Generat
 }
 
 export const decodeFile = (bytes: Uint8Array, name: string): string => [...decodeParts([bytes], name)].join('')
+
+/** For code, SQL and settings, in which Node and other tools also let a comment in another encoding pass. */
+export const decodeLeniently = (bytes: Uint8Array): string => new TextDecoder(encodingOf(bytes)).decode(bytes)
+
+/**
+ * @param cutOffHint what to do about a file that ends too early
+ * @throws TrialError('input') with the line
+ */
+export function parseJsonFile(text: string, name: string, cutOffHint = 'the file may be cut off'): unknown {
+  try {
+    return JSON.parse(text)
+  } catch (error) {
+    const { message } = error as SyntaxError
+    const position = errorPosition(text, message)
+    // Node 20 names no line.
+    const line = /\(line \d+/.test(message) ? '' : ` (line ${text.slice(0, position).split('\n').length})`
+    throw new TrialError(
+      'input',
+      `'${name}' is not JSON: ${message.replace(/\s+/g, ' ')}${line}`,
+      position >= text.trimEnd().length
+        ? cutOffHint
+        : 'JSON allows no comments, no comma after the last element, and no NaN',
+    )
+  }
+}
+
+/** For an unexpected token V8 names no position: it is the end of the shortest beginning with that error. */
+function errorPosition(text: string, message: string): number {
+  if (!message.startsWith('Unexpected token')) return Number(/at position (\d+)/.exec(message)?.[1] ?? text.length)
+  let [fine, wrong] = [0, text.length]
+  while (wrong - fine > 1) {
+    const middle = (fine + wrong) >>> 1
+    if (hasUnexpectedToken(text.slice(0, middle))) wrong = middle
+    else fine = middle
+  }
+  return fine
+}
+
+function hasUnexpectedToken(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return false
+  } catch (error) {
+    return (error as SyntaxError).message.startsWith('Unexpected token')
+  }
+}

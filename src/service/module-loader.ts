@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { decodeLeniently } from '../base/file-text.ts'
 import { type EsModule, exposeEarly, isAssigned, type Located, ModuleGraph, type OtherModule } from './module-graph.ts'
 import { requiredNamespace } from './module-namespace.ts'
 import { codedError, type Kind } from './module-packages.ts'
@@ -261,7 +262,7 @@ export function modulePaths(folder: string): string[] {
 
 function parseJson(file: string): unknown {
   try {
-    return JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''))
+    return JSON.parse(decodeLeniently(readFileSync(file)))
   } catch (error) {
     if (error instanceof Error) error.message = `${file}: ${error.message}`
     throw error

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { decodeLeniently } from '../base/file-text.ts'
 
 export interface Package {
   readonly folder: string
@@ -43,7 +44,7 @@ function readPackage(folder: string): Package | undefined {
   const path = join(folder, 'package.json')
   let text: string
   try {
-    text = readFileSync(path, 'utf8')
+    text = decodeLeniently(readFileSync(path))
   } catch {
     return undefined
   }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
 import { runInNewContext } from 'node:vm'
+import { decodeLeniently } from '../base/file-text.ts'
 
 interface CompilerOptions {
   readonly baseUrl?: string
@@ -56,7 +57,7 @@ function settingsFrom(options: CompilerOptions): Settings {
 function read(file: string): CompilerOptions | undefined {
   let text: string
   try {
-    text = readFileSync(file, 'utf8')
+    text = decodeLeniently(readFileSync(file))
   } catch {
     return undefined
   }

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { Script } from 'node:vm'
+import { decodeLeniently } from '../base/file-text.ts'
 import {
   type Converted,
   convertModule,
@@ -70,7 +71,7 @@ export class ModuleSources {
   }
 
   private compileAnew(file: string): CommonCode | ModuleCode {
-    const source = readFileSync(file, 'utf8').replace(/^\uFEFF/, '')
+    const source = decodeLeniently(readFileSync(file))
     const type = this.packages.of(file)?.type
     if (TYPED.test(file)) return this.compileTyped(file, source, !/\.mtsx?$/.test(file) && type !== 'module')
     if (file.endsWith('.mjs') || (type === 'module' && !file.endsWith('.cjs'))) return this.compileModule(file, source)

@@ -1,7 +1,7 @@
 /** `.trial.json` files: a whole plan with the digests (hashes) of its run, for plans that do not fit into a token. */
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { decodeFile } from '../base/file-text.ts'
+import { decodeFile, parseJsonFile } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { PLAN_FORMAT, type Plan } from '../plan/plan.ts'
 import { planProblem } from './plan-problems.ts'
@@ -40,12 +40,7 @@ export function readPlanFile(path: string): PlanFile {
 /** `content`: text, or the bytes of a file. @throws TrialError('input') for anything that is not a plan file */
 export function parsePlanFile(content: string | Uint8Array, name: string): PlanFile {
   const text = typeof content === 'string' ? content : decodeFile(content, name)
-  let parsed: unknown
-  try {
-    parsed = JSON.parse(text)
-  } catch (error) {
-    throw notJson(text, name, error instanceof Error ? error.message : String(error))
-  }
+  const parsed = parseJsonFile(text, name, 'the file may be cut off; write it again with `trial shrink` or `trial run`')
   const file = withStoredSession(parsed, name) as Partial<PlanFile> | null
   if (typeof file?.plan !== 'object' || file.plan === null) {
     throw new TrialError(
@@ -75,18 +70,4 @@ function withStoredSession(file: unknown, path: string): unknown {
   if (typeof inputs !== 'string' || inputs === '') return file
   const session = new StoredSession(join(dirname(path), basename(inputs)))
   return { ...(file as object), plan: { ...plan, served: { ...plan!.served, inputs: session } } }
-}
-
-/** `message`: of `JSON.parse`. Node 20 names no line. */
-function notJson(text: string, name: string, message: string): TrialError {
-  const position = /at position (\d+)$/.exec(message)?.[1]
-  const line = position === undefined ? '' : ` (line ${text.slice(0, Number(position)).split('\n').length})`
-  const isCutOff = message.includes('end of JSON') || Number(position ?? 0) >= text.trimEnd().length
-  return new TrialError(
-    'input',
-    `'${name}' is not JSON: ${message}${line}`,
-    isCutOff
-      ? 'the file may be cut off; write it again with `trial shrink` or `trial run`'
-      : 'JSON allows no comments, no comma after the last element, and no NaN',
-  )
 }

@@ -7,6 +7,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { CheckResult, Finding } from '../../checkers/contract.ts'
 import type { CompressionType } from '../../src/base/compression-type.ts'
+import { decodeLeniently } from '../../src/base/file-text.ts'
 
 /** What was seen of a client. */
 export type Sight =
@@ -121,7 +122,7 @@ function versionOf(name: string, entry: string): string | undefined {
 function readInstalled(path: string, entry: string): string | undefined {
   for (let folder = dirname(entry); ; folder = dirname(folder)) {
     const file = join(folder, 'node_modules', path)
-    if (existsSync(file)) return readFileSync(file, 'utf8')
+    if (existsSync(file)) return decodeLeniently(readFileSync(file))
     if (folder === dirname(folder)) return undefined
   }
 }

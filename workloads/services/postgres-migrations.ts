@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, relative, resolve } from 'node:path'
+import { decodeLeniently } from '../../src/base/file-text.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { MigrationCommand, PostgresDefinition } from './definition.ts'
 
@@ -69,7 +70,7 @@ function migrationsAt(folder: string, path: string): Migration[] {
 /** Several tools keep both directions in one file: what follows such a line undoes the migration. */
 const UNDOES = /^--\s*(?:migrate:down|down migration|\+goose down|\+migrate down)\b[\s\S]*/im
 
-const upwards = (file: string): string => readFileSync(file, 'utf8').replace(UNDOES, '')
+const upwards = (file: string): string => decodeLeniently(readFileSync(file)).replace(UNDOES, '')
 
 /** Without those that undo a migration. */
 function sqlFilesIn(folder: string): string[] {

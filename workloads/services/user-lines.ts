@@ -5,6 +5,7 @@
  */
 import { type AsyncHook, createHook, executionAsyncResource } from 'node:async_hooks'
 import { readFileSync } from 'node:fs'
+import { decodeLeniently } from '../../src/base/file-text.ts'
 import { isUserPath } from '../scripts/user-place.ts'
 
 /** Deep enough for a call through libraries. */
@@ -67,7 +68,7 @@ function textOf({ path, line }: CodeLine): string {
 /** Empty without such a file: stacks may name code that a program has generated, or a source that was not published. */
 function linesOf(path: string): readonly string[] {
   try {
-    return readFileSync(path, 'utf8').split('\n')
+    return decodeLeniently(readFileSync(path)).split('\n')
   } catch {
     return []
   }

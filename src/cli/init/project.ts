@@ -1,12 +1,12 @@
 /** The files of a user's project, as far as `trial init` reads them. */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
-import { join } from 'node:path'
-import { decodeFile } from '../../base/file-text.ts'
+import { join, posix } from 'node:path'
+import { decodeLeniently, parseJsonFile } from '../../base/file-text.ts'
 
 export interface Project {
   /** Relative paths, separated by `/`, in order. */
   readonly files: readonly string[]
-  /** Text of a file, or undefined if it does not exist or is no text. */
+  /** Text of a file, or undefined if it does not exist or is too large. */
   text(path: string): string | undefined
 }
 
@@ -63,7 +63,7 @@ function entriesOf(folder: string) {
 
 function readText(path: string): string | undefined {
   try {
-    return statSync(path).size > MOST_BYTES ? undefined : decodeFile(readFileSync(path), path)
+    return statSync(path).size > MOST_BYTES ? undefined : decodeLeniently(readFileSync(path))
   } catch {
     return undefined
   }
@@ -85,6 +85,13 @@ export function readJson(project: Project, path: string): Readonly<Record<string
   } catch {
     return undefined
   }
+}
+
+/** npm and Node refuse such a package, too. @throws TrialError('input') if its package.json is not JSON */
+export function checkManifest(project: Project, folder: string): void {
+  const path = posix.join(folder, 'package.json')
+  const text = project.text(path)
+  if (text !== undefined) parseJsonFile(text, path)
 }
 
 /** Line of the first text that matches; 1 if there is none. */

@@ -7,7 +7,8 @@ import { findMissing, type MissingSystem } from './find-missing.ts'
 import { findReads, type ReadVariable } from './find-reads.ts'
 import { findSqlite, type FoundSqlite } from './find-sqlite.ts'
 import { findTraffic, type Traffic } from './find-topics.ts'
-import { lineOf, type Place, type Project } from './project.ts'
+import { nearestFolder } from './packages.ts'
+import { checkManifest, lineOf, type Place, type Project } from './project.ts'
 import { findRecordShape, type RecordShape } from './record-shape.ts'
 import { columnsIn, insertedFields, schemaFiles } from './sql-columns.ts'
 import { Sources } from './sources.ts'
@@ -45,6 +46,7 @@ export const CLIENTS: Readonly<Record<string, 'plain' | 'native'>> = {
 
 /** @returns the most likely service first; empty for a project without a Kafka client */
 export function findServices(project: Project): readonly FoundService[] {
+  checkManifest(project, '')
   const sources = new Sources(project)
   const services = findPrograms(sources, Object.keys(CLIENTS)).flatMap(program => serviceAt(sources, program) ?? [])
   return services.sort((a, b) => likelihood(b) - likelihood(a))
@@ -61,6 +63,7 @@ function serviceAt(sources: Sources, { entry, folder, name }: Program): FoundSer
   const client = clientIn(sources, files)
   if (client === undefined) return undefined
   const { project } = sources
+  checkManifest(project, nearestFolder(new Set(project.files), entry.file, 'package.json') ?? '')
   const variables = new Variables(project, folder)
   const values = new Values(sources, variables, files)
   const database = findDatabase(sources, files, folder)

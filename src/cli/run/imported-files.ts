@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, resolve, sep } from 'node:path'
+import { decodeLeniently } from '../../base/file-text.ts'
 
 const IMPORT = /(?:\bfrom|\bimport|\brequire)\s*\(?\s*['"]([^'"\n]+)['"]/g
 const ENDINGS = ['', '.ts', '.mts', '.cts', '.js', '.mjs', '.cjs', '.tsx', '.json', '/index.ts', '/index.js']
@@ -17,7 +18,7 @@ export function withImports(file: string): string[] {
 
 function importsOf(path: string): string[] {
   if (!SCRIPT.test(path) || !existsSync(path)) return []
-  return [...readFileSync(path, 'utf8').matchAll(IMPORT)].flatMap(([, name]) => {
+  return [...decodeLeniently(readFileSync(path)).matchAll(IMPORT)].flatMap(([, name]) => {
     const imported = name!.startsWith('.') ? relativeFile(path, name!) : packageFile(path, name!)
     return imported === undefined ? [] : [imported]
   })
