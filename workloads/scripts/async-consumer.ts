@@ -5,6 +5,7 @@ import { Consumer, type PollResult } from '../../src/client/consumer.ts'
 import type { CommittedOffset } from '../../src/client/group/committed-offsets.ts'
 import type { CommitOutcome } from '../../src/client/group/offset-commits.ts'
 import type { GroupMetadata, OffsetToCommit } from '../../src/client/group/group-metadata.ts'
+import { hasCallbacks } from '../../src/client/group/subscription.ts'
 import type { TopicPartition } from '../../src/client/topic-partition.ts'
 import { type ConsumerConfig, DEFAULT_ADMIN_CONFIG } from '../../src/config/client.ts'
 import { AsyncAdmin } from './async-admin.ts'
@@ -116,13 +117,12 @@ export class AsyncConsumer {
     checkTopics(topics)
     this.watch.subscribes(topics)
     const call = { name: 'subscribe', given: () => (topics instanceof RegExp ? String(topics) : topics.join(', ')) }
-    this.calls.now(call, () =>
-      this.consumer.subscribe(topics, {
-        onPartitionsAssigned: calling('onPartitionsAssigned'),
-        onPartitionsRevoked: calling('onPartitionsRevoked'),
-        onPartitionsLost: calling(listener.onPartitionsLost === undefined ? 'onPartitionsRevoked' : 'onPartitionsLost'),
-      }),
-    )
+    const callbacks = {
+      onPartitionsAssigned: calling('onPartitionsAssigned'),
+      onPartitionsRevoked: calling('onPartitionsRevoked'),
+      onPartitionsLost: calling(listener.onPartitionsLost === undefined ? 'onPartitionsRevoked' : 'onPartitionsLost'),
+    }
+    this.calls.now(call, () => this.consumer.subscribe(topics, hasCallbacks(listener) ? callbacks : {}))
   }
 
   unsubscribe(): Promise<void> {

@@ -9,7 +9,8 @@
  *
  * Reconciliation happens inside poll. Polls stop returning records of the partitions to revoke; the member commits
  * (auto-commit), revokes them, and then takes over the new partitions. A newer assignment waits until this one is
- * reconciled. A member that is fenced or leaves meanwhile takes over nothing.
+ * reconciled. A member that is fenced or leaves meanwhile takes over nothing. Lost partitions stay assigned until the
+ * next poll has called the listener; without a listener they are dropped at once.
  *
  * A topic is left out until the metadata has its name. Unlike Kafka, the member acknowledges the rest only once;
  * Kafka's member repeats that heartbeat without a pause.
@@ -30,7 +31,7 @@ import type { GroupMetadata } from './group-metadata.ts'
 import { AssignedTopicNames, isSameAssignment, nextAssignment, NO_ASSIGNMENT } from './local-assignment.ts'
 import type { LocalAssignment, ResolvedAssignment } from './local-assignment.ts'
 import type { CommitOutcome } from './offset-commits.ts'
-import { completeCallback } from './subscription.ts'
+import { completeCallback, hasCallbacks } from './subscription.ts'
 import type { Subscription } from './subscription.ts'
 
 type State = 'joining' | 'stable' | 'reconciling' | 'acknowledging' | 'fenced' | 'stale' | 'leaving' | 'fatal'
@@ -187,10 +188,13 @@ export class ConsumerMember implements GroupMembership {
   }
 
   becomeFenced(): void {
-    if (this.heartbeats) this.lose('fenced')
+    if (!this.heartbeats) return
+    this.lose('fenced')
+    // Only the listener makes a fenced member wait for a poll (AbstractMembershipManager#transitionToFenced).
+    if (!hasCallbacks(this.wanted.listener)) this.join()
   }
 
-  /** max.poll.interval.ms is over: the member leaves now and loses its partitions in the next poll. */
+  /** max.poll.interval.ms is over: the member leaves now and joins again in the next poll. */
   becomeStale(): void {
     this.lose('stale')
     this.memberEpoch = this.context.config.groupInstanceId === null ? LEAVE : LEAVE_STATIC
@@ -208,17 +212,26 @@ export class ConsumerMember implements GroupMembership {
     this.endReconciliation()
     // A poll that is under way must not return records of lost partitions (KAFKA-20321).
     const { assignment } = this.context
-    assignment.markPendingRevocation(assignment.partitions)
+    const lost = assignment.partitions
+    assignment.markPendingRevocation(lost)
+    // Without a listener there is no callback to wait for, so a commit before the next poll has no positions to commit
+    // (ConsumerMembershipManager#invokeOnPartitionsLostCallback).
+    if (hasCallbacks(this.wanted.listener)) return
+    if (lost.length > 0) this.observe('lost', lost)
+    this.clearAssignment()
   }
 
   private *releaseLost(): Task<void> {
-    const { assignment } = this.context
-    const lost = assignment.partitions
+    const lost = this.context.assignment.partitions
     if (lost.length > 0) yield* this.notifyListener('lost', lost)
+    this.clearAssignment()
+  }
+
+  private clearAssignment(): void {
     this.owned = NO_ASSIGNMENT
     this.target = NO_ASSIGNMENT
     this.names.retain([])
-    assignment.replace([])
+    this.context.assignment.replace([])
   }
 
   private compareWithTarget(): void {

@@ -21,6 +21,10 @@ export interface Subscription {
   readonly listener: RebalanceListener
 }
 
+/** False for a subscription without a listener, which Kafka's KIP-848 consumer treats differently. */
+export const hasCallbacks = (listener: { readonly [name in keyof RebalanceListener]?: unknown }): boolean =>
+  (listener.onPartitionsAssigned ?? listener.onPartitionsRevoked ?? listener.onPartitionsLost) !== undefined
+
 export function* completeCallback(callback: Task<void> | undefined | void): Task<void> {
   if (callback !== undefined) yield* callback
 }

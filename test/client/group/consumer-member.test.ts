@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { ApiKey } from '../../../src/protocol/api-keys.ts'
 import { ErrorCode } from '../../../src/protocol/errors.ts'
 import type { ConsumerConfig } from '../../../src/config/client.ts'
@@ -104,6 +104,44 @@ it('leaves when it does not poll for max.poll.interval.ms, and joins again in th
   bench.polls(4)
   expect(bench.told).toEqual(['lost orders-0 orders-1', 'assigned orders-1'])
   expect(beats(bench)[before]).toBe('0 wants orders owns')
+})
+
+describe('without a rebalance listener', () => {
+  function joinedWithoutListener(): GroupBench {
+    const bench = start({ maxPollIntervalMs: 5_000 })
+    bench.target = [0, 1]
+    bench.listener = {}
+    return bench.join()
+  }
+
+  it('drops its partitions as max.poll.interval.ms ends, so that a commit leaves the offsets of its successor', () => {
+    const bench = joinedWithoutListener()
+    bench.env.run(5_500)
+    bench.committed.set('orders-0', 15)
+    expect(bench.env.await(bench.consumer.commitSync())).toEqual({ ok: true })
+    expect(bench.committed.get('orders-0')).toBe(15)
+    expect(bench.consumer.assignment).toEqual([])
+    expect(beats(bench).at(-1)).toBe('-1')
+    bench.target = [0]
+    bench.logEnd = 16
+    expect(bench.polls(4)).toEqual(['0:15'])
+  })
+
+  it('drops its partitions when it is fenced, and joins again without a poll', () => {
+    const bench = joinedWithoutListener()
+    bench.fail(ApiKey.ConsumerGroupHeartbeat, ErrorCode.FENCED_MEMBER_EPOCH)
+    bench.env.run(1_050)
+    expect(bench.consumer.assignment).toEqual([])
+    expect(beats(bench)).toEqual(['1', '0 wants orders owns'])
+  })
+})
+
+it('keeps lost partitions until a poll has called its listener, and commits their positions', () => {
+  const bench = joined({ maxPollIntervalMs: 5_000 })
+  bench.env.run(5_500)
+  bench.committed.set('orders-0', 15)
+  bench.env.await(bench.consumer.commitSync())
+  expect(bench.committed.get('orders-0')).toBe(10)
 })
 
 it('tells everything again after a heartbeat without an answer, at the coordinator that it finds', () => {
