@@ -110,6 +110,9 @@ export function* handleAlterShareGroupOffsets(context: BrokerContext, request: R
     const { topics, stateEpoch } = yield* context.groups
       .write(groupId, 'share-group-offsets-alter', scope => beginAlteringOffsets(scope, body))
       .wait()
+    // Kafka's persister validates the whole request before it sends any part (DefaultStatePersister#initializeState).
+    if (topics.some(({ topicId, partitions }) => topicId !== undefined && partitions.some(one => one.partition < 0)))
+      throw new ApiError(ErrorCode.UNKNOWN_SERVER_ERROR)
     const initializing = topics.map(({ topicName, topicId = ZERO_UUID, partitions }) => ({
       topicName,
       topicId,
@@ -207,6 +210,9 @@ function* deleteStates(
   groupId: string,
   partitions: Assignment,
 ): Task<Map<string, number>> {
+  // A refused AlterShareGroupOffsets may have recorded a negative partition (DefaultStatePersister#deleteState).
+  if ([...partitions.values()].some(indexes => indexes.some(partition => partition < 0)))
+    return new Map([...partitions.keys()].map(topicId => [topicId, ErrorCode.UNKNOWN_SERVER_ERROR]))
   const deletions: [topicId: string, done: Future<number>][] = []
   for (const [topicId, indexes] of partitions)
     for (const partition of indexes) deletions.push([topicId, sharePersister.delete({ groupId, topicId, partition })])

@@ -323,6 +323,35 @@ it('tells, alters and deletes where a share group is, while it has no members', 
   })
 })
 
+it('refuses a whole AlterShareGroupOffsets with a negative partition, and then the first deletion of the group', () => {
+  const cluster = new ShareCluster()
+  cluster.run(function* (env) {
+    const asker = new Asker(env)
+    const topicId = yield* asker.topicId()
+    const coordinator = yield* asker.coordinator(0, GROUP)
+    yield* join(env, asker, coordinator)
+    yield* asker.ask(coordinator, ApiKey.ShareGroupHeartbeat, { groupId: GROUP, memberId: MEMBER, memberEpoch: -1 })
+    const alter = (topicName: string) =>
+      asker.ask<AlterShareGroupOffsetsResponse>(coordinator, ApiKey.AlterShareGroupOffsets, {
+        groupId: GROUP,
+        topics: [{ topicName, partitions: [0, -1].map(partitionIndex => ({ partitionIndex, startOffset: 3 })) }],
+      })
+    expect(yield* alter('none')).toMatchObject({ errorCode: ErrorCode.NONE })
+    expect(yield* alter(TOPIC)).toMatchObject({ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, responses: [] })
+    const { groups } = yield* asker.ask<DescribeShareGroupOffsetsResponse>(
+      coordinator,
+      ApiKey.DescribeShareGroupOffsets,
+      { groups: [{ groupId: GROUP, topics: [{ topicName: TOPIC, partitions: [0] }] }] },
+    )
+    expect(groups[0]!.topics).toMatchObject([{ topicId, partitions: [{ startOffset: -1 }] }])
+    for (const errorCode of [ErrorCode.UNKNOWN_SERVER_ERROR, ErrorCode.NONE])
+      expect(
+        yield* asker.ask<DeleteGroupsResponse>(coordinator, ApiKey.DeleteGroups, { groupsNames: [GROUP] }),
+      ).toMatchObject({ results: [{ errorCode }] })
+    return undefined
+  })
+})
+
 it('leaves no state behind of a share group that is deleted', () => {
   const cluster = new ShareCluster()
   cluster.produce(5)

@@ -144,8 +144,11 @@ export function beginAlteringOffsets(
       partitions: partitions.map(({ partitionIndex, startOffset }) => ({
         partition: partitionIndex,
         startOffset,
+        // Kafka checks only the upper bound here: a negative partition is recorded, and the persister refuses it.
         errorCode:
-          topic?.partitions.has(partitionIndex) === true ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          topic !== undefined && partitionIndex < topic.partitions.size
+            ? ErrorCode.NONE
+            : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
       })),
     }
   })
