@@ -1,7 +1,8 @@
 /**
  * Writes to an index that fail without an I/O error. Kafka takes a log directory offline only after an IOException
- * (LocalLog#maybeHandleIOException). Anything else, such as the InternalError of a memory-mapped file, ends the append
- * where it is, and the log stays in use: known behaviours failed-index-repeats-offsets and failed-index-loses-abort.
+ * (LocalLog#maybeHandleIOException). Anything else, such as the IllegalArgumentException of a full index, ends the
+ * append where it is, and the log stays in use: known behaviours failed-index-repeats-offsets and
+ * failed-index-loses-abort.
  */
 import { DiskError, type IndexName } from '../env/disk.ts'
 import type { Env } from '../env/env.ts'
@@ -50,6 +51,19 @@ export class IndexWrites {
       if (disk instanceof GuardedDisk) disk.fail(error)
       throw error
     }
+    this.fail(index, path, offset)
+  }
+
+  /**
+   * Called in place of a write to a full index. LogSegment#shouldRoll checks for room once for each append, but each
+   * batch of a follower's append may need an entry. Returns only with the fix, which leaves out the entry.
+   * @throws IndexFailure
+   */
+  overflow(index: IndexName, path: string, offset: number): void {
+    if (!this.env.mends.has('failed-index-repeats-offsets')) this.fail(index, path, offset)
+  }
+
+  private fail(index: IndexName, path: string, offset: number): never {
     this.observer.indexWriteFailed(index, offset)
     throw new IndexFailure(`the entry for offset ${offset} was not written to ${path}`)
   }

@@ -165,8 +165,11 @@ export class Segment {
   }
 
   addIndexEntries(lastOffset: number, position: number, writes?: IndexWrites): void {
+    if (writes && this.offsetIndex.isFull) return writes.overflow('offset', this.path(OFFSET_INDEX_SUFFIX), lastOffset)
     writes?.attempt('offset', this.path(OFFSET_INDEX_SUFFIX), lastOffset)
     this.offsetIndex.append(lastOffset, position)
+    // TimeIndex#maybeAppend checks for room before it compares the timestamps.
+    if (writes && this.timeIndex.isFull) return writes.overflow('time', this.path(TIME_INDEX_SUFFIX), lastOffset)
     if (this.largest.timestamp <= this.timeIndex.last.timestamp) return
     writes?.attempt('time', this.path(TIME_INDEX_SUFFIX), lastOffset)
     this.timeIndex.maybeAppend(this.largest.timestamp, this.largest.offset)

@@ -93,7 +93,9 @@ describe('every plan', () => {
       })
       expect(plan.cluster.server.eligibleLeaderReplicasEnable).toBe(plan.swarm.includes('ELR'))
     }
-    expect(kindsIn(drawnPlans(240)).size).toBe(FAULT_KINDS.length)
+    const drawn = kindsIn(drawnPlans(240))
+    // Kafka's source has no cause for this fault: it is kept for stored plans only.
+    expect(FAULT_KINDS.filter(kind => !drawn.has(kind))).toEqual(['index-write-error'])
   })
 })
 
@@ -141,7 +143,9 @@ describe('what the user fixes', () => {
     )
     // These are drawn only in a few situations, most of them with faults of other families, so they may be missing.
     const seldom: readonly FaultKind[] = ['hold-message', 'move-leader', 'stall']
-    const expected = FAULT_FAMILIES[family].filter(kind => kinds.has(kind) || !seldom.includes(kind))
+    const expected = FAULT_FAMILIES[family]
+      .filter(kind => kind !== 'index-write-error')
+      .filter(kind => kinds.has(kind) || !seldom.includes(kind))
     expect([...kinds].sort()).toEqual([...expected].sort())
   })
 
@@ -176,7 +180,7 @@ describe('what the user fixes', () => {
                 fault =>
                   fault.permanent !== true &&
                   !fault.action.kind.endsWith('-voter') &&
-                  !['rolling-restart', 'move-replica', 'index-write-error'].includes(fault.action.kind) &&
+                  !['rolling-restart', 'move-replica'].includes(fault.action.kind) &&
                   !isOfTakeover(fault),
               ).length,
           ),

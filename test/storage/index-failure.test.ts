@@ -37,6 +37,35 @@ function afterFailure(suffix: string, lost = 'b', settings = EVERY_BATCH) {
   return { disk, env, log }
 }
 
+describe('an index that fills up during the append of a follower', () => {
+  /** The time index is full with two entries, and the first batch of a segment gets none. */
+  const SMALL_INDEX: LogSettings = { config: { indexIntervalBytes: 0, segmentIndexBytes: 36 } }
+
+  function fetched(): Uint8Array {
+    const leader = openLog(new FakeEnv(new FakeDisk()), EVERY_BATCH)
+    for (const [i, value] of [...'abcde'].entries()) write(leader, value, i + 1)
+    return leader.segments[0]!.log.view()
+  }
+
+  it('leaves all batches beyond the log end, and the next segment repeats their offsets', () => {
+    const env = new FakeEnv(new FakeDisk())
+    const log = openLog(env, SMALL_INDEX)
+    write(log, 'a', 0)
+    const rest = fetched().subarray(batchPositions(fetched())[1])
+    expect(() => log.appendAsFollower(rest, 0)).toThrow('UNKNOWN_SERVER_ERROR')
+    expect(env.observed('index-write-failed')).toMatchObject([{ index: 'time', offset: 3 }])
+    expect(write(log, 'x', 9)).toBe(1)
+    expect(storedOffsets(log)).toEqual([[0, 1, 2, 3, 4], [1]])
+  })
+
+  it('lacks the further entries with the fix', () => {
+    const log = openLog(new FakeEnv(new FakeDisk(), { mends: new Set(['failed-index-repeats-offsets']) }), SMALL_INDEX)
+    log.appendAsFollower(fetched(), 0)
+    expect(log.logEndOffset).toBe(5)
+    expect(log.segments[0]!.timeIndex.entries).toBe(2)
+  })
+})
+
 describe('a failed write to the offset or time index', () => {
   it('leaves the batch beyond the log end, so that readers get it in place of the next one', () => {
     const { env, log } = afterFailure('.index')

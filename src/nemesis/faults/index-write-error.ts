@@ -3,6 +3,9 @@
  * (src/storage/index-failure.ts). The fault waits for the next such write to the target's partition, or to any
  * partition if the target is a host. Kafka does not repair the replica, so an operator restarts the broker at the end:
  * only the start after a kill rebuilds the indexes. If no such write has come, the fault has no effect.
+ *
+ * No generated plan has this fault: in Kafka, an index with room fails only with an IOException or for lack of memory.
+ * It is kept for stored plans and tokens.
  */
 import fc from 'fast-check'
 import { isCount, isFlag, isOneOf } from '../../base/value-checks.ts'

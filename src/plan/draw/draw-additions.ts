@@ -22,7 +22,6 @@ import { drawGroups } from './draw-groups.ts'
 import { drawGrowth } from './draw-growth.ts'
 import { drawHasty } from './draw-hasty.ts'
 import { drawImport } from './draw-import.ts'
-import { drawIndexFailure } from './draw-index-failure.ts'
 import { drawInternalLogs } from './draw-internal-logs.ts'
 import { drawInterruptedRestart } from './draw-interrupted-restart.ts'
 import { drawLateMessages } from './draw-late-messages.ts'
@@ -108,11 +107,7 @@ export function drawAdditions(basis: PlanBasis, schedule: Schedule, clocksFail: 
   const addedClients = [...changed.addedClients, ...roles.addedClients]
   const side = addTransactionSituations(added, basis, { ...roles, clients: [...changed.clients, ...addedClients] })
   const { others, faults: aimed = [] } = added.addUnlimited('services', drawServices)
-  // No prelude postpones this fault, because it waits for the writes of the workload.
-  const { faults: failingWrites = [] } = added.addUnlimited('index-failure', (bounds, random) =>
-    schedule.maxFaults > MAX_FAULTS.low ? drawIndexFailure({ ...bounds, operations: side.operations }, random) : {},
-  )
-  const faults = [...others, ...aimed, ...failingWrites]
+  const faults = [...others, ...aimed]
   return {
     faults,
     words: added.describe(faults),
