@@ -24,6 +24,7 @@ export type Struck = { readonly struck: readonly string[]; readonly text: string
 interface Answer {
   readonly status: number
   readonly body: object
+  readonly headers?: Readonly<Record<string, string>>
 }
 
 interface Request {
@@ -36,6 +37,12 @@ const WAIT_MS = 20
 const LONGEST_WAIT_S = 600
 const USUAL_WAIT_S = 60
 const MOST_BODY = 65_536
+
+/**
+ * A web page can point its own name at this machine (DNS rebinding). Its GET requests then carry no `Origin`, but that
+ * name in `Host`.
+ */
+const OWN_HOST = /^(?:127\.0\.0\.1|localhost|\[::1\])(?::\d+)?$/i
 
 const ROUTES = {
   'GET /': 'the state of brokers, controllers and partitions, and the faults that last',
@@ -71,41 +78,43 @@ export class ControlPort {
   }
 
   private async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { status, body } = await this.answer(request).catch((error: unknown): Answer => {
+    const { status, body, headers } = await this.answer(request).catch((error: unknown): Answer => {
       if (!(error instanceof TrialError)) return { status: 500, body: { error: String(error) } }
       return { status: 400, body: { error: error.message, ...(error.hint === undefined ? {} : { hint: error.hint }) } }
     })
-    response.writeHead(status, { 'content-type': 'application/json' })
+    response.writeHead(status, { 'content-type': 'application/json', ...headers })
     response.end(`${JSON.stringify(body, null, 2)}\n`)
   }
 
   private async answer(request: IncomingMessage): Promise<Answer> {
     // Browsers name the page that sends a request. No page of the web has a say here.
     if (request.headers.origin !== undefined) return { status: 403, body: { error: 'not for pages in a browser' } }
-    const url = new URL(request.url ?? '/', `http://${LOOPBACK}`)
+    if (!OWN_HOST.test(request.headers.host ?? ''))
+      return { status: 403, body: { error: 'the host of a request must be 127.0.0.1, localhost or [::1]' } }
+    const { url, path } = targetOf(request.url ?? '/')
+    const { method = '' } = request
+    const allowed = methodsOf(path)
+    if (!allowed.includes(method)) {
+      const body = { error: `there is no ${method} ${url.pathname}`, ROUTES }
+      return allowed.length === 0
+        ? { status: 404, body }
+        : { status: 405, body, headers: { allow: allowed.join(', ') } }
+    }
     const parameters = new Map([...url.searchParams, ...(await formOf(request))])
-    const path = url.pathname
-      .split('/')
-      .filter(part => part !== '')
-      .map(decodeURIComponent)
-    const found = request.method === 'POST' ? this.change({ path, parameters }) : this.look({ path, parameters })
-    return (await found) ?? { status: 404, body: { error: `there is no ${request.method} ${url.pathname}`, ROUTES } }
+    return method === 'POST' ? this.change({ path, parameters }) : this.look({ path, parameters })
   }
 
-  private async look({ path: [first, ...more], parameters }: Request): Promise<Answer | undefined> {
-    if (more.length > 0) return undefined
+  private async look({ path: [first], parameters }: Request): Promise<Answer> {
     if (first === undefined) return { status: 200, body: this.cluster.state() }
     if (first === 'faults') return { status: 200, body: catalogue() }
-    return first === 'healthy' ? this.awaitHealth(parameters.get('within')) : undefined
+    return this.awaitHealth(parameters.get('within'))
   }
 
-  private change({ path: [first, name, ...more], parameters }: Request): Answer | undefined {
-    if (more.length > 0) return undefined
+  private change({ path: [first, name], parameters }: Request): Answer {
     if (first === 'faults' && name !== undefined) {
       const result = this.cluster.strike(name, parameters)
       return { status: 'refused' in result ? 409 : 200, body: result }
     }
-    if (first !== 'heal' && !(first === 'start' && name !== undefined)) return undefined
     if (name !== undefined) this.requireHost(name)
     this.cluster.heal(name)
     return { status: 200, body: { healed: name ?? 'all', lasting: this.cluster.state().faults } }
@@ -135,6 +144,24 @@ export class ControlPort {
       await new Promise(resolve => setTimeout(resolve, WAIT_MS))
     }
   }
+}
+
+/** @throws TrialError('usage') for a malformed path */
+function targetOf(text: string): { readonly url: URL; readonly path: readonly string[] } {
+  try {
+    const url = new URL(text, `http://${LOOPBACK}`)
+    const parts = url.pathname.split('/').filter(part => part !== '')
+    return { url, path: parts.map(decodeURIComponent) }
+  } catch {
+    throw new TrialError('usage', `the path '${text}' is malformed`, 'a percent sign is written %25')
+  }
+}
+
+/** The methods that a path takes; none: there is no such path. */
+function methodsOf([first, name, ...more]: readonly string[]): readonly string[] {
+  if (more.length > 0) return []
+  if (first === 'heal' || (name !== undefined && (first === 'faults' || first === 'start'))) return ['POST']
+  return name === undefined && [undefined, 'faults', 'healthy'].includes(first) ? ['GET', 'HEAD'] : []
 }
 
 function catalogue(): object {

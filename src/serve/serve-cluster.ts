@@ -14,6 +14,7 @@ import { type ClusterState, stateOf } from './cluster-state.ts'
 import type { Controlled, Struck } from './control-port.ts'
 import { type DrawnFaults, drawFaults, partUs } from './drawn-faults.ts'
 import { LiveClock } from './live-clock.ts'
+import { RequestGate } from './request-gate.ts'
 
 /** The wall clocks of the cluster are set when they are off by more, for example after this machine has slept. */
 const CLOCK_ERROR_MS = 1_000
@@ -127,16 +128,17 @@ export class ServedCluster implements Controlled {
     const connection = ++this.connections
     this.sockets.set(connection, socket)
     socket.on('error', () => {})
-    const client: ClientSocket = {
-      write: bytes => void socket.write(bytes),
-      end: () => socket.destroySoon(),
-    }
-    this.input(['open', connection, host], client)
-    const authentication = new Authentication({ users: this.options.users, randomBytes, ...client })
+    const gate = new RequestGate(socket, requests =>
+      this.input(['data', connection, Buffer.concat(requests).toString('base64')]),
+    )
+    const end = (): void => socket.destroySoon()
+    this.input(['open', connection, host], { write: bytes => gate.respond(bytes), end })
+    const write = (bytes: Uint8Array): void => void socket.write(bytes)
+    const authentication = new Authentication({ users: this.options.users, randomBytes, write, end })
     socket.on('data', chunk => {
       const requests = this.requestsIn(authentication, chunk)
       if (requests === undefined) socket.destroy()
-      else if (requests.length > 0) this.input(['data', connection, Buffer.concat(requests).toString('base64')])
+      else gate.add(requests)
     })
     socket.on('close', () => {
       if (this.sockets.delete(connection)) this.input(['close', connection])

@@ -49,7 +49,17 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
   if (workload.check !== undefined && checkers.names.size > 0)
     results.push(withSteps(workload.check(recorder.history.operations, context, outside), clientEvents.steps))
   if (checkers.liveness) results.push(recovery.liveness ?? checkRecovery(trial, recovery))
+  if (plan.served !== undefined && !trial.outsideClients.hasClients) results.push(WITHOUT_CLIENTS)
   return results
+}
+
+/** A test suite that ignores the addresses of `trial serve` must not pass. */
+const WITHOUT_CLIENTS: CheckResult = {
+  checker: 'served',
+  verdict: 'unknown',
+  findings: [],
+  counts: {},
+  reason: 'no client sent a request to the cluster; do the clients take their brokers from KAFKA_BOOTSTRAP_SERVERS?',
 }
 
 /** Adds the events of the clients to findings without steps: a workload's own check does not know what led to them. */

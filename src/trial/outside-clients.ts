@@ -39,6 +39,11 @@ export class OutsideClients {
     this.faults = faults
   }
 
+  /** True once a client has sent a request. */
+  get hasClients(): boolean {
+    return this.machines.size > 0
+  }
+
   /** `socketOf`: the client's end of a new connection; absent in a replay. */
   apply(input: SessionInput, socket?: ClientSocket): void {
     const [, what] = input

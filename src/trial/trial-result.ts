@@ -50,6 +50,11 @@ export function firstBad(result: TrialResult): Finding | undefined {
   return result.findings.find(finding => finding.status === 'bad')
 }
 
+/** The reason of the first checker that could not decide. */
+export function whyUnknown({ results }: Pick<TrialResult, 'results'>): string | undefined {
+  return results.find(({ verdict }) => verdict === 'unknown')?.reason
+}
+
 /** True for findings of the same anomaly, guarantee and status, which shrinking must preserve. */
 export function sameAnomaly(a: Finding, b: Finding): boolean {
   return a.anomaly === b.anomaly && a.guarantee === b.guarantee && a.status === b.status

@@ -39,6 +39,6 @@ it('serves with a seed that is no name of a folder', async () => {
     '-e',
     '',
   )
-  expect([code, stderr]).toEqual([0, expect.stringContaining('seed-a_b')])
+  expect([code, stderr]).toEqual([2, expect.stringContaining('seed-a_b')])
   expect(existsSync(join(folder, 'reports/runs/session-a_b'))).toBe(false)
 }, 120_000)

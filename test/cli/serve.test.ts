@@ -29,11 +29,12 @@ it('runs a command with the addresses, passes its output and exit code on, and k
   const args = ['--port', '0', '--topic', 'orders:2', '--topic', 'payments', '--server', 'num.partitions=3']
   const served = await trial(folder, 'serve', ...args, '--faults', 'partition', '--seed', 'x', ...command(code))
   expect(served).toMatchObject({ code: 9, stdout: '3\n5\nbroker-1\n' })
-  expect(served.stderr).toContain('valid: no client did anything')
+  expect(served.stderr).toMatch(/^unknown: no client/m)
+  expect(served.stderr).toContain('about the cluster, not your service')
   expect(runsIn(folder)).toEqual(['latest', 'seed-x'])
   const digest = /event digest (\w+)/
   const { stdout, code: same } = await trial(folder, 'replay', 'latest')
-  expect(same).toBe(0)
+  expect(same).toBe(2)
   const { digests } = JSON.parse(readFileSync(join(folder, 'reports/runs/seed-x/verdict.json'), 'utf8'))
   expect(digest.exec(stdout)?.[1]).toBe(digests.events)
   // Its history is that of a cluster without clients, which proves nothing.
@@ -85,7 +86,8 @@ it('runs until Ctrl-C, and a second one leaves a session that can be judged late
     })
     return new Promise(resolve => child.on('close', (code, signal) => resolve(signal === null ? code : -1)))
   }
-  expect(await serve(1)).toBe(0)
+  // No client has connected.
+  expect(await serve(1)).toBe(2)
   expect(runsIn(folder).filter(name => name.startsWith('session-'))).toEqual([])
   let left: string | undefined
   // On a busy machine the second signal may come too late.
@@ -93,7 +95,7 @@ it('runs until Ctrl-C, and a second one leaves a session that can be judged late
     await serve(2)
     left = runsIn(folder).find(name => name.startsWith('session-'))
   }
-  expect((await trial(folder, 'replay', `reports/runs/${left}`)).code).toBe(0)
+  expect((await trial(folder, 'replay', `reports/runs/${left}`)).code).toBe(2)
 }, 120_000)
 
 /** Sends a broker one request of 30 kB, and waits for the answer. */
@@ -116,7 +118,8 @@ it('keeps the only copy of a session when the disk is too full for its report', 
     const { code, stderr } = await inShell(folder, line)
     expect([seed, code, stderr]).toEqual([seed, 74, expect.stringContaining('EFBIG')])
     expect(stderr).toContain(`replay reports/runs/session-${seed}`)
-    expect((await trial(folder, 'replay', `reports/runs/session-${seed}`)).code).toBe(0)
+    // The record that was cut has lost its only request.
+    expect((await trial(folder, 'replay', `reports/runs/session-${seed}`)).code).toBe(seed === 'cut' ? 2 : 0)
     return stderr
   })
   const [whole, cut] = await Promise.all(outcomes)

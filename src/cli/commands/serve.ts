@@ -56,6 +56,7 @@ Examples:
   ${trialCommand('serve', '--topic', 'orders:6', '--server', 'min.insync.replicas=1', '--', 'pytest')}
 
 Exit code: that of the command. 1: the command succeeded, but an acknowledged record was lost.
+2: no client sent a request. The verdict is about the cluster, not about your service.
 `,
     )
     .action((words: string[], flags: ServeFlags) => runAction(flags, output => serve(words, flags, output)))

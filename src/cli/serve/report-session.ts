@@ -8,7 +8,7 @@ import { prepareReport } from '../../artifacts/write-artifacts.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { LimitedTrace } from '../../trace/limited-trace.ts'
 import { sizeOf } from '../../trial/shrink-failure.ts'
-import type { TrialResult } from '../../trial/trial-result.ts'
+import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import { ExitCode } from '../exit-code.ts'
 import type { Output } from '../output.ts'
 import type { ServeRequest } from './serve-request.ts'
@@ -20,6 +20,7 @@ interface Session {
 }
 
 const MOST_LINES = 8
+const SCOPE = 'this verdict is about the cluster, not your service: what it did with its records was not checked'
 
 export interface Reported {
   /** The exit code for the verdict. */
@@ -56,7 +57,9 @@ export function reportSession(
   const { verdict, findings, history } = result
   const answered = history.filter(({ type, drain }) => type === 'ok' && drain !== true).length
   if (run.finding !== undefined) output.line(terminalDigest(prepared.model, prepared.report))
-  else output.note(`${verdict}: ${answered === 0 ? 'no client did anything' : `${answered} operations of clients`}`)
+  else if (verdict === 'unknown') output.line(`unknown: ${whyUnknown(result)}`)
+  else output.note(`${verdict}: ${answered === 0 ? 'no client wrote or read' : `${answered} operations of clients`}`)
+  output.note(SCOPE)
   const excused = findings.filter(({ status }) => status !== 'bad')
   const others = excused.filter(finding => finding !== run.finding)
   for (const { status, anomaly, title } of others.slice(0, MOST_LINES)) output.line(`  ${status}: ${anomaly}: ${title}`)
