@@ -57,9 +57,23 @@ const importsAndMeta = (edits: Edits): Readonly<Record<string, Visit>> => ({
   MetaProperty({ node }) {
     if ((node['meta'] as Node)['name'] === 'import') edits.replace(node.start, node.end, META)
   },
+  Identifier(path) {
+    const { node, parent, scope } = path
+    if (node['name'] !== 'eval' || !path.isReferencedIdentifier() || scope.getBinding('eval') !== undefined) return
+    const [code] = parent.type === 'CallExpression' && parent['callee'] === node ? (parent['arguments'] as Node[]) : []
+    if (code === undefined || code.type === 'SpreadElement')
+      return edits.replace(node.start, node.end, `${parent['shorthand'] === true ? 'eval:' : ''}${IMPORT}.eval`)
+    // A direct call must stay one, because its code sees the variables around it.
+    edits.insert(code.start, `${IMPORT}.code((`)
+    edits.insert(code.end, '))')
+  },
 })
 
-/** CommonJS can only contain `import()`. */
+/** Whether a script may contain `import()`, or `eval`, whose code may. */
+export const needsConversion = (source: string): boolean =>
+  /\bimport\s*(?:\(|\/[*/])|(?<![.$'"`-])\beval\s*(?:[(),;?}\]]|$)/m.test(source)
+
+/** CommonJS can only contain `import()` and `eval`. */
 export function convertScript(file: string, source: string): string {
   const edits = new Edits()
   const visit: Visit = path => {

@@ -35,6 +35,8 @@ export interface LoaderOptions {
   readonly resolver: ModuleResolver
   /** Values of the globals, in the order of their names in `sources`. */
   readonly globals: readonly unknown[]
+  /** What stands for `import()` in the converted code of a file. */
+  readonly importerAt: (file: string) => unknown
   /** Module of Node by its name without `node:`. @throws Error for one that the simulation refuses */
   readonly builtin: (name: string) => unknown
   /** Files of modules that replace others, by the names of these. */
@@ -64,9 +66,10 @@ export class ModuleLoader {
       commonOf: file => this.newCommon(file, this.main),
       resolve: (id, from) => this.resolveAddress(id, from),
       begin: ({ file, code }, common) => {
-        const importHere = (id: string): Promise<unknown> => this.import(id, file)
         const given = common === undefined ? [] : this.variablesOf(common as CommonModule)
-        return code.code(...options.globals, importHere, ...given) as (...given: readonly unknown[]) => EsModule['body']
+        return code.code(...options.globals, options.importerAt(file), ...given) as (
+          ...given: readonly unknown[]
+        ) => EsModule['body']
       },
     })
   }
@@ -147,10 +150,9 @@ export class ModuleLoader {
   }
 
   private runCommon(module: CommonModule): void {
-    const { sources, globals } = this.options
+    const { sources, globals, importerAt } = this.options
     const compiled = sources.compile(module.filename)
-    const importHere = (id: string): Promise<unknown> => this.import(id, module.filename)
-    const code = compiled.code(...globals, importHere) as (...given: readonly unknown[]) => unknown
+    const code = compiled.code(...globals, importerAt(module.filename)) as (...given: readonly unknown[]) => unknown
     code.call(module.exports, ...this.variablesOf(module))
   }
 
@@ -221,7 +223,8 @@ export class ModuleLoader {
     }
   }
 
-  private async import(name: unknown, from: string): Promise<unknown> {
+  /** `import()` */
+  async import(name: unknown, from = this.program): Promise<unknown> {
     return this.graph.import(this.locate(String(name), from, 'import'))
   }
 

@@ -14,6 +14,7 @@ import {
   IMPORT,
   META,
   moduleName,
+  needsConversion,
   withoutTypes,
 } from './module-convert.ts'
 import type { Packages } from './module-packages.ts'
@@ -85,7 +86,7 @@ export class ModuleSources {
   }
 
   private compileScript(file: string, source: string): CommonCode {
-    const text = /\bimport\s*\(/.test(source)
+    const text = needsConversion(source)
       ? this.store.keep(file, source, 'script', () => convertScript(file, source))
       : source
     // All on one line with the source, so that its lines keep their numbers.

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { threadId } from 'node:worker_threads'
 
 /** To be raised when the result of a conversion changes. */
-const FORMAT = 3
+const FORMAT = 4
 
 /** As other tools do: in `node_modules/.cache` of the project, if there is one. */
 function folderFor(file: string): string {

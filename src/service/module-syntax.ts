@@ -14,12 +14,14 @@ export interface Path {
   readonly parent: Node
   readonly parentPath: Path
   readonly scope: {
+    readonly bindings: Readonly<Record<string, { readonly kind: string }>>
     getBinding(
       name: string,
     ): { readonly referencePaths: readonly Path[]; readonly constantViolations: readonly Path[] } | undefined
   }
   readonly listKey?: string
   traverse(visitor: Readonly<Record<string, Visit>>): void
+  isReferencedIdentifier(): boolean
   stop(): void
   remove(): void
   getFunctionParent(): Path | null

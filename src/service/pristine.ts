@@ -6,10 +6,18 @@ import { EventEmitter } from 'node:events'
 import * as http from 'node:http'
 import * as stream from 'node:stream'
 
+/** The constructors of functions, by the keywords that begin their text. */
+export const FUNCTION_KINDS: Readonly<Record<string, Function>> = {
+  function: Function,
+  'async function': async function () {}.constructor,
+  'function*': function* () {}.constructor,
+  'async function*': async function* () {}.constructor,
+}
+
 const HTTP = [http.IncomingMessage, http.OutgoingMessage, http.ServerResponse, http.ClientRequest]
 const isClass = (one: unknown): one is Function => typeof one === 'function' && one.prototype !== undefined
-const OF_LANGUAGE = [Array, ArrayBuffer, BigInt, Boolean, DataView, Date, Error, Function, Map, Number, Object, Promise]
-const ALSO_OF_LANGUAGE = [RegExp, Set, String, Symbol, Uint8Array, WeakMap, WeakSet]
+const OF_LANGUAGE = [Array, ArrayBuffer, BigInt, Boolean, DataView, Date, Error, Map, Number, Object, Promise]
+const ALSO_OF_LANGUAGE = [RegExp, Set, String, Symbol, Uint8Array, WeakMap, WeakSet, ...Object.values(FUNCTION_KINDS)]
 const OF_NODE = [Buffer, EventEmitter, URL, URLSearchParams, ...Object.values(stream).filter(isClass), ...HTTP]
 const CONSTRUCTORS: readonly Function[] = [...OF_LANGUAGE, ...ALSO_OF_LANGUAGE, ...OF_NODE]
 const OBJECTS: readonly object[] = [

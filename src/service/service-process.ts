@@ -3,6 +3,7 @@
  * TypeScript, are loaded anew for every life of the process, and see virtual time, timers, chance, network and disk.
  */
 import { builtinsOf } from './node/builtins.ts'
+import { dynamicCodeOf } from './node/dynamic-code.ts'
 import { globalsOf } from './node/globals.ts'
 import { threadStreamOf } from './node/log-thread.ts'
 import { lazy, partsOf } from './node/parts.ts'
@@ -36,13 +37,14 @@ export function startService(surroundings: Surroundings, options: ServiceOptions
   const sqlite = sqliteOf(life, parts.process.cwd)
   const builtins = builtinsOf(life, parts, sqlite.builtin)
   const globals = globalsOf(life, parts)
-  const scope = scopeOf(life, globals)
+  const scope = scopeOf(life, globals, (id, from) => loader.import(id, from))
   const names = ['global', 'globalThis', 'Function', ...Object.keys(globals)]
   sources ??= new ModuleSources(names, resolver.packages)
   const loader: ModuleLoader = new ModuleLoader({
     sources,
     resolver,
     globals: names.map(name => scope[name]),
+    importerAt: file => dynamicCodeOf(scope).importerAt(file),
     builtin,
     addOn: sqlite.addOn,
     standIns: options.standIns ?? new Map(),

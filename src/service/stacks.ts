@@ -4,11 +4,38 @@
  */
 import { fileURLToPath } from 'node:url'
 
+const MAX_CALLS = 12
+
 /** Files of services. */
 const files = new Set<string>()
 
 /** Code in this file stands in stacks. */
 export const showInStacks = (file: string): void => void files.add(file)
+
+/** The calls that lead to `to`, the nearest first. */
+function callsOf(to: Function): readonly NodeJS.CallSite[] {
+  const { prepareStackTrace, stackTraceLimit } = Error
+  const holder: { stack?: readonly NodeJS.CallSite[] } = {}
+  Object.assign(Error, { prepareStackTrace: (_: Error, calls: unknown) => calls, stackTraceLimit: MAX_CALLS })
+  try {
+    Error.captureStackTrace(holder, to)
+    return holder.stack!
+  } finally {
+    Object.assign(Error, { prepareStackTrace, stackTraceLimit })
+  }
+}
+
+/** The nearest file of a service on the stack. */
+export const callingFile = (): string | undefined =>
+  callsOf(callingFile)
+    .map(call => call.getFileName() ?? '')
+    .find(file => files.has(file))
+
+/** Whether code of a service has called this function itself, and not the harness on its behalf. */
+export function isCalledByService(called: Function): boolean {
+  const call = callsOf(called).find(one => one.isEval() || Boolean(one.getFileName()))
+  return call !== undefined && (call.isEval() || files.has(call.getFileName()!))
+}
 
 type Prepare = (error: Error, frames: readonly NodeJS.CallSite[]) => unknown
 

@@ -3,8 +3,9 @@
  * zone, and the prototypes of the language.
  */
 import { Socket } from 'node:net'
+import { oldStyle } from './node/callable.ts'
 import { Pristine } from './pristine.ts'
-import { prepareStacks } from './stacks.ts'
+import { isCalledByService, prepareStacks } from './stacks.ts'
 
 export interface Runner {
   readonly isOver: boolean
@@ -40,6 +41,7 @@ export function enlist(process: Process, timeZone: string): void {
     catchWarnings()
     catchErrors()
     catchConnections()
+    catchLoaders()
     catchBlobs()
   }
   for (const known of processes) {
@@ -113,6 +115,21 @@ function catchConnections(): void {
   }
 }
 
+/**
+ * In code that is not strict, `this` of a plain call is the global object of the harness, with the real `process`.
+ * A service that asks it for modules or native code gets the answer of its own.
+ */
+function catchLoaders(): void {
+  for (const name of ['getBuiltinModule', 'binding', '_linkedBinding', 'dlopen']) {
+    const real = Reflect.get(process, name) as Function | undefined
+    const caught = (...given: readonly unknown[]): unknown =>
+      running !== undefined && isCalledByService(caught)
+        ? Reflect.apply(Reflect.get(running.signals, name) as Function, running.signals, given)
+        : Reflect.apply(real!, process, given)
+    if (real !== undefined) Reflect.set(process, name, caught)
+  }
+}
+
 /** Node 24 reads blobs piece by piece in real time, also for `fetch`. Services get them whole, at once. */
 function catchBlobs(): void {
   const { stream } = Blob.prototype
@@ -128,7 +145,7 @@ function catchBlobs(): void {
 }
 
 /** Sockets over connections of the simulation. */
-export class SimulatedSocket extends Socket {}
+export class SimulatedSocket extends oldStyle(Socket) {}
 
 /** Node itself warns of what a service does, such as too many listeners. */
 function catchWarnings(): void {

@@ -24,9 +24,14 @@ export function oldStyle<T extends AnyClass>(Base: T): T {
   return base
 }
 
+function hasOldStyleBase(Class: object): boolean {
+  const base = Object.getPrototypeOf(Class) as object | null
+  return base !== null && (inheritable.has(base) || hasOldStyleBase(base))
+}
+
 /** Classes of Node can be called without `new`. */
 export function callable<T extends AnyClass>(Class: T): T {
-  const isInheritable = inheritable.has(Object.getPrototypeOf(Class) as object)
+  const isInheritable = hasOldStyleBase(Class)
   const visible: T = new Proxy(Class, {
     apply(target, self: unknown, given: readonly unknown[]) {
       if (isInheritable && self instanceof target) adopted = self

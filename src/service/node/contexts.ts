@@ -2,6 +2,7 @@
 import * as realV8 from 'node:v8'
 import * as realVm from 'node:vm'
 import type { Life } from '../life.ts'
+import { dynamicCodeOf } from './dynamic-code.ts'
 import type { Parts } from './parts.ts'
 import { refuse } from './refuse.ts'
 
@@ -55,47 +56,67 @@ function v8Of(life: Life) {
   }
 }
 
-/** Runs code and makes functions among the globals of the service, not among those of the harness. */
-function thisContextOf(life: Life) {
-  const make = (...texts: readonly string[]): Function => (life.scope!['Function'] as FunctionConstructor)(...texts)
-  return {
-    runInThisContext: (code: string): unknown => make('code', 'return eval(code)').call(life.scope, code),
-    compileFunction: (code: string, names: readonly string[] = [], options?: realVm.CompileFunctionOptions): Function =>
-      options?.parsingContext === undefined ? make(...names, code) : realVm.compileFunction(code, names, options),
-  }
-}
-
 function vmOf(life: Life, { clocks, chance }: Parts) {
-  const inThisContext = thisContextOf(life)
+  const dynamic = dynamicCodeOf(life.scope!)
   const prepare = <T extends object>(context: T): T => {
     const code = realVm.runInContext(PREPARE, context) as (now: () => number, random: () => number) => void
     code(clocks.Date.now, chance.random)
     return context
   }
   const createContext = (given: object = {}, options?: realVm.CreateContextOptions): realVm.Context =>
-    realVm.isContext(given) ? given : prepare(realVm.createContext(given, options))
+    realVm.isContext(given) ? given : prepare(realVm.createContext(given, withoutLoader(options)))
+  /** Other contexts have no modules of the trial. */
+  const refuseImports = (code: string, options: unknown): void => {
+    if (hasLoader(options) && /\bimport\s*\(/.test(code))
+      refuse(life, 'import() in another context of node:vm', 'import the module outside, and put it into the context')
+  }
   class Script extends realVm.Script {
-    private readonly code: string
+    readonly #code: string
+    readonly #options: unknown
 
     constructor(code: string, options?: realVm.ScriptOptions | string) {
-      super(code, options)
-      this.code = code
+      super(code, withoutLoader(options))
+      this.#code = code
+      this.#options = options
     }
 
     override runInThisContext(): unknown {
-      return inThisContext.runInThisContext(this.code)
+      return dynamic.eval(this.#code)
+    }
+
+    override runInContext(context: realVm.Context, options?: realVm.RunningScriptOptions): unknown {
+      refuseImports(this.#code, this.#options)
+      return super.runInContext(context, options)
     }
 
     override runInNewContext(given?: object, options?: realVm.RunningScriptOptions): unknown {
-      return super.runInContext(createContext(given), options)
+      return this.runInContext(createContext(given), options)
     }
+  }
+  const runInContext = (code: string, context: realVm.Context, options?: realVm.RunningCodeOptions): unknown => {
+    refuseImports(code, options)
+    return realVm.runInContext(code, context, withoutLoader(options))
   }
   return {
     ...realVm,
-    ...inThisContext,
     Script,
     createContext,
+    createScript: (code: string, options?: realVm.ScriptOptions) => new Script(code, options),
+    runInContext,
     runInNewContext: (code: string, given?: object, options?: realVm.RunningCodeOptions) =>
-      realVm.runInContext(code, createContext(given), options),
+      runInContext(code, createContext(given), options),
+    runInThisContext: dynamic.eval,
+    compileFunction(code: string, names: readonly string[] = [], options?: realVm.CompileFunctionOptions): object {
+      if (options?.parsingContext === undefined) return dynamic.makeFunction('function', [...names, code])
+      refuseImports(code, options)
+      return realVm.compileFunction(code, names, withoutLoader(options))
+    },
   }
 }
+
+/** `USE_MAIN_CONTEXT_DEFAULT_LOADER` is the loader of the harness, with the real modules of Node. */
+const hasLoader = (options: unknown): boolean =>
+  typeof (options as realVm.ScriptOptions | undefined)?.importModuleDynamically === 'symbol'
+
+const withoutLoader = <T>(options: T): T =>
+  hasLoader(options) ? { ...options, importModuleDynamically: undefined } : options

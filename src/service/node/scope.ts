@@ -4,6 +4,7 @@
  */
 import type { Life } from '../life.ts'
 import { runningProcess } from '../thread.ts'
+import { DynamicCode, type Import } from './dynamic-code.ts'
 
 /** Globals that only compute. Services share them with the harness. */
 export const PURE_GLOBALS: ReadonlySet<string> = new Set(
@@ -20,7 +21,7 @@ export const PURE_GLOBALS: ReadonlySet<string> = new Set(
     'TextEncoder TextEncoderStream TransformStream TransformStreamDefaultController TypeError URIError URL',
     'URLPattern URLSearchParams Uint16Array Uint32Array Uint8Array Uint8ClampedArray WeakMap WeakSet',
     'WritableStream WritableStreamDefaultController WritableStreamDefaultWriter atob btoa decodeURI',
-    'decodeURIComponent encodeURI encodeURIComponent escape eval isFinite isNaN parseFloat parseInt',
+    'decodeURIComponent encodeURI encodeURIComponent escape isFinite isNaN parseFloat parseInt',
     'structuredClone undefined unescape',
   ].flatMap(names => names.split(' ')),
 )
@@ -35,8 +36,8 @@ function pureDescriptors(): PropertyDescriptorMap {
 
 export type Scope = Record<PropertyKey, unknown>
 
-/** `globals`: what the service gets in place of the globals of Node. They get `Function`, too. */
-export function scopeOf(life: Life, globals: Record<string, unknown>): Scope {
+/** `globals`: what the service gets in place of the globals of Node. They get `Function` and `eval`, too. */
+export function scopeOf(life: Life, globals: Record<string, unknown>, load: Import): Scope {
   if (pure === undefined) {
     pure = pureDescriptors()
     keepUndeclared()
@@ -52,7 +53,9 @@ export function scopeOf(life: Life, globals: Record<string, unknown>): Scope {
   for (const [name, value] of Object.entries(globals))
     Object.defineProperty(scope, name, { value, writable: true, enumerable: false, configurable: true })
   Object.defineProperty(scope, Symbol.toStringTag, { value: 'global' })
-  scope['Function'] = functionOf(scope, Object.keys(globals))
+  const dynamic = new DynamicCode(scope, ['globalThis', 'global', 'Function', ...Object.keys(globals)], load)
+  scope['Function'] = dynamic.Function
+  Object.defineProperty(scope, 'eval', { value: dynamic.eval, writable: true, configurable: true })
   scope['global'] = scope['globalThis'] = scope
   life.scope = scope
   return scope
@@ -86,21 +89,4 @@ function keepUndeclared(): void {
     },
   })
   Reflect.setPrototypeOf(Object.getPrototypeOf(globalThis) as object, above)
-}
-
-/** Functions made from text see the globals of the service. */
-function functionOf(scope: Scope, names: readonly string[]): FunctionConstructor {
-  const make = (given: readonly unknown[]): unknown => {
-    const texts = given.map(String)
-    const body = texts.pop() ?? ''
-    // How libraries find the global object.
-    if (/^\s*return this;?\s*$/.test(body)) return () => scope
-    const visible = ['globalThis', 'global', ...names]
-    const text = `return (function anonymous(${texts.join(',')}\n) {\n${body}\n})`
-    return (new Function(...visible, text) as (...values: unknown[]) => unknown)(...visible.map(name => scope[name]))
-  }
-  return new Proxy(Function, {
-    apply: (_target, _this, given) => make(given),
-    construct: (_target, given) => make(given) as object,
-  })
 }

@@ -39,6 +39,7 @@ export class Host {
   async run(file: string, standIns: Files = {}): Promise<string[]> {
     const lines: string[] = []
     const loader: ModuleLoader = new ModuleLoader({
+      importerAt: file => (id: unknown) => loader.import(id, file),
       sources: this.sources,
       resolver: this.resolver,
       globals: [(...values: readonly unknown[]) => lines.push(values.map(String).join(' '))],

@@ -3,6 +3,7 @@ import * as realFs from 'node:fs'
 import { EventEmitter } from 'node:events'
 import { promisify } from 'node:util'
 import type { Life } from '../../life.ts'
+import { callable, oldStyle } from '../callable.ts'
 import type { Chance } from '../crypto.ts'
 import type { Output } from '../output.ts'
 import { refuse } from '../refuse.ts'
@@ -175,21 +176,22 @@ function streamsOf({ open, close, read, write, writev, fsync }: Forms['later']) 
     ...(typeof given === 'string' ? { encoding: given } : (given as object | undefined)),
     fs: { open, close, read, write, writev, fsync },
   })
-  class ReadStream extends realFs.ReadStream {
+  class ReadStream extends oldStyle(realFs.ReadStream) {
     constructor(path: PathLike, options?: unknown) {
       super(...([path, withOwn(options)] as unknown as []))
     }
   }
-  class WriteStream extends realFs.WriteStream {
+  class WriteStream extends oldStyle(realFs.WriteStream) {
     constructor(path: PathLike, options?: unknown) {
       super(...([path, withOwn(options)] as unknown as []))
     }
   }
+  // graceful-fs inherits from them in the old style.
+  const classes = { ReadStream: callable(ReadStream), WriteStream: callable(WriteStream) }
   return {
-    ReadStream,
-    WriteStream,
-    FileReadStream: ReadStream,
-    FileWriteStream: WriteStream,
+    ...classes,
+    FileReadStream: classes.ReadStream,
+    FileWriteStream: classes.WriteStream,
     createReadStream: (path: PathLike, options?: unknown) => new ReadStream(path, options),
     createWriteStream: (path: PathLike, options?: unknown) => new WriteStream(path, options),
   }

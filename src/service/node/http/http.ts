@@ -79,7 +79,7 @@ function clientOf({ protocol, defaultPort, connect, RealAgent }: Scheme) {
       return connect(options)
     }
   }
-  class ClientRequest extends realHttp.ClientRequest {
+  class ClientRequest extends oldStyle(realHttp.ClientRequest) {
     constructor(...given: Given) {
       super(...(withAgent(given, client.globalAgent) as [string]))
     }
@@ -116,7 +116,7 @@ interface StoredHeader extends realHttp.ServerResponse {
 
 function responseOf(life: Life) {
   const prototype = realHttp.ServerResponse.prototype as StoredHeader
-  class ServerResponse extends realHttp.ServerResponse {}
+  class ServerResponse extends oldStyle(realHttp.ServerResponse) {}
   Object.defineProperty(ServerResponse.prototype, '_storeHeader', {
     writable: true,
     configurable: true,
@@ -156,7 +156,7 @@ function sortConnections(connections: object): void {
 }
 
 function serverOf(life: Life, timers: Timers, ServerResponse: typeof realHttp.ServerResponse): typeof realHttp.Server {
-  class Server extends realHttp.Server {
+  class Server extends oldStyle(realHttp.Server) {
     constructor(first?: unknown, second?: unknown) {
       const options = typeof first === 'object' && first !== null ? first : {}
       super({ ServerResponse, ...options }, (typeof first === 'function' ? first : second) as realHttp.RequestListener)

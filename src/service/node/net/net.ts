@@ -2,7 +2,7 @@
 import * as realNet from 'node:net'
 import type { Life } from '../../life.ts'
 import type { Timers } from '../timers.ts'
-import { callable, instancesOf } from '../callable.ts'
+import { callable, instancesOf, oldStyle } from '../callable.ts'
 import { simulated } from './server.ts'
 import { ServiceSocket } from './socket.ts'
 
@@ -21,7 +21,7 @@ export function netOf(life: Life, timers: Timers): NetModule {
   const VisibleSocket = callable(Socket)
   // Sockets that a server accepts, and those of TLS, are sockets, too.
   Object.defineProperty(Socket, Symbol.hasInstance, instancesOf(ServiceSocket))
-  const Server = simulated(life, timers, realNet.Server)
+  const Server = simulated(life, timers, oldStyle(realNet.Server))
   Object.defineProperty(Server, Symbol.hasInstance, instancesOf(realNet.Server))
   const connect = (...given: readonly unknown[]): Socket => {
     const options = (typeof given[0] === 'object' ? given[0] : {}) as realNet.TcpNetConnectOpts

@@ -7,7 +7,7 @@ import * as realTls from 'node:tls'
 import type { Life } from '../../life.ts'
 import type { Timers } from '../timers.ts'
 import type { NetModule } from './net.ts'
-import { callable } from '../callable.ts'
+import { callable, oldStyle } from '../callable.ts'
 import { simulated } from './server.ts'
 import { ServiceSocket } from './socket.ts'
 
@@ -97,7 +97,7 @@ export function tlsOf(life: Life, timers: Timers): NetModule {
     return socket
   }
 
-  class PlainServer extends net.Server {
+  class PlainServer extends oldStyle(net.Server) {
     constructor(first?: unknown, second?: unknown) {
       super(typeof first === 'object' && first !== null ? first : {})
       const listener = [first, second].find(one => typeof one === 'function') as Listener | undefined
@@ -124,7 +124,7 @@ export function tlsOf(life: Life, timers: Timers): NetModule {
     setDefaultCACertificates() {},
     createSecureContext: () => ({ context: {} }),
     TLSSocket: callable(TLSSocket),
-    SecureContext: class SecureContext {},
+    SecureContext: callable(class SecureContext {}),
     Server,
     connect,
     createServer: (...given: readonly unknown[]) => new Server(...(given as [])),
