@@ -13,16 +13,17 @@ export const TRANSACTION_MENDS = [
     mechanism:
       'An InitProducerId request fences the current producer with the same transactional id. A delayed copy of such ' +
       'a request, from a connection that the producer has closed, therefore fences the producer itself or its ' +
-      'successor.',
-    link: 'https://github.com/apache/kafka/blob/4.3/core/src/main/scala/kafka/coordinator/transaction/TransactionCoordinator.scala',
+      'successor. With transaction.version 2, the commit of its open transaction fails with INVALID_TXN_STATE.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionCoordinator.scala',
   },
   {
     id: 'stale-epoch-fences',
     mechanism:
       'A fenced producer that does not know this yet may request a new epoch, as with transaction.version 1 after ' +
       'some errors (KIP-360). The coordinator checks the epoch in the request only if no transaction is open. ' +
-      'Otherwise it aborts the transaction of the newer producer and fences that producer.',
-    link: 'https://github.com/apache/kafka/blob/4.3/core/src/main/scala/kafka/coordinator/transaction/TransactionCoordinator.scala',
+      'Otherwise it aborts the transaction of the newer producer and fences that producer. With transaction.version ' +
+      '2, the commit of that transaction fails with INVALID_TXN_STATE.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionCoordinator.scala',
   },
   {
     id: 'transaction-timeout-by-wall-clock',
@@ -31,7 +32,7 @@ export const TRANSACTION_MENDS = [
       'If that clock was ahead, the next coordinator aborts the transaction too late, and consumers with ' +
       'read_committed wait. If a clock steps forward, new transactions time out at once and their producers are ' +
       'fenced.',
-    link: 'https://github.com/apache/kafka/blob/4.3/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',
   },
   {
     id: 'late-add-opens-transaction',
@@ -39,6 +40,6 @@ export const TRANSACTION_MENDS = [
       'With transaction.version 1, a delayed copy of an AddPartitionsToTxn or AddOffsetsToTxn request may arrive ' +
       'after its transaction has ended. It opens a transaction that the producer does not know. When that ' +
       'transaction times out, the coordinator fences the producer.',
-    link: 'https://github.com/apache/kafka/blob/4.3/core/src/main/scala/kafka/coordinator/transaction/TransactionCoordinator.scala',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionCoordinator.scala',
   },
 ] as const

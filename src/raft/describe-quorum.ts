@@ -1,4 +1,4 @@
-/** DescribeQuorum (KafkaRaftClient#handleDescribeQuorumRequest, LeaderState#describeQuorum). */
+/** DescribeQuorum (KafkaRaftClient#handleDescribeQuorumRequest). */
 import { usToMs } from '../base/time.ts'
 import { CONTROLLER_PORT } from '../config/cluster.ts'
 import type { Draft } from '../protocol/codec.ts'

@@ -202,7 +202,7 @@ export class MetadataLog {
 
   /**
    * Checks whether this log agrees with a follower's log that ends at `offset` with a last record of `epoch`
-   * (KafkaRaftLog#validateOffsetAndEpoch).
+   * (RaftLog#validateOffsetAndEpoch).
    */
   checkFetch(offset: number, epoch: number): FetchCheck {
     const { earliest, latest } = this.snapshots
@@ -230,7 +230,7 @@ export class MetadataLog {
     return earliest !== undefined && own.endOffset === earliest.endOffset && own.epoch === epoch ? earliest : own
   }
 
-  /** Truncates to the last offset at which the leader's log may agree (KafkaRaftLog#truncateToEndOffset). */
+  /** Truncates to the last offset at which the leader's log may agree (RaftLog#truncateToEndOffset). */
   truncateTo(leader: { readonly epoch: number; readonly endOffset: number }): void {
     const own = this.endOffsetForEpoch(leader.epoch)
     // No record has epoch 0, so only the leader's end offset counts for this epoch.

@@ -1,5 +1,5 @@
 /**
- * Records the start offsets of the leader epochs in an append (UnifiedLog#maybeAssignEpochStartOffset).
+ * Records the start offsets of the leader epochs in an append (UnifiedLog#assignEpochStartOffset).
  *
  * Known behaviour epoch-start-behind-gap: compaction may have removed the epoch's first records, so the recorded start
  * may be too high. Unlike other observations of logs, `epoch-behind-gap` also comes from future logs, the copies that

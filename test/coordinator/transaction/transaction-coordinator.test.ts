@@ -246,6 +246,15 @@ it('a producer that was fenced aborts the transaction of its successor when it a
   expect(asked('stale-epoch-fences')).toEqual(['PRODUCER_FENCED', 'Ongoing', 'NONE', 0])
 })
 
+it.each(['late', 'stale'])('with version 2, a %s InitProducerId makes the commit fail with INVALID_TXN_STATE', kind => {
+  const f = new CoordinatorFixture(2)
+  const old = f.ready()
+  const successor = f.ready()
+  f.add(successor)
+  expect(nameOf(kind === 'stale' ? f.init(old) : f.init())).toBe('CONCURRENT_TRANSACTIONS')
+  expect(nameOf(f.end(successor, true))).toBe('INVALID_TXN_STATE')
+})
+
 describe('a coordinator that was deposed and does not know it', () => {
   const refusal = (errorCode: number, ...mends: readonly MendId[]): unknown => {
     const f = new CoordinatorFixture(1, { mends })
