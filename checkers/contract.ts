@@ -98,6 +98,21 @@ export interface CheckResult {
   readonly ruledOut?: { readonly not: readonly string[]; readonly alsoNot: readonly string[] }
   /** Orders that explain a valid history, one for each key; only with `isExplained`, and from some checkers. */
   readonly orders?: readonly ExplainingOrder[]
+  /** Only of services: where the ids of their records were found. */
+  readonly sideEffects?: PlaceCounts
+}
+
+export interface PlaceCounts {
+  /** Number of records that the services had to process. */
+  readonly records: number
+  readonly places: readonly {
+    /** `table bills`, `topic permits` or `host mail.example`. */
+    readonly place: string
+    /** Number of those records whose id is there. */
+    readonly reached: number
+    /** The default check demanded it, or a place that excludes it, of all records of some feed. */
+    readonly isRequired: boolean
+  }[]
 }
 
 /** One order of the operations, or transactions, that explains every answer. */

@@ -123,6 +123,25 @@ export interface EndOfClient {
   readonly outside: Map<string, unknown>
 }
 
+/** A run that has ended, and has no verdict yet. */
+export interface FinishedRun {
+  readonly history: History
+  /** See `ClientContext.outside`. */
+  readonly outside: Map<string, unknown>
+  /** True when the drain has read every partition to its end. */
+  readonly isDrained: boolean
+}
+
+/** Further runs of a workload, which get no verdict and no trace. */
+export interface ControlRuns {
+  /** A plan without faults that depends only on the workload and this number. */
+  baseline(operations: number): Promise<FinishedRun>
+  /** The plan of the trial without its faults. */
+  withoutFaults(): Promise<FinishedRun>
+  /** The plan of the trial, with these entries in `outside` from the start. */
+  again(given: ReadonlyMap<string, unknown>): Promise<FinishedRun>
+}
+
 export interface Workload {
   readonly name: string
   readonly describes: string
@@ -137,6 +156,11 @@ export interface Workload {
   readonly requires?: readonly GuaranteeId[]
   /** The workload's own check beside the checkers, run once after the trial. */
   check?(history: History, context: CheckContext, outside: ReadonlyMap<string, unknown>): CheckResult
+  /**
+   * Only with `isAsync`. Called before `check` if a fault was injected; leaves what it finds in `outside`. Control runs
+   * reset what trials share, such as a database, so `check` must not read that.
+   */
+  compare?(trial: FinishedRun, runs: ControlRuns): Promise<void>
   /** Called before each trial; loads once what all trials of this process need, such as a database. */
   prepare?(): Promise<void>
   /** Called after each trial, also after one that has thrown an error. */

@@ -20,6 +20,7 @@ import { checkServiceDefinition } from './services/definition-problems.ts'
 import type { ServiceDefinition } from './services/definition.ts'
 import { drainServices } from './services/drain-services.ts'
 import { judgeService } from './services/judge-service.ts'
+import { LostResults } from './services/lost-results.ts'
 import { POSTGRES_HOST, PostgresHost } from './services/postgres-host.ts'
 import { HostNames, type Program, programsOf, startOptions } from './services/programs.ts'
 import { runService } from './services/run-service.ts'
@@ -43,6 +44,7 @@ export function defineService(definition: ServiceDefinition): Workload {
   const sqlite = SqliteStart.of(definition, folder)
   const entries = new Map(programs.map(program => [program.name, resolve(folder, program.definition.entry)]))
   const codecs = readableCodecs([...entries.values()])
+  const lostResults = new LostResults(definition)
   const payload: PayloadOf = (id, key, size) => {
     // A service may have written a record with a header that looks like one of the reference producers.
     const value = feeds[size]?.value ?? defaultValue
@@ -81,6 +83,7 @@ export function defineService(definition: ServiceDefinition): Workload {
       ServiceActivity.of(outside).ends(host, { reason, time, isMissed: restart !== 'never' })
       return restart === 'always' || (restart === 'on-failure' && reason !== 'exit code 0')
     },
+    ...(definition.check === undefined ? { compare: (trial, runs) => lostResults.compare(trial, runs) } : {}),
     check: (history, context, outside) => judgeService(definition, history, context, outside, entries),
   }
 }

@@ -261,10 +261,11 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
   },
   {
     id: 'never-handled',
-    title: 'Service left nothing for a record',
+    title: 'Service lost a record or its result',
     checker: 'defineService',
     definition:
-      'An acknowledged record was fed to a service, and no row, record or call that the service left carries its id.',
+      'An acknowledged record was fed to a service, and no row, record or call that the service left carries its id. ' +
+      'Or its id is missing in a table, topic or called address that all records reach without faults.',
     forbiddenBy: ['read-stays'],
     promise: 'A service handles each record that it gets.',
     example: ['poll    ok, order 1000007', 'commit  ok', 'the process is killed before it writes the row'],

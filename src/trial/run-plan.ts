@@ -6,12 +6,13 @@
  *   heal all faults except permanent failures   until leaders and ISRs are back and clients are done (bounded)
  *   drain: read everything back                 (bounded)
  *   abort transactions that lost their marker   only if the drain has not ended, which then goes on (bounded)
+ *   compare with control runs                   only for a workload that asks for it
  *   judge
  *
  * The run is a generator of steps of virtual time. A plain loop drives it, or, for a workload with `async` clients of
  * users, a loop that also settles their promises after each kernel event. Both loops give the same events.
  */
-import type { DrainResult, Workload } from '../../workloads/contract.ts'
+import type { DrainResult, FinishedRun, Workload } from '../../workloads/contract.ts'
 import { invariant } from '../base/assert.ts'
 import { partitionForId } from '../base/java-hash.ts'
 import { partitionName } from '../base/partition-name.ts'
@@ -25,6 +26,7 @@ import type { Simulation } from '../sim/simulation.ts'
 import { abortableTransactions, abortHanging } from './abort-hanging.ts'
 import { checkFailedStart, checkRecovery, checkTrial, type Recovery, resultOf } from './check-trial.ts'
 import { hasAllLeaders, hasRecovered, isIdle } from './cluster-health.ts'
+import { controlRuns } from './control-runs.ts'
 import { createTopics } from './create-topics.ts'
 import { DRAIN_HOST } from './reserved-hosts.ts'
 import { type RunOptions, RunningTrial } from './running-trial.ts'
@@ -46,23 +48,52 @@ type Steps<T> = Generator<Advance, T, void>
 /** Runs a plan of a workload without `async` clients. */
 export function runPlan(plan: Plan, workload: Workload, options: RunOptions = {}): TrialResult {
   invariant(workload.isAsync !== true, `workload ${workload.name} has async clients`)
-  return finish(runSteps(plan, workload, options))
+  const trial = new RunningTrial(plan, workload, options)
+  return judge(trial, finish(runSteps(trial)))
 }
 
 /** Runs any plan. Throws TrialError('input') when a client waits for something outside the simulation. */
 export async function runTrial(plan: Plan, workload: Workload, options: RunOptions = {}): Promise<TrialResult> {
   if (workload.isAsync !== true) return runPlan(plan, workload, options)
   await workload.prepare?.()
-  const steps = runSteps(plan, workload, options)
   try {
-    for (;;) {
-      const step = steps.next()
-      if (step.done === true) return step.value
-      await step.value.simulation.runAsync(step.value.until)
+    const trial = new RunningTrial(plan, workload, options)
+    const recovery = await finishAsync(runSteps(trial))
+    const hadFaults = (trial.nemesis?.fired.length ?? 0) > 0 || trial.simulation.choicesFired.length > 0
+    if (workload.compare !== undefined && hadFaults && trial.checkers.names.size > 0) {
+      const runs = controlRuns(plan, workload, (other, given) =>
+        runControl(other, workload, given, { ...options, observers: [] }),
+      )
+      await workload.compare(finishedRun(trial, recovery), runs)
     }
+    return judge(trial, recovery)
   } finally {
     workload.ended?.()
   }
+}
+
+/** Runs a plan without checkers, to see what its workload leaves. `given` is in `outside` from the start. */
+export async function runControl(
+  plan: Plan,
+  workload: Workload,
+  given: ReadonlyMap<string, unknown> = new Map(),
+  { progress, observers = [] }: Pick<RunOptions, 'progress' | 'observers'> = {},
+): Promise<FinishedRun> {
+  // Nothing of the trial that asks for this run may stay in the thread.
+  workload.ended?.()
+  await workload.prepare?.()
+  try {
+    const options = { checkers: [], coverage: false, observers, ...(progress === undefined ? {} : { progress }) }
+    const trial = new RunningTrial(plan, workload, options)
+    for (const [key, value] of given) trial.outside.set(key, value)
+    return finishedRun(trial, await finishAsync(runSteps(trial)))
+  } finally {
+    workload.ended?.()
+  }
+}
+
+function finishedRun({ recorder, outside }: RunningTrial, recovery: Recovery | undefined): FinishedRun {
+  return { history: recorder.history.operations, outside, isDrained: recovery?.drain?.complete === true }
 }
 
 /**
@@ -84,7 +115,7 @@ export async function runServed(
     )
   trial.startFaults()
   await serve(trial)
-  return finish(endTrial(trial))
+  return judge(trial, finish(endTrial(trial)))
 }
 
 /** Runs all steps, as fast as they go. */
@@ -96,23 +127,34 @@ function finish<T>(steps: Steps<T>): T {
   }
 }
 
-function* runSteps(plan: Plan, workload: Workload, options: RunOptions): Steps<TrialResult> {
-  const trial = new RunningTrial(plan, workload, options)
-  const hasStarted = yield* startCluster(trial)
-  // `false`: nothing was drained.
-  if (!hasStarted) return resultOf(trial, checkFailedStart(trial), false)
+async function finishAsync<T>(steps: Steps<T>): Promise<T> {
+  for (;;) {
+    const step = steps.next()
+    if (step.done === true) return step.value
+    await step.value.simulation.runAsync(step.value.until)
+  }
+}
+
+/** @returns undefined when the cluster did not start */
+function* runSteps(trial: RunningTrial): Steps<Recovery | undefined> {
+  if (!(yield* startCluster(trial))) return undefined
   yield* runFaultPhase(trial)
   return yield* endTrial(trial)
 }
 
-/** From the end of the fault phase to the verdict. */
-function* endTrial(trial: RunningTrial): Steps<TrialResult> {
+/** From the end of the fault phase to the end of the history. */
+function* endTrial(trial: RunningTrial): Steps<Recovery> {
   const recovery = yield* recover(trial)
   rejectOutsideWait(trial)
-  const isDrained = recovery.drain?.complete === true
-  if (isDrained) yield* awaitAgreement(trial)
+  if (recovery.drain?.complete === true) yield* awaitAgreement(trial)
   trial.completeHistory(recovery.drain)
-  return resultOf(trial, checkTrial(trial, recovery), isDrained)
+  return recovery
+}
+
+function judge(trial: RunningTrial, recovery: Recovery | undefined): TrialResult {
+  // `false`: nothing was drained.
+  if (recovery === undefined) return resultOf(trial, checkFailedStart(trial), false)
+  return resultOf(trial, checkTrial(trial, recovery), recovery.drain?.complete === true)
 }
 
 /** @returns false when some partition has no leader after `SETUP_LIMIT_US` */

@@ -40,6 +40,8 @@ export interface RunOptions {
   readonly checkers?: readonly string[]
   readonly trace?: TraceSink
   readonly observers?: readonly Observer[]
+  /** Observes this run and also its control runs (control-runs.ts), to see that virtual time advances. */
+  readonly progress?: Observer
   /** False: the run does not count rare events (marks); absent: it counts them. */
   readonly coverage?: boolean
   /** True: the result says which situations the run has reached, for the search that learns. */
@@ -121,6 +123,7 @@ export class RunningTrial {
         this.groupDeletionObserver(),
         ...(workload.isAsync === true ? [logEnds, this.clientEvents] : []),
         ...(options.observers ?? []),
+        ...(options.progress === undefined ? [] : [options.progress]),
       ],
       ...(options.trace === undefined ? {} : { trace: options.trace }),
       ...(options.flip === undefined ? {} : { flip: options.flip }),

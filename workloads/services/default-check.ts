@@ -1,13 +1,14 @@
 /**
  * Judges services without a check of their own: each record that was fed must have left a row, a record or a call that
- * carries its id, once.
+ * carries its id, once, and in each place that is required (required-places.ts).
  */
 import type { History } from '../../src/history/operation.ts'
 import type { FinishedTrial, NamedRecord, UserFinding } from '../scripts/finished-trial.ts'
+import type { ProcessedRecord } from './required-places.ts'
 import { FIRST_ID, idsIn, type Trace } from './traces.ts'
 
 const OWN_CHECK = 'If that is right for your service, write a `check` of your own.'
-const MOST_NAMED = 4
+const MAX_NAMED = 4
 
 /** A record of the reference producers, as the final drain found it. */
 interface FedRecord {
@@ -36,6 +37,8 @@ export interface LeftTraces {
    * on still wait in the topic, and are not lost.
    */
   readonly stuckAt?: ReadonlyMap<string, number>
+  /** By the id of a record that has left something, the required places that it has not reached. */
+  readonly missed?: ReadonlyMap<number, readonly string[]>
 }
 
 /** The ids of all records that the reference producers have sent. Other numbers of seven digits are no ids. */
@@ -67,26 +70,49 @@ function tracesById(
   return byId
 }
 
+/** The records that the services had to process: acknowledged, not before their beginning, and not still waiting. */
+function owedRecords({
+  log,
+  history,
+  fed,
+  beginnings,
+  stuckAt,
+}: LeftTraces): readonly (readonly [number, FedRecord])[] {
+  const acknowledged = acknowledgedIds(history)
+  const skipped = idsBefore(beginnings, log)
+  return [...fedRecords(log, fed)].filter(([id, { partition, offset }]) => {
+    const isWaiting = stuckAt !== undefined && offset >= (stuckAt.get(partition) ?? 0)
+    return acknowledged.has(id) && !skipped.has(id) && !isWaiting
+  })
+}
+
+/** The records that the services had to process, with the places that have their ids. */
+export function processedRecords(left: LeftTraces): readonly ProcessedRecord[] {
+  const found = tracesById(left.traces, sentIds(left.history))
+  return owedRecords(left).map(([id, { topic }]) => ({ id, topic, places: new Set(found.get(id)?.keys()) }))
+}
+
 export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
-  const { log, history, traces, fed, isKept, beginnings, undeclared, stuckAt } = left
+  const { log, history, traces, fed, isKept, undeclared, missed } = left
   const records = fedRecords(log, fed)
   const acknowledged = acknowledgedIds(history)
   const sent = sentIds(history)
   const places = tracesById(traces, sent)
-  const skipped = idsBefore(beginnings, log)
   const handled = [...records.keys()].filter(id => places.has(id)).length
   const where = [...new Set(traces.map(({ place }) => place))]
-  for (const [id, { topic, partition, offset, name, value }] of records) {
-    const isWaiting = stuckAt !== undefined && offset >= (stuckAt.get(partition) ?? 0)
-    if (!acknowledged.has(id) || places.has(id) || skipped.has(id) || isWaiting) continue
+  for (const [id, record] of owedRecords(left)) {
+    const { topic, name, value } = record
+    const lacking = missed?.get(id)
+    if (lacking !== undefined) yield lostResult(id, record, [...(places.get(id)?.keys() ?? [])], lacking)
+    if (places.has(id)) continue
     yield {
       anomaly: 'never-handled',
       title: `Record ${id} of topic ${topic} was never handled: nothing that the service left carries its id.`,
       because:
         `It is ${name}, and its producer got an acknowledgement. The service left something for ${handled} of ` +
         `${records.size} records (${listed(where)}), but nothing for this one. ${undeclaredNote(undeclared)}${OWN_CHECK}`,
-      evidence: { id, record: name, value },
-      records: [namedRecord({ topic, partition, offset })],
+      evidence: { id, record: name, ...namedRecord(record), value },
+      records: [namedRecord(record)],
     }
   }
   for (const [id, found] of places) {
@@ -99,7 +125,13 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
         because:
           `${record === undefined ? 'It' : `It is ${record.name}, and it`} must be there once. If your service may ` +
           `repeat work after a failure (at least once), accept it with \`allowed: ['handled-twice']\`.`,
-        evidence: { id, record: record?.name ?? null, place, copies: same.map(({ name, text }) => name ?? text) },
+        evidence: {
+          id,
+          record: record?.name ?? null,
+          ...(record && namedRecord(record)),
+          place,
+          copies: same.map(({ name, text }) => name ?? text),
+        },
         records: record === undefined ? [] : [namedRecord(record)],
       }
     }
@@ -107,8 +139,21 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
   }
 }
 
-function namedRecord({ topic, partition, offset }: Pick<FedRecord, 'topic' | 'partition' | 'offset'>): NamedRecord {
-  return { topic, partition: Number(partition.slice(topic.length + 1)), offset }
+function namedRecord({ topic, partition, offset }: FedRecord) {
+  return { topic, partition: Number(partition.slice(topic.length + 1)), offset } satisfies NamedRecord
+}
+
+function lostResult(id: number, record: FedRecord, reached: readonly string[], missed: readonly string[]): UserFinding {
+  const { topic, name, value } = record
+  return {
+    anomaly: 'never-handled',
+    title: `Record ${id} of topic ${topic} was handled only in part: it is in ${listed(reached)}, but not in ${listed(missed, ' or ')}.`,
+    because:
+      `It is ${name}, and its producer got an acknowledgement. Without faults, every record of ${topic} reaches ` +
+      `${missed.length === 1 ? missed[0] : 'these places, or one of them if they exclude each other'}. ${OWN_CHECK}`,
+    evidence: { id, record: name, ...namedRecord(record), value, reached, missed },
+    records: [namedRecord(record)],
+  }
 }
 
 /** Kafka may lose records that it has not acknowledged, but no reader must have got them. */
@@ -172,7 +217,7 @@ export const undeclaredNote = (topics: readonly string[]): string =>
 
 const times = (count: number): string => (count === 2 ? 'twice' : `${count} times`)
 
-function listed(names: readonly string[]): string {
-  const named = names.slice(0, MOST_NAMED)
-  return names.length > named.length ? `${named.join(', ')} and ${names.length - named.length} more` : named.join(', ')
+function listed(names: readonly string[], between = ', '): string {
+  const named = names.slice(0, MAX_NAMED).join(between)
+  return names.length > MAX_NAMED ? `${named} and ${names.length - MAX_NAMED} more` : named
 }

@@ -1,16 +1,16 @@
 /** Judges a finished trial of services: by the user's check, or by the default check. */
 import type { CheckContext, CheckResult } from '../../checkers/contract.ts'
 import type { History } from '../../src/history/operation.ts'
-import { judgeByUser, type UserCheck, type UserFinding } from '../scripts/finished-trial.ts'
+import { judgeByUser, type UserFinding } from '../scripts/finished-trial.ts'
 import { excuseClients, type Sight } from './client-libraries.ts'
-import { findUnhandled, type LeftTraces, sentIds, undeclaredNote } from './default-check.ts'
+import { findUnhandled, processedRecords, undeclaredNote } from './default-check.ts'
 import type { ServiceDefinition } from './definition.ts'
+import { isStuck, leftTraces } from './left-traces.ts'
+import { comparisonIn } from './lost-results.ts'
+import { countPlaces } from './required-places.ts'
 import { ServiceActivity } from './service-activity.ts'
 import { ServiceTraffic } from './service-traffic.ts'
-import { idsIn, type Trace, Traces } from './traces.ts'
-
-/** Configurations with which Kafka removes records by itself. */
-const REMOVES = /^(?:retention\.|cleanup\.policy$)/
+import { Traces } from './traces.ts'
 
 /** @param entries the files that the programs start with, by their names */
 export function judgeService(
@@ -30,16 +30,20 @@ export function judgeService(
   const { lastWords } = activity
   if (traffic === undefined || traffic.reads === 0)
     return undecided(`no service ever got a record: ${beganLate(traffic)}${lastWords}`)
-  const traces = finalTraces(Traces.in(outside), traffic.readTopics, sentIds(history))
-  const undeclared = undeclaredTopics(definition, traffic)
-  if (definition.check === undefined && traces.length === 0)
-    return undecided(
-      `the services left nothing that carries the id of a record. ${undeclaredNote(undeclared)}At the end, ${lastWords}`,
-    )
+  const left = leftTraces(definition, history, outside, traffic)
+  const { required, missed } = comparisonIn(outside)
+  const sideEffects = countPlaces(
+    processedRecords({ ...left, traces: Traces.in(outside) }),
+    required,
+    (definition.writes ?? []).map(topic => `topic ${topic.name}`),
+  )
+  if (definition.check === undefined && left.traces.length === 0) {
+    const note = undeclaredNote(left.undeclared)
+    const reason = `the services left nothing that carries the id of a record. ${note}At the end, ${lastWords}`
+    return { ...undecided(reason), sideEffects }
+  }
   const stalls = [...withoutProgress(traffic, activity)]
-  const stuck = stalls.length === 0 ? {} : { stuckAt: traffic.committedOffsets }
-  const check =
-    definition.check ?? defaultCheck(definition, { traces, undeclared, beginnings: traffic.beginnings, ...stuck })
+  const check = definition.check ?? (() => findUnhandled({ ...left, missed }))
   let hasOwnRepetition = false
   const result = judgeByUser(
     {
@@ -62,7 +66,7 @@ export function judgeService(
   const seen = [...traffic.sights].map(
     ([program, sights]) => [entries.get(program) ?? '', new Set([...sights].filter(counts))] as const,
   )
-  return excuseClients(result, new Map(seen))
+  return { ...excuseClients(result, new Map(seen)), sideEffects }
 }
 
 /** Whether the finding is of a record that was handled twice, although no aborted copy of it reached a service. */
@@ -72,24 +76,10 @@ function isOwnRepetition(finding: UserFinding | null, { abortedIds }: ServiceTra
   return !abortedIds.has((finding.evidence as { readonly id?: number } | undefined)?.id ?? -1)
 }
 
-/**
- * Traces with an id. What one service writes for another to read is no result yet, unless nothing else carries an id.
- */
-function finalTraces(
-  traces: readonly Trace[],
-  readTopics: ReadonlySet<string>,
-  sent: ReadonlySet<number>,
-): readonly Trace[] {
-  const named = traces.filter(({ text }) => [...idsIn(text)].some(id => sent.has(id)))
-  const final = named.filter(({ place }) => ![...readTopics].some(topic => place === `topic ${topic}`))
-  return final.length > 0 ? final : named
-}
-
-function* withoutProgress(
-  { neverRead = [], wasRebalancing }: ServiceTraffic,
-  { failedPrograms, lastWords }: ServiceActivity,
-): Iterable<UserFinding> {
-  if (neverRead.length === 0 && failedPrograms.length === 0 && !wasRebalancing) return
+function* withoutProgress(traffic: ServiceTraffic, activity: ServiceActivity): Iterable<UserFinding> {
+  if (!isStuck(traffic, activity)) return
+  const { neverRead = [] } = traffic
+  const { failedPrograms, lastWords } = activity
   yield {
     anomaly: 'no-progress',
     title:
@@ -108,17 +98,3 @@ const beganLate = (traffic: ServiceTraffic | undefined): string =>
   [...(traffic?.beginnings.values() ?? [])].some(offset => offset > 0)
     ? 'they began to read at the end of the topics, after all records (kafkajs: set `fromBeginning: true`); '
     : ''
-
-function undeclaredTopics({ feeds, writes = [] }: ServiceDefinition, traffic: ServiceTraffic): readonly string[] {
-  const declared = new Set([...feeds, ...writes].map(({ name }) => name))
-  return [...traffic.writtenTopics].filter(topic => !declared.has(topic))
-}
-
-function defaultCheck(
-  { feeds }: ServiceDefinition,
-  left: Pick<LeftTraces, 'traces' | 'beginnings' | 'undeclared' | 'stuckAt'>,
-): UserCheck {
-  const fed = new Set(feeds.map(({ name }) => name))
-  const isKept = !feeds.some(({ configs = {} }) => Object.keys(configs).some(config => REMOVES.test(config)))
-  return ({ log, history }) => findUnhandled({ ...left, log, history, fed, isKept })
-}

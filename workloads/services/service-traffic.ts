@@ -25,6 +25,11 @@ const SILENT_US = msToUs(35_000)
 /** A service that goes on writing for so long after the last record does so by itself. */
 const OWN_WORK_US = msToUs(45_000)
 
+/** A key of `outside`: the services get `LONG_QUIET_US` for work that comes late. */
+export const WAITS_LONG = 'service-waits-long'
+/** Longer than the period of a job that runs every minute. */
+const LONG_QUIET_US = msToUs(65_000)
+
 const TRAFFIC = 'service-traffic'
 
 /** All connections of the services of one trial. */
@@ -48,8 +53,11 @@ export class ServiceTraffic {
   private readonly connections = new Set<BrokerConnection>()
   /** By program and log, the largest offset from which it has fetched. */
   private readonly reached = new Map<string, Map<string, number>>()
-  /** By log, the smallest offset from which any service has fetched. */
-  private readonly begun = new Map<string, number>()
+  /** By program and log, the smallest offset from which it has fetched. */
+  private readonly firstFetched = new Map<string, Map<string, number>>()
+  /** Until when late work is awaited, counted from the moment at which the services seemed done. */
+  private lateWorkUntil: Micros | undefined = undefined
+  private waitsLong = false
   /** Logs to which services have sent records. */
   private readonly written = new Set<string>()
   /** The services were told to stop, because they had nothing left to do. */
@@ -89,6 +97,7 @@ export class ServiceTraffic {
     const known = ServiceTraffic.in(outside)
     if (known !== undefined) return known
     const traffic = new ServiceTraffic(ends, now)
+    traffic.waitsLong = outside.has(WAITS_LONG)
     outside.set(TRAFFIC, traffic)
     return traffic
   }
@@ -129,9 +138,11 @@ export class ServiceTraffic {
   fetches(program: string, offsets: FetchOffsets): void {
     let reached = this.reached.get(program)
     if (reached === undefined) this.reached.set(program, (reached = new Map()))
+    let first = this.firstFetched.get(program)
+    if (first === undefined) this.firstFetched.set(program, (first = new Map()))
     for (const [log, offset] of offsets) {
+      if (offset >= 0 && offset < (first.get(log) ?? Infinity)) first.set(log, offset)
       if (offset > (reached.get(log) ?? -1)) reached.set(log, offset)
-      if (offset >= 0 && offset < (this.begun.get(log) ?? Infinity)) this.begun.set(log, offset)
     }
   }
 
@@ -166,7 +177,9 @@ export class ServiceTraffic {
     }
     this.hasFinished ||=
       !isRecovering && this.isQuiet && !this.isRebalancing && this.unread(topics, this.positions).length === 0
-    return this.hasFinished
+    if (!this.hasFinished || !this.waitsLong) return this.hasFinished
+    this.lateWorkUntil ??= Math.min(this.now() + LONG_QUIET_US, this.deadline)
+    return this.now() >= this.lateWorkUntil
   }
 
   private get isRebalancing(): boolean {
@@ -199,12 +212,25 @@ export class ServiceTraffic {
    * of a log when their group is new: a service need not handle the records before that offset.
    */
   get beginnings(): ReadonlyMap<string, number> {
+    return this.firstOffsets(Math.min)
+  }
+
+  /** The same for the program that began last. */
+  get latestBeginnings(): ReadonlyMap<string, number> {
+    return this.firstOffsets(Math.max)
+  }
+
+  private firstOffsets(choose: (...offsets: number[]) => number): ReadonlyMap<string, number> {
     return new Map(
       this.logs().flatMap(({ log, topic, partition }) => {
-        const offset = this.begun.get(log)
-        return offset === undefined ? [] : [[partitionName(topic, partition), offset] as const]
+        const offsets = this.firstOffsetsIn(log)
+        return offsets.length === 0 ? [] : [[partitionName(topic, partition), choose(...offsets)] as const]
       }),
     )
+  }
+
+  private firstOffsetsIn(log: string): readonly number[] {
+    return [...this.firstFetched.values()].flatMap(offsets => offsets.get(log) ?? [])
   }
 
   /** For each `topic-partition` the smallest offset that a group of the services has committed. */
@@ -255,10 +281,15 @@ export class ServiceTraffic {
     const groups = [...this.committed.values()]
     return this.logs().every(({ log, offset }) => {
       // Without new records a group that began at the end has nothing to commit.
-      if (!programs.some(logs => logs.has(log)) || this.begun.get(log)! >= offset) return true
+      if (!programs.some(logs => logs.has(log)) || this.begunAtEnd(log, offset)) return true
       const committed = groups.flatMap(offsets => offsets.get(log) ?? [])
       return committed.length > 0 && committed.every(one => one >= offset)
     })
+  }
+
+  private begunAtEnd(log: string, end: number): boolean {
+    const offsets = this.firstOffsetsIn(log)
+    return offsets.length > 0 && offsets.every(offset => offset >= end)
   }
 
   /** All logs that have records. */

@@ -1,6 +1,7 @@
 /** Reporter for programs that read text: short and complete. */
 import { plainText } from '../../base/plain-text.ts'
 import { allProblems, type CampaignOutcome, failureText } from '../run/campaign-outcome.ts'
+import { sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
 /** `false`: the text is no data format, so other text may appear beside it on standard output. */
@@ -12,6 +13,7 @@ function agentOf(outcome: CampaignOutcome): string {
   const lines = [
     `trials=${trials} valid=${valid} invalid=${invalid} unknown=${unknown} known=${known} baseSeed=${campaign.baseSeed}` +
       (ended === 'complete' ? '' : ` ended=${ended} planned=${planned ?? 'unlimited'}`),
+    ...sideEffectLines(outcome),
     ...allProblems(outcome),
     ...failures.flatMap(failure => [`--- ${failure.workload} seed=${failure.seed}`, failureText(failure)]),
     '',

@@ -33,6 +33,9 @@ function jsonOf(outcome: CampaignOutcome): object {
     })),
     undecided: undecided.map(({ seed, workload, reason }) => ({ seed, workload, reason })),
     knownBehaviours: known,
+    sideEffects: Object.entries(outcome.workloads).flatMap(([workload, { sideEffects }]) =>
+      sideEffects === undefined ? [] : [{ workload, ...sideEffects }],
+    ),
     problems: allProblems(outcome),
     baseSeed: campaign.baseSeed,
     build: campaign.build,

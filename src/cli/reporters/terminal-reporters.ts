@@ -3,7 +3,7 @@ import type { ReportedFailure } from '../../artifacts/report-failure.ts'
 import { plainText } from '../../base/plain-text.ts'
 import type { Output } from '../output.ts'
 import { allProblems, type CampaignOutcome, failureText, othersOf } from '../run/campaign-outcome.ts'
-import { totalsOf } from '../run/campaign-summary.ts'
+import { sideEffectLines, totalsOf } from '../run/campaign-summary.ts'
 import { fileReporter, type ReporterDefinition } from './reporter.ts'
 
 /** Prints a line for each failure when it is found, and the complete texts of all failures at the end. */
@@ -90,6 +90,12 @@ function linesOf({ failures }: CampaignOutcome): string[] {
 
 /** What the terminal shows at the end, without colours. */
 function fileText(outcome: CampaignOutcome, failures: readonly string[], dots?: string): string {
-  const lines = [...(dots === undefined ? [] : [dots]), totalsOf(outcome), ...allProblems(outcome), ...failures]
+  const lines = [
+    ...(dots === undefined ? [] : [dots]),
+    ...sideEffectLines(outcome),
+    totalsOf(outcome),
+    ...allProblems(outcome),
+    ...failures,
+  ]
   return `${plainText(lines.join('\n'))}\n`
 }

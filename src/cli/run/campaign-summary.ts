@@ -6,6 +6,7 @@ import { DELIVERY_TIMEOUT_RAISED } from '../../config/client-problems.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { CORE_MARKS, type MarkCounts } from '../../trial/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/fault-coverage.ts'
+import { placeLines } from '../../trial/place-counts.ts'
 import type { Output } from '../output.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
 import { table } from '../table.ts'
@@ -25,8 +26,18 @@ export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output:
   const mends = new Map(known.map(({ mend, link }) => [mend, link]))
   for (const [mend, link] of mends)
     output.line(`known: ${known.filter(one => one.mend === mend).length} findings by ${mend}, ${link}`)
+  for (const line of sideEffectLines(outcome)) output.line(line)
   output.line(totalsOf(outcome))
   for (const problem of problems) output.line(problem)
+}
+
+/** For each service, what its verdict rests on. */
+export function sideEffectLines({ workloads }: CampaignOutcome): readonly string[] {
+  return Object.entries(workloads).flatMap(([name, { sideEffects }]) =>
+    sideEffects === undefined || sideEffects.places.length === 0
+      ? []
+      : [`side effects of ${name}:`, ...placeLines(sideEffects).map(line => `  ${line}`)],
+  )
 }
 
 export function totalsOf({ totals, wallSeconds }: CampaignOutcome): string {

@@ -13,6 +13,7 @@ import { planOfJob } from './jobs.ts'
 import { boundsOf } from '../follow/follow-violation.ts'
 import { type Judged, judgePlan, type JudgeOptions } from '../judge-trial.ts'
 import { loadConfiguredWorkloads } from '../load-config.ts'
+import { placeCountsOf } from '../place-counts.ts'
 import { runTrial } from '../run-plan.ts'
 import type { Failure } from '../shrink-failure.ts'
 import { firstBad, type TrialResult } from '../trial-result.ts'
@@ -53,7 +54,7 @@ export async function createTrialRunner(
     onExecution: host.onExecution,
     situations: options.search === 'learning',
     ...(interrupted === undefined ? {} : { isInterrupted: () => Atomics.load(new Int32Array(interrupted), 0) === 1 }),
-    ...(progress === undefined ? {} : { observers: [progressObserver(progress)] }),
+    ...(progress === undefined ? {} : { progress: progressObserver(progress) }),
     ...(options.checkers === undefined ? {} : { checkers: options.checkers }),
     ...(options.without === undefined ? {} : { without: options.without }),
     ...(options.follows === true ? { followWithin: boundsOf(options.generate) } : {}),
@@ -131,6 +132,7 @@ function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyo
     anomalies[name] = (anomalies[name] ?? 0) + 1
   }
   const reason = result.results.find(({ verdict }) => verdict === 'unknown')?.reason
+  const sideEffects = placeCountsOf(result.results)
   return {
     verdict: result.verdict,
     virtualUs: result.virtualUs,
@@ -144,6 +146,7 @@ function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyo
       finding.known === undefined ? [] : [{ anomaly: finding.anomaly, ...finding.known }],
     ),
     owed: result.owed,
+    ...(sideEffects === undefined ? {} : { sideEffects }),
     ...(reason === undefined ? {} : { reason }),
   }
 }

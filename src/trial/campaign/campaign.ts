@@ -5,7 +5,7 @@
  * search that learns (src/trial/search).
  */
 import { availableParallelism } from 'node:os'
-import type { Verdict } from '../../../checkers/contract.ts'
+import type { PlaceCounts, Verdict } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { IS_COMPILED } from '../../base/package-folder.ts'
 import type { MendId } from '../../config/mends.ts'
@@ -14,6 +14,7 @@ import type { Means } from '../../plan/leave-out.ts'
 import type { Descent } from '../../plan/vary-plan.ts'
 import { addCounts, type MarkCounts } from '../coverage.ts'
 import type { Pace } from '../follow/follow-pace.ts'
+import { addPlaceCounts } from '../place-counts.ts'
 import type { Search, Shard } from '../search/blocks.ts'
 import type { Recipe } from '../search/knowledge.ts'
 import type { Reached } from '../search/situations.ts'
@@ -72,6 +73,8 @@ export interface TrialSummary extends CampaignJob {
   readonly known: readonly { readonly anomaly: string; readonly mend: MendId | string; readonly link: string }[]
   /** Ids of the guarantees that the configuration gives. */
   readonly owed: readonly string[]
+  /** Only of services: how many records have reached each place. */
+  readonly sideEffects?: PlaceCounts
   /** Why the verdict is `unknown`. */
   readonly reason?: string
   readonly failure?: Failure
@@ -148,6 +151,8 @@ export interface CampaignTotals {
   nondeterminism: number
   readonly marks: MarkCounts
   readonly anomalies: MarkCounts
+  /** Only with trials of services. */
+  sideEffects?: PlaceCounts
 }
 
 export function emptyTotals(): CampaignTotals {
@@ -175,6 +180,7 @@ export function addToTotals(totals: CampaignTotals, summary: Omit<TrialSummary, 
   if (summary.nondeterminism !== undefined) totals.nondeterminism++
   addCounts(totals.marks, summary.marks)
   addCounts(totals.anomalies, summary.anomalies)
+  if (summary.sideEffects !== undefined) totals.sideEffects = addPlaceCounts(totals.sideEffects, summary.sideEffects)
 }
 
 /** Default of `--jobs`, the number of worker threads: one for each processor. */
