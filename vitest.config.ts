@@ -3,7 +3,12 @@ import { defineConfig } from 'vitest/config'
 
 export default defineConfig({
   // The examples import the package as its users do; tests run the sources.
-  resolve: { alias: { 'kafka-trial': fileURLToPath(new URL('src/index.ts', import.meta.url)) } },
+  resolve: {
+    alias: {
+      'kafka-trial/vitest': fileURLToPath(new URL('src/vitest/index.ts', import.meta.url)),
+      'kafka-trial': fileURLToPath(new URL('src/index.ts', import.meta.url)),
+    },
+  },
   test: {
     include: ['test/**/*.test.ts'],
     isolate: false,

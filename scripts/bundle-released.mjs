@@ -12,7 +12,9 @@ import { rolldown } from 'rolldown'
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const TARGET = join(ROOT, 'src/trial/released/engine.mjs')
 
-const main = execFileSync(process.execPath, [join(ROOT, 'scripts/released.mjs')], { encoding: 'utf8' }).trim()
+const main = execFileSync(process.execPath, [join(ROOT, 'scripts/released.mjs'), '8fd9719'], {
+  encoding: 'utf8',
+}).trim()
 const dist = join(dirname(main), '../..')
 const folder = mkdtempSync(join(tmpdir(), 'released-engine-'))
 const entry = join(folder, 'entry.mjs')

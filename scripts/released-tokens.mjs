@@ -12,7 +12,9 @@ const TOKENS = 100
 /** Of one combination of workload, profile, defect and family: seeds that are tried. */
 const SEEDS = 12
 
-const main = execFileSync(process.execPath, [join(ROOT, 'scripts/released.mjs')], { encoding: 'utf8' }).trim()
+const main = execFileSync(process.execPath, [join(ROOT, 'scripts/released.mjs'), '8fd9719'], {
+  encoding: 'utf8',
+}).trim()
 const released = path => import(join(dirname(main), '../..', path))
 const { judgeSeed } = await released('src/trial/judge-trial.js')
 const { DEFAULT_GENERATE_OPTIONS, PROFILE_NAMES, ALL_FAMILIES } = await released('src/plan/generate-options.js')

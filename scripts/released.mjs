@@ -1,54 +1,75 @@
 /**
- * `npm run released`: builds the released commit in `.released`, to compare results with it, and prints the path of its
- * command line:
+ * `npm run released`: builds the released commits below `.released`, to compare results with them, and prints the path
+ * of the command line of the first. With a commit, it builds and prints only that release:
  *
  *   node "$(npm run --silent released)" replay TOKEN
+ *   node "$(npm run --silent released -- 06176e3)" replay TOKEN
  */
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const RELEASED = '8fd9719145168061083a981910b7a8d8027da6d7'
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
-const folder = join(ROOT, '.released')
-const main = join(folder, 'dist/src/cli/main.js')
+/** Oldest first. The first is built in `.released` itself, where `npm run detect` looks for it. */
+const RELEASES = [
+  { commit: '8fd9719145168061083a981910b7a8d8027da6d7', folder: join(ROOT, '.released') },
+  { commit: '06176e3d8fbe1a88ee0d654264da6358e2d49e1d', folder: join(ROOT, '.released/.later/06176e3') },
+]
+
+const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')
 /** Written last, so that an interrupted build starts again. */
-const stamp = join(folder, '.commit')
+const stampOf = ({ folder }) => join(folder, '.commit')
+const isBuilt = release =>
+  existsSync(mainOf(release)) &&
+  existsSync(stampOf(release)) &&
+  readFileSync(stampOf(release), 'utf8') === release.commit
 
-/** Keeps standard output free for the path that this script prints. */
-function run(cwd, command, ...args) {
-  // git extracts the commit through an index of its own and leaves that of the clone alone.
-  const env = { ...process.env, GIT_INDEX_FILE: join(folder, '.index') }
-  execFileSync(command, args, { cwd, env, stdio: ['ignore', 2, 'inherit'], shell: process.platform === 'win32' })
-}
-
-function isInClone() {
+function isInClone({ commit }) {
   try {
-    execFileSync('git', ['cat-file', '-e', `${RELEASED}^{commit}`], { cwd: ROOT, stdio: 'ignore' })
+    execFileSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT, stdio: 'ignore' })
     return true
   } catch {
     return false
   }
 }
 
-function build() {
-  rmSync(folder, { recursive: true, force: true })
-  mkdirSync(folder)
-  run(ROOT, 'git', 'read-tree', RELEASED)
+function build(release) {
+  const { commit, folder } = release
+  // git extracts the commit through an index of its own and leaves that of the clone alone.
+  const env = { ...process.env, GIT_INDEX_FILE: join(folder, '.index') }
+  // Keeps standard output free for the path that this script prints.
+  const run = (cwd, command, ...args) =>
+    execFileSync(command, args, {
+      cwd,
+      env,
+      stdio: ['ignore', 2, 'inherit'],
+      shell: command === 'npm' && process.platform === 'win32',
+    })
+  mkdirSync(folder, { recursive: true })
+  for (const name of readdirSync(folder)) if (name !== '.later') rmSync(join(folder, name), { recursive: true })
+  run(ROOT, 'git', 'read-tree', commit)
   run(ROOT, 'git', 'checkout-index', '--all', `--prefix=${folder}/`)
   run(folder, 'npm', 'ci')
   run(folder, 'npm', 'run', '--silent', 'build')
-  writeFileSync(stamp, RELEASED)
+  writeFileSync(stampOf(release), commit)
 }
 
-if (existsSync(main) && existsSync(stamp) && readFileSync(stamp, 'utf8') === RELEASED) {
-  console.log(main)
-} else if (isInClone()) {
-  build()
-  console.log(main)
-} else {
-  console.error(`error: the released commit ${RELEASED.slice(0, 7)} is not in this clone`)
-  console.error('hint: a shallow clone gets it with `git fetch --unshallow`')
-  process.exitCode = 64
+function refuse(problem, hint) {
+  console.error(`error: ${problem}\nhint: ${hint}`)
+  process.exit(64)
 }
+
+const [named = ''] = process.argv.slice(2)
+const wanted = RELEASES.filter(({ commit }) => commit.startsWith(named))
+if (wanted.length === 0)
+  refuse(`'${named}' is not a release`, `releases: ${RELEASES.map(({ commit }) => commit.slice(0, 7)).join(', ')}`)
+for (const release of wanted.filter(one => !isBuilt(one))) {
+  if (!isInClone(release))
+    refuse(
+      `the released commit ${release.commit.slice(0, 7)} is not in this clone`,
+      'a shallow clone gets it with `git fetch --unshallow`',
+    )
+  build(release)
+}
+console.log(mainOf(wanted[0]))

@@ -1,17 +1,45 @@
-/** Explains why a plan of the released version no longer shows its anomaly. */
+/** Explains why a token or plan file of a release no longer shows its anomaly. */
 import { correctedRules } from '../trial/released/corrections.ts'
 import { releasedFinding } from '../trial/released/released-engine.ts'
+import type { Release } from '../trial/released/releases.ts'
+import type { TrialResult } from '../trial/trial-result.ts'
 import type { Reproduction } from './reproduction.ts'
 
-/**
- * Runs the plan with the released version of this package. @returns a sentence, or undefined when the plan
- * shows no anomaly there either
- */
-export async function correctedRule({ plan, workload }: Reproduction): Promise<string | undefined> {
-  const finding = await releasedFinding(plan, [workload])
-  if (finding === undefined) return undefined
-  const { anomaly, title } = finding
-  const rules = correctedRules(anomaly)
-  const why = rules.length > 0 ? `corrected since: ${rules.join('; or ')}` : 'no correction is listed for this anomaly'
-  return `the released version showed ${anomaly} here (${title}), this version does not: ${why}`
+/** @returns a sentence, or undefined when the run shows what it showed then, or is not of a release */
+export async function correctedRule(reproduction: Reproduction, result: TrialResult): Promise<string | undefined> {
+  const { release, plan, token, isWitness, recordedAnomalies } = reproduction
+  if (release === undefined) return undefined
+  const shows = (isMeant: (anomaly: string) => boolean): boolean =>
+    result.findings.some(({ anomaly }) => isMeant(anomaly))
+  const isInvalid = result.verdict === 'invalid'
+  const gone = (what: string, mayHaveShown: (anomaly: string) => boolean): string =>
+    `release ${release} showed ${what}, this version does not: ${why(correctedRules(release, plan, mayHaveShown))}`
+
+  if (release === '8fd9719') {
+    if (isInvalid || (isWitness !== undefined && shows(isWitness))) return undefined
+    // The engine of this release is at hand, and tells what it showed.
+    const finding = await releasedFinding(plan, [reproduction.workload])
+    return finding && gone(`${finding.anomaly} here (${finding.title})`, anomaly => anomaly === finding.anomaly)
+  }
+  if (isWitness !== undefined) return shows(isWitness) ? undefined : gone('an anomaly here', isWitness)
+  if (recordedAnomalies !== undefined) {
+    const lost = recordedAnomalies.filter(
+      ({ anomaly, isViolation }) =>
+        !result.findings.some(now => now.anomaly === anomaly && (!isViolation || now.status === 'bad')),
+    )
+    const names = [...new Set(lost.map(({ anomaly }) => anomaly))]
+    return names.length === 0 ? undefined : gone(`${names.join(', ')} here`, anomaly => names.includes(anomaly))
+  }
+  if (isInvalid) return undefined
+  // A token that names no anomaly was made for a violation. A plan file alone does not tell what its run showed.
+  return token === undefined ? ofPlanFile(release, reproduction, result) : gone('a violation here', () => true)
 }
+
+function ofPlanFile(release: Release, reproduction: Reproduction, { digests }: TrialResult): string | undefined {
+  const rules = correctedRules(release, reproduction.plan, () => true)
+  if (rules.length === 0 && reproduction.matchesHistory(digests)) return undefined
+  return `release ${release} wrote this plan; if it showed a violation there: ${why(rules)}`
+}
+
+const why = (rules: readonly string[]): string =>
+  rules.length > 0 ? `corrected since: ${rules.join('; or ')}` : 'no correction is listed for it'

@@ -12,10 +12,10 @@ import type { Plan } from '../plan/plan.ts'
 import { isToken } from '../base/token-form.ts'
 import { buildId } from '../trial/build-id.ts'
 import { readPlanFile } from '../trial/plan-file.ts'
-import { RELEASED_BUILD } from '../trial/released/migrate-plan.ts'
-import { isReleasedToken } from '../trial/released/released-engine.ts'
+import { type Release, releaseOfBuild } from '../trial/released/releases.ts'
 import { resolveToken } from '../trial/resolve-token.ts'
 import type { Digests } from '../trial/trial-result.ts'
+import { type RecordedAnomaly, recordedAnomalies } from './recorded-anomalies.ts'
 
 export interface Reproduction {
   readonly name: string
@@ -26,8 +26,10 @@ export interface Reproduction {
   isWitness?(anomaly: string): boolean
   /** True when this build made the token or the plan file. Absent for a plan file without digests to compare. */
   readonly sameBuild?: boolean
-  /** True when the released commit 8fd9719 made the token or the plan file. */
-  readonly isReleased: boolean
+  /** The release that made the token or the plan file, if any did. */
+  readonly release: Release | undefined
+  /** What the run of a released plan file showed, if the file or its run folder tells. */
+  readonly recordedAnomalies?: readonly RecordedAnomaly[] | undefined
   /** The expected digest after every 1 024 events, with which a replay finds where it differs. */
   readonly checkpoints?: readonly string[]
   matchesEvents(digests: Digests): boolean
@@ -52,7 +54,6 @@ export async function findReproduction(input: string, workloads: readonly Worklo
       name: token,
       workload: named(plan.workload),
       sameBuild: isOfThisBuild,
-      isReleased: isReleasedToken(token),
     }
   }
   const path = existsSync(input) && statSync(input).isDirectory() ? join(input, PLAN_FILE) : input
@@ -62,11 +63,13 @@ export async function findReproduction(input: string, workloads: readonly Worklo
       `'${input}' is neither a token nor a file`,
       'a token is one long word that begins with t5 or t3-; a plan file ends with .trial.json',
     )
-  const { plan, digests, checkpoints, build } = readPlanFile(path)
+  const { plan, digests, checkpoints, build, expect } = readPlanFile(path)
+  const release = releaseOfBuild(build)
   return {
     name: input,
     plan,
-    isReleased: build === RELEASED_BUILD,
+    release,
+    recordedAnomalies: release === undefined ? undefined : recordedAnomalies(path, expect),
     workload: named(plan.workload),
     ...(digests === undefined ? {} : { sameBuild: build === buildId(), expectedEvents: digests.events }),
     ...(checkpoints === undefined ? {} : { checkpoints }),

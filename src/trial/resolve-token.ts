@@ -5,6 +5,7 @@ import type { Plan } from '../plan/plan.ts'
 import { decodeToken, encodeToken, witnessBitsOf } from '../plan/token.ts'
 import { buildId } from './build-id.ts'
 import { isReleasedToken, resolveReleasedToken } from './released/released-engine.ts'
+import { buildBitsOf, type Release, releaseOfBuildBits } from './released/releases.ts'
 import type { Digests } from './trial-result.ts'
 
 /** Longest token that is still easy to copy. Plans with longer tokens are saved as plan files instead. */
@@ -12,7 +13,6 @@ const LONGEST_TOKEN = 800
 
 const eventBitsOf = ({ events }: Digests): number => Number.parseInt(events.slice(-5), 16)
 const historyBitsOf = ({ history }: Digests): number => Number.parseInt(history.slice(-3), 16)
-const buildBitsOf = (): number => Number.parseInt(buildId().slice(0, 4), 16)
 
 /** The token of a plan that shows `finding` when run, or undefined when it would be too long. */
 export function tokenOf(plan: Plan, digests: Digests, finding: Finding): string | undefined {
@@ -21,7 +21,7 @@ export function tokenOf(plan: Plan, digests: Digests, finding: Finding): string 
     witnessBits: finding.status === 'bad' ? 0 : witnessBitsOf(finding.anomaly),
     eventBits: eventBitsOf(digests),
     historyBits: historyBitsOf(digests),
-    buildBits: buildBitsOf(),
+    buildBits: buildBitsOf(buildId()),
   })
   return token.length > LONGEST_TOKEN ? undefined : token
 }
@@ -31,6 +31,8 @@ export interface ResolvedToken {
   /** The token without white space and other traces of copying. */
   readonly token: string
   readonly isOfThisBuild: boolean
+  /** The release that made the token, if any did. */
+  readonly release: Release | undefined
   /** Set for tokens that show an allowed anomaly: returns true for that anomaly. */
   readonly isWitness?: (anomaly: string) => boolean
   /** True if the event digest of a run ends with the digits that the token holds. */
@@ -45,7 +47,7 @@ export interface ResolvedToken {
 export async function resolveToken(text: string, workloads: readonly Workload[]): Promise<ResolvedToken> {
   const isReleased = isReleasedToken(text)
   const token = text.replace(/\s+/g, '')
-  // The engine of the last release reads its own tokens. They are never of this build.
+  // The engine of the first release reads its own tokens. They are never of this build.
   const content = isReleased
     ? { ...(await resolveReleasedToken(text, workloads)), buildBits: undefined }
     : { ...decodeToken(token), token }
@@ -53,7 +55,8 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
   return {
     plan: content.plan,
     token: content.token,
-    isOfThisBuild: content.buildBits === buildBitsOf(),
+    isOfThisBuild: content.buildBits === buildBitsOf(buildId()),
+    release: content.buildBits === undefined ? '8fd9719' : releaseOfBuildBits(content.buildBits),
     ...(witnessBits === 0 ? {} : { isWitness: (anomaly: string) => witnessBitsOf(anomaly) === witnessBits }),
     matchesEvents: digests => eventBitsOf(digests) === eventBits,
     matchesHistory: digests => historyBitsOf(digests) === historyBits,

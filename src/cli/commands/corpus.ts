@@ -8,6 +8,7 @@ import { basename, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Command } from 'commander'
 import { compareRun, type Likeness, whereToLook } from '../../artifacts/compare-run.ts'
+import { correctedRule } from '../../artifacts/corrected-rule.ts'
 import { DEFAULT_OUT, planFileOf, prepareOut, seedInName, toJson } from '../../artifacts/write-artifacts.ts'
 import { reasonOf, writeWhole } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -102,6 +103,8 @@ async function runAll(names: readonly string[], flags: CorpusFlags, output: Outp
     const ok = isExpected && isFaithful
     outcomes.push({ name: basename(path, SUFFIX), ok, ...seen, digests: result.digests })
     const notes = [isExpected ? '' : `, expected ${describe(expected!)}`, await noteOf(likeness, result, reproduction)]
+    const corrected = isExpected ? undefined : await correctedRule(reproduction, result)
+    if (corrected !== undefined) notes.push(`; ${corrected}`)
     if (flags.json !== true)
       output.line(`${ok ? 'ok  ' : 'FAIL'} ${basename(path, SUFFIX)}: ${describe(seen)}${notes.join('')}`)
     code = strongest(

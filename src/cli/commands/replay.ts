@@ -100,11 +100,9 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
   const [path, model] = prepared === undefined ? ['(not written)', run.model] : [prepared.report, prepared.model]
   if (run.finding !== undefined)
     output.line(flags.markdown === true ? summaryMarkdown(model) : terminalDigest(model, path))
-  else {
-    const corrected = reproduction.isReleased && mends.length === 0 ? await correctedRule(reproduction) : undefined
-    if (corrected !== undefined) output.line(corrected)
-    if (flags.report) output.note(`report ${path}`)
-  }
+  const corrected = mends.length === 0 ? await correctedRule(reproduction, result) : undefined
+  if (corrected !== undefined) output.line(corrected)
+  if (run.finding === undefined && flags.report) output.note(`report ${path}`)
   const isWitnessed = run.finding !== undefined && isWitness?.(run.finding.anomaly) === true
   if (isWitnessed && run.finding?.status === 'allowed')
     output.note('  The configuration allows this anomaly: the token shows what it does not promise.')

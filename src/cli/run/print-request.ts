@@ -2,6 +2,7 @@
 import { pathHere, withCommandName } from '../../artifacts/shell-command.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { plannedJobs, planOfJob } from '../../trial/campaign/jobs.ts'
+import { releaseOfBuild } from '../../trial/released/releases.ts'
 import { BLOCK_TRIALS } from '../../trial/search/blocks.ts'
 import { packageVersion } from '../command-context.ts'
 import { ExitCode } from '../exit-code.ts'
@@ -82,6 +83,11 @@ export function printHeader(request: CampaignRequest, output: Output): void {
   if (stored !== undefined) output.note(`going on after ${stored.trials.length} finished trials`)
   else if (flags.resume === true)
     output.note(`'${flags.out}' holds no such campaign to go on with, so this one begins at its first trial`)
+  const release = stored === undefined ? undefined : releaseOfBuild(stored.request.build)
+  if (release !== undefined)
+    output.warn(
+      `release ${release} began this campaign, and its verdicts are kept; without --resume all trials run again`,
+    )
 }
 
 function printSearch(request: CampaignRequest, output: Output): void {

@@ -1,6 +1,7 @@
 /** `--resume`: finds the interrupted campaign that the command line means, and its settings. */
 import type { Command } from 'commander'
 import { buildId } from '../../trial/build-id.ts'
+import { releaseOfBuild } from '../../trial/released/releases.ts'
 import { storedCampaigns, type StoredCampaign } from './campaign-state.ts'
 
 /** Settings that may change when a campaign goes on: they do not decide what its trials are. */
@@ -28,8 +29,8 @@ const OF_THIS_CALL = new Set(['resume', 'watch', 'list', 'printConfig', 'quiet',
 type Flags = Readonly<Record<string, unknown>>
 
 /**
- * The latest campaign in `out` from this build that has the workloads and the settings of this command line; undefined:
- * there is none. Settings in `FREE` may differ.
+ * The latest campaign in `out` from this build or a release that has the workloads and the settings of this command
+ * line; undefined: there is none. Settings in `FREE` may differ.
  */
 export function findCampaign(
   command: Command,
@@ -39,7 +40,7 @@ export function findCampaign(
 ): StoredCampaign | undefined {
   const fixed = givenNames(command).filter(name => !FREE.has(name) && !OF_THIS_CALL.has(name))
   const isMeant = ({ request }: StoredCampaign): boolean =>
-    request.build === buildId() &&
+    (request.build === buildId() || releaseOfBuild(request.build) !== undefined) &&
     (names.length === 0 || isSame(names, request.names)) &&
     fixed.every(name => isSame(flags[name], request.flags[name]))
   return storedCampaigns(out).find(isMeant)

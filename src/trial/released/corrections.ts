@@ -1,20 +1,46 @@
 /**
- * Rules that were wrong in the released commit 8fd9719 and have been corrected since, by the anomaly that they showed.
- * A replay of an old token names them when the anomaly is gone. A new correction belongs into this list.
+ * Rules that were wrong in a release and have been corrected since. A replay of a released token or plan file names
+ * them when its anomaly is gone. A change to the cluster, a fault or a checker that can end an anomaly belongs here.
  */
-interface Correction {
-  readonly anomaly: string
+import type { Plan } from '../../plan/plan.ts'
+import { type Release, RELEASES } from './releases.ts'
+
+export interface Correction {
+  /** The anomaly that the wrong rule showed; absent: any. */
+  readonly anomaly?: string
+  /** Whether the rule can act in a run of the plan; absent: in every run. */
+  readonly concerns?: (plan: Plan) => boolean
   /** The rule as it is now. */
   readonly rule: string
 }
 
-const CORRECTIONS: readonly Correction[] = [
-  {
-    anomaly: 'no-progress',
-    rule: 'a client of your own that has read everything is ended inside its next poll, also in an endless loop',
-  },
-  { anomaly: 'invented-value', rule: 'records that your own producers send count as sent' },
-]
+export type Corrections = Readonly<Record<Release, readonly Correction[]>>
 
-export const correctedRules = (anomaly: string): readonly string[] =>
-  CORRECTIONS.filter(correction => correction.anomaly === anomaly).map(({ rule }) => rule)
+/** By the last release that had the wrong rule. */
+const CORRECTIONS: Corrections = {
+  '8fd9719': [
+    {
+      anomaly: 'no-progress',
+      rule: 'a client of your own that has read everything is ended inside its next poll, also in an endless loop',
+    },
+    { anomaly: 'invented-value', rule: 'records that your own producers send count as sent' },
+  ],
+  '06176e3': [],
+}
+
+/**
+ * The rules, corrected since `release`, that may have ended an anomaly of the plan.
+ * @param mayHaveShown false for anomalies that the release is known not to have shown
+ */
+export function correctedRules(
+  release: Release,
+  plan: Plan,
+  mayHaveShown: (anomaly: string) => boolean,
+  corrections = CORRECTIONS,
+): readonly string[] {
+  const rules = RELEASES.slice(RELEASES.findIndex(({ commit }) => commit === release))
+    .flatMap(({ commit }) => corrections[commit])
+    .filter(({ anomaly, concerns }) => (anomaly === undefined || mayHaveShown(anomaly)) && concerns?.(plan) !== false)
+    .map(({ rule }) => rule)
+  return [...new Set(rules)]
+}

@@ -1,0 +1,28 @@
+/** The released commits, whose tokens and files later versions must open. */
+
+/** Oldest first. `build`: the build id that the commit writes into its files. */
+export const RELEASES = [
+  { commit: '8fd9719', build: '2f36889ad73ffa4f' },
+  { commit: '06176e3', build: '6730b32ef4b0ee32' },
+] as const
+
+export type Release = (typeof RELEASES)[number]['commit']
+
+export const releaseOfBuild = (build: string): Release | undefined =>
+  RELEASES.find(release => release.build === build)?.commit
+
+const firstBits = (build: string): number => Number.parseInt(build.slice(0, 4), 16)
+
+/** For tokens of format t5, which the first release did not write. */
+export const releaseOfBuildBits = (bits: number): Release | undefined =>
+  RELEASES.slice(1).find(({ build }) => firstBits(build) === bits)?.commit
+
+/**
+ * The 16 bits by which a token names its build. A build never takes the bits of a release: it would take the tokens of
+ * that release for its own, and report their other digests as nondeterminism.
+ */
+export function buildBitsOf(build: string): number {
+  let bits = firstBits(build)
+  if (releaseOfBuild(build) === undefined) while (releaseOfBuildBits(bits) !== undefined) bits = (bits + 1) % 2 ** 16
+  return bits
+}

@@ -1,0 +1,78 @@
+/**
+ * Tests that what the released commit 06176e3 has written goes on working: tokens, plan files, run folders, a served
+ * session, campaigns and corpora. Its command line made all files in `project` but the config and the two programs.
+ */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { emptyFolder, filesIn, removeFolders, trial, trials } from '../../cli/run-cli.ts'
+import { replayKnown, runQueue, service } from './program.ts'
+import { releasedProject } from './project.ts'
+import tokens from './tokens.json' with { type: 'json' }
+
+afterAll(removeFolders)
+
+const cwd = releasedProject()
+const runAll = (...lines: readonly string[]) => trials(lines.map(line => ({ cwd, args: line.split(' ') })))
+
+it('tokens and plan files show their anomalies', async () => {
+  const outcomes = await runAll(...tokens.map(({ run }) => `replay ${run} --no-report`))
+  for (const [index, { what, anomaly }] of tokens.entries())
+    expect(outcomes[index], what).toMatchObject({ code: 1, stdout: expect.stringMatching(`(FAIL|KNOWN) ${anomaly} `) })
+})
+
+it('a plan that needs the fault index-write-error shows its known issue, or names the corrected rule', async () => {
+  const { code, stdout, stderr } = await trial(cwd, 'replay', 'index-write-error.trial.json', '--no-report')
+  expect(code, stderr).toBe(0)
+  expect(stdout + stderr).toMatch(/known: aborted-read|corrected since: /)
+})
+
+it('a run folder is replayed, explained and rendered, and its history is checked', async () => {
+  const outcomes = await runAll(
+    'replay runs/unseen --no-report',
+    'why runs/unseen',
+    'report runs/unseen',
+    'report runs/unseen --format html --write page.html',
+    'check runs/unseen/history.jsonl',
+    'list runs --out runs',
+  )
+  expect(outcomes.map(({ code }) => code)).toEqual([1, 0, 0, 0, 1, 0])
+  for (const index of [0, 2, 4, 5]) expect(outcomes[index]!.stdout).toContain('unseen')
+})
+
+it('a served session is replayed with the request of its client', async () => {
+  const { code, stderr } = await trial(cwd, 'replay', 'runs/session', '--out', 'served', '--trace', 'off')
+  expect(code, stderr).toBe(0)
+  const history = filesIn(join(cwd, 'served')).find(path => path.endsWith('history.jsonl'))!
+  expect(readFileSync(join(cwd, 'served', history), 'utf8')).toContain('order 1')
+})
+
+it('an interrupted campaign is resumed with its settings and its results', async () => {
+  const { code, stdout, stderr } = await trial(
+    cwd,
+    ...'run --resume --out interrupted --seeds 4 --reporter json'.split(' '),
+  )
+  expect(code, stderr).toBe(0)
+  expect(JSON.parse(stdout)).toMatchObject({ trials: 4, baseSeed: 'resume' })
+  expect(stderr).toMatch(/after 3 finished trials[\s\S]*06176e3/)
+})
+
+it('the corpus of regression plans and that of the search are read', async () => {
+  const [regressions, search] = await runAll(
+    'corpus run --dir corpus --json',
+    'run produce-consume --search learning --corpus search-corpus.json --seeds 1 --seed d --nodes 3 --sim-time 1s',
+  )
+  expect(JSON.parse(regressions!.stdout)).toMatchObject([
+    { name: 'duplicate', ok: true },
+    { name: 'known', ok: true },
+  ])
+  expect(search!.code, search!.stderr).toBe(0)
+})
+
+it('a program that uses every export compiles and runs', async () => {
+  expect(service.name).toBe('copiers')
+  expect(await runQueue(emptyFolder())).toMatchObject({ trials: 1, valid: 1, known: 0 })
+  const { run, anomaly } = tokens.find(({ what }) => what === 'known-deposed-coordinator-answers')!
+  const replayed = await replayKnown(run, anomaly, emptyFolder())
+  expect(replayed).toMatchObject({ verdict: 'valid', status: 'known', mend: 'deposed-coordinator-answers' })
+})
