@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
+import type { Plan } from '../../src/plan/plan.ts'
 import { decodeToken, encodeToken, witnessBitsOf } from '../../src/plan/token.ts'
 import { correctedRules, type Corrections } from '../../src/trial/released/corrections.ts'
 import { buildBitsOf, releaseOfBuildBits, RELEASES } from '../../src/trial/released/releases.ts'
@@ -50,6 +51,14 @@ it('the corrections named are those since the release that concern the plan and 
   const isDuplicate = (anomaly: string) => anomaly === 'duplicate'
   expect(correctedRules('06176e3', plan, isDuplicate, corrections)).toEqual(['any', 'duplicates'])
   expect(correctedRules('8fd9719', plan, isDuplicate, corrections)).toEqual(['early', 'any', 'duplicates'])
+})
+
+it.each([
+  ["a user's workload", { workload: 'billing' }, 'KIP-848'],
+  ['a small index', { topics: [{ ...plan.topics[0]!, configs: { 'segment.index.bytes': '36' } }] }, 'index'],
+])('a plan with %s gets a correction of the cluster that other plans do not', (_, change, word) => {
+  const named = (of: Plan) => correctedRules('06176e3', of, () => true).filter(rule => rule.includes(word))
+  expect([named(plan).length, named({ ...plan, ...change }).length]).toEqual([0, 1])
 })
 
 it('a build whose id begins like that of a release does not take its tokens for its own', () => {

@@ -2,6 +2,8 @@
  * Rules that were wrong in a release and have been corrected since. A replay of a released token or plan file names
  * them when its anomaly is gone. A change to the cluster, a fault or a checker that can end an anomaly belongs here.
  */
+import { findWorkload } from '../../../workloads/index.ts'
+import { DEFAULT_SERVER_CONFIG } from '../../config/cluster.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { type Release, RELEASES } from './releases.ts'
 
@@ -25,7 +27,19 @@ const CORRECTIONS: Corrections = {
     },
     { anomaly: 'invented-value', rule: 'records that your own producers send count as sent' },
   ],
-  '06176e3': [],
+  '06176e3': [
+    {
+      // The consumers of the workloads that ship all have a listener. A user's check may give the harm any name.
+      concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
+      rule: "a script's KIP-848 consumer without a listener drops lost partitions at once, and commits nothing for them",
+    },
+    {
+      concerns: ({ cluster, topics }) =>
+        cluster.server.logIndexSizeMaxBytes < DEFAULT_SERVER_CONFIG.logIndexSizeMaxBytes ||
+        topics.some(({ configs }) => 'segment.index.bytes' in configs),
+      rule: "an index that fills up in the middle of a follower's append fails that append",
+    },
+  ],
 }
 
 /**
