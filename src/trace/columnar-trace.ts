@@ -2,6 +2,7 @@
  * An in-memory trace with one row per event, in typed columns that double when full. Strings are stored as numbers of a
  * dictionary, message bodies and observations by reference. Iterate over it to get plain events, in order.
  */
+import { masked } from '../base/secrets.ts'
 import type { Micros } from '../base/time.ts'
 import type { Frame } from '../env/network.ts'
 import type { Observation } from '../env/observation.ts'
@@ -138,6 +139,7 @@ export class ColumnarTrace implements TraceSink {
     return this.causes[row]!
   }
 
+  /** The only way to the content of a row, so secrets are masked here. */
   at(row: number): TraceEvent {
     const type = TYPES[this.types[row]!]!
     const time = this.times[row]!
@@ -146,7 +148,7 @@ export class ColumnarTrace implements TraceSink {
     const node = this.texts[this.nodes[row]!]!
     const peer = this.texts[this.peers[row]!]!
     const a = this.first[row]!
-    const object = this.objects[row]
+    const object = masked(this.objects[row])
     switch (type) {
       case 'frame':
         return {
@@ -164,9 +166,9 @@ export class ColumnarTrace implements TraceSink {
       case 'connection':
         return { type, kind: kind as ConnectionEventKind, time, cause, connection: a, node, peer }
       case 'process':
-        return { type, kind: kind as ProcessEventKind, time, cause, node, incarnation: a, detail: peer }
+        return { type, kind: kind as ProcessEventKind, time, cause, node, incarnation: a, detail: masked(peer) }
       case 'fsync':
-        return { type, time, cause, node, path: kind, durationUs: a }
+        return { type, time, cause, node, path: masked(kind), durationUs: a }
       case 'choice':
         return { type, time, cause, key: object as string, value: a }
       case 'observation':

@@ -28,6 +28,7 @@ import { checkFailedStart, checkRecovery, checkTrial, type Recovery, resultOf } 
 import { hasAllLeaders, hasRecovered, isIdle } from './cluster-health.ts'
 import { controlRuns } from './control-runs.ts'
 import { createTopics } from './create-topics.ts'
+import { runMasked } from './masked-run.ts'
 import { DRAIN_HOST } from './reserved-hosts.ts'
 import { type RunOptions, RunningTrial } from './running-trial.ts'
 import type { TrialResult } from './trial-result.ts'
@@ -53,7 +54,12 @@ export function runPlan(plan: Plan, workload: Workload, options: RunOptions = {}
 }
 
 /** Runs any plan. Throws TrialError('input') when a client waits for something outside the simulation. */
-export async function runTrial(plan: Plan, workload: Workload, options: RunOptions = {}): Promise<TrialResult> {
+export function runTrial(plan: Plan, workload: Workload, options: RunOptions = {}): Promise<TrialResult> {
+  return runMasked(plan, workload, options, given => runUnmasked(plan, workload, given))
+}
+
+/** For callers that judge further, and mask the secrets of services afterwards. */
+export async function runUnmasked(plan: Plan, workload: Workload, options: RunOptions): Promise<TrialResult> {
   if (workload.isAsync !== true) return runPlan(plan, workload, options)
   await workload.prepare?.()
   try {

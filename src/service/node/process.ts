@@ -1,8 +1,9 @@
 /** `process` for a service. Each property is decided here: nothing falls through to the process of the harness. */
 import { constants } from 'node:os'
 import { format, parseEnv } from 'node:util'
-import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { decodeLeniently } from '../../base/file-text.ts'
+import { noteGiven, noteVariable, readForService } from '../env-files.ts'
 import type { Life } from '../life.ts'
 import type { clocksOf } from './clock.ts'
 import type { Output } from './output.ts'
@@ -66,6 +67,7 @@ export function processOf(life: Life, parts: ProcessParts, options: ProcessOptio
 
 function identityOf({ output, builtin }: ProcessParts, options: ProcessOptions) {
   let folder = options.folder
+  noteGiven([...Object.values(options.environment), ...options.args], folder)
   const env = environmentOf({ NODE_ENV: 'production', ...options.environment })
   return {
     env,
@@ -92,7 +94,7 @@ function identityOf({ output, builtin }: ProcessParts, options: ProcessOptions) 
     setgid() {},
     setegid() {},
     loadEnvFile(file = '.env') {
-      const found = parseEnv(readFileSync(resolve(folder, file), 'utf8')) as Record<string, string>
+      const found = parseEnv(decodeLeniently(readForService(resolve(folder, file), true))) as Record<string, string>
       for (const [name, value] of Object.entries(found)) env[name] ??= value
     },
     stdout: output.stdout,
@@ -110,10 +112,15 @@ function identityOf({ output, builtin }: ProcessParts, options: ProcessOptions) 
 
 /** As Node does, it turns all values into texts. */
 function environmentOf(given: Record<string, string>): Record<string, string> {
+  const noted = (name: string | symbol, value: unknown): string => {
+    const text = String(value)
+    noteVariable(String(name), text)
+    return text
+  }
   return new Proxy(given, {
-    set: (target, name, value) => Reflect.set(target, name, String(value)),
+    set: (target, name, value) => Reflect.set(target, name, noted(name, value)),
     defineProperty: (target, name, { value, ...rest }) =>
-      Reflect.defineProperty(target, name, { ...rest, value: String(value) }),
+      Reflect.defineProperty(target, name, { ...rest, value: noted(name, value) }),
   })
 }
 

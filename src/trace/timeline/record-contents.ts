@@ -3,6 +3,7 @@
  * in the messages of the trace: Produce requests hold what producers wrote, and Fetch responses also hold the batches
  * that a broker wrote itself or compressed anew. Records are decoded only when `ofBatch` asks for them.
  */
+import { masked } from '../../base/secrets.ts'
 import type { Frame } from '../../env/network.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import {
@@ -44,7 +45,7 @@ export class RecordContents {
       const records = readRecords(bytes, at)
       const first = baseOffsetOf(bytes, at)
       const texts = Array.from({ length: lastOffsetDeltaOf(bytes, at) + 1 }, (): string | null => null)
-      for (const { offset, key, value } of records) texts[offset - first] = recordText(key, value)
+      for (const { offset, key, value } of records) texts[offset - first] = masked(recordText(key, value))
       return texts
     } catch {
       // A fault damaged the batch on its way.

@@ -2,11 +2,12 @@
  * The files that a service sees: those of its project as they are on the real disk, and above them what it wrote
  * itself, which is on the simulated disk of its machine. Nothing is ever written to the real disk.
  */
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Disk, File, FileSystem } from '../../../env/disk.ts'
+import { readForService } from '../../env-files.ts'
 import type { Life } from '../../life.ts'
 import { fileError } from '../system-error.ts'
 
@@ -126,7 +127,7 @@ export class Overlay {
   own(path: string): File {
     const known = this.find(path)
     if (known !== undefined) return known
-    const content = this.kindOf(path) === 'file' ? readFileSync(path) : undefined
+    const content = this.kindOf(path) === 'file' ? readForService(path) : undefined
     const file = this.disk.open(onDisk(path))
     if (content !== undefined && content.length > 0) file.append(content)
     // The file was there before, so a power failure must not take it away.
@@ -138,7 +139,7 @@ export class Overlay {
   /** The whole content. */
   read(path: string): Uint8Array {
     const file = this.find(path)
-    return file === undefined ? readFileSync(path) : file.read(0, file.size)
+    return file === undefined ? readForService(path) : file.read(0, file.size)
   }
 
   names(path: string): string[] {

@@ -1,0 +1,98 @@
+/** The texts by which a confidential value may show in output: the value, its parts, and their usual encodings. */
+
+/** Shorter texts would match everywhere. */
+export const MIN_LENGTH = 4
+/** Encoded texts match within words, so they must be too long to stand there by chance. */
+const MIN_ENCODED_LENGTH = 6
+
+export interface SecretForm {
+  readonly text: string
+  /** It also counts within a word. */
+  readonly isEmbedded: boolean
+}
+
+export function formsOf(value: string): readonly SecretForm[] {
+  const parts = [...new Set([value, value.trim(), ...partsOf(value)])].filter(({ length }) => length >= MIN_LENGTH)
+  return parts.flatMap(part => [
+    ...[...new Set(escapedForms(Buffer.from(part).toString()))].map(text => ({ text, isEmbedded: isRandom(part) })),
+    ...binaryForms(part)
+      .filter(({ length }) => length >= MIN_ENCODED_LENGTH)
+      .map(text => ({ text, isEmbedded: true })),
+  ])
+}
+
+/** Unlike a word, such as `services` in a path or `Server` in a connection string. */
+const isRandom = (text: string): boolean =>
+  text.length >= 16 || (text.length >= 6 && /\d\D|\D\d|[a-z][A-Z]|[A-Z]{6}/.test(text))
+
+function partsOf(value: string): readonly string[] {
+  const [, scheme = '', credentials = ''] = /^(Bearer|Basic|Token|Bot|ApiKey)\s+(\S+)$/i.exec(value) ?? []
+  const login = /^basic$/i.test(scheme) ? Buffer.from(credentials, 'base64').toString() : value
+  const urls = value.match(/[a-z][a-z\d+.-]*:\/\/[^\s"',]+/gi) ?? []
+  return [
+    credentials,
+    ...(/^[^\s:/]+:(?!\/\/)(\S*[^\s\d]\S*)$/.exec(login) ?? []),
+    ...[...value.matchAll(/(?:password|pwd|secret|key|token)"?\s*[=:]\s*"?([^\s;,"&]+)/gi)].map(([, text]) => text!),
+    ...urls.flatMap(partsOfUrl),
+    // Lists, JSON, connection strings, and the lines of a key.
+    ...(urls[0] === value ? [] : value.split(/\\n|[\s;,=:"'{}[\]]+/).filter(isRandom)),
+  ]
+}
+
+function partsOfUrl(text: string): readonly string[] {
+  // Not every URL of a database is one for `URL`.
+  const password = /\/\/[^/:]*:(.+)@/.exec(text)?.[1] ?? ''
+  if (!URL.canParse(text)) return [password, decoded(password)]
+  const { href, username, hostname, pathname, search, searchParams, hash } = new URL(text)
+  const pieces = [username, ...pathname.split('/'), ...hostname.split('.').slice(0, -2), ...searchParams.values()]
+  return [
+    href,
+    password,
+    hash.slice(1),
+    search.slice(1),
+    /\.[a-z]+$/.test(hostname) ? hostname : '',
+    pathname.lastIndexOf('/') > 0 ? pathname : '',
+    ...pieces.filter(isRandom),
+  ].flatMap(part => [part, decoded(part)])
+}
+
+function decoded(text: string): string {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return text
+  }
+}
+
+const inJson = (text: string): string => JSON.stringify(text).slice(1, -1)
+
+const escapedForms = (text: string): readonly string[] => [
+  text,
+  encodeURIComponent(text),
+  encodeURI(text),
+  new URLSearchParams({ a: text }).toString().slice('a='.length),
+  new URL(`a:?${text.replaceAll('#', '%23')}`).search.slice(1),
+  inJson(text),
+  inJson(inJson(text)),
+  // As `console.log` shows it in an object, and as SQL quotes it.
+  inJson(text).replaceAll('\\"', '"'),
+  text.replaceAll("'", "''"),
+]
+
+/**
+ * Hexadecimal and base64. Within a longer text, such as `user:password` of basic authentication, base64 has one of
+ * three forms; the characters at their ends also depend on the neighbours.
+ */
+function binaryForms(text: string): readonly string[] {
+  const bytes = Buffer.from(text)
+  const shifted = [0, 1, 2].map(shift =>
+    Buffer.concat([Buffer.alloc(shift), bytes])
+      .toString('base64')
+      .slice(Math.ceil((shift * 4) / 3), Math.floor(((shift + bytes.length) * 4) / 3)),
+  )
+  const base64 = [bytes.toString('base64'), ...shifted]
+  return [
+    bytes.toString('hex'),
+    ...base64.flatMap(form => [form, encodeURIComponent(form), form.replaceAll('+', '-').replaceAll('/', '_')]),
+  ]
+}

@@ -1,0 +1,143 @@
+/**
+ * Masks the confidential values that services of this thread have read. A simulation runs with the real values, so
+ * digests and verdicts do not depend on this. What leaves it is masked: the result of a trial, and the rows of its trace.
+ */
+import { formsOf, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
+
+interface Secret extends SecretForm {
+  /** Of its variable. */
+  readonly name: string
+}
+
+/** Texts are shortened before they are masked. So many characters of a secret count as the secret. */
+const MIN_CUT_LENGTH = 8
+
+/** Fields by which code tells things apart. A password that happens to be `crash` must not change them. */
+const DISCRIMINATOR = /^(?:kind|type|f|phase|role|state|status|verdict|anomaly|checkers?|guarantee|owed|mend)$/
+const WORD = /^[a-z]+(?:-[a-z]+)*$/i
+
+const names = new Map<string, string>()
+const visible = new Set<string>()
+let masker: Masker | undefined
+
+export function addSecret(name: string, value: string): void {
+  if (names.has(value)) return
+  names.set(value, name)
+  masker = undefined
+}
+
+/** Names that a plan has, such as those of topics, are no secrets: its token shows them. */
+export function keepVisible(texts: readonly string[]): void {
+  for (const text of texts) {
+    if (!visible.has(text)) masker = undefined
+    visible.add(text)
+  }
+}
+
+/** For tests, which share threads. */
+export function forgetSecrets(): void {
+  names.clear()
+  masker = undefined
+}
+
+/** The value with `[NAME]` in place of each secret. What holds none is not copied. */
+export function masked<T>(value: T): T {
+  if (names.size === 0) return value
+  masker ??= new Masker()
+  return masker.mask(value, '') as T
+}
+
+class Masker {
+  /** By their first characters, the longest first. */
+  private readonly secrets = new Map<string, Secret[]>()
+  private readonly starts: RegExp
+  /** A message stands in several rows of a trace, and readers know it again by its identity. */
+  private readonly copies = new WeakMap<object, unknown>()
+
+  constructor() {
+    const shown = [...visible]
+    const all = [...names]
+      .flatMap(([value, name]) => formsOf(value).map(form => ({ ...form, name })))
+      .filter(({ text }) => text.length >= MIN_LENGTH && !shown.some(name => name.includes(text)))
+    for (const secret of all.sort((a, b) => b.text.length - a.text.length)) {
+      const start = secret.text.slice(0, MIN_LENGTH)
+      this.secrets.set(start, [...(this.secrets.get(start) ?? []), secret])
+    }
+    const escaped = [...this.secrets.keys()].map(start => start.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'))
+    this.starts = new RegExp(escaped.join('|') || '(?!)', 'g')
+  }
+
+  mask(value: unknown, field: string): unknown {
+    if (typeof value === 'string')
+      return DISCRIMINATOR.test(field) && WORD.test(value) ? value : this.replaced(value, ({ name }) => `[${name}]`)
+    // Record batches have checksums and may be compressed: their texts are masked when they are decoded.
+    if (typeof value !== 'object' || value === null || (field === 'records' && value instanceof Uint8Array))
+      return value
+    if (!this.copies.has(value)) {
+      // It may contain itself.
+      this.copies.set(value, value)
+      this.copies.set(value, this.copyOf(value, field))
+    }
+    return this.copies.get(value)
+  }
+
+  private copyOf(value: object, field: string): unknown {
+    if (value instanceof Uint8Array) {
+      const text = Buffer.from(value.buffer, value.byteOffset, value.length).toString('latin1')
+      const shown = this.replaced(text, (_, length) => '*'.repeat(length))
+      return shown === text ? value : Buffer.from(shown, 'latin1')
+    }
+    if (Array.isArray(value)) {
+      const copy = value.map(element => this.mask(element, field))
+      return copy.every((element, index) => Object.is(element, value[index])) ? value : copy
+    }
+    if (ArrayBuffer.isView(value)) return value
+    const entries = Object.entries(value)
+    // Keys are masked only where they are data, such as addresses with their counts.
+    const copy = entries.map(([key, inner]) => [
+      /^[a-z-]+$/i.test(key) ? key : this.mask(key, ''),
+      this.mask(inner, key),
+    ])
+    const isSame = copy.every(
+      ([key, inner], index) => key === entries[index]![0] && Object.is(inner, entries[index]![1]),
+    )
+    return isSame ? value : Object.fromEntries(copy)
+  }
+
+  private replaced(text: string, maskOf: (secret: Secret, length: number) => string): string {
+    const { starts } = this
+    let [shown, end] = ['', 0]
+    starts.lastIndex = 0
+    for (let found = starts.exec(text); found !== null; found = starts.exec(text)) {
+      const { index } = found
+      const secrets = this.secrets.get(found[0])!
+      const lengths = secrets.map(secret => lengthAt(text, index, secret))
+      const length = Math.max(...lengths)
+      // Secrets may overlap, so the search goes on within this one.
+      starts.lastIndex = index + 1
+      if (length === 0 || index + length <= end) continue
+      shown +=
+        text.slice(end, index) + maskOf(secrets[lengths.lastIndexOf(length)]!, index + length - Math.max(end, index))
+      end = index + length
+    }
+    return shown + text.slice(end)
+  }
+}
+
+const isInWord = (character = ''): boolean => /[a-z\d]/i.test(character)
+
+/** How many characters of the secret stand at this place; 0 if they are something else. */
+function lengthAt(text: string, at: number, { text: secret, isEmbedded }: Secret): number {
+  let length = 0
+  while (length < secret.length && text[at + length] === secret[length]) length++
+  const next = text[at + length]
+  if (length === secret.length) {
+    // `%20` and `\n` end with a letter or digit, but are no part of a word.
+    const followsWord = isInWord(text[at - 1]) && !/(?:%[\dA-F]{2}|\\[nrt])$/.test(text.slice(Math.max(0, at - 3), at))
+    return isEmbedded || !(followsWord || isInWord(next)) ? length : 0
+  }
+  if (next === '…') return length
+  // The beginning of a URL is also that of others. Its confidential parts are secrets of their own.
+  if (length < MIN_CUT_LENGTH || isInWord(next) || secret.includes('://')) return 0
+  return /^\/[a-z/]*$/.test(secret.slice(0, length)) ? 0 : length
+}
