@@ -13,6 +13,8 @@ const BASE = BigInt(LETTERS.length)
 const CHECK_LETTERS = 4
 /** Four bytes of digests, two of the build, two of the anomaly. */
 const HEAD_BYTES = 8
+/** Far more than any printed token has. A plan is up to a thousand times as long as its token. */
+const MAX_LETTERS = 50_000
 
 export interface TokenContent {
   readonly plan: Plan
@@ -65,7 +67,15 @@ export function decodeToken(text: string): TokenContent {
       'some letters are missing or changed; copy the whole word again',
     )
   }
-  const bytes = bytesOf(payload)
+  try {
+    if (payload.length <= MAX_LETTERS) return contentOf(bytesOf(payload))
+  } catch {
+    // The checksum is right, so the letters were not lost in copying.
+  }
+  throw new TrialError('token', `token '${shortened(text)}' holds no plan`, 'give a token that kafka-trial has printed')
+}
+
+function contentOf(bytes: Uint8Array): TokenContent {
   const head = new DataView(bytes.buffer, 0, HEAD_BYTES)
   const digests = head.getUint32(0)
   return {

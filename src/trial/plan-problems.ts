@@ -1,5 +1,5 @@
 /**
- * Finds errors in a plan that comes from a file. A plan that could not run, or would never end, is rejected at once
+ * Finds errors in a plan from a file or a token. A plan that could not run, or would never end, is rejected at once
  * with the wrong field, what it holds and what is possible there.
  */
 import { shownValue } from '../base/shown-value.ts'
@@ -11,6 +11,9 @@ import type { Plan } from '../plan/plan.ts'
 import { isSessionInput } from '../plan/served-session.ts'
 import { isPlanShaped, LONGEST_SESSION_US, MOST_PARTITIONS } from './plan-shape.ts'
 import { RESERVED_HOSTS } from './reserved-hosts.ts'
+
+/** All records of a plan are in memory several times: in requests, in the log of each replica, and in the history. */
+const MAX_SENT_BYTES = 500_000_000
 
 /** The first error, in words. */
 export function planProblem(value: unknown): string | undefined {
@@ -82,6 +85,9 @@ function workProblem({ operations, clients }: Plan): string | undefined {
       `plan.operations[${lost}].client is '${operations[lost]!.client}'; it must be one of plan.clients: ` +
       `${listed(hosts)}`
     )
+  const bytes = operations.reduce((sum, operation) => sum + (operation.f === 'send' ? operation.size : 0), 0)
+  if (bytes > MAX_SENT_BYTES)
+    return `plan.operations send ${bytes} bytes together; at most ${MAX_SENT_BYTES} are possible`
   return repeatedId('operations', operations)
 }
 

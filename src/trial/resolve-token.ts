@@ -1,9 +1,11 @@
 /** Makes the token of a plan and its run, and finds the plan of a token. */
 import type { Finding } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
 import { decodeToken, encodeToken, witnessBitsOf } from '../plan/token.ts'
 import { buildId } from './build-id.ts'
+import { planProblem } from './plan-problems.ts'
 import { isReleasedToken, resolveReleasedToken } from './released/released-engine.ts'
 import { buildBitsOf, type Release, releaseOfBuildBits } from './released/releases.ts'
 import type { Digests } from './trial-result.ts'
@@ -51,6 +53,13 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
   const content = isReleased
     ? { ...(await resolveReleasedToken(text, workloads)), buildBits: undefined }
     : { ...decodeToken(token), token }
+  const problem = planProblem(content.plan)
+  if (problem !== undefined)
+    throw new TrialError(
+      'token',
+      `the plan in this token cannot run: ${problem}`,
+      'tokens have the limits of plan files',
+    )
   const { witnessBits, eventBits, historyBits } = content
   return {
     plan: content.plan,

@@ -1,0 +1,41 @@
+/** Tokens have the limits of plan files. */
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import type { Plan } from '../../src/plan/plan.ts'
+import { decodeToken, encodeToken } from '../../src/plan/token.ts'
+import { parsePlanFile } from '../../src/trial/plan-file.ts'
+import { resolveToken } from '../../src/trial/resolve-token.ts'
+
+const HUGE = readFileSync(new URL('./huge-partitions.token', import.meta.url), 'utf8').trim()
+const content = decodeToken(HUGE)
+
+function sending(count: number, size: number): Plan {
+  const { plan } = content
+  const topics = plan.topics.map(topic => ({ ...topic, partitions: 3 }))
+  const send = {
+    f: 'send',
+    at: 0,
+    client: plan.clients[0]!.host,
+    topic: topics[0]!.name,
+    partition: 0,
+    key: null,
+  } as const
+  return { ...plan, topics, operations: Array.from({ length: count }, (_, id) => ({ ...send, id, size })) }
+}
+
+const refusal = (code: string, field: string): unknown =>
+  expect.objectContaining({ code, message: expect.stringContaining(field) })
+
+it('refuses a token with a billion partitions', async () => {
+  await expect(resolveToken(HUGE, [])).rejects.toEqual(refusal('token', 'plan.topics[0].partitions'))
+})
+
+it('limits the sum of the bytes in tokens and files alike', async () => {
+  const plan = sending(60, 99_999_999)
+  await expect(resolveToken(encodeToken({ ...content, plan }), [])).rejects.toEqual(refusal('token', '5999999940'))
+  expect(() => parsePlanFile(JSON.stringify({ format: plan.format, plan }), 'a')).toThrow(
+    refusal('input', '5999999940'),
+  )
+  const sane = sending(60, 1_000_000)
+  expect((await resolveToken(encodeToken({ ...content, plan: sane }), [])).plan).toEqual(sane)
+})
