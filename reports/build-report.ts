@@ -2,6 +2,7 @@
 import { findAnomaly } from '../checkers/anomalies.ts'
 import type { Finding } from '../checkers/contract.ts'
 import { GUARANTEES } from '../checkers/guarantees.ts'
+import { isClientBug } from '../checkers/known-source.ts'
 import { formatTime } from '../src/base/time.ts'
 import type { Operation } from '../src/history/operation.ts'
 import type { Plan } from '../src/plan/plan.ts'
@@ -9,6 +10,7 @@ import type { RemainingElement } from '../src/plan/shrink.ts'
 import type { ColumnarTrace } from '../src/trace/columnar-trace.ts'
 import type { Timeline } from '../src/trace/timeline/timeline.ts'
 import { buildDiagram } from './build-diagram.ts'
+import { clusterNoteOf } from './cluster-bug-words.ts'
 import { faultSentence } from './fault-sentence.ts'
 import { partitionSections } from './partition-sections.ts'
 import {
@@ -37,6 +39,8 @@ export interface ReportInput {
   readonly finding: Finding | undefined
   /** True: the run is valid, and `finding`, if any, is a known behaviour of Kafka that it showed. */
   readonly isValid?: boolean
+  /** With `isValid`: why the run is not valid after all, but unknown. */
+  readonly whyUnknown?: string | undefined
   readonly timeline: Timeline
   readonly trace: ColumnarTrace
   readonly story: readonly StoryStep[]
@@ -100,12 +104,16 @@ const howFound = ({ checker, title }: Finding): string =>
   `In a trial that harmed no client, the monitor ${checker} saw: ${title} This plan follows that violation.`
 
 function verdictSection(input: ReportInput): VerdictSection {
-  const { finding } = input
+  const { finding, whyUnknown } = input
+  const clusterNote = finding && clusterNoteOf(finding, input.findings, input.plan)
   return {
-    badge: input.isValid === true ? 'VALID' : badgeOf(finding),
+    badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',
     anomaly: finding === undefined || input.isValid === true ? 'valid' : finding.anomaly,
+    ...(finding?.status === 'bad' && finding.isClusterBug === true ? { isClusterBug: true } : {}),
+    ...(finding?.known !== undefined && isClientBug(finding.known) ? { isClientBug: true } : {}),
+    ...(clusterNote === undefined ? {} : { clusterNote }),
     excuse: finding?.status === 'allowed' || finding?.status === 'known' ? finding.status : null,
-    whatBroke: finding?.title ?? 'Nothing broke.',
+    whatBroke: finding?.title ?? (whyUnknown === undefined ? 'Nothing broke.' : `No verdict: ${whyUnknown}`),
     promise: promiseOf(finding),
     whatHappened: input.story.map(reportStep),
     whyImpossible: finding?.contradiction ?? '',
@@ -154,7 +162,8 @@ function howSure({ finding, reproduced, digests }: ReportInput): string[] {
   ]
   if (finding?.status === 'allowed')
     sentences.push('This configuration allows the anomaly: it is shown as a witness, not as a failure.')
-  if (finding?.status === 'known') sentences.push('Replaying the plan with the named mend removes the anomaly.')
+  if (finding?.known !== undefined && !isClientBug(finding.known))
+    sentences.push('Replaying the plan with the named mend removes the anomaly.')
   return sentences
 }
 

@@ -33,6 +33,12 @@ export interface VerdictSection {
   readonly anomaly: string
   /** Why the finding is not a failure: the configuration allows it (a witness), or it is a known behaviour of Kafka. */
   readonly excuse: 'allowed' | 'known' | null
+  /** The finding is about the simulated servers alone, in a trial of a user's code. */
+  readonly isClusterBug?: true
+  /** The known finding is a bug of a client library, not of Kafka. */
+  readonly isClientBug?: true
+  /** What to do about a cluster bug, or that the run has one beside this finding. */
+  readonly clusterNote?: string
   readonly whatBroke: string
   /** The guarantee, or another promise, that the anomaly breaks; null: none is documented, or there is no anomaly. */
   readonly promise: { readonly text: string; readonly link: string } | null

@@ -3,11 +3,15 @@
  * file contains no times, so reruns are byte-identical.
  */
 import { breakCommands, showInvisible } from '../../src/base/plain-text.ts'
+import { NOT_YOUR_CODE } from '../cluster-bug-words.ts'
+import type { ReportModel } from '../report-model.ts'
 
 export interface JunitCase {
   readonly name: string
   readonly failure?: { readonly message: string; readonly text: string }
   readonly skipped?: string
+  /** Details of a case that is skipped. */
+  readonly output?: string
   /** Why the test could not be judged: viewers do not count it as passed. */
   readonly error?: string
 }
@@ -52,9 +56,18 @@ export function junitXml(suite: string, cases: readonly JunitCase[]): string {
   return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites>\n  <testsuite ${attributes.join(' ')}>\n${body.join('\n')}\n  </testsuite>\n</testsuites>\n`
 }
 
-function resultOf({ failure, error, skipped }: JunitCase): string {
+function resultOf({ failure, error, skipped, output }: JunitCase): string {
   if (failure !== undefined)
     return `<failure message="${escapeAttribute(failure.message)}">${escapeXml(failure.text)}</failure>`
   if (error !== undefined) return `<error message="${escapeAttribute(error)}"/>`
-  return skipped === undefined ? '' : `<skipped message="${escapeAttribute(skipped)}"/>`
+  const details = output === undefined ? '' : `<system-out>${escapeXml(output)}</system-out>`
+  return skipped === undefined ? '' : `<skipped message="${escapeAttribute(skipped)}"/>${details}`
+}
+
+/** The outcome of the one case of a single run. `text`: its digest for the terminal. */
+export function outcomeOfRun({ verdict }: ReportModel, text: string): Omit<JunitCase, 'name'> {
+  const message = verdict.whatBroke
+  if (verdict.isClusterBug === true) return { skipped: `${NOT_YOUR_CODE}: ${message}`, output: text }
+  if (verdict.badge === 'UNKNOWN') return { error: message }
+  return verdict.badge === 'VALID' ? {} : { failure: { message, text } }
 }

@@ -2,14 +2,18 @@
  * The HTML page of a campaign: each distinct failure with its story and a link to its report, results by workload,
  * speed, and what the trials reached and never reached. It has no script.
  */
+import { sourceOf } from '../../checkers/known-source.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
 import { sentence } from '../page/page-text.ts'
+import { clusterNoteHtml } from '../page/verdict-html.ts'
 import { escapeHtml, link } from './escape.ts'
 
 export interface CampaignPage {
   readonly totals: ResultCounts & { readonly events: number }
   readonly failures: readonly CampaignFailure[]
+  /** Findings about the simulated servers alone that do not fail the campaign. */
+  readonly clusterBugs?: readonly CampaignFailure[]
   /** What else keeps the campaign from being passed: an interruption, missed floors. */
   readonly problems: readonly string[]
   readonly undecided: readonly { readonly seed: string; readonly workload: string; readonly reason: string }[]
@@ -40,6 +44,8 @@ export interface ResultCounts {
 
 export interface CampaignFailure {
   readonly anomaly: string
+  readonly isClusterBug?: true
+  readonly clusterNote?: string
   readonly title: string
   readonly workload: string
   readonly seed: string
@@ -71,7 +77,7 @@ main { max-width: 1100px; }
 
 export function campaignHtml(page: CampaignPage): string {
   const { totals, problems, baseSeed, build } = page
-  const isPassed = totals.invalid === 0 && problems.length === 0
+  const isPassed = totals.invalid === 0 && totals.unknown === 0 && problems.length === 0
   const failures = [...page.failures].sort((a, b) => b.count - a.count)
   const title = titleOf(totals, failures.length)
   return framePage({
@@ -87,7 +93,7 @@ export function campaignHtml(page: CampaignPage): string {
 <main>
 <h1>${title}</h1>
 ${problems.map(problem => `<p role="note"><strong>${escapeHtml(problem)}</strong></p>`).join('\n')}
-${failures.map(failureHtml).join('\n')}
+${[...failures, ...(page.clusterBugs ?? [])].map(failureHtml).join('\n')}
 ${resultsHtml(page)}
 ${coverageHtml(page)}
 </main>`,
@@ -103,7 +109,7 @@ function titleOf({ trials, unknown }: ResultCounts, failures: number): string {
 function failureHtml(failure: CampaignFailure): string {
   const { count, anomaly, report, workload, title, command, seed, others, story, why, faults } = failure
   const name = sentence(title)
-  return `<section class="block failure"><h2>${report === null ? `<span>${name}</span>` : `<a href="${escapeHtml(report)}">${name}</a>`} <span class="pill bad">${count} ${count === 1 ? 'trial' : 'trials'}</span></h2>
+  return `<section class="block failure"><h2>${report === null ? `<span>${name}</span>` : `<a href="${escapeHtml(report)}">${name}</a>`} <span class="pill bad">${count} ${count === 1 ? 'trial' : 'trials'}</span></h2>${clusterNoteHtml(failure)}
 <p class="dim"><code>${escapeHtml(anomaly)}</code> in ${escapeHtml(workload)}, seed ${escapeHtml(others === '' ? seed : `${seed}; ${others}`)}</p>
 ${story.length === 0 ? '' : `<ol>${story.map(step => `<li>${sentence(step)}</li>`).join('')}</ol>`}
 ${why === '' ? '' : `<p><b>Why that is wrong:</b> ${sentence(why)}</p>`}
@@ -126,7 +132,7 @@ ${[...rows, ...(rows.length === 1 ? [] : [['all', totals] as const])].map(([name
 </tbody></table>
 <p>${(virtualSeconds / 3600).toFixed(2)} virtual hours${speed}.</p>
 ${undecided.length === 0 ? '' : `<h3>Undecided</h3><ul>${undecided.map(({ seed, workload, reason }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(reason)}</li>`).join('')}</ul>`}
-${known.length === 0 ? '' : `<h3>Known behaviours of Kafka</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)}</li>`).join('')}</ul>`}
+${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)} (${sourceOf({ mend })})</li>`).join('')}</ul>`}
 </section>`
 }
 

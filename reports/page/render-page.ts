@@ -73,14 +73,15 @@ export function packedHtml({ data, bodies }: PackedRun): string {
 function headerHtml({ verdict, workload, seed }: ReportModel, hasExplorer: boolean): string {
   const word = wordOf(verdict)
   return `<header class="top">
-<strong class="badge ${word === 'invalid' || word === 'unknown' ? 'bad' : 'good'}">${word}</strong>
+<strong class="badge ${['invalid', 'unknown', 'cluster bug'].includes(word) ? 'bad' : 'good'}">${word}</strong>
 ${verdict.anomaly === 'valid' ? '' : `<code>${escapeHtml(verdict.anomaly)}</code>\n`}<span class="dim wide">${escapeHtml(workload)}, seed ${escapeHtml(seed)}</span>
 <nav aria-label="Sections"><a href="#operations"${hasExplorer ? ' class="js"' : ''}>Operations</a><a href="#what-if">What if</a><a href="#environment">Environment</a></nav>
 <button type="button" id="theme" class="js" title="Light or dark" aria-label="Light or dark">◐</button>
 </header>`
 }
 
-function wordOf({ badge, excuse }: ReportModel['verdict']): string {
+function wordOf({ badge, excuse, isClusterBug }: ReportModel['verdict']): string {
+  if (isClusterBug === true) return 'cluster bug'
   if (excuse !== null) return excuse
   return badge === 'VALID' ? 'valid' : badge === 'UNKNOWN' ? 'unknown' : 'invalid'
 }

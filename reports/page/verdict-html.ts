@@ -18,18 +18,28 @@ export function verdictHtml({ verdict }: ReportModel): string {
       ? ''
       : `<h2>What happened</h2>\n<ol class="story">\n${storyItems(whatHappened).join('\n')}\n</ol>`
   const whyTitle = isAllowed(verdict) ? 'What shows it' : 'Why that is wrong'
-  return `<h1>${sentence(whatBroke)}</h1>
+  return `<h1>${sentence(whatBroke)}</h1>${clusterNoteHtml(verdict)}
 <p class="promise">${promiseHtml(verdict)}</p>
 ${steps}
 ${whyImpossible === '' ? '' : `<p class="why"><b>${whyTitle}:</b> ${sentence(whyImpossible)}</p>`}
 <p class="faults"><b>Faults it takes:</b> ${sentence(whichFaults)}</p>${found}`
 }
 
+export function clusterNoteHtml({
+  clusterNote,
+  isClusterBug,
+}: Pick<VerdictSection, 'clusterNote' | 'isClusterBug'>): string {
+  if (clusterNote === undefined) return ''
+  return `\n<p role="note">${isClusterBug === true ? '<b>Not your code.</b> ' : ''}${escapeHtml(clusterNote)}</p>`
+}
+
 /** A valid session whose settings allowed what was found. */
 const isAllowed = ({ badge, excuse }: Pick<VerdictSection, 'badge' | 'excuse'>): boolean =>
   badge === 'VALID' && excuse === 'allowed'
 
-function promiseHtml({ badge, anomaly, excuse, promise }: VerdictSection): string {
+function promiseHtml({ badge, anomaly, excuse, promise, isClientBug }: VerdictSection): string {
+  if (badge === 'UNKNOWN') return 'The run could not be checked completely, so it does not count as valid.'
+  if (isClientBug === true) return 'This is a known bug of your client library; the trial counts as valid.'
   if (isAllowed({ badge, excuse })) {
     const text = 'The settings of this session allow it, so it counts as valid.'
     return promise === null

@@ -1,5 +1,6 @@
 /** A failure in short: as text for the terminal and the error message of a test, and as Markdown for CI services. */
 import { plainText } from '../../src/base/plain-text.ts'
+import { NOT_YOUR_CODE } from '../cluster-bug-words.ts'
 import type { ReportModel, ReportStep } from '../report-model.ts'
 import { markdownText } from './markdown.ts'
 
@@ -14,15 +15,17 @@ export function terminalDigest(model: ReportModel, reportPath: string): string {
     ...(verdict.whyImpossible === '' ? [] : [`  why     ${verdict.whyImpossible}`]),
     `  faults  ${verdict.whichFaults}`,
     ...(verdict.howFound === undefined ? [] : [`  found   ${verdict.howFound}`]),
+    ...(verdict.clusterNote === undefined ? [] : [`  note    ${verdict.clusterNote}`]),
     `  repro   ${reproduce.command}`,
     `  report  ${reportPath}`,
   ]
   return plainText(lines.join('\n'))
 }
 
-function wordOf({ excuse, badge }: ReportModel['verdict']): string {
+function wordOf({ excuse, badge, isClusterBug }: ReportModel['verdict']): string {
+  if (isClusterBug === true) return NOT_YOUR_CODE
   if (excuse !== null) return excuse === 'known' ? 'KNOWN' : 'SEEN'
-  return badge === 'VALID' ? 'PASS' : 'FAIL'
+  return badge === 'VALID' ? 'PASS' : badge === 'UNKNOWN' ? badge : 'FAIL'
 }
 
 /** The text with the line of the user's code behind it, if there is one. */
@@ -32,10 +35,11 @@ const withLine = ({ text, source }: ReportStep): string => (source === undefined
 export function summaryMarkdown(model: ReportModel): string {
   const { verdict, reproduce } = model
   return [
-    `## ${verdict.badge}: ${markdownText(verdict.anomaly)}`,
+    `## ${verdict.isClusterBug === true ? NOT_YOUR_CODE : verdict.badge}: ${markdownText(verdict.anomaly)}`,
     '',
     `**${markdownText(verdict.whatBroke)}**`,
     '',
+    ...(verdict.clusterNote === undefined ? [] : [markdownText(verdict.clusterNote), '']),
     verdict.promise === null
       ? ''
       : `What Kafka promises: ${markdownText(verdict.promise.text)} ([source](${verdict.promise.link}))`,

@@ -18,7 +18,7 @@ import { buildTimeline } from '../trace/timeline/build-timeline.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { buildId } from '../trial/build-id.ts'
 import { runExcused } from '../trial/excuse-findings.ts'
-import type { TrialResult } from '../trial/trial-result.ts'
+import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { whereToLook } from './compare-run.ts'
 import { asStruck } from './element-text.ts'
 import { type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
@@ -105,7 +105,8 @@ export function describeRun(
       other =>
         request.finding !== undefined &&
         other.anomaly === request.finding.anomaly &&
-        other.status === request.finding.status,
+        other.status === request.finding.status &&
+        other.isClusterBug === request.finding.isClusterBug,
     ) ??
     request.finding ??
     request.choose?.(result.findings) ??
@@ -129,6 +130,7 @@ export function describeRun(
     plan,
     finding: subject,
     isValid: finding === undefined,
+    whyUnknown: result.verdict === 'unknown' ? whyUnknown(result) : undefined,
     timeline,
     trace,
     story,

@@ -1,4 +1,5 @@
 /** Turns a judged failure into its output for people and machines: digest, command, token, and the report on disk. */
+import { clusterNoteOf, NOT_YOUR_CODE } from '../../reports/cluster-bug-words.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { Failure } from '../trial/shrink-failure.ts'
@@ -11,6 +12,10 @@ import { prepareReport } from './write-artifacts.ts'
 export interface ReportedFailure {
   readonly token: string | null
   readonly anomaly: string
+  /** The finding is about the simulated servers alone, in a trial of a user's code. */
+  readonly isClusterBug?: true
+  /** As in `VerdictSection`. */
+  readonly clusterNote?: string
   /** Hash of all events of the run. */
   readonly digest: string
   readonly title: string
@@ -103,19 +108,28 @@ export function withoutReport(
 ): ReportedFailure {
   const { token, finding, plan } = failure
   const { command } = reproduceLines({ home, target: token, anomaly: finding.anomaly, expect: finding.anomaly })
+  const summary = summaryOf(failure)
   const text = [
-    `FAIL ${finding.anomaly}  ${finding.title}   workload ${plan.workload}`,
+    `${wordFor(summary)} ${finding.anomaly}  ${finding.title}   workload ${plan.workload}`,
     `  why     ${finding.contradiction}`,
+    ...(summary.clusterNote === undefined ? [] : [`  note    ${summary.clusterNote}`]),
     `  repro   ${command}`,
     '  report  (not written)',
   ].join('\n')
-  return { ...summaryOf(failure), report: null, command, text }
+  return { ...summary, report: null, command, text }
 }
 
+/** The first word of the text of a failure. */
+export const wordFor = ({ isClusterBug }: Pick<ReportedFailure, 'isClusterBug'>): string =>
+  isClusterBug === true ? NOT_YOUR_CODE : 'FAIL'
+
 function summaryOf({ token, finding, plan, result }: Failure): Omit<ReportedFailure, 'report' | 'command' | 'text'> {
+  const clusterNote = clusterNoteOf(finding, result.findings, plan)
   return {
     token: token ?? null,
     anomaly: finding.anomaly,
+    ...(finding.isClusterBug === true ? { isClusterBug: true } : {}),
+    ...(clusterNote === undefined ? {} : { clusterNote }),
     digest: result.digests.events,
     title: finding.title,
     key: finding.key ?? null,

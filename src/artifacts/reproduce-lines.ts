@@ -44,7 +44,8 @@ export async function homeOutsideTests(workload: Workload): Promise<Home> {
  * because it concerns their own code. Otherwise the anomaly.
  */
 export function pinned(finding: Finding | undefined, plan: Plan, home: Home): string {
-  const isMendable = home !== 'package' && finding?.status === 'bad' && plan.defects.length === 0
+  const isMendable =
+    home !== 'package' && finding?.status === 'bad' && finding.isClusterBug !== true && plan.defects.length === 0
   return finding === undefined || isMendable ? 'valid' : finding.anomaly
 }
 

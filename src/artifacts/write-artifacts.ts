@@ -5,7 +5,7 @@
 import { accessSync, constants, existsSync, lstatSync, mkdirSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { junitXml } from '../../reports/ci/junit.ts'
+import { junitXml, outcomeOfRun } from '../../reports/ci/junit.ts'
 import { withWhatIf } from '../../reports/fault-sentence.ts'
 import type { WhatIf } from '../../reports/page/page-data.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
@@ -206,7 +206,7 @@ function filesOf(run: TracedRun, { report, withTrace, whatIf }: Written): Readon
   const { model, result, finding, plan } = run
   const { verdict, findings, owed, digests, marks, faults } = result
   const found = { verdict, anomaly: finding?.anomaly ?? null, token: run.token ?? null, finding: finding ?? null }
-  const failure = finding && { message: finding.title, text: terminalDigest(model, report) }
+  const outcome = outcomeOfRun(model, terminalDigest(model, report))
   const planHere = withSessionFile(plan)
   const planFile = { format: PLAN_FORMAT, build: buildId(), plan: planHere, digests, checkpoints: result.checkpoints }
   return {
@@ -217,7 +217,7 @@ function filesOf(run: TracedRun, { report, withTrace, whatIf }: Written): Readon
     [PLAN_FILE]: jsonFile(planFile),
     [MODEL_FILE]: jsonFile(model),
     'summary.md': summaryMarkdown(model),
-    'junit.xml': junitXml('kafka-trial', [{ name: `${plan.workload} seed ${plan.seed}`, ...(failure && { failure }) }]),
+    'junit.xml': junitXml('kafka-trial', [{ name: `${plan.workload} seed ${plan.seed}`, ...outcome }]),
     ...(plan.served === undefined ? {} : { [SESSION_FILE]: gzipped(sessionLines(plan.served)) }),
     ...(withTrace ? { [TRACE_FILE]: gzipped(traceLines(run.trace)) } : {}),
   }

@@ -7,6 +7,7 @@ import { describeElement } from '../plan/describe-element.ts'
 import { elementsOf, isByItself } from '../plan/elements.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { RemainingElement } from '../plan/shrink.ts'
+import type { TrialConfig } from '../trial/load-config.ts'
 import { lostTargets } from '../trial/plan-problems.ts'
 import { sizeOf } from '../trial/shrink-failure.ts'
 import type { CommonFlags } from './command-context.ts'
@@ -17,6 +18,7 @@ import type { Output } from './output.ts'
 export interface Rerun {
   readonly reproduction: Reproduction
   readonly run: TracedRun
+  readonly config: TrialConfig
 }
 
 interface RerunOptions {
@@ -58,7 +60,7 @@ export async function rerun(
     },
     workload,
   )
-  return { reproduction, run }
+  return { reproduction, run, config }
 }
 
 /**

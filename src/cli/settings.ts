@@ -33,7 +33,7 @@ export function mergeSettings<F extends object>(
     const name = option.attributeName()
     const source = command.getOptionValueSource(name)
     if (source === 'cli' || name === 'config' || name === 'profile') continue
-    const variable = `TRIAL_${name.replace(/[A-Z]/g, letter => `_${letter}`).toUpperCase()}`
+    const variable = variableOf(name)
     const value = environment[variable] ?? profile[name] ?? config.run?.[name]
     if (value === undefined) continue
     merged[name] = option.variadic
@@ -47,6 +47,14 @@ export function mergeSettings<F extends object>(
   const workload = environment['TRIAL_WORKLOAD'] ?? profile['workload'] ?? config.run?.['workload']
   return (workload === undefined ? merged : { ...merged, workload: String(workload) }) as F
 }
+
+/** A switch of `trial run` that another command has too: from its flag, the environment or the config file. */
+export function isSwitchedOn(name: string, flag: boolean | undefined, config: TrialConfig = {}): boolean {
+  const variable = variableOf(name)
+  return flag ?? isTrue(variable, process.env[variable] ?? config.run?.[name] ?? false)
+}
+
+const variableOf = (name: string): string => `TRIAL_${name.replace(/[A-Z]/g, letter => `_${letter}`).toUpperCase()}`
 
 function isTrue(name: string, value: string | number | boolean): boolean {
   if (typeof value === 'boolean') return value

@@ -7,9 +7,11 @@ import type { CheckContext, CheckResult, Finding } from '../../checkers/contract
 import { kafkaLogChecker } from '../../checkers/kafka-log/kafka-log-checker.ts'
 import { checkLiveness, type LivePartition, neverCameUp } from '../../checkers/liveness/liveness.ts'
 import type { DrainResult } from '../../workloads/contract.ts'
+import { isShipped } from '../../workloads/index.ts'
 import { thrownAt } from '../../workloads/scripts/thrown-at.ts'
 import type { Micros } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
+import { markClusterBugs } from './cluster-bugs.ts'
 import { ownErrors } from './own-errors.ts'
 import { requestedChanges } from '../../workloads/clients/requested-changes.ts'
 import { expiryOf, permittedLogStart } from './plan-guarantees.ts'
@@ -128,10 +130,11 @@ export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], d
   rejectMistakes(trial)
   const results = simulation.crashes.length === 0 ? checked : withOwnErrors(trial, checked)
   const { verdict, findings } = composeResults(trial, results)
+  const isServed = trial.plan.served !== undefined
   return {
     verdict,
     results,
-    findings,
+    findings: isServed || !isShipped(trial.workload) ? markClusterBugs(findings, isServed) : findings,
     owed: results.find(({ owed }) => owed !== undefined)?.owed ?? [...guarantees.owed],
     get history() {
       return history.operations

@@ -24,6 +24,8 @@ export interface JudgeOptions extends ShrinkFailureOptions {
   readonly followWithin?: FollowUpBounds
   /** Monitors that are not among the checkers run as guides, and are followed at this pace; absent: they do not run. */
   readonly pace?: Pace
+  /** True: a cluster bug (cluster-bugs.ts) is followed like any violation. */
+  readonly failOnClusterBug?: boolean
   /** Called with a failure before it is followed and shrunk. Returns false when it is to stay as it is. */
   readonly mayShrink?: (result: TrialResult, failure: Failure) => Promise<boolean>
 }
@@ -60,7 +62,9 @@ export async function judgePlan(drawn: Plan, workload: Workload, judge: JudgeOpt
   }
   const found = { ...trial, finding }
   if (!(await isNew(found))) return { result, failure: unshrunk(found), followUps: 0 }
-  const { failed, executions: followUps } = await follow(trial, violationsOf(result), judge)
+  // A follow-up would make the user's code fail for what the servers did.
+  const isFollowed = finding.isClusterBug !== true || judge.failOnClusterBug === true
+  const { failed, executions: followUps } = await follow(trial, isFollowed ? violationsOf(result) : [], judge)
   // Campaigns know this trial by `finding`, which need not be the earliest violation.
   const failure = await shrinkFailure(failed === undefined ? found : { ...failed, followed: finding }, judge)
   return { result, failure, followUps }

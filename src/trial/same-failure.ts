@@ -35,7 +35,7 @@ const ownReason = (finding: Finding): string =>
   JSON.stringify([finding.checker, shapeOf(finding.title), placeIn(finding) ?? null])
 
 export function sameReason(workload: string, a: Finding, b: Finding): boolean {
-  if (!sameAnomaly(a, b) || a.known?.mend !== b.known?.mend) return false
+  if (!sameAnomaly(a, b) || a.known?.mend !== b.known?.mend || a.isClusterBug !== b.isClusterBug) return false
   return !isOfUser(workload, a) || ownReason(a) === ownReason(b)
 }
 
@@ -47,6 +47,7 @@ export function reasonOf(workload: string, finding: Finding): string {
     anomaly,
     guarantee ?? '-',
     status,
+    ...(finding.isClusterBug === true ? ['cluster'] : []),
     ...(isOfUser(workload, finding) ? [ownReason(finding)] : []),
   ].join(' ')
 }
@@ -86,7 +87,8 @@ export class SameFailure {
   async isShownBy(plan: Plan, result: TrialResult): Promise<boolean> {
     if (this.findIn(plan, result) === undefined) return false
     const isNew = (other: Finding): boolean =>
-      other.status === 'bad' && !this.first.findings.some(known => known.anomaly === other.anomaly)
+      other.status === 'bad' &&
+      !this.first.findings.some(known => known.anomaly === other.anomaly && known.isClusterBug === other.isClusterBug)
     if (result.findings.some(isNew)) return false
     return !this.needsFaults || (hasFaults(plan) && !(await this.failsCalmly(plan)))
   }

@@ -18,9 +18,10 @@ import { terminalDigest } from '../../reports/text/terminal-digest.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../plan/generate-options.ts'
 import { type CampaignTotals, defaultJobs, runCampaign, type TrialSummary } from '../trial/campaign/campaign.ts'
+import { besideClusterBugs } from '../trial/cluster-bugs.ts'
 import { missedFloors } from '../trial/coverage.ts'
 import { loadConfiguredWorkloads } from '../trial/load-config.ts'
-import { sizeOf } from '../trial/shrink-failure.ts'
+import { type Failure, sizeOf } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 
 export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workload'>> {
@@ -42,6 +43,8 @@ export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workloa
   readonly requireMarks?: { readonly [mark: string]: number }
   /** Tokens and plan files of fixed failures. They run first and must be valid. */
   readonly regressions?: readonly string[]
+  /** Also fail when the simulated servers break a rule beside your own workload. Default: that is a warning. */
+  readonly failOnClusterBug?: boolean
 }
 
 /**
@@ -57,15 +60,17 @@ export async function runTrials(options: RunTrialsOptions): Promise<CampaignTota
     out = DEFAULT_OUT,
     checkers,
     requireMarks = {},
+    failOnClusterBug = false,
   } = options
   const workload = typeof workloadOrName === 'string' ? shippedWorkload(workloadOrName) : workloadOrName
   // These two lines only reject unknown names, before time is spent on trials.
   selectCheckers(checkers ?? ['all'])
   for (const name of workload.checkers) findChecker(name)
   for (const token of options.regressions ?? [])
-    await replayToken(token, { expect: 'valid', workloads: [workload], out })
+    await replayToken(token, { expect: 'valid', workloads: [workload], out, failOnClusterBug })
   const generate = { ...DEFAULT_GENERATE_OPTIONS, ...onlyGenerateOptions(options), workload: workload.name }
   let failed: TrialSummary | undefined
+  const clusterBugs: TrialSummary[] = []
   const troubles: string[] = []
   const totals = await runCampaign({
     generate,
@@ -77,28 +82,34 @@ export async function runTrials(options: RunTrialsOptions): Promise<CampaignTota
     timeMs,
     maxFailures: 1,
     follows: true,
+    failOnClusterBug,
+    mergesFailures: !WORKLOADS.includes(workload),
+    // The error below names the reason.
+    onHopeless: () => {},
     workloads: [workload.name],
     ...(WORKLOADS.includes(workload) ? {} : { ownWorkloads: [workload] }),
     ...(checkers === undefined ? {} : { checkers }),
     onResult: summary => {
       if (summary.failure !== undefined) failed ??= summary
+      if (summary.clusterBug !== undefined && summary.isRepeated !== true) clusterBugs.push(summary)
       if (summary.verdict === 'unknown')
         troubles.push(`seed ${summary.seed}: ${summary.crash ?? summary.reason ?? 'undecided'}`)
     },
   })
-  if (failed?.failure !== undefined) {
+  const textOf = async (found: Failure, { seed, index }: TrialSummary): Promise<string> => {
     prepareOut(out)
-    const { failure, write } = await reportFailure(failed.failure, workload, {
+    const { failure, write } = await reportFailure(found, workload, {
       out,
       write: true,
       trace: true,
       home: await homeOutsideTests(workload),
       ...(checkers === undefined ? {} : { checkers }),
     })
-    throw new Error(
-      `${failure.text}${unwritten(write)}\n  seed    ${failed.seed}, trial ${failed.index} of base seed ${options.seed ?? workload.name}`,
-    )
+    const origin = `${seed}, trial ${index} of base seed ${options.seed ?? workload.name}`
+    return `${failure.text}${unwritten(write)}\n  seed    ${origin}`
   }
+  for (const summary of clusterBugs) console.warn(await textOf(summary.clusterBug!, summary))
+  if (failed?.failure !== undefined) throw new Error(await textOf(failed.failure, failed))
   if (troubles.length > 0)
     throw new Error(`${troubles.length} of ${totals.trials} trials are undecided; the first: ${troubles[0]!}`)
   const missed = missedFloors(totals.marks, requireMarks)
@@ -113,6 +124,8 @@ export interface ReplayOptions {
   readonly workloads?: readonly Workload[]
   /** Path of a config file that defines further workloads. */
   readonly config?: string
+  /** As in `RunTrialsOptions`. */
+  readonly failOnClusterBug?: boolean
   readonly out?: string
 }
 
@@ -155,6 +168,12 @@ export async function replayToken(tokenOrFile: string, options: ReplayOptions): 
   }
   if (expect === 'valid' ? result.verdict === 'valid' : result.findings.some(({ anomaly }) => anomaly === expect))
     return result
+  const beside = expect === 'valid' && options.failOnClusterBug !== true ? besideClusterBugs(result) : undefined
+  if (beside !== undefined) {
+    console.warn(terminalDigest(run.model, '(not written)'))
+    if (beside.verdict === 'valid') return result
+    throw new Error(`'${name}' is unknown, not valid: ${beside.reason}`)
+  }
   if (run.finding === undefined) {
     const reason = result.results.find(({ verdict }) => verdict === 'unknown')?.reason
     throw new Error(`'${name}' is ${result.verdict}, not ${expect}${reason === undefined ? '' : `: ${reason}`}`)

@@ -2,6 +2,7 @@
 import type { Command } from 'commander'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { missedFloors } from '../../trial/coverage.ts'
+import { type ClusterBugFlags, clusterBugOption } from '../cluster-bug-option.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import type { ExitCode } from '../exit-code.ts'
 import type { Output } from '../output.ts'
@@ -11,11 +12,12 @@ import { readFloors, UNKNOWN_MEANINGS } from '../run/campaign-request.ts'
 import { CampaignTally } from '../run/campaign-tally.ts'
 import { MergedFiles } from '../run/merge-files.ts'
 import { printOutcome } from '../run/print-outcome.ts'
-import type { CampaignName } from '../run/trial-record.ts'
+import { type CampaignName, failingOnClusterBug } from '../run/trial-record.ts'
+import { isSwitchedOn } from '../settings.ts'
 import { oneOf } from '../suggest.ts'
 import { ValueOption } from '../value-option.ts'
 
-interface MergeFlags extends CommonFlags {
+interface MergeFlags extends CommonFlags, ClusterBugFlags {
   readonly reporter: string[]
   readonly unknown: string
   readonly requireMarks?: string
@@ -34,6 +36,7 @@ export function defineMerge(command: Command): void {
       ).default(['pretty']),
     )
     .option('--unknown <WHAT>', 'what an undecided trial means: fail, warn or ignore', 'fail')
+    .addOption(clusterBugOption())
     .option(
       '--require-marks <FILE>',
       'JSON file with required counts of marks; exit code 4 if all shards together have fewer',
@@ -54,11 +57,13 @@ async function merge(files: readonly string[], flags: MergeFlags, output: Output
   const floors = flags.requireMarks === undefined ? {} : readFloors(flags.requireMarks)
   const reporters = createReporters(flags.reporter, output)
   const tally = new CampaignTally(unknown === 'fail')
+  const failsOnClusterBug = isSwitchedOn('failOnClusterBug', flags.failOnClusterBug)
   const merged = new MergedFiles()
   // Read everything before a reporter begins its file: one of the files may be no report at all.
   const records = files.flatMap(path => [...merged.trialsIn(path)])
   if (reporters.some(({ isData }) => isData === true)) output.keepForData()
-  for (const { trial, campaign = UNNAMED } of records) {
+  for (const { trial: read, campaign = UNNAMED } of records) {
+    const trial = failsOnClusterBug ? failingOnClusterBug(read) : read
     tally.add(trial)
     for (const reporter of reporters) reporter.onResult?.(trial, campaign)
   }

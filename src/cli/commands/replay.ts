@@ -13,15 +13,17 @@ import type { TrialResult } from '../../trial/trial-result.ts'
 import { CHECKPOINT_EVERY } from '../../sim/digest.ts'
 import type { MendId } from '../../config/mends.ts'
 import { takesRuns } from '../arrange-words.ts'
+import { type ClusterBugFlags, clusterBugOption, decidingVerdict } from '../cluster-bug-option.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../exit-code.ts'
 import { mendIds, mendOption } from '../generate-flags.ts'
 import type { Output } from '../output.ts'
 import { rerun } from '../rerun.ts'
+import { isSwitchedOn } from '../settings.ts'
 import { showUntil, stepThrough } from '../step/look-at-run.ts'
 import { virtualTime, wholeNumber } from '../suggest.ts'
 
-interface ReplayFlags extends CommonFlags {
+interface ReplayFlags extends CommonFlags, ClusterBugFlags {
   readonly out: string
   readonly report: boolean
   readonly trace: string
@@ -44,6 +46,7 @@ export function defineReplay(command: Command): void {
       'runs without one fault or operation that the page compares, at most; default: 8, and fewer of long runs',
     )
     .option('--write <FILE>', 'write the plan with its digests as a .trial.json file')
+    .addOption(clusterBugOption())
     .option('--markdown', 'print the verdict as Markdown')
     .option('--until <TIME>', 'show the cluster at a virtual time, such as 2.4s or 2400ms; writes no report')
     .option('--step', 'go from event to event and look at the cluster; h lists the commands; writes no report')
@@ -69,7 +72,7 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
       '--what-if is for the page, which this replay does not write',
       `leave out ${isLook ? '--until and --step' : '--no-report'}`,
     )
-  const { reproduction, run } = await rerun(name, flags, output, {
+  const { reproduction, run, config } = await rerun(name, flags, output, {
     mends,
     prepare: () => {
       if (file !== undefined) checkWritable(file)
@@ -111,10 +114,11 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
     const whatIf = prepared.isKept ? undefined : await runWhatIf(run, reproduction.workload, budgetOf(runs))
     output.attempt(() => prepared.write(whatIf))
   }
+  const deciding = decidingVerdict(result, isSwitchedOn('failOnClusterBug', flags.failOnClusterBug, config), output)
   const verdict =
-    result.verdict === 'invalid' || isWitnessed
+    deciding === 'invalid' || isWitnessed
       ? ExitCode.Invalid
-      : result.verdict === 'unknown'
+      : deciding === 'unknown'
         ? ExitCode.Unknown
         : ExitCode.Valid
   // When the run differs from the recorded run, that matters more than its verdict.

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Command } from 'commander'
-import { junitXml } from '../../../reports/ci/junit.ts'
+import { junitXml, outcomeOfRun } from '../../../reports/ci/junit.ts'
 import { REPORT_SCHEMA, type ReportModel } from '../../../reports/report-model.ts'
 import { summaryMarkdown, terminalDigest } from '../../../reports/text/terminal-digest.ts'
 import { LATEST, storedRun } from '../../artifacts/stored-runs.ts'
@@ -136,9 +136,7 @@ function render(model: ReportModel, format: (typeof FORMATS)[number], path: stri
       return junitXml('kafka-trial', [
         {
           name: `${model.workload} seed ${model.seed}`,
-          ...(model.verdict.badge === 'VALID'
-            ? {}
-            : { failure: { message: model.verdict.whatBroke, text: terminalDigest(model, path) } }),
+          ...outcomeOfRun(model, terminalDigest(model, path)),
         },
       ])
   }

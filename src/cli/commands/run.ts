@@ -10,6 +10,7 @@ import { generatePlan } from '../../plan/generate-plan.ts'
 import { trialSeed } from '../../plan/seed-random.ts'
 import { runCampaign } from '../../trial/campaign/campaign.ts'
 import type { Recipe } from '../../trial/search/knowledge.ts'
+import { clusterBugOption } from '../cluster-bug-option.ts'
 import { runAction } from '../command-context.ts'
 import type { ExitCode } from '../exit-code.ts'
 import { withGenerateFlags } from '../generate-flags.ts'
@@ -33,7 +34,7 @@ export function defineRun(command: Command): void {
     .option('--seeds <N>', 'number of trials', '100')
     .option('--seed <SEED>', 'base seed: any text, or @git for the commit of this folder; default: random, and printed')
     .option('--time <TIME>', 'start no more trials after this time, such as 10m')
-    .option('--until-failure', 'run until the first failure')
+    .option('--until-failure', 'run until the first failure, or until --seeds or --time are spent')
     .option('-x, --max-failures <N>', 'stop after N failing trials')
     .option('--jobs <N>', 'worker threads, a number or a percentage of the processors; default: all')
     .option('--shard <I/N>', 'run the I-th of N parts of the same campaign')
@@ -58,6 +59,7 @@ export function defineRun(command: Command): void {
     )
     .option('--require-marks <FILE>', 'JSON file with required counts of marks; exit code 4 if a campaign has fewer')
     .option('--unknown <WHAT>', 'what an undecided trial means: fail, warn or ignore', 'fail')
+    .addOption(clusterBugOption())
     .addOption(
       new ValueOption(
         '--reporter <NAME...>',
@@ -146,14 +148,18 @@ async function runTrials(
     maxFailures,
     mergesFailures: true,
     follows: true,
+    failOnClusterBug: request.flags.failOnClusterBug === true,
     search,
     corpus,
     onCorpus: recipes => (learned = recipes),
-    earlier: (stored?.trials ?? []).map(({ failure, reason: _whyUndecided, ...trial }) => ({
-      ...trial,
-      isFailed: failure !== undefined,
-      ...(failure === undefined || failure.isRepeated ? {} : { reason: failure.reason }),
-    })),
+    earlier: (stored?.trials ?? []).map(({ failure, reason: _whyUndecided, ...trial }) => {
+      const found = failure ?? trial.clusterBug
+      return {
+        ...trial,
+        isFailed: failure !== undefined,
+        ...(found === undefined || found.isRepeated ? {} : { reason: found.reason }),
+      }
+    }),
     workloads: workloads.map(({ name }) => name),
     signal,
     ...(shard === undefined ? {} : { shard }),
@@ -165,6 +171,8 @@ async function runTrials(
       record.shrinks(job, executions)
     },
     onResult: summary => record.add(summary),
+    // A campaign that accepts unknown trials would pass after them, with nothing checked.
+    ...(request.unknown === 'fail' ? { onHopeless: (sentence: string) => record.givesUp(sentence) } : {}),
   })
   return learned
 }

@@ -8,6 +8,7 @@ import { portsFrom } from '../../serve/free-ports.ts'
 import { servedPlan } from '../../serve/served-plan.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { planProblem } from '../../trial/plan-problems.ts'
+import { clusterBugOption } from '../cluster-bug-option.ts'
 import { runAction } from '../command-context.ts'
 import type { ExitCode } from '../exit-code.ts'
 import type { Output } from '../output.ts'
@@ -42,6 +43,7 @@ export function defineServe(command: Command): void {
     .option('--seed <SEED>', 'what faults are drawn from; default: random')
     .option('--beyond-budget', 'let drawn faults exceed what the configuration survives')
     .option('--strict', 'fail for what the configuration allows, too, such as records lost with acks=1')
+    .addOption(clusterBugOption())
     .option('--out <DIR>', 'where the report goes', DEFAULT_OUT)
     .addHelpText(
       'after',

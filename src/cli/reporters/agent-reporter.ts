@@ -1,6 +1,6 @@
 /** Reporter for programs that read text: short and complete. */
 import { plainText } from '../../base/plain-text.ts'
-import { allProblems, type CampaignOutcome, failureText } from '../run/campaign-outcome.ts'
+import { allFound, allProblems, type CampaignOutcome, clusterBugLines, failureText } from '../run/campaign-outcome.ts'
 import { sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
@@ -8,14 +8,15 @@ import { textReporter } from './reporter.ts'
 export const AGENT = textReporter('agent', agentOf, false)
 
 function agentOf(outcome: CampaignOutcome): string {
-  const { totals, failures, campaign, planned, ended } = outcome
+  const { totals, campaign, planned, ended } = outcome
   const { trials, valid, invalid, unknown, known } = totals
   const lines = [
     `trials=${trials} valid=${valid} invalid=${invalid} unknown=${unknown} known=${known} baseSeed=${campaign.baseSeed}` +
       (ended === 'complete' ? '' : ` ended=${ended} planned=${planned ?? 'unlimited'}`),
     ...sideEffectLines(outcome),
     ...allProblems(outcome),
-    ...failures.flatMap(failure => [`--- ${failure.workload} seed=${failure.seed}`, failureText(failure)]),
+    ...clusterBugLines(outcome),
+    ...allFound(outcome).flatMap(failure => [`--- ${failure.workload} seed=${failure.seed}`, failureText(failure)]),
     '',
   ]
   return plainText(lines.join('\n'))

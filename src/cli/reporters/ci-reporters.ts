@@ -1,8 +1,17 @@
 /** Reporters for CI: JUnit XML, GitHub annotations, and Markdown for the summary of a job. */
+import { sourceOf } from '../../../checkers/known-source.ts'
 import { junitXml } from '../../../reports/ci/junit.ts'
+import { NOT_YOUR_CODE } from '../../../reports/cluster-bug-words.ts'
 import { markdownCode, markdownText } from '../../../reports/text/markdown.ts'
 import { showInvisible } from '../../base/plain-text.ts'
-import { allProblems, type CampaignOutcome, failureText, othersOf } from '../run/campaign-outcome.ts'
+import {
+  allProblems,
+  type CampaignOutcome,
+  clusterBugLines,
+  type DistinctFailure,
+  failureText,
+  othersOf,
+} from '../run/campaign-outcome.ts'
 import { textReporter } from './reporter.ts'
 
 /** GitHub shows only a few annotations of a step. */
@@ -13,14 +22,26 @@ export const JUNIT = textReporter('junit', junitOf)
 export const GITHUB = textReporter('github', githubOf, false)
 export const MARKDOWN = textReporter('markdown', markdownOf)
 
+const anomalyOf = ({ anomaly, isClusterBug }: DistinctFailure): string =>
+  isClusterBug === true ? `${NOT_YOUR_CODE} ${anomaly}` : anomaly
+
+/** A cluster bug is no case of the user's workload. */
+const caseOf = ({ workload, seed, isClusterBug }: DistinctFailure): string =>
+  isClusterBug === true ? `simulated cluster, seed ${seed}` : `${workload} seed ${seed}`
+
 function junitOf(outcome: CampaignOutcome): string {
   const { totals, failures, undecided, known } = outcome
   const cases = [
     { name: `${totals.valid} trials without a violation` },
     ...allProblems(outcome).map(problem => ({ name: 'campaign', error: problem })),
     ...failures.map(failure => ({
-      name: `${failure.workload} seed ${failure.seed}`,
-      failure: { message: `${failure.anomaly}: ${failure.title}`, text: failureText(failure) },
+      name: caseOf(failure),
+      failure: { message: `${anomalyOf(failure)}: ${failure.title}`, text: failureText(failure) },
+    })),
+    ...outcome.clusterBugs.map(bug => ({
+      name: caseOf(bug),
+      skipped: `${anomalyOf(bug)}: ${bug.title}`,
+      output: failureText(bug),
     })),
     ...undecided.map(({ seed, workload, reason, isFailing }) => ({
       name: `${workload} seed ${seed}`,
@@ -28,7 +49,7 @@ function junitOf(outcome: CampaignOutcome): string {
     })),
     ...known.map(({ seed, workload, anomaly, mend, link }) => ({
       name: `${workload} seed ${seed}`,
-      skipped: `known: ${anomaly} by ${mend}, ${link}`,
+      skipped: `known: ${anomaly} by ${mend} (${sourceOf({ mend })}), ${link}`,
     })),
   ]
   return junitXml('kafka-trial', cases)
@@ -38,17 +59,28 @@ function githubOf(outcome: CampaignOutcome): string {
   const { failures } = outcome
   const lines = [
     ...allProblems(outcome).map(problem => annotation('campaign', problem)),
-    ...failures.slice(0, MOST_ANNOTATIONS).map(failure => annotation(failure.anomaly, failureText(failure))),
+    ...failures.slice(0, MOST_ANNOTATIONS).map(failure => annotation(anomalyOf(failure), failureText(failure))),
+    ...outcome.clusterBugs
+      .slice(0, MOST_ANNOTATIONS)
+      .map(bug => annotation(anomalyOf(bug), failureText(bug), 'warning')),
   ]
   if (failures.length > MOST_ANNOTATIONS) lines.push(`::error::and ${failures.length - MOST_ANNOTATIONS} more`)
   return `${lines.join('\n')}\n`
 }
 
 /** In the title, `:` would end it and `,` begin the next property. */
-function annotation(title: string, text: string): string {
+function annotation(title: string, text: string, level: 'error' | 'warning' = 'error'): string {
   const escape = (part: string): string =>
     showInvisible(part).replace(/[%\r\n]/g, character => ({ '%': '%25', '\r': '%0D', '\n': '%0A' })[character]!)
-  return `::error title=${escape(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}::${escape(text)}`
+  return `::${level} title=${escape(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}::${escape(text)}`
+}
+
+function markdownTable(failures: readonly DistinctFailure[]): string[] {
+  const rows = failures.map(failure => {
+    const broke = [failure.title, failure.clusterNote, othersOf(failure)].flatMap(part => part ?? []).map(markdownText)
+    return `| ${markdownText(anomalyOf(failure))} | ${broke.join('<br>')} | ${markdownCode(failure.command, true)} |`
+  })
+  return rows.length === 0 ? [] : ['| anomaly | what broke | reproduce |', '|---|---|---|', ...rows, '']
 }
 
 export function markdownOf(outcome: CampaignOutcome): string {
@@ -60,21 +92,13 @@ export function markdownOf(outcome: CampaignOutcome): string {
     `${(totals.virtualUs / 3.6e9).toFixed(2)} virtual hours.`,
     '',
     ...allProblems(outcome).flatMap(problem => [`**${markdownText(problem)}**`, '']),
-    ...(failures.length === 0
-      ? []
-      : [
-          '| anomaly | what broke | reproduce |',
-          '|---|---|---|',
-          ...failures.map(failure => {
-            const broke = [failure.title, othersOf(failure) ?? ''].filter(part => part !== '').map(markdownText)
-            return `| ${markdownText(failure.anomaly)} | ${broke.join('<br>')} | ${markdownCode(failure.command, true)} |`
-          }),
-          '',
-        ]),
+    ...markdownTable(failures),
+    ...clusterBugLines(outcome).flatMap(line => [markdownText(line), '']),
+    ...markdownTable(outcome.clusterBugs),
     ...undecided.map(({ seed, reason }) => `- undecided: seed ${markdownText(seed)}: ${markdownText(reason)}`),
     ...known.map(
       ({ seed, anomaly, mend, link }) =>
-        `- known behaviour of Kafka: seed ${markdownText(seed)}: ${markdownText(anomaly)} by ` +
+        `- ${sourceOf({ mend })}: seed ${markdownText(seed)}: ${markdownText(anomaly)} by ` +
         `[${markdownText(mend)}](${link})`,
     ),
     '',

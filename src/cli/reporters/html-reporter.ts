@@ -1,9 +1,9 @@
 /** Reporter that makes an HTML page of the campaign, with links to the reports of its failures. */
 import { dirname, relative, sep } from 'node:path'
-import { campaignHtml } from '../../../reports/html/campaign-html.ts'
+import { type CampaignFailure, campaignHtml } from '../../../reports/html/campaign-html.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { firedMark } from '../../trial/fault-coverage.ts'
-import { allProblems, type CampaignOutcome, othersOf } from '../run/campaign-outcome.ts'
+import { allProblems, type CampaignOutcome, type DistinctFailure, othersOf } from '../run/campaign-outcome.ts'
 import { reachedMarks } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
@@ -12,6 +12,15 @@ export const HTML = textReporter('html', (outcome, path) => campaignPage(outcome
 /** Links lead from the folder of the page to the reports. */
 function campaignPage(outcome: CampaignOutcome, folder: string): string {
   const linkTo = (report: string): string => relative(folder, report).split(sep).map(encodeURIComponent).join('/')
+  const shown = (failure: DistinctFailure): CampaignFailure => ({
+    story: [],
+    why: '',
+    faults: '',
+    ...failure,
+    count: failure.others.length + 1,
+    others: othersOf(failure) ?? '',
+    report: failure.report === null ? null : linkTo(failure.report),
+  })
   const { marks } = outcome.totals
   return campaignHtml({
     ...outcome,
@@ -23,14 +32,7 @@ function campaignPage(outcome: CampaignOutcome, folder: string): string {
       faults: FAULT_KINDS.map(kind => [kind, marks[firedMark(kind)] ?? 0]),
       marks: reachedMarks(marks),
     },
-    failures: outcome.failures.map(failure => ({
-      story: [],
-      why: '',
-      faults: '',
-      ...failure,
-      count: failure.others.length + 1,
-      others: othersOf(failure) ?? '',
-      report: failure.report === null ? null : linkTo(failure.report),
-    })),
+    failures: outcome.failures.map(shown),
+    clusterBugs: outcome.clusterBugs.map(shown),
   })
 }

@@ -1,7 +1,8 @@
 /** Reporters for programs: one JSON object for the campaign, or one line of JSON for each trial. */
+import { isClientBug } from '../../../checkers/known-source.ts'
 import { toJson } from '../../artifacts/write-artifacts.ts'
 import { LineFile } from '../../artifacts/write-file.ts'
-import { allProblems, type CampaignOutcome } from '../run/campaign-outcome.ts'
+import { allProblems, type CampaignOutcome, type DistinctFailure } from '../run/campaign-outcome.ts'
 import { type EndRecord, valueOf } from '../run/trial-record.ts'
 import { type Destination, type Reporter, type ReporterDefinition, textReporter } from './reporter.ts'
 
@@ -21,18 +22,10 @@ function jsonOf(outcome: CampaignOutcome): object {
     known: totals.known,
     virtualSeconds: totals.virtualUs / 1e6,
     wallSeconds,
-    failures: failures.map(({ token, anomaly, digest, workload, seed, title, report, others }) => ({
-      token,
-      anomaly,
-      digest,
-      workload,
-      seed,
-      title,
-      report,
-      others,
-    })),
+    failures: failures.map(failureJson),
+    clusterBugs: outcome.clusterBugs.map(failureJson),
     undecided: undecided.map(({ seed, workload, reason }) => ({ seed, workload, reason })),
-    knownBehaviours: known,
+    knownBehaviours: known.map(one => ({ ...one, source: isClientBug(one) ? 'client' : 'kafka' })),
     sideEffects: Object.entries(outcome.workloads).flatMap(([workload, { sideEffects }]) =>
       sideEffects === undefined ? [] : [{ workload, ...sideEffects }],
     ),
@@ -42,6 +35,11 @@ function jsonOf(outcome: CampaignOutcome): object {
     marks: totals.marks,
     anomalies: totals.anomalies,
   }
+}
+
+function failureJson(failure: DistinctFailure): object {
+  const { token, anomaly, digest, workload, seed, title, report, others, isClusterBug, clusterNote } = failure
+  return { token, anomaly, digest, workload, seed, title, report, others, isClusterBug, clusterNote }
 }
 
 /**

@@ -1,8 +1,15 @@
 /** Reporters for terminals: the whole text of each failure, a line for each failure, or a character for each trial. */
-import type { ReportedFailure } from '../../artifacts/report-failure.ts'
+import { type ReportedFailure, wordFor } from '../../artifacts/report-failure.ts'
 import { plainText } from '../../base/plain-text.ts'
 import type { Output } from '../output.ts'
-import { allProblems, type CampaignOutcome, failureText, othersOf } from '../run/campaign-outcome.ts'
+import {
+  allFound,
+  allProblems,
+  type CampaignOutcome,
+  clusterBugLines,
+  failureText,
+  othersOf,
+} from '../run/campaign-outcome.ts'
 import { sideEffectLines, totalsOf } from '../run/campaign-summary.ts'
 import { fileReporter, type ReporterDefinition } from './reporter.ts'
 
@@ -14,15 +21,17 @@ export const PRETTY: ReporterDefinition = {
       ? fileReporter(output, path, outcome =>
           fileText(
             outcome,
-            outcome.failures.flatMap(one => ['', failureText(one)]),
+            allFound(outcome).flatMap(one => ['', failureText(one)]),
           ),
         )
       : {
-          onFailure: ({ anomaly, workload, seed, token, command, report }) => {
+          onFailure: ({ anomaly, workload, seed, token, command, report, isClusterBug }) => {
+            const whose = isClusterBug === true ? ' (not your code)' : ''
             const where = report ?? (token === null ? 'no report was written' : command)
-            output.line(`found ${anomaly} in ${workload}, seed ${seed}: ${where}`)
+            output.line(`found ${anomaly}${whose} in ${workload}, seed ${seed}: ${where}`)
           },
-          afterSummary: ({ failures }) => {
+          afterSummary: ({ failures, clusterBugs }) => {
+            for (const bug of clusterBugs) output.line(`\n${failureText(bug)}`)
             for (const failure of failures) printFailure(failureText(failure), output)
           },
         },
@@ -38,8 +47,8 @@ export const LINE: ReporterDefinition = {
         printed.add(failure.seed)
         output.line(lineOf(failure))
       },
-      afterSummary: ({ failures }) => {
-        for (const failure of failures) {
+      afterSummary: outcome => {
+        for (const failure of allFound(outcome)) {
           const others = othersOf(failure)
           // Failures of an earlier process or of another shard were not printed yet.
           if (!printed.has(failure.seed)) output.line(lineOf(failure))
@@ -63,8 +72,8 @@ export const DOT: ReporterDefinition = {
             },
           }
         : fileReporter(output, path, outcome => fileText(outcome, linesOf(outcome), dots))),
-      onResult: ({ verdict }) => {
-        const dot = { valid: '.', invalid: 'F', unknown: '?' }[verdict]
+      onResult: ({ verdict, clusterBug }) => {
+        const dot = { valid: clusterBug === undefined ? '.' : 'c', invalid: 'F', unknown: '?' }[verdict]
         if (path === undefined) output.text(dot)
         else dots += dot
       },
@@ -77,12 +86,12 @@ function printFailure(text: string, output: Output): void {
   output.line(`\n${output.style('red', headline!)}\n${details.join('\n')}`)
 }
 
-const lineOf = ({ anomaly, title, command }: ReportedFailure): string =>
-  `FAIL ${anomaly} ${title.replace(/\s+/g, ' ')} ${command}`
+const lineOf = (failure: ReportedFailure): string =>
+  `${wordFor(failure)} ${failure.anomaly} ${failure.title.replace(/\s+/g, ' ')} ${failure.command}`
 
 /** A line for each failure, and a second line if other trials had the same failure. */
-function linesOf({ failures }: CampaignOutcome): string[] {
-  return failures.flatMap(failure => {
+function linesOf(outcome: CampaignOutcome): string[] {
+  return allFound(outcome).flatMap(failure => {
     const others = othersOf(failure)
     return [lineOf(failure), ...(others === undefined ? [] : [`  ${others}`])]
   })
@@ -94,6 +103,7 @@ function fileText(outcome: CampaignOutcome, failures: readonly string[], dots?: 
     ...(dots === undefined ? [] : [dots]),
     ...sideEffectLines(outcome),
     totalsOf(outcome),
+    ...clusterBugLines(outcome),
     ...allProblems(outcome),
     ...failures,
   ]

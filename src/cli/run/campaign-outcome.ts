@@ -1,6 +1,7 @@
 /** The result of a finished campaign, as the summary on the terminal and the reporters receive it. */
 import type { ReportedFailure } from '../../artifacts/report-failure.ts'
 import type { CampaignTotals } from '../../trial/campaign/campaign.ts'
+import { NOT_FAILING } from '../cluster-bug-option.ts'
 import type { CampaignName, Ending } from './trial-record.ts'
 
 export interface CampaignOutcome {
@@ -8,6 +9,8 @@ export interface CampaignOutcome {
   readonly workloads: { readonly [workload: string]: CampaignTotals }
   /** Each failure once, whatever number of trials showed it. */
   readonly failures: readonly DistinctFailure[]
+  /** Findings about the simulated servers alone that do not fail the campaign, each once. */
+  readonly clusterBugs: readonly DistinctFailure[]
   readonly undecided: readonly UndecidedTrial[]
   readonly known: readonly KnownBehaviour[]
   /** Null: unknown, as for shards that ran at the same time. */
@@ -28,6 +31,22 @@ export interface CampaignOutcome {
 /** Everything that keeps a campaign from passing, apart from failures and undecided trials. */
 export const allProblems = ({ problems, mistake }: CampaignOutcome): readonly string[] =>
   mistake === null ? problems : [...problems, mistake]
+
+/** Failures, and then cluster bugs. */
+export const allFound = ({ failures, clusterBugs }: CampaignOutcome): readonly DistinctFailure[] => [
+  ...failures,
+  ...clusterBugs,
+]
+
+export const trialsWith = (found: readonly DistinctFailure[]): number =>
+  found.reduce((sum, { others }) => sum + 1 + others.length, 0)
+
+/** One sentence about the cluster bugs of a campaign, if it has any. */
+export function clusterBugLines({ clusterBugs, totals }: CampaignOutcome): readonly string[] {
+  if (clusterBugs.length === 0) return []
+  const count = `${trialsWith(clusterBugs)} of ${totals.trials} trials`
+  return [`not your code: the simulated cluster broke a rule in ${count}; ${NOT_FAILING}`]
+}
 
 export interface DistinctFailure extends ReportedFailure {
   /** Further trials that failed for the same reason (`reasonOf` in same-failure.ts). */

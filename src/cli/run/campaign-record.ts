@@ -38,6 +38,8 @@ export class CampaignRecord {
   private readonly pendingReports: Promise<void>[] = []
   /** Executions so far of each failure that is being shrunk, by the index of its trial. */
   private readonly shrinking = new Map<number, number>()
+  /** Why the campaign has given up after its first trials. */
+  private hopeless: string | undefined
 
   constructor(request: CampaignRequest, reporters: readonly Reporter[], output: Output, isVerbose: boolean) {
     const { stored, toResume, writesReports, flags } = request
@@ -52,19 +54,24 @@ export class CampaignRecord {
   }
 
   add(summary: TrialSummary): void {
-    const { seed, workload, nondeterminism, failure, isRepeated = false, ...trial } = summary
+    const { seed, workload, nondeterminism, failure, clusterBug, isRepeated = false, ...trial } = summary
     this.shrinking.delete(summary.index)
     if (summary.verdict === 'unknown') this.printUndecided(summary)
     if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
     const record = { ...trial, seed, workload, ...(nondeterminism === undefined ? {} : { nondeterminism }) }
-    if (failure === undefined) this.keep(record)
-    else this.pendingReports.push(this.keepFailing(record, failure, isRepeated))
+    if (failure !== undefined) this.pendingReports.push(this.keepFailing(record, 'failure', failure, isRepeated))
+    else if (clusterBug === undefined) this.keep(record)
+    else this.pendingReports.push(this.keepFailing(record, 'clusterBug', clusterBug, isRepeated))
     this.printProgress()
   }
 
   shrinks({ index }: CampaignJob, executions: number): void {
     this.shrinking.set(index, executions)
     this.printProgress()
+  }
+
+  givesUp(sentence: string): void {
+    this.hopeless = sentence
   }
 
   /** Waits for the reports that are still being made. */
@@ -82,6 +89,7 @@ export class CampaignRecord {
       wallSeconds: (Date.now() - this.startedAt + (request.stored?.elapsedMs ?? 0)) / 1000,
       problems: [
         ...(isInterrupted ? [`interrupted: ${trials}${planned === null ? '' : ` of ${planned}`} trials ran`] : []),
+        ...(this.hopeless === undefined ? [] : [this.hopeless]),
         ...missedFloors(marks, request.floors),
         ...tally.problems,
       ],
@@ -99,6 +107,7 @@ export class CampaignRecord {
   private ending(planned: number | null): Ending {
     const { totals, mistake } = this.tally
     if (mistake !== undefined) return 'mistake'
+    if (this.hopeless !== undefined) return 'unknown'
     if (planned !== null && totals.trials >= planned) return 'complete'
     const { maxFailures } = this.request
     return maxFailures > 0 && totals.invalid >= maxFailures ? 'failures' : 'time'
@@ -117,11 +126,16 @@ export class CampaignRecord {
   }
 
   /** A failing trial is finished when its report is written. */
-  private async keepFailing(trial: TrialRecord, failed: Failure, isRepeated: boolean): Promise<void> {
+  private async keepFailing(
+    trial: TrialRecord,
+    field: 'failure' | 'clusterBug',
+    failed: Failure,
+    isRepeated: boolean,
+  ): Promise<void> {
     // Later trials in which only the same monitor fails are not followed, and belong to this failure.
     const reason = reasonOf(trial.workload, failed.followed ?? failed.finding)
     const found = isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial.workload)
-    this.keep({ ...trial, failure: { ...found, reason, isRepeated } })
+    this.keep({ ...trial, [field]: { ...found, reason, isRepeated } })
   }
 
   /**

@@ -16,6 +16,7 @@ import { defaultJobs } from '../../trial/campaign/campaign.ts'
 import type { MarkCounts } from '../../trial/coverage.ts'
 import { defaultSearch, type Search, SEARCHES, type Shard, trialsOfShard, WHOLE } from '../../trial/search/blocks.ts'
 import type { Recipe } from '../../trial/search/knowledge.ts'
+import type { ClusterBugFlags } from '../cluster-bug-option.ts'
 import type { CommonFlags } from '../command-context.ts'
 import { type LoadedConfig, loadWorkloads } from '../load-workloads.ts'
 import { type GenerateFlags, generateOptionsOf } from '../generate-flags.ts'
@@ -28,7 +29,7 @@ import type { StoredCampaign, StoredRequest } from './campaign-state.ts'
 import { findCampaign, resumedFlags } from './resume.ts'
 import type { CampaignName } from './trial-record.ts'
 
-export interface RunFlags extends CommonFlags, GenerateFlags {
+export interface RunFlags extends CommonFlags, GenerateFlags, ClusterBugFlags {
   /** Names of workloads with commas between them; only a setting, because the command line has arguments for it. */
   readonly workload?: string
   readonly seeds: string
@@ -108,10 +109,13 @@ export async function campaignRequestOf(
   const loaded = await loadWorkloads(given)
   const merged = mergeSettings(command, given, loaded.config, process.env)
   const stored = merged.resume === true ? findCampaign(command, names, { ...withSeed(merged) }, merged.out) : undefined
-  if (stored === undefined) return requestOf(merged, names, loaded, command.getOptionValueSource('seeds') === 'default')
+  const isDefault = (name: string): boolean => command.getOptionValueSource(name) !== 'cli'
+  // `--until-failure` on the command line overrides a number of trials in the settings; two settings both hold.
+  const areBothSet = merged.untilFailure === true && isDefault('untilFailure') && merged.seeds !== given.seeds
+  if (stored === undefined) return requestOf(merged, names, loaded, isDefault('seeds') && !areBothSet)
   const { request } = stored
   const flags = resumedFlags(command, merged, stored)
-  const hasDefaultSeeds = request.hasDefaultSeeds && command.getOptionValueSource('seeds') === 'default'
+  const hasDefaultSeeds = request.hasDefaultSeeds && isDefault('seeds')
   return { ...requestOf(flags, request.names, await loadWorkloads(flags), hasDefaultSeeds), stored }
 }
 
@@ -182,9 +186,9 @@ function withSeed(flags: RunFlags): RunFlags {
   return flags.seed === undefined ? flags : { ...flags, seed: baseSeedOf(flags.seed) }
 }
 
-/** Infinity with --until-failure, and with --time if --seeds was not given: then the time alone is the limit. */
+/** Infinity with --until-failure or --time, unless --seeds was given, too. */
 function trialsOf(flags: RunFlags, hasDefaultSeeds: boolean): number {
-  const isUnlimited = flags.untilFailure === true || (flags.time !== undefined && hasDefaultSeeds)
+  const isUnlimited = hasDefaultSeeds && (flags.untilFailure === true || flags.time !== undefined)
   return isUnlimited ? Number.POSITIVE_INFINITY : wholeNumber('--seeds', flags.seeds, 0, 1_000_000_000)
 }
 

@@ -23,7 +23,7 @@ export interface StoredRequest {
   readonly names: readonly string[]
   /** Merged flags, with the base seed. */
   readonly flags: Readonly<Record<string, unknown>>
-  /** True if `--seeds` was not given. With `--time`, the number of trials then has no limit. */
+  /** True if `--seeds` was not given. With `--time` or `--until-failure`, trials then have no limit. */
   readonly hasDefaultSeeds: boolean
 }
 

@@ -2,13 +2,14 @@
  * Prints the end of a campaign: what the configuration permits or Kafka is known for, the totals, and what keeps the
  * campaign from being passed; with `--marks` also each mark, a count of how often something rare happened.
  */
+import { sourceOf } from '../../../checkers/known-source.ts'
 import { DELIVERY_TIMEOUT_RAISED } from '../../config/client-problems.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { CORE_MARKS, type MarkCounts } from '../../trial/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/fault-coverage.ts'
 import { placeLines } from '../../trial/place-counts.ts'
 import type { Output } from '../output.ts'
-import type { CampaignOutcome } from './campaign-outcome.ts'
+import { type CampaignOutcome, clusterBugLines } from './campaign-outcome.ts'
 import { table } from '../table.ts'
 
 export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output: Output): void {
@@ -25,7 +26,10 @@ export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output:
   if (permitted.length > 0) output.note(`permitted by this configuration: ${permitted.join(', ')}`)
   const mends = new Map(known.map(({ mend, link }) => [mend, link]))
   for (const [mend, link] of mends)
-    output.line(`known: ${known.filter(one => one.mend === mend).length} findings by ${mend}, ${link}`)
+    output.line(
+      `known: ${known.filter(one => one.mend === mend).length} findings by ${mend} (${sourceOf({ mend })}), ${link}`,
+    )
+  for (const line of clusterBugLines(outcome)) output.line(line)
   for (const line of sideEffectLines(outcome)) output.line(line)
   output.line(totalsOf(outcome))
   for (const problem of problems) output.line(problem)

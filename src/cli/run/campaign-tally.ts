@@ -4,7 +4,10 @@ import { ExitCode, strongest } from '../exit-code.ts'
 import type { CampaignOutcome, DistinctFailure, KnownBehaviour, UndecidedTrial } from './campaign-outcome.ts'
 import type { FoundFailure, TrialRecord } from './trial-record.ts'
 
-type Tallied = Pick<CampaignOutcome, 'totals' | 'workloads' | 'failures' | 'undecided' | 'known' | 'mistake'>
+type Tallied = Pick<
+  CampaignOutcome,
+  'totals' | 'workloads' | 'failures' | 'clusterBugs' | 'undecided' | 'known' | 'mistake'
+>
 
 export class CampaignTally {
   readonly totals = emptyTotals()
@@ -15,6 +18,7 @@ export class CampaignTally {
   private readonly isUnknownFailing: boolean
   private readonly mayBeEmpty: boolean
   private readonly found: FoundFailure[] = []
+  private readonly clusterBugs: FoundFailure[] = []
   private readonly undecided: UndecidedTrial[] = []
   private readonly known: KnownBehaviour[] = []
   /** Exit code for errors of the harness; `Valid`: there was none. */
@@ -33,6 +37,7 @@ export class CampaignTally {
     if (ofWorkload === undefined) this.workloads.set(workload, (ofWorkload = emptyTotals()))
     addToTotals(ofWorkload, trial)
     if (failure !== undefined) this.found.push(failure)
+    if (trial.clusterBug !== undefined) this.clusterBugs.push(trial.clusterBug)
     for (const { anomaly, mend, link } of trial.known) this.known.push({ seed, workload, anomaly, mend, link })
     if (verdict === 'unknown') {
       const isFailing = this.isUnknownFailing || crash !== undefined
@@ -42,7 +47,7 @@ export class CampaignTally {
     this.harnessError = strongest(
       this.harnessError,
       crash === undefined ? ExitCode.Valid : ExitCode.Internal,
-      failure?.error ?? ExitCode.Valid,
+      (failure ?? trial.clusterBug)?.error ?? ExitCode.Valid,
     )
   }
 
@@ -54,6 +59,7 @@ export class CampaignTally {
       undecided,
       known,
       failures: distinct(this.found),
+      clusterBugs: distinct(this.clusterBugs),
       mistake: this.mistake?.message ?? null,
     }
   }

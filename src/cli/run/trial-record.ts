@@ -9,8 +9,10 @@ import type { TrialSummary } from '../../trial/campaign/campaign.ts'
 import type { Search } from '../../trial/search/blocks.ts'
 import type { ExitCode } from '../exit-code.ts'
 
-export interface TrialRecord extends Omit<TrialSummary, 'failure' | 'isRepeated'> {
+export interface TrialRecord extends Omit<TrialSummary, 'failure' | 'clusterBug' | 'isRepeated'> {
   readonly failure?: FoundFailure
+  /** As in `TrialSummary`. */
+  readonly clusterBug?: FoundFailure
 }
 
 export interface FoundFailure extends ReportedFailure {
@@ -38,9 +40,10 @@ export interface CampaignName {
 
 /**
  * Why a campaign ended. `time`: its time was over. `failures`: it reached its limit of failing trials. `mistake`: an
- * error in the user's own workload, which all further trials would have.
+ * error in the user's own workload, which all further trials would have. `unknown`: its first trials were all unknown
+ * for one reason.
  */
-export type Ending = 'complete' | 'interrupted' | 'time' | 'failures' | 'mistake'
+export type Ending = 'complete' | 'interrupted' | 'time' | 'failures' | 'mistake' | 'unknown'
 
 /** The last line of a campaign that ended before all of its trials had run. */
 export interface EndRecord {
@@ -62,6 +65,12 @@ export function valueOf({ failure, ...trial }: TrialRecord, campaign: CampaignNa
   if (failure === undefined) return { ...trial, campaign }
   const { workload: _workload, seed: _seed, ...rest } = failure
   return { ...trial, failure: rest, campaign }
+}
+
+/** The trial as `--fail-on-cluster-bug` would have recorded it. */
+export function failingOnClusterBug(trial: TrialRecord): TrialRecord {
+  const { clusterBug, reason: _whyUnknown, ...rest } = trial
+  return clusterBug === undefined ? trial : { ...rest, verdict: 'invalid', failure: clusterBug }
 }
 
 export function isEnd(value: unknown): value is EndRecord {

@@ -9,6 +9,7 @@ import type { Plan } from '../../plan/plan.ts'
 import type { LimitedTrace } from '../../trace/limited-trace.ts'
 import { sizeOf } from '../../trial/shrink-failure.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
+import { decidingVerdict } from '../cluster-bug-option.ts'
 import { ExitCode } from '../exit-code.ts'
 import type { Output } from '../output.ts'
 import type { ServeRequest } from './serve-request.ts'
@@ -31,7 +32,7 @@ export interface Reported {
 
 export function reportSession(
   { plan, result, trace }: Session,
-  { out, isStrict }: ServeRequest,
+  { out, isStrict, failsOnClusterBug }: ServeRequest,
   output: Output,
 ): Reported {
   const size = sizeOf(plan, result.virtualUs)
@@ -46,7 +47,10 @@ export function reportSession(
       remaining: [],
       home: 'package',
       // What the configuration allows is a failure only if the user says so.
-      choose: findings => findings.find(({ status }) => status === 'bad' || (isStrict && status === 'allowed')),
+      choose: findings =>
+        findings.find(({ status, isClusterBug }) =>
+          status === 'bad' ? isClusterBug !== true : isStrict && status === 'allowed',
+        ),
     },
     served,
     result,
@@ -59,6 +63,7 @@ export function reportSession(
   if (run.finding !== undefined) output.line(terminalDigest(prepared.model, prepared.report))
   else if (verdict === 'unknown') output.line(`unknown: ${whyUnknown(result)}`)
   else output.note(`${verdict}: ${answered === 0 ? 'no client wrote or read' : `${answered} operations of clients`}`)
+  const deciding = decidingVerdict(result, failsOnClusterBug, output)
   output.note(SCOPE)
   const excused = findings.filter(({ status }) => status !== 'bad')
   const others = excused.filter(finding => finding !== run.finding)
@@ -68,7 +73,7 @@ export function reportSession(
   if (isWritten && trace.isFull)
     output.note(`the report has only what clients did; with all messages: ${trialCommand('replay', prepared.folder)}`)
   if (isWritten && run.finding === undefined) output.note(`report ${prepared.report}`)
-  return { verdict: exitCodeOf(result, isStrict), isWritten }
+  return { verdict: exitCodeOf({ verdict: deciding, findings }, isStrict), isWritten }
 }
 
 /** `isStrict`: what the configuration allows fails, too, but not a known behaviour of Kafka. */

@@ -7,10 +7,12 @@ import type { FaultFamily } from '../../nemesis/fault.ts'
 import { FAULT_RATES, type FaultRate } from '../../plan/generate-options.ts'
 import { DRAWN_FAMILIES, type DrawnFaults, USUAL_FAMILIES } from '../../serve/drawn-faults.ts'
 import type { ClusterRequest } from '../../serve/served-plan.ts'
+import type { ClusterBugFlags } from '../cluster-bug-option.ts'
 import type { CommonFlags } from '../command-context.ts'
+import { isSwitchedOn } from '../settings.ts'
 import { oneOf, wholeNumber } from '../suggest.ts'
 
-export interface ServeFlags extends CommonFlags {
+export interface ServeFlags extends CommonFlags, ClusterBugFlags {
   readonly port: string
   readonly nodes: string
   readonly topic: readonly string[]
@@ -37,6 +39,7 @@ export interface ServeRequest {
   /** Names and passwords that SASL accepts; undefined: any. */
   readonly users: ReadonlyMap<string, string> | undefined
   readonly isStrict: boolean
+  readonly failsOnClusterBug: boolean
   readonly out: string
 }
 
@@ -65,6 +68,7 @@ export function serveRequestOf(words: readonly string[], flags: ServeFlags): Ser
         : { families, rate: oneOf<FaultRate>('fault rate', flags.faultRate, FAULT_RATES), seed },
     users: flags.user.length === 0 ? undefined : new Map(flags.user.map(userOf)),
     isStrict: flags.strict === true,
+    failsOnClusterBug: isSwitchedOn('failOnClusterBug', flags.failOnClusterBug),
     out: flags.out,
   }
 }

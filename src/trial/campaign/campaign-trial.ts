@@ -10,6 +10,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { Observer } from '../../env/observation.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
 import { planOfJob } from './jobs.ts'
+import { besideClusterBugs } from '../cluster-bugs.ts'
 import { boundsOf } from '../follow/follow-violation.ts'
 import { type Judged, judgePlan, type JudgeOptions } from '../judge-trial.ts'
 import { loadConfiguredWorkloads } from '../load-config.ts'
@@ -52,6 +53,7 @@ export async function createTrialRunner(
   const judge: JudgeOptions = {
     shrinkBudget: options.shrinkBudget,
     onExecution: host.onExecution,
+    failOnClusterBug: options.failOnClusterBug === true,
     situations: options.search === 'learning',
     ...(interrupted === undefined ? {} : { isInterrupted: () => Atomics.load(new Int32Array(interrupted), 0) === 1 }),
     ...(progress === undefined ? {} : { progress: progressObserver(progress) }),
@@ -90,8 +92,13 @@ async function runJob(
 ): Promise<TrialSummary> {
   const started = performance.now()
   let isRepeated = false
+  const failing = (result: TrialResult, failure: Failure): Partial<TrialSummary> => {
+    const beside = options.failOnClusterBug === true ? undefined : besideClusterBugs(result)
+    return beside === undefined ? { failure } : { ...beside, clusterBug: failure }
+  }
   const mayShrink = async (result: TrialResult, failure: Failure): Promise<boolean> => {
-    isRepeated = !(await host.onFailure({ ...job, ...summaryOf(result, performance.now() - started), failure }))
+    const summary = summaryOf(result, performance.now() - started)
+    isRepeated = !(await host.onFailure({ ...job, ...summary, ...failing(result, failure) }))
     return !isRepeated
   }
   try {
@@ -104,7 +111,7 @@ async function runJob(
       ...job,
       ...summaryOf(result, performance.now() - started),
       ...followingOf(judged),
-      ...(failure === undefined ? {} : { failure }),
+      ...(failure === undefined ? {} : failing(result, failure)),
       ...(isRepeated ? { isRepeated } : {}),
       ...(nondeterminism === undefined ? {} : { nondeterminism }),
     }

@@ -49,6 +49,8 @@ export interface WorkerOptions {
   readonly without?: Means
   /** True: violations that only monitors see are followed to a failure for clients (src/trial/follow). */
   readonly follows?: boolean
+  /** True: a cluster bug (cluster-bugs.ts) is a failure, too. */
+  readonly failOnClusterBug?: boolean
   /** With `follows`: monitors that are not among the checkers run as guides, and are followed at this pace. */
   readonly pace?: Pace
   /** One int32, which becomes 1 when the campaign is interrupted: shrinking then stops. */
@@ -78,6 +80,8 @@ export interface TrialSummary extends CampaignJob {
   /** Why the verdict is `unknown`. */
   readonly reason?: string
   readonly failure?: Failure
+  /** In the place of `failure`: only the simulated servers broke a rule. `verdict` is that of the user's code. */
+  readonly clusterBug?: Failure
   /** Number of follow-ups that ran; absent: none. */
   readonly followUps?: number
   /** Anomalies that guides have found and that the configuration forbids; absent: none. */
@@ -119,6 +123,8 @@ export interface CampaignOptions extends WorkerOptions {
   readonly pool?: WorkerPool
   /** Stop after this many failing trials; 0: never. */
   readonly maxFailures: number
+  /** If given, the campaign stops when its first trials are all unknown for one reason, and calls this. */
+  readonly onHopeless?: (sentence: string) => void
   /** Shrink only the first of equal failures. */
   readonly mergesFailures?: boolean
   /** Trials that an earlier process of this campaign has finished. They do not run again. */
@@ -132,6 +138,7 @@ export interface CampaignOptions extends WorkerOptions {
 
 export interface EarlierTrial extends Pick<TrialSummary, 'index' | 'verdict' | 'events' | 'known' | 'reached'> {
   readonly isFailed: boolean
+  readonly clusterBug?: object
   /** The reason of its failure, as `reasonOf` names it, if the failure was shrunk and reported. */
   readonly reason?: string
 }
@@ -171,7 +178,7 @@ export function emptyTotals(): CampaignTotals {
   }
 }
 
-export function addToTotals(totals: CampaignTotals, summary: Omit<TrialSummary, 'failure'>): void {
+export function addToTotals(totals: CampaignTotals, summary: Omit<TrialSummary, 'failure' | 'clusterBug'>): void {
   totals.trials++
   totals[summary.verdict === 'valid' && summary.known.length > 0 ? 'known' : summary.verdict]++
   totals.virtualUs += summary.virtualUs
@@ -265,6 +272,7 @@ function workerOptionsOf(options: CampaignOptions, interrupted: SharedArrayBuffe
     ...(witnesses === undefined ? {} : { witnesses }),
     ...(without === undefined ? {} : { without }),
     ...(options.follows === true ? { follows: true } : {}),
+    ...(options.failOnClusterBug === true ? { failOnClusterBug: true } : {}),
     ...(options.pace === undefined ? {} : { pace: options.pace }),
   }
 }

@@ -114,7 +114,7 @@ class WorkerLoop {
       this.send({ mayShrink: host.onFailure(message.failed) })
     } else {
       const { result } = message
-      if (result.failure === undefined) this.slowestMs = Math.max(this.slowestMs, result.wallMs)
+      if ((result.failure ?? result.clusterBug) === undefined) this.slowestMs = Math.max(this.slowestMs, result.wallMs)
       host.onResult(result)
       this.sendNextJob()
     }

@@ -2,11 +2,14 @@
  * Hands out the trials of a campaign until its trials, its time or its failures are used up, and knows which failures
  * are new.
  */
-import { reasonOf } from '../same-failure.ts'
+import { reasonOf, shapeOf } from '../same-failure.ts'
 import { indexInCampaign, WHOLE } from '../search/blocks.ts'
 import { LearningSearch } from '../search/learning-search.ts'
 import type { CampaignJob, CampaignOptions, CampaignTotals, EarlierTrial, TrialSummary } from './campaign.ts'
 import { jobOf } from './jobs.ts'
+
+/** When this many first trials are unknown for one reason, the setup is wrong: more trials would show nothing. */
+const MAX_UNKNOWN_AT_START = 10
 
 export class SeedQueue {
   /** Undefined in a random search. */
@@ -29,6 +32,9 @@ export class SeedQueue {
   private readonly reasons: Set<string>
   /** A user's workload has an error that would prevent the judgement of all further trials. */
   private isMistaken = false
+  /** The reasons of the trials so far, while all are unknown for one reason; undefined afterwards. */
+  private unknownAtStart: string[] | undefined
+  private isHopeless = false
 
   /** `totals` are those of the campaign, which change while it runs. */
   constructor(options: CampaignOptions, totals: CampaignTotals) {
@@ -40,6 +46,8 @@ export class SeedQueue {
     this.finished = new Map(earlier.map(trial => [trial.index, trial]))
     for (const { index, isFailed } of earlier) if (isFailed) this.failing.add(index)
     this.reasons = new Set(earlier.flatMap(({ reason }) => reason ?? []))
+    const mayStop = options.onHopeless !== undefined && earlier.every(({ verdict }) => verdict === 'unknown')
+    this.unknownAtStart = mayStop ? [] : undefined
   }
 
   async next(): Promise<CampaignJob | undefined> {
@@ -63,8 +71,8 @@ export class SeedQueue {
 
   /** Counts a failing trial. @returns false when the campaign merges failures and already has an equal failure */
   isNewFailure(summary: TrialSummary): boolean {
-    const { index, workload, failure } = summary
-    this.failing.add(index)
+    const { index, workload, clusterBug, failure = clusterBug } = summary
+    if (clusterBug === undefined) this.failing.add(index)
     // Shrinking takes long, and other workers need not wait for it.
     this.learnFrom(summary)
     if (this.options.mergesFailures !== true || failure === undefined) return true
@@ -77,12 +85,32 @@ export class SeedQueue {
   end(summary: TrialSummary): void {
     if (summary.failure !== undefined) this.failing.add(summary.index)
     this.isMistaken ||= summary.mistake !== undefined
+    this.countUnknown(summary)
     this.learnFrom(summary)
   }
 
-  private learnFrom({ index, verdict, known, events, reached }: Omit<EarlierTrial, 'isFailed'>): void {
+  private countUnknown({ verdict, reason = '' }: TrialSummary): void {
+    const reasons = this.unknownAtStart
+    if (reasons === undefined || this.isHopeless) return
+    const [first = reason] = reasons
+    if (verdict !== 'unknown' || shapeOf(reason) !== shapeOf(first)) this.unknownAtStart = undefined
+    else if (reasons.push(reason) === MAX_UNKNOWN_AT_START && this.hasMore()) {
+      this.isHopeless = true
+      this.options.onHopeless?.(
+        `stopped: the first ${reasons.length} trials are all undecided for one reason: ${first}`,
+      )
+    }
+  }
+
+  private hasMore(): boolean {
+    const { search = 'random', shard = WHOLE, trials } = this.options
+    return indexInCampaign(this.taken, search, shard) < trials
+  }
+
+  private learnFrom({ index, verdict, known, clusterBug, events, reached }: Omit<EarlierTrial, 'isFailed'>): void {
     if (!this.awaited.delete(index)) return
-    this.learning?.end(index, { events, reached, isValid: verdict === 'valid' && known.length === 0 })
+    const isValid = verdict === 'valid' && known.length === 0 && clusterBug === undefined
+    this.learning?.end(index, { events, reached, isValid })
     this.wake()
   }
 
@@ -96,6 +124,7 @@ export class SeedQueue {
     return (
       signal?.aborted === true ||
       this.isMistaken ||
+      this.isHopeless ||
       this.isTimeUp() ||
       (maxFailures > 0 && this.failing.size >= maxFailures)
     )

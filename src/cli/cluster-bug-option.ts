@@ -1,0 +1,23 @@
+/** `--fail-on-cluster-bug`, as `run`, `replay`, `merge` and `serve` have it. */
+import { Option } from 'commander'
+import type { TrialResult } from '../trial/trial-result.ts'
+import { besideClusterBugs } from '../trial/cluster-bugs.ts'
+import type { Verdict } from '../../checkers/contract.ts'
+import type { Output } from './output.ts'
+
+export interface ClusterBugFlags {
+  readonly failOnClusterBug?: boolean
+}
+
+export const clusterBugOption = (): Option =>
+  new Option('--fail-on-cluster-bug', 'fail when the simulated servers break a rule beside your own code, too')
+
+export const NOT_FAILING = 'a cluster bug fails a run only with --fail-on-cluster-bug'
+
+/** The verdict that decides the exit code of a single run. Says so if that is not the verdict of the run. */
+export function decidingVerdict(result: TrialResult, failsOnClusterBug: boolean, output: Output): Verdict {
+  const beside = failsOnClusterBug ? undefined : besideClusterBugs(result)
+  if (beside === undefined) return result.verdict
+  output.line(`${beside.verdict}: ${beside.reason ?? 'nothing else was found'}; ${NOT_FAILING}`)
+  return beside.verdict
+}
