@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { refusesNode } from '../bin/node-version.js'
 
 const SOURCE_FOLDERS = ['src', 'checkers', 'workloads', 'reports', 'bench']
 const PROGRAM_BUNDLER = 'scripts/bundle-program.mjs'
@@ -24,6 +25,7 @@ const COMPILER = 'node_modules/typescript/bin/tsc'
 
 /** Compiles the project below `root`. @returns the exit code of the compiler */
 export function build(root) {
+  if (refusesNode()) return 64
   if (!existsSync(join(root, COMPILER))) {
     console.error('error: the compiler is not installed\nhint: run `npm ci`')
     return 64

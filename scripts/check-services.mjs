@@ -13,7 +13,7 @@ import { SERVICES, WITH_CLIENT_FAULT } from './services/services.mjs'
 import { agrees, blamesClient, fails, passes } from './services/trials.mjs'
 
 const OWN_NODE = Number(process.versions.node.split('.')[0])
-const NODES = [20, 22, 24]
+const NODES = [20, 22, 24, 26]
 const NAMES = SERVICES.map(({ name }) => name)
 const PARTS = ['trials', 'twin', 'digests', 'first-steps', 'client-fault']
 

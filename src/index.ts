@@ -1,5 +1,7 @@
 /** `kafka-trial`: what a user's own code may import. Everything else is free to change. */
 /// <reference types="node" preserve="true" />
+import './base/require-node.ts'
+
 export { defineService } from '../workloads/define-service.ts'
 export type {
   FedTopicDefinition,

@@ -1,7 +1,7 @@
 /** Finds the confidential values that a service gets from `.env` files, so that output can mask them. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseEnv } from 'node:util'
+import util from 'node:util'
 import { isEnvFile, isExampleFile, isHarmless } from '../base/env-file.ts'
 import { decodeLeniently } from '../base/file-text.ts'
 import { addSecret } from '../base/secrets.ts'
@@ -18,8 +18,8 @@ function variablesIn(bytes: Uint8Array): Variables {
   const text = decodeLeniently(bytes)
   // dotenv also takes `NAME: value`, and the parser of Node gives up at some lines.
   const lines = [...text.matchAll(/^[ \t]*(?:export[ \t]+)?([A-Za-z_][\w.-]*)[ \t]*(?:=|: )(.*)$/gm)]
-  const single = lines.map(([, name, value]) => ({ [name!]: '', ...parseEnv(`${name}=${value}`) }))
-  return Object.assign({}, ...single, parseEnv(text)) as Variables
+  const single = lines.map(([, name, value]) => ({ [name!]: '', ...util.parseEnv(`${name}=${value}`) }))
+  return Object.assign({}, ...single, util.parseEnv(text)) as Variables
 }
 
 function addSecrets(variables: Variables): void {

@@ -1,6 +1,6 @@
 /** `process` for a service. Each property is decided here: nothing falls through to the process of the harness. */
 import { constants } from 'node:os'
-import { format, parseEnv } from 'node:util'
+import util, { format } from 'node:util'
 import { resolve } from 'node:path'
 import { decodeLeniently } from '../../base/file-text.ts'
 import { noteGiven, noteVariable, readForService } from '../env-files.ts'
@@ -94,7 +94,10 @@ function identityOf({ output, builtin }: ProcessParts, options: ProcessOptions) 
     setgid() {},
     setegid() {},
     loadEnvFile(file = '.env') {
-      const found = parseEnv(decodeLeniently(readForService(resolve(folder, file), true))) as Record<string, string>
+      const found = util.parseEnv(decodeLeniently(readForService(resolve(folder, file), true))) as Record<
+        string,
+        string
+      >
       for (const [name, value] of Object.entries(found)) env[name] ??= value
     },
     stdout: output.stdout,

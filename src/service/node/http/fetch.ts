@@ -5,6 +5,7 @@
 import type { Agent as ClientAgent, ClientRequest, IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
 import type { Life } from '../../life.ts'
+import { type ControlledHandler, type Handler, withCallbacks } from './fetch-handler.ts'
 import type { HttpModule } from './http.ts'
 import type { Timers } from '../timers.ts'
 
@@ -22,15 +23,6 @@ interface Dispatch {
   readonly headers: Readonly<Record<string, string>> | readonly string[]
 }
 
-interface Handler {
-  onConnect(abort: (reason?: Error) => void): void
-  onResponseStarted?(): void
-  onHeaders(status: number, headers: readonly Buffer[], resume: () => void, statusText: string): boolean
-  onData(chunk: Buffer): boolean
-  onComplete(trailers: readonly string[]): void
-  onError(error: Error): void
-}
-
 export function fetchOf(
   life: Life,
   timers: Timers,
@@ -39,14 +31,14 @@ export function fetchOf(
   const agents = { 'http:': [http, undefined], 'https:': [https, undefined] } as {
     [protocol: string]: [HttpModule, ClientAgent | undefined]
   }
-  const dispatch = (given: Dispatch, handler: Handler): boolean => {
+  const dispatch = (given: Dispatch, handler: Handler | ControlledHandler): boolean => {
     const url = new URL(given.path, given.origin)
     const known = agents[url.protocol]!
     const [module] = known
     const agent = (known[1] ??= new module.Agent({ keepAlive: true, timeout: IDLE_MS }))
     const { headers, body } = withOwnBoundary(life, headersOf(given.headers), given.body)
     const request = module.request(url, { agent, method: given.method, headers })
-    follow(request, handler, timers)
+    follow(request, withCallbacks(handler), timers)
     send(request, body)
     return true
   }
