@@ -29,6 +29,20 @@ describe('migrations', () => {
     ])
   })
 
+  it.each([
+    ['golang-migrate', ['1_a.up', '2_b.up', '10_c.up'], ['2_b.down']],
+    [
+      'Flyway',
+      ['beforeMigrate', 'V1__a', 'V1_2__b', 'V1.10__c', 'z/V2__d', 'V10__e', 'R__view', 'afterMigrate'],
+      ['U2__d'],
+    ],
+    ['Flyway with a baseline', ['B2__all', 'V10__c'], ['B1__old', 'V1__a', 'V2__b']],
+  ])('of %s are read in the order of their numbers', (tool, order, leftOut) => {
+    mkdirSync(join(folder, tool, 'z'), { recursive: true })
+    for (const name of [...order, ...leftOut]) writeFileSync(join(folder, tool, `${name}.sql`), name)
+    expect(readMigrations(folder, tool)).toMatchObject(order.map(sql => ({ sql })))
+  })
+
   it('are refused when nothing is there', () => {
     expect(() => readMigrations(folder, 'missing.sql')).toThrow('there is no migration at missing.sql')
     expect(() => readMigrations(folder, 'empty')).toThrow('there are no files with SQL in empty')

@@ -5,6 +5,7 @@ import { join, relative, resolve } from 'node:path'
 import { decodeLeniently } from '../../src/base/file-text.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { MigrationCommand, PostgresDefinition } from './definition.ts'
+import { compareNames, inFlywayOrder } from './migration-order.ts'
 
 /** `name`: for error messages. */
 export type Migration =
@@ -57,7 +58,7 @@ function migrationsAt(folder: string, path: string): Migration[] {
   const name = relative(folder, path)
   if (!statSync(path).isDirectory())
     return [PROGRAM.test(path) ? { name, program: path } : { name, sql: upwards(path) }]
-  const files = sqlFilesIn(path)
+  const files = inFlywayOrder(sqlFilesIn(path))
   if (files.length > 0) return files.map(file => ({ name: relative(folder, file), sql: upwards(file) }))
   throw new TrialError(
     'config',
@@ -75,7 +76,7 @@ const upwards = (file: string): string => decodeLeniently(readFileSync(file)).re
 /** Without those that undo a migration. */
 function sqlFilesIn(folder: string): string[] {
   return readdirSync(folder, { withFileTypes: true })
-    .sort((a, b) => (a.name < b.name ? -1 : 1))
+    .sort((a, b) => compareNames(a.name, b.name))
     .flatMap(entry => {
       const path = join(folder, entry.name)
       if (entry.isDirectory()) return sqlFilesIn(path)
