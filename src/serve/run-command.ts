@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { TrialError } from '../base/trial-error.ts'
+import { windowsCommandLine } from './windows-command.ts'
 
 export interface CommandEnd {
   /** As a shell gives it: 128 and the number of the signal for a command that a signal ended. */
@@ -21,12 +22,12 @@ export function runCommand(
   [program = '', ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
 ): Promise<CommandEnd> {
-  const child = spawn(program, args, {
-    stdio: 'inherit',
-    env: { ...process.env, ...environment },
-    // Commands such as `npm` are scripts there, which only a shell starts.
-    shell: process.platform === 'win32',
-  })
+  const options = { stdio: 'inherit', env: { ...process.env, ...environment } } as const
+  // On Windows, commands such as `npm` are scripts, which only a shell starts.
+  const child =
+    process.platform === 'win32'
+      ? spawn(windowsCommandLine([program, ...args]), { ...options, shell: true })
+      : spawn(program, args, options)
   const handlers = PASSED_ON.filter(signal => signal !== 'SIGINT' || process.stdin.isTTY !== true).map(
     signal => [signal, (): void => void child.kill(signal)] as const,
   )

@@ -1,6 +1,6 @@
 /** Loads the modules of a service anew for one life of its process, as `require` and `import` would. */
 import { readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { decodeLeniently } from '../base/file-text.ts'
 import { type EsModule, exposeEarly, isAssigned, type Located, ModuleGraph, type OtherModule } from './module-graph.ts'
@@ -257,7 +257,7 @@ export function modulePaths(folder: string): string[] {
   let paths = searched.get(folder)
   if (paths === undefined) {
     const parent = dirname(folder)
-    const own = folder.endsWith('/node_modules') ? [] : [join(folder, 'node_modules')]
+    const own = basename(folder) === 'node_modules' ? [] : [join(folder, 'node_modules')]
     searched.set(folder, (paths = parent === folder ? own : [...own, ...modulePaths(parent)]))
   }
   return [...paths]

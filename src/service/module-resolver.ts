@@ -6,6 +6,7 @@ import { realpathSync, statSync } from 'node:fs'
 import { builtinModules, createRequire } from 'node:module'
 import { dirname, extname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { isInPackages } from '../base/native-path.ts'
 import { codedError, exportedFile, importedName, type Kind, type Package, Packages } from './module-packages.ts'
 import { settingsOf } from './module-settings.ts'
 
@@ -75,7 +76,7 @@ export class ModuleResolver {
 
   /** `paths` and `baseUrl` of tsconfig.json. */
   private mappedBySettings(id: string, from: string): string | undefined {
-    if (from.includes('/node_modules/')) return undefined
+    if (isInPackages(from)) return undefined
     const { paths, baseUrl } = settingsOf(dirname(from))
     const exact = paths.filter(([name]) => name === id)
     const patterns = paths

@@ -3,6 +3,7 @@
  * `ajv`, and fastify does the same. Each life compiles the schemas of the last one, and calls few of them. So a schema
  * that was compiled before is known to be right, and is only compiled when it is called.
  */
+import { withSlashes } from '../base/native-path.ts'
 
 type Validate = (...given: readonly unknown[]) => unknown
 
@@ -26,7 +27,7 @@ export class KnownSchemas {
 
   /** Changes the class of this life, if the file is that of `ajv`. */
   speedUp(file: string, exported: unknown): void {
-    if (!FILE.test(file)) return
+    if (!FILE.test(withSlashes(file))) return
     const { prototype } = (exported as { readonly default?: { readonly prototype?: Ajv } }).default ?? {}
     const isKnown = ['compile', '_addSchema', '_compileSchemaEnv'].every(
       name => typeof prototype?.[name as keyof Ajv] === 'function',

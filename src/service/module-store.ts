@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { threadId } from 'node:worker_threads'
+import { isInPackages } from '../base/native-path.ts'
 
 /** To be raised when the result of a conversion changes. */
 const FORMAT = 4
@@ -12,7 +13,7 @@ const FORMAT = 4
 function folderFor(file: string): string {
   for (let folder = dirname(file); folder !== dirname(folder); folder = dirname(folder)) {
     const modules = join(folder, 'node_modules')
-    if (!file.includes('/node_modules/') && existsSync(modules)) return join(modules, '.cache', 'kafka-trial')
+    if (!isInPackages(file) && existsSync(modules)) return join(modules, '.cache', 'kafka-trial')
   }
   return join(tmpdir(), 'kafka-trial-modules')
 }

@@ -6,6 +6,7 @@ import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { isInPackages, withSlashes } from '../../../base/native-path.ts'
 import type { Disk, File, FileSystem } from '../../../env/disk.ts'
 import { readForService } from '../../env-files.ts'
 import type { Life } from '../../life.ts'
@@ -15,7 +16,9 @@ export type Kind = 'file' | 'directory'
 export type PathLike = string | Uint8Array | URL
 
 /** The content of these real folders changes, or belongs to other programs. A service sees its own instead. */
-const HIDDEN = ['/proc', '/sys', '/dev', '/run', '/tmp', '/var', tmpdir(), ...homeFolders()].map(folder => `${folder}/`)
+const HIDDEN = ['/proc', '/sys', '/dev', '/run', '/tmp', '/var', tmpdir(), ...homeFolders()].map(
+  folder => `${withSlashes(folder)}/`,
+)
 /** None in a container whose user is not in the system's list. */
 function homeFolders(): string[] {
   try {
@@ -76,7 +79,7 @@ export class Overlay {
     this.disk = life.env.disk as FileSystem
     let project = projects.get(folder())
     if (project === undefined) projects.set(folder(), (project = projectOf(folder())))
-    this.project = `${project}/`
+    this.project = `${withSlashes(project)}/`
     let notes = notesOf.get(this.disk)
     if (notes === undefined)
       notesOf.set(this.disk, (notes = { removed: new Set(), times: new Map(), modes: new Map() }))
@@ -200,8 +203,9 @@ export class Overlay {
 
   private isVisible(path: string): boolean {
     for (let at = path; dirname(at) !== at; at = dirname(at)) if (this.notes.removed.has(at)) return false
-    if (`${path}/`.startsWith(this.project) || path.includes('/node_modules/')) return true
-    return !HIDDEN.some(folder => `${path}/`.startsWith(folder))
+    const asFolder = `${withSlashes(path)}/`
+    if (asFolder.startsWith(this.project) || isInPackages(path)) return true
+    return !HIDDEN.some(folder => asFolder.startsWith(folder))
   }
 }
 
