@@ -69,6 +69,14 @@ export async function loadConfig(path: string): Promise<TrialConfig> {
   return loaded as TrialConfig
 }
 
+/** Evaluates a config that is not written yet, as if it were the file at `path`. */
+export async function evaluateConfig(text: string, path: string): Promise<TrialConfig> {
+  const { createJiti } = await import('jiti')
+  const filename = resolve(path)
+  const jiti = createJiti(pathToFileURL(filename).href, { interopDefault: true, fsCache: false, moduleCache: false })
+  return configIn(await jiti.evalModule(text, { filename, async: true, forceTranspile: true })) as TrialConfig
+}
+
 /** `fsCache`: jiti keeps the compiled file in the temporary folder, which fails on a full disk. */
 async function importModule(url: string, fsCache: boolean): Promise<unknown> {
   // Loaded here, because most commands find no config file.

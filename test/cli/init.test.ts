@@ -76,18 +76,11 @@ it('writes a config file for the service of the project, and tries it', async ()
   )
 }, 240_000)
 
-it('says why a program with a Kafka client is not tested as it is', async () => {
-  const cwd = emptyFolder()
-  writeFileSync(join(cwd, 'index.js'), "require('kafkajs'); consumer.subscribe({ topic: process.argv[2] })")
-  const { stdout } = await trial(cwd, 'init')
-  expect(stdout).toContain('index.js uses kafkajs, but reads topics that are only known when it runs (index.js:1): ')
-  expect(readFileSync(join(cwd, 'trial.config.ts'), 'utf8')).toContain('defineWorkload')
-}, 120_000)
-
 it('shows what a service printed that does not work yet', async () => {
   const cwd = project("console.log('no tax rate for', order.country)")
   const { stdout } = await trial(cwd, 'init')
   expect(stdout).toContain('it does not work yet: ')
+  expect(stdout).toMatch(/\nnext: correct trial\.config\.ts/)
   expect(stdout).toMatch(/\nthe service printed at last:\n[\s\S]*\n {2}no tax rate for DE\n/)
   expect(await trial(project(''), 'init', '--no-try')).toMatchObject({ stdout: expect.not.stringContaining('tried') })
 }, 240_000)

@@ -11,13 +11,17 @@ import type { ClientContext } from '../contract.ts'
 import { pathBelow } from '../scripts/user-place.ts'
 import { observeSqlite } from './observed-sqlite.ts'
 import { ObservedStatements } from './observed-statements.ts'
+import { noteTopics, REQUESTED_TOPICS, type RequestedTopics } from './requested-topics.ts'
 import { type CodeLine, lineOfOperation, lineOnStack, watchLines } from './user-lines.ts'
 
 /** Characters of a body that traces keep. */
 const LONGEST = 1_000
 
 /** @param folder paths of files begin here */
-export function observeService({ env, logEnds }: Pick<ClientContext, 'env' | 'logEnds'>, folder: string) {
+export function observeService(
+  { env, logEnds, outside }: Pick<ClientContext, 'env' | 'logEnds' | 'outside'>,
+  folder: string,
+) {
   const topics = new Map<string, string>()
   const topicOf = (id: string): string | undefined => {
     if (!topics.has(id)) for (const { topicId, topic } of logEnds()) topics.set(topicId, topic)
@@ -28,10 +32,14 @@ export function observeService({ env, logEnds }: Pick<ClientContext, 'env' | 'lo
   const line = (call?: RegExp): string | null => shown(lineOnStack() ?? lineOfOperation(call))
   if (env.isTraced) watchLines()
   const service = new ObservedService({ env, topicOf, line })
+  const requested = outside.get(REQUESTED_TOPICS) as RequestedTopics | undefined
   let statements = 0
   return {
     /** Follows a connection beside another tap. */
-    follow: (broker: string, other: ConnectionTap): ConnectionTap => bothTaps(other, service.follow(broker)),
+    follow(broker: string, other: ConnectionTap): ConnectionTap {
+      const both = bothTaps(other, service.follow(broker))
+      return requested === undefined ? both : bothTaps(both, noteTopics(requested, topicOf))
+    },
     called({ method, url, body }: OutsideCall): void {
       if (env.isTraced) env.observe({ kind: 'service-called', method, url, body: body.slice(0, LONGEST), source: null })
     },

@@ -27,7 +27,7 @@ export function draftConfig(
   const written = traffic.writes.filter(({ text }) => !fed.has(text))
   const lines = [
     `name: ${quoted(name)},`,
-    `entry: ${quoted(root + entry.file)},`,
+    `entry: ${quoted(entry.file && root + entry.file)},`,
     ...(entry.args.length > 0 ? list('args', entry.args.map(quoted), '[]') : []),
     ...(entry.preload?.length ? list('preload', entry.preload.map(quoted), '[]') : []),
     ...(service.folder === '' ? [] : [`cwd: ${quoted(root + service.folder)},`]),
@@ -42,6 +42,7 @@ export function draftConfig(
         ]
       : []),
     '// Topics that the service reads. The trial fills them: `id` is a number that only one record has.',
+    ...(fed.size === 0 ? [`// No topic is known yet. Write: ${feedsToWrite(service)}`] : []),
     ...list(
       'feeds',
       traffic.reads.map(({ text }) => feed(text, service)),
@@ -70,6 +71,10 @@ ${lines.map(line => `      ${line}\n`).join('')}    }),
 })
 `
 }
+
+/** The line that a config without topics lacks. */
+export const feedsToWrite = (service: FoundService): string =>
+  `feeds: [${feed('YOUR_TOPIC', service).replace(/\n */g, ' ')}],`
 
 function feed(topic: string, { record, inserted }: FoundService): string {
   const value = record && recordValue(topic, record.shape, inserted)

@@ -52,7 +52,7 @@ function appsOf(project: Project): readonly Program[] {
   })
 }
 
-function entriesIn(project: Project, folder: string): readonly Entry[] {
+export function entriesIn(project: Project, folder: string): readonly Entry[] {
   if (folder === '') return findEntries(new Sources(project))
   return findEntries(new Sources(projectBelow(project, folder))).map(entry => {
     const { file, place } = entry

@@ -1,11 +1,12 @@
 /** Finds the topics that a service reads and writes, and its consumer groups, in the code that calls a Kafka client. */
 import { type Code, placeOf, type Sources } from './sources.ts'
 import type { Place } from './project.ts'
-import { calledName, isCall, isMember, nameOf, part, parts, type SyntaxNode, valueAt } from './syntax.ts'
+import { calledName, isCall, isMember, memberName, nameOf, part, parts, type SyntaxNode, valueAt } from './syntax.ts'
 import type { KnownText, Values } from './values.ts'
 
 export interface FoundTopic extends KnownText {
-  readonly place: Place
+  /** Absent: it is from the requests of the running service. */
+  readonly place?: Place
 }
 
 export interface Traffic {
@@ -26,7 +27,9 @@ export function findTraffic(sources: Sources, values: Values, files: readonly st
   const groups: FoundTopic[] = []
   const unknown: Place[] = []
   const take = (into: FoundTopic[], code: Code): void => {
-    const texts = values.texts(code).filter(({ text }) => isTopicName(text))
+    const isWanted = ({ text, variable = '' }: KnownText): boolean =>
+      isTopicName(text) && (into === groups || ![variable, nameIn(code.node)].some(isNameOfGroup))
+    const texts = values.texts(code).filter(isWanted)
     if (texts.length === 0 && into !== groups) unknown.push(placeOf(code))
     for (const known of texts) {
       if (!into.some(({ text }) => text === known.text)) into.push({ ...known, place: placeOf(code) })
@@ -47,6 +50,12 @@ export function findTraffic(sources: Sources, values: Values, files: readonly st
 
 /** Kafka's rule for names. */
 const isTopicName = (text: string): boolean => /^[\w.-]{1,249}$/.test(text)
+
+/** `consumer.consume(config.groupId, handler)` of a wrapper names no topic. */
+const isNameOfGroup = (name: string): boolean => /group(?:_?(?:id|name))?$/i.test(name) && !/topic/i.test(name)
+
+const nameIn = (node: SyntaxNode): string =>
+  (node.type === 'Identifier' ? nameOf(node) : isMember(node) ? memberName(node) : undefined) ?? ''
 
 function topicsRead(call: SyntaxNode): readonly SyntaxNode[] {
   const name = calledName(call) ?? ''

@@ -1,14 +1,15 @@
 /** Looks for services with a Kafka client in a project, and finds out what a trial needs to know of them. */
+import { posix } from 'node:path'
 import type { Entry } from './find-entries.ts'
-import { findPrograms, type Program } from './find-programs.ts'
+import { entriesIn, findPrograms, type Program } from './find-programs.ts'
 import { findAddresses, type FoundAddresses } from './find-addresses.ts'
 import { type FoundDatabase, findDatabase } from './find-database.ts'
 import { findMissing, type MissingSystem } from './find-missing.ts'
 import { findReads, type ReadVariable } from './find-reads.ts'
 import { findSqlite, type FoundSqlite } from './find-sqlite.ts'
 import { findTraffic, type Traffic } from './find-topics.ts'
-import { nearestFolder } from './packages.ts'
-import { checkManifest, lineOf, type Place, type Project } from './project.ts'
+import { nearestFolder, packagesOf } from './packages.ts'
+import { checkManifest, lineOf, type Place, type Project, readJson } from './project.ts'
 import { findRecordShape, type RecordShape } from './record-shape.ts'
 import { columnsIn, insertedFields, schemaFiles } from './sql-columns.ts'
 import { Sources } from './sources.ts'
@@ -48,8 +49,33 @@ export const CLIENTS: Readonly<Record<string, 'plain' | 'native'>> = {
 export function findServices(project: Project): readonly FoundService[] {
   checkManifest(project, '')
   const sources = new Sources(project)
-  const services = findPrograms(sources, Object.keys(CLIENTS)).flatMap(program => serviceAt(sources, program) ?? [])
+  const services = findPrograms(sources, Object.keys(CLIENTS)).flatMap(program => {
+    const client = clientIn(sources, sources.reachable(program.entry.file))
+    return client === undefined ? [] : [serviceAt(sources, program, client)]
+  })
   return services.sort((a, b) => likelihood(b) - likelihood(a))
+}
+
+const NO_ENTRY: Entry = { file: '', args: [], variables: {}, because: 'no script or main file was found' }
+
+/**
+ * For a project that depends on a client which none of its programs is seen to load: its main program, which may load
+ * it through another package. `entry.file` is empty if there is none.
+ */
+export function presumedService(project: Project): FoundService | undefined {
+  for (const { folder, name = folder } of packagesOf(project)) {
+    const file = posix.join(folder, 'package.json')
+    const { dependencies, devDependencies } = readJson(project, file) ?? {}
+    // NestJS has other transports, too, and needs kafkajs for this one.
+    const client = Object.keys({ ...(dependencies as object), ...(devDependencies as object) }).find(
+      one => Object.hasOwn(CLIENTS, one) && one !== '@nestjs/microservices',
+    )
+    if (client === undefined) continue
+    const place = { file, line: lineOf(project.text(file) ?? '', `"${client}"`) }
+    const [entry = NO_ENTRY] = entriesIn(project, folder)
+    return serviceAt(new Sources(project), { entry, folder, name }, { name: client, place })
+  }
+  return undefined
 }
 
 /** A trial feeds topics, so a service that reads some comes first, and then one that leaves something. */
@@ -58,10 +84,8 @@ const likelihood = ({ traffic, database, sqlite }: FoundService): number =>
   ((database ?? sqlite) === undefined ? 0 : 2) +
   (traffic.writes.length > 0 ? 1 : 0)
 
-function serviceAt(sources: Sources, { entry, folder, name }: Program): FoundService | undefined {
-  const files = sources.reachable(entry.file)
-  const client = clientIn(sources, files)
-  if (client === undefined) return undefined
+function serviceAt(sources: Sources, { entry, folder, name }: Program, client: FoundService['client']): FoundService {
+  const files = entry.file === '' ? [] : sources.reachable(entry.file)
   const { project } = sources
   checkManifest(project, nearestFolder(new Set(project.files), entry.file, 'package.json') ?? '')
   const variables = new Variables(project, folder)

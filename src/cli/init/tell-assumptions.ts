@@ -14,12 +14,15 @@ export function assumptionsOf(service: FoundService, environment: readonly SetVa
   const { entry, client, traffic, database, record, addresses } = service
   const lines: string[] = []
   const tell = (what: string, text: string): void => void lines.push(`  ${what.padEnd(WIDTH)}${text}`)
-  tell('program', `${entry.file}: ${entry.because}${entry.place === undefined ? '' : ` (${placeText(entry.place)})`}`)
+  tell(
+    'program',
+    `${entry.file || 'unknown'}: ${entry.because}${entry.place === undefined ? '' : ` (${placeText(entry.place)})`}`,
+  )
   tell('client', `${client.name} (${placeText(client.place)})`)
-  tell('reads', topics(traffic.reads))
+  tell('reads', topics(traffic.reads) || 'no topic that is known')
   if (traffic.groups.length > 0) tell('group', topics(traffic.groups))
   tell('writes', traffic.writes.length > 0 ? topics(traffic.writes) : 'no topic')
-  const value = record && recordValue(traffic.reads[0]!.text, record.shape, service.inserted)
+  const value = record && recordValue(traffic.reads[0]?.text ?? '', record.shape, service.inserted)
   if (value !== undefined && record !== undefined)
     tell(
       'records',
@@ -63,7 +66,10 @@ function tablesOf({ migrations, command, atStart }: FoundMigrations): string {
 
 const topics = (found: readonly FoundTopic[]): string =>
   found
-    .map(({ text, place, variable }) => `${text} (${placeText(place)}${variable === undefined ? '' : `, ${variable}`})`)
+    .map(({ text, place, variable }) => {
+      const source = place === undefined ? 'seen when it ran' : placeText(place)
+      return `${text} (${source}${variable === undefined ? '' : `, ${variable}`})`
+    })
     .join(', ')
 
 const variables = (set: readonly SetVariable[]): string =>
@@ -103,7 +109,7 @@ export function doubtsOf(service: FoundService, others: readonly FoundService[])
     ...(database?.extensions ?? [])
       .filter(name => !EXTENSIONS.includes(name))
       .map(name => `the service needs the extension ${name}, which the PostgreSQL of a trial does not have`),
-    ...(traffic.unknown.length > 0
+    ...(traffic.unknown.length > 0 && traffic.reads.length > 0
       ? [
           `some topics are only known when the program runs (${traffic.unknown.map(placeText).join(', ')}): add them to ` +
             '`feeds` or `writes` if they are missing there',

@@ -1,26 +1,39 @@
 /** Tries the service of a new config file, and says how it went. */
 import { TrialError } from '../../base/trial-error.ts'
+import { placeLines } from '../../trial/place-counts.ts'
 import type { Output } from '../output.ts'
 import { tryService } from './try-service.ts'
 
-export async function tellTry(file: string, output: Output): Promise<void> {
+/** @returns false if the service does not work with this file */
+export async function tellTry(file: string, output: Output): Promise<boolean> {
   output.progress('trying it once, without faults', true)
   let tried: Awaited<ReturnType<typeof tryService>>
   try {
     tried = await tryService(file)
   } catch (error) {
-    output.line(`could not try it: ${error instanceof Error ? error.message : String(error)}`)
-    if (error instanceof TrialError && error.hint !== undefined) output.line(`hint: ${error.hint}`)
-    return
+    tellError('could not try it', error, output)
+    return false
   }
-  const { verdict, records, finding, reason, log } = tried
+  const { verdict, records, sideEffects, finding, reason, log } = tried
   const start = 'tried it once, without faults'
-  if (verdict === 'valid') return output.line(`${start}: all ${records} records left a trace`)
-  if (finding?.anomaly === 'handled-twice')
-    return output.line(
-      `${start}: it works, but may do its work twice. ${finding.title} If that is right, set \`allowed\` in ${file}`,
+  const works = verdict === 'valid' || finding?.anomaly === 'handled-twice'
+  if (verdict === 'valid') output.line(`${start}: all ${records} records left a trace`)
+  else if (works)
+    output.line(
+      `${start}: it works, but may do its work twice. ${finding!.title} If that is right, set \`allowed\` in ${file}`,
     )
-  output.line(`${start}, and it does not work yet: ${finding?.title ?? reason ?? verdict}`)
+  else output.line(`${start}, and it does not work yet: ${finding?.title ?? reason ?? verdict}`)
+  if (sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.line(`  ${line}`)
+  if (!works) tellLog(log, output)
+  return works
+}
+
+export function tellError(what: string, error: unknown, output: Output): void {
+  output.line(`${what}: ${error instanceof Error ? error.message : String(error)}`)
+  if (error instanceof TrialError && error.hint !== undefined) output.line(`hint: ${error.hint}`)
+}
+
+export function tellLog(log: readonly string[], output: Output): void {
   if (log.length === 0) return output.line('the service printed nothing')
   output.line('the service printed at last:')
   for (const line of log) output.line(`  ${line}`)

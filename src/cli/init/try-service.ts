@@ -1,8 +1,10 @@
 /** Tries a service in one trial without faults, to see whether the records that it gets leave a trace. */
-import type { Finding } from '../../../checkers/contract.ts'
+import type { Finding, PlaceCounts } from '../../../checkers/contract.ts'
+import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { loadConfig } from '../../trial/load-config.ts'
+import { placeCountsOf } from '../../trial/place-counts.ts'
 import { runTrial } from '../../trial/run-plan.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 
@@ -10,6 +12,7 @@ export interface TriedService {
   readonly verdict: TrialResult['verdict']
   /** Records that were sent to the topics of the service. */
   readonly records: number
+  readonly sideEffects: PlaceCounts | undefined
   /** The first problem. */
   readonly finding: Finding | undefined
   /** Why the trial could not be judged. */
@@ -26,17 +29,10 @@ const SEED = 'init'
 export async function tryService(file: string): Promise<TriedService> {
   const [workload] = (await loadConfig(file)).workloads!
   const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload!.name, families: [] }
-  const log: string[] = []
+  const log = new ServiceLog()
   const result = await runTrial(generatePlan(SEED, options, workload!), workload!, {
     coverage: false,
-    observers: [
-      {
-        wants: kind => kind === 'service-wrote',
-        observe(event) {
-          if (event.kind === 'service-wrote') log.push(...event.line.split('\n'))
-        },
-      },
-    ],
+    observers: [log],
   })
   const bad = result.findings.filter(({ status }) => status === 'bad')
   // Work that is done twice matters less than work that is not done.
@@ -44,9 +40,27 @@ export async function tryService(file: string): Promise<TriedService> {
   return {
     verdict: result.verdict,
     records: result.history.filter(({ f, type }) => f === 'send' && type === 'ok').length,
+    sideEffects: placeCountsOf(result.results),
     finding,
     reason: result.results.find(({ reason }) => reason !== undefined)?.reason,
-    log: withoutRepetition(log).slice(-MOST_LINES),
+    log: log.lastLines,
+  }
+}
+
+/** Collects what the services of a run print. */
+export class ServiceLog implements Observer {
+  private readonly lines: string[] = []
+
+  wants(kind: ObservationKind): boolean {
+    return kind === 'service-wrote'
+  }
+
+  observe(event: Observation): void {
+    if (event.kind === 'service-wrote') this.lines.push(...event.line.split('\n'))
+  }
+
+  get lastLines(): readonly string[] {
+    return withoutRepetition(this.lines).slice(-MOST_LINES)
   }
 }
 
