@@ -1,4 +1,5 @@
 /** Tries the service of a new config file, and says how it went. */
+import { masked } from '../../base/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { placeLines } from '../../trial/place-counts.ts'
 import type { Output } from '../output.ts'
@@ -29,8 +30,8 @@ export async function tellTry(file: string, output: Output): Promise<boolean> {
 }
 
 export function tellError(what: string, error: unknown, output: Output): void {
-  output.line(`${what}: ${error instanceof Error ? error.message : String(error)}`)
-  if (error instanceof TrialError && error.hint !== undefined) output.line(`hint: ${error.hint}`)
+  output.line(`${what}: ${masked(error instanceof Error ? error.message : String(error))}`)
+  if (error instanceof TrialError && error.hint !== undefined) output.line(`hint: ${masked(error.hint)}`)
 }
 
 export function tellLog(log: readonly string[], output: Output): void {

@@ -1,5 +1,6 @@
 /** Tries a service in one trial without faults, to see whether the records that it gets leave a trace. */
 import type { Finding, PlaceCounts } from '../../../checkers/contract.ts'
+import { masked } from '../../base/secrets.ts'
 import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
@@ -47,7 +48,7 @@ export async function tryService(file: string): Promise<TriedService> {
   }
 }
 
-/** Collects what the services of a run print. */
+/** Collects what the services of a run print, without their secrets. */
 export class ServiceLog implements Observer {
   private readonly lines: string[] = []
 
@@ -56,7 +57,7 @@ export class ServiceLog implements Observer {
   }
 
   observe(event: Observation): void {
-    if (event.kind === 'service-wrote') this.lines.push(...event.line.split('\n'))
+    if (event.kind === 'service-wrote') this.lines.push(...masked(event.line).split('\n'))
   }
 
   get lastLines(): readonly string[] {

@@ -48,6 +48,17 @@ it('takes topics and group from the requests of a service that has them in setti
   expect(code).toBe(0)
 }, 480_000)
 
+it('shows what a service printed that subscribes to nothing, without the values of its .env', async () => {
+  const cwd = project({
+    '.env': 'API_TOKEN=hunter2-of-parcels\n',
+    'main.js': `${KAFKA}; console.log('settings:', require('node:fs').readFileSync('.env', 'utf8'))`,
+  })
+  const { stdout } = await trial(cwd, 'init')
+  expect(stdout).toContain('settings: API_TOKEN=')
+  expect(stdout).not.toContain('hunter2')
+  expect(stdout).not.toContain('next:')
+}, 480_000)
+
 it('says what to write while no topic is known, and `trial run` does not pass', async () => {
   const projects = [
     { 'main.js': `${KAFKA}; kafka.consumer({ groupId: 'audit' }).subscribe({ topics: [/^tenant-/] })` },
