@@ -15,7 +15,7 @@ const MAX_BYTES = 262_144
 const read = new Map<string, Variables>()
 
 function variablesIn(bytes: Uint8Array): Variables {
-  const text = decodeLeniently(bytes)
+  const text = decodeLeniently(bytes).replace(/\r\n?/g, '\n')
   // dotenv also takes `NAME: value`, and the parser of Node gives up at some lines.
   const lines = [...text.matchAll(/^[ \t]*(?:export[ \t]+)?([A-Za-z_][\w.-]*)[ \t]*(?:=|: )(.*)$/gm)]
   const single = lines.map(([, name, value]) => ({ [name!]: '', ...util.parseEnv(`${name}=${value}`) }))

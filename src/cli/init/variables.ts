@@ -32,7 +32,7 @@ export class Variables {
       const read = isEnvFile(file) ? dotenvLine : COMPOSE.test(file) ? composeLine : dockerLine
       const content = project.text(file) ?? ''
       const isPrivate = isEnvFile(file) && !isExampleFile(file)
-      content.split(/\r?\n/).forEach((text, index) => {
+      content.split(/\r\n?|\n/).forEach((text, index) => {
         const [name, value] = read(text) ?? []
         if (name !== undefined && value !== undefined && value !== '')
           this.given.set(name, [...this.values(name), { value, isPrivate, file, line: index + 1 }])

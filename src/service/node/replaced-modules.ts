@@ -8,6 +8,7 @@ import * as realWorkers from 'node:worker_threads'
 import { sep } from 'node:path'
 import type { Life } from '../life.ts'
 import { type ModuleLoader, modulePaths } from '../module-loader.ts'
+import { callable } from './callable.ts'
 import { monitorEventLoopDelay, SilentObserver } from './clock.ts'
 import { cryptoOf } from './crypto.ts'
 import { dnsOf } from './net/dns.ts'
@@ -123,8 +124,9 @@ function moduleOf(loader: ModuleLoader): object {
       loader.resolveFilename = own
     },
   })
-  return Object.assign(Module, {
-    Module,
+  const VisibleModule = callable(Module)
+  return Object.assign(VisibleModule, {
+    Module: VisibleModule,
     builtinModules,
     createRequire,
     isBuiltin,

@@ -31,3 +31,7 @@ new (inherit(net.Socket))().connect(1000).setEncoding('utf8').on('data', text =>
 })`)
   expect(lines).toEqual(['plain', 'web'])
 })
+
+it('`Module` can be called without `new`', async () => {
+  expect(await output(`print(require('module')('a.js').id)`)).toEqual(['a.js'])
+})

@@ -23,6 +23,7 @@ it.each([
     '\uFEFFKEY=Dummy02\r\n',
     `require('fs').createReadStream('.env.local', 'utf8').on('data', text => print(text.trim().slice(4)))`,
   ],
+  ['.env.cr', 'KEY=sesame\rPORT=1\r', `${read('.env.cr')}; print(text.slice(4, 10))`],
   ['production.env', 'KEY: Dummy03', `${read('production.env')}; print(text.slice(5))`],
   ['loaded.txt', 'KEY=Dummy04', `process.loadEnvFile('loaded.txt'); print(process.env.KEY)`],
   ['settings.cfg', 'KEY=Dummy05', `${read('settings.cfg')}; print(process.env.KEY = text.slice(4))`],
