@@ -41,6 +41,26 @@ export interface RecordPlace {
   readonly group?: string
 }
 
+/** A connection on which a service still waited for responses at the end. Hosts, and times in microseconds. */
+export interface SilentConnection {
+  readonly client: string
+  readonly broker: string
+  readonly openedAt: number
+  /** Time of the last response. */
+  readonly heardAt: number
+}
+
+/** Kafka was seen to break a guarantee, which is no violation if the configuration lacks it. */
+export interface Breach {
+  readonly guarantee: string
+  /** Part of a sentence: "Kafka lost records of orders-0 from offset 4". */
+  readonly text: string
+  /** `topic-partition`; absent: any may be concerned. */
+  readonly key?: string
+  /** First and last offset of the records; absent: they are not known. */
+  readonly offsets?: readonly [first: number, last: number]
+}
+
 export interface Finding {
   /** Anomaly id of the catalogue (`checkers/anomalies.ts`): lost-write, duplicate, two-leaders-one-epoch, ... */
   readonly anomaly: string
@@ -70,6 +90,11 @@ export interface Finding {
   readonly isUsers?: true
   /** Only with `isUsers`: the records that the finding is about. Absent: they are not known. */
   readonly records?: readonly RecordPlace[]
+  /** A bug of a client library explains the finding, if the plan passes without the faults that silenced these. */
+  readonly suspected?: {
+    readonly known: NonNullable<Finding['known']>
+    readonly connections: readonly SilentConnection[]
+  }
   /**
    * Only for `known`: the `--mend` switch that corrects the behaviour, or the client library that has the fault, and
    * where it is documented.
@@ -162,6 +187,8 @@ export interface CheckContext {
    * the drain (the final reading of all records).
    */
   readonly isReadToEnd?: boolean
+  /** Only for the check of a workload. */
+  readonly breaches?: readonly Breach[]
   /** Absent: nothing expires. */
   readonly expiry?: Expiry
   /** Kafka: clients sent equal values to a partition, which offsets tell apart. */

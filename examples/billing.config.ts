@@ -24,9 +24,9 @@ export default defineConfig({
       // Called once, when everything has healed and every partition was read.
       *check({ log, database }) {
         for (const [partition, records] of Object.entries(log)) {
-          for (const { offset, value } of records) {
+          for (const { offset, value, record } of records) {
             if (!database.has(`${partition}/${offset}`))
-              yield { anomaly: 'never-billed', title: `${value} was never billed.` }
+              yield { anomaly: 'never-billed', title: `${value} was never billed.`, records: [record] }
           }
         }
       },

@@ -70,22 +70,24 @@ const orderOf = (id: number): string => `order-${id}`
 
 /** Checks that the database holds every order of the log exactly once. */
 function* eachOrderOnce({ log, database }: FinishedTrial): Iterable<UserFinding> {
-  const inLog = new Map<string, number>()
-  for (const { id } of Object.values(log).flat())
-    inLog.set(orderOf(Number(id)), (inLog.get(orderOf(Number(id))) ?? 0) + 1)
-  for (const [order, times] of inLog) {
+  const logged = Object.values(log).flat()
+  for (const order of new Set(logged.map(({ id }) => orderOf(Number(id))))) {
+    const records = logged.filter(({ id }) => orderOf(Number(id)) === order).map(({ record }) => record)
+    const times = records.length
     const written = count(database.get(`order/${order}`))
     if (written < times)
       yield {
         anomaly: 'lost-order',
         title: `${order} is in the log and was not written to the database.`,
         because: `The log holds it ${times} times, the database counted ${written}.`,
+        records,
       }
     if (written > times)
       yield {
         anomaly: 'duplicate-order',
         title: `${order} was written to the database more than once.`,
         because: `The log holds it ${times} times, the database counted ${written}.`,
+        records,
       }
   }
 }

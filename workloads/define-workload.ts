@@ -53,7 +53,8 @@ export interface WorkloadDefinition {
   /** Judges the finished trial, in addition to `checkers`. */
   readonly check?: UserCheck
   /**
-   * Guarantees of the cluster that findings of `check` need: without them a finding is `allowed`, not a failure.
+   * Guarantees of the cluster that `check` relies on. Where the settings of a trial lack one, and Kafka is seen to break
+   * it, a finding about those `records` is no failure, and others make the verdict unknown.
    * Default: records that were read stay in the log.
    */
   readonly requires?: readonly GuaranteeId[]
@@ -169,7 +170,7 @@ function judge(
   context: CheckContext,
   outside: ReadonlyMap<string, unknown>,
 ): CheckResult {
-  const { name: checker, check, requires = ['read-stays'] } = definition
+  const { name: checker, check, requires = ['read-stays'], allowed = [] } = definition
   const undecided = (reason: string): CheckResult => ({ checker, verdict: 'unknown', findings: [], counts: {}, reason })
   if (!context.drained) return undecided('the final drain did not reach the end, so the log is not known')
   const activity = ScriptActivity.of(outside)
@@ -179,7 +180,8 @@ function judge(
     if (isIdle) return undecided(`client '${client}' waits for something outside the simulation, such as a real timer`)
     return undecided(`client '${client}' never returned: end its loop when \`context.isStopping\` is true`)
   }
-  const { result, isOfLog } = judgeByUser({ name: checker, check, requires }, history, context, outside)
+  const judging = { name: checker, check, requires, allowed, written: activity.writtenTopics }
+  const { result, isOfLog } = judgeByUser(judging, history, context, outside)
   const { topics, hasRecords } = DrainedLog.of(outside)
   const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
   if (emptiness === undefined) return result

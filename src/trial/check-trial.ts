@@ -8,14 +8,17 @@ import { kafkaLogChecker } from '../../checkers/kafka-log/kafka-log-checker.ts'
 import { checkLiveness, type LivePartition, neverCameUp } from '../../checkers/liveness/liveness.ts'
 import type { DrainResult } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
+import { ClientSettings } from '../../workloads/scripts/client-settings.ts'
 import { thrownAt } from '../../workloads/scripts/thrown-at.ts'
 import type { Micros } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { markClusterBugs } from './cluster-bugs.ts'
+import { withClientHints } from './client-hints.ts'
 import { ownErrors } from './own-errors.ts'
 import { requestedChanges } from '../../workloads/clients/requested-changes.ts'
 import { expiryOf, permittedLogStart } from './plan-guarantees.ts'
 import type { RunningTrial } from './running-trial.ts'
+import { seenBreaches } from './seen-breaches.ts'
 import type { TrialResult } from './trial-result.ts'
 import { wordFaults } from './word-faults.ts'
 
@@ -47,21 +50,14 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
     expiry: expiryOf(plan),
   }
   const results = [...checkHistory(trial, context), ...invariants.results()]
+  const liveness = checkers.liveness ? [recovery.liveness ?? checkRecovery(trial, recovery)] : []
   // When no checker is selected, nothing is judged, not even by the workload's own check.
-  if (workload.check !== undefined && checkers.names.size > 0)
-    results.push(withSteps(workload.check(recorder.history.operations, context, outside), clientEvents.steps))
-  if (checkers.liveness) results.push(recovery.liveness ?? checkRecovery(trial, recovery))
-  if (plan.served !== undefined && !trial.outsideClients.hasClients) results.push(WITHOUT_CLIENTS)
-  return results
-}
-
-/** A test suite that ignores the addresses of `trial serve` must not pass. */
-const WITHOUT_CLIENTS: CheckResult = {
-  checker: 'served',
-  verdict: 'unknown',
-  findings: [],
-  counts: {},
-  reason: 'no client sent a request to the cluster; do the clients take their brokers from KAFKA_BOOTSTRAP_SERVERS?',
+  if (workload.check !== undefined && checkers.names.size > 0) {
+    const breaches = seenBreaches(trial.lostBatches.all, [...results, ...liveness], guarantees)
+    const own = workload.check(recorder.history.operations, { ...context, breaches }, outside)
+    results.push(withSteps(own, clientEvents.steps))
+  }
+  return [...results, ...liveness]
 }
 
 /** Adds the events of the clients to findings without steps: a workload's own check does not know what led to them. */
@@ -91,7 +87,7 @@ export function checkRecovery(trial: RunningTrial, { healedAt, drain, unread }: 
     {
       healedAt,
       endedAt: simulation.now,
-      boundUs: plan.timing.settleUs,
+      boundUs: plan.timing.settleUs + (clients.unfinished.length === 0 ? 0 : ClientSettings.in(trial.outside).extraUs),
       partitions: view
         .partitions()
         .filter(({ topic }) => topics.has(topic))
@@ -129,7 +125,10 @@ export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], d
   const { history } = trial.recorder
   rejectMistakes(trial)
   const results = simulation.crashes.length === 0 ? checked : withOwnErrors(trial, checked)
-  const { verdict, findings } = composeResults(trial, results)
+  const { verdict, findings } = composeResults(
+    trial,
+    results.map(result => withClientHints(trial, result)),
+  )
   const isServed = trial.plan.served !== undefined
   return {
     verdict,

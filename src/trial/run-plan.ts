@@ -13,6 +13,7 @@
  * users, a loop that also settles their promises after each kernel event. Both loops give the same events.
  */
 import type { DrainResult, FinishedRun, Workload } from '../../workloads/contract.ts'
+import { ClientSettings } from '../../workloads/scripts/client-settings.ts'
 import { invariant } from '../base/assert.ts'
 import { partitionForId } from '../base/java-hash.ts'
 import { partitionName } from '../base/partition-name.ts'
@@ -24,6 +25,7 @@ import type { Env } from '../env/env.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Simulation } from '../sim/simulation.ts'
 import { abortableTransactions, abortHanging } from './abort-hanging.ts'
+import { attributeToClients } from './attribute-to-clients.ts'
 import { checkFailedStart, checkRecovery, checkTrial, type Recovery, resultOf } from './check-trial.ts'
 import { hasAllLeaders, hasRecovered, isIdle } from './cluster-health.ts'
 import { controlRuns } from './control-runs.ts'
@@ -61,6 +63,12 @@ export function runTrial(plan: Plan, workload: Workload, options: RunOptions = {
 /** For callers that judge further, and mask the secrets of services afterwards. */
 export async function runUnmasked(plan: Plan, workload: Workload, options: RunOptions): Promise<TrialResult> {
   if (workload.isAsync !== true) return runPlan(plan, workload, options)
+  const { trace: _trace, observers: _observers, ...unobserved } = options
+  const result = await runWithAsyncClients(plan, workload, options)
+  return attributeToClients(plan, result, other => runUnmasked(other, workload, unobserved))
+}
+
+async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunOptions): Promise<TrialResult> {
   await workload.prepare?.()
   try {
     const trial = new RunningTrial(plan, workload, options)
@@ -203,6 +211,7 @@ function* recover(trial: RunningTrial): Steps<Recovery> {
   stopClients.complete()
   const isRecovered = (): boolean => hasRecovered(trial)
   yield* until(trial, settleUs, isRecovered)
+  yield* awaitUsersClients(trial, deadline)
 
   const drain = startDrain(trial)
   // The drain has at least half of the settling time, even if the cluster has recovered late.
@@ -216,6 +225,14 @@ function* recover(trial: RunningTrial): Steps<Recovery> {
   if (simulation.now < deadline) yield* until(trial, deadline - simulation.now, isRecovered)
   const recovery = { healedAt, drain: resultIfDone(drain), unread: drain.unread }
   return recovery.drain === undefined ? yield* drainBehindLostMarkers(trial, drain, recovery) : recovery
+}
+
+/** Users' clients get more time than the plan's if their timeouts are longer. They may set one while this waits. */
+function* awaitUsersClients(trial: RunningTrial, deadline: Micros): Steps<void> {
+  const { simulation, clients, outside } = trial
+  const leftUs = (): Micros => deadline + ClientSettings.in(outside).waitedUs - simulation.now
+  const isDone = (): boolean => hasRecovered(trial) || clients.unfinished.length === 0
+  while (leftUs() > 0 && !isDone()) yield* until(trial, leftUs(), isDone)
 }
 
 /**

@@ -20,11 +20,13 @@ import { Nemesis, type SurvivalBudget } from '../nemesis/nemesis.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Simulation } from '../sim/simulation.ts'
 import type { TraceSink } from '../trace/trace.ts'
+import { AbandonedTransactions } from './abandoned-transactions.ts'
 import { ClientProcesses } from './client-processes.ts'
 import { ClientEvents } from './client-events.ts'
 import { Coverage } from './coverage.ts'
 import { FaultCoverage } from './fault-coverage.ts'
 import { LogEnds } from './log-ends.ts'
+import { LostBatches } from './lost-batches.ts'
 import { OutsideClients } from './outside-clients.ts'
 import { guaranteeConfigOf, lossyBudget } from './plan-guarantees.ts'
 import { ObservedTopics } from './observed-topics.ts'
@@ -77,6 +79,9 @@ export class RunningTrial {
   readonly clients: ClientProcesses
   /** Describes what happened to users' clients, for findings of the users' own checks. */
   readonly clientEvents = new ClientEvents(host => this.describeClient(host))
+  readonly abandonedTransactions = new AbandonedTransactions()
+  /** Only with users' clients. */
+  readonly lostBatches = new LostBatches()
   readonly world: World
   /** Clients of a cluster that `trial serve` runs, or ran. */
   readonly outsideClients: OutsideClients
@@ -121,7 +126,9 @@ export class RunningTrial {
         this.lostMarkers,
         ...(plan.served === undefined ? [] : [this.observedTopics]),
         this.groupDeletionObserver(),
-        ...(workload.isAsync === true ? [logEnds, this.clientEvents] : []),
+        ...(workload.isAsync === true
+          ? [logEnds, this.clientEvents, this.abandonedTransactions, this.lostBatches]
+          : []),
         ...(options.observers ?? []),
         ...(options.progress === undefined ? [] : [options.progress]),
       ],

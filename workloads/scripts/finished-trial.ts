@@ -1,6 +1,6 @@
 /** Runs a user's check after the trial, and turns its findings into a result. */
 import { runInNewContext } from 'node:vm'
-import type { CheckContext, CheckResult, Finding, RecordPlace } from '../../checkers/contract.ts'
+import type { Breach, CheckContext, CheckResult, Finding, RecordPlace } from '../../checkers/contract.ts'
 import { KEPT_INSTANCES } from '../../checkers/finding-collector.ts'
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
@@ -12,6 +12,7 @@ import type { History, Json } from '../../src/history/operation.ts'
 import { ExternalDatabase } from '../clients/external-database.ts'
 import { SqlDatabase, type SqlRow, type SqlValue } from '../clients/sql-database.ts'
 import { type PayloadOf, valueOf } from '../clients/records.ts'
+import { breachAt, type Cause, causeOf, permittedBreaches } from './cause-of-finding.ts'
 import { consumed, type ConsumedRecord } from './consumed-record.ts'
 import { postgresIn } from '../services/postgres-host.ts'
 import { type SqliteDatabase, SqliteDatabases } from '../services/sqlite-databases.ts'
@@ -62,7 +63,7 @@ export interface UserFinding {
    * The records that the finding is about, such as `record` of an entry of `log`. With them the trial can tell whether
    * Kafka or your code is the cause.
    */
-  readonly records?: readonly NamedRecord[]
+  readonly records?: readonly (NamedRecord | undefined)[]
 }
 
 export interface NamedRecord {
@@ -139,11 +140,23 @@ export class DrainedLog {
   }
 }
 
-interface Judging {
+export interface Judging {
   /** Name of the workload. */
   readonly name: string
   readonly check: UserCheck | undefined
   readonly requires: readonly GuaranteeId[]
+  /** Anomalies that the workload accepts, whatever their cause. */
+  readonly allowed: readonly string[]
+  /** Topics that the user's clients have written. */
+  readonly written: ReadonlySet<string>
+  /** For findings of which more is known than the offsets of their records: the breach that harmed each record. */
+  readonly breachesOf?: (
+    found: UserFinding,
+    breaches: readonly Breach[],
+    log: FinishedTrial['log'],
+  ) => readonly (Breach | undefined)[] | undefined
+  /** Attributes a bad finding to a bug of a client library, or returns it as it is. */
+  readonly attribute?: (finding: Finding, found: UserFinding) => Finding
 }
 
 export interface UserJudgement {
@@ -156,16 +169,18 @@ export interface UserJudgement {
 }
 
 /**
- * Runs the user's check. Its findings are bad only if the configuration guarantees everything in `requires`.
+ * Runs the user's check. A finding is `allowed` only if Kafka was seen to break a guarantee of `requires` that the
+ * configuration lacks, and for the records of that finding.
  * @throws TrialError('config') with the place in the user's code when the check itself throws, or yields an invalid
  * finding
  */
 export function judgeByUser(
-  { name, check, requires }: Judging,
+  judging: Judging,
   history: History,
   context: CheckContext,
   outside: ReadonlyMap<string, unknown>,
 ): UserJudgement {
+  const { name, check, requires, allowed, written, breachesOf, attribute } = judging
   const database = outside.get(DATABASE)
   const log = DrainedLog.of(outside).records
   let hasSeenLog = false
@@ -194,31 +209,67 @@ export function judgeByUser(
       return SqliteDatabases.in(outside).all
     },
   }
-  const missing = requires.find(one => !context.guarantees.owed.has(one))
-  const findings = (check === undefined ? [] : findingsOf(name, check, trial)).map(
-    ({ anomaly, title, because, evidence, records }): Finding => ({
-      anomaly,
-      checker: name,
-      status: missing === undefined ? 'bad' : 'allowed',
-      title,
-      guarantee: missing ?? null,
-      evidence: evidence ?? null,
-      steps: [],
-      contradiction: because ?? `Your \`check\` reported this; add \`because\` to say why.`,
-      isUsers: true,
-      ...placesOf(records),
-    }),
-  )
-  const counts: { [anomaly: string]: number } = {}
-  for (const { anomaly } of findings) counts[anomaly] = (counts[anomaly] ?? 0) + 1
-  const result: CheckResult = {
-    checker: name,
-    verdict: findings.some(({ status }) => status === 'bad') ? 'invalid' : 'valid',
-    findings: findings.slice(0, KEPT_INSTANCES),
-    counts,
-    bad: missing === undefined ? { ...counts } : {},
+  const breaches = permittedBreaches(requires, context, log)
+  const judged = (check === undefined ? [] : findingsOf(name, check, trial)).map((found): JudgedFinding => {
+    const finding = findingOf(name, found)
+    if (allowed.includes(found.anomaly)) return { finding, cause: { by: 'user' } }
+    const { records = [] } = finding
+    const direct = breachesOf?.(found, breaches, log) ?? records.map(record => breachAt(breaches, record))
+    const cause = causeOf(records, direct, { breaches, written })
+    if (cause.by === 'user') return { finding: attribute?.(finding, found) ?? finding, cause }
+    const { guarantee, text } = cause.breach
+    const contradiction = `${finding.contradiction} The cause is not in your code: ${text}, which these settings permit.`
+    return { finding: { ...finding, status: 'allowed', guarantee, contradiction }, cause }
+  })
+  return { result: resultOf(name, judged), isOfLog: hasSeenLog && !hasSeenDatabase }
+}
+
+interface JudgedFinding {
+  readonly finding: Finding
+  readonly cause: Cause
+}
+
+function findingOf(checker: string, { anomaly, title, because, evidence, records }: UserFinding): Finding {
+  return {
+    anomaly,
+    checker,
+    status: 'bad',
+    title,
+    guarantee: null,
+    evidence: evidence ?? null,
+    steps: [],
+    contradiction: because ?? `Your \`check\` reported this; add \`because\` to say why.`,
+    isUsers: true,
+    ...placesOf(records),
   }
-  return { result, isOfLog: hasSeenLog && !hasSeenDatabase }
+}
+
+/** Keeps some findings of each anomaly and status, so that many harmless ones cannot hide a bad one. */
+function resultOf(checker: string, judged: readonly JudgedFinding[]): CheckResult {
+  const counts: { [anomaly: string]: number } = {}
+  const bad: { [anomaly: string]: number } = {}
+  const kept = new Map<string, number>()
+  const findings: Finding[] = []
+  let reason: string | undefined
+  for (const { finding, cause } of judged) {
+    const { anomaly, status } = finding
+    counts[anomaly] = (counts[anomaly] ?? 0) + 1
+    if (cause.by === 'unknown') {
+      reason ??= whyUnknown(finding, cause.breach)
+      continue
+    }
+    if (status === 'bad') bad[anomaly] = (bad[anomaly] ?? 0) + 1
+    const kind = `${status} ${anomaly}`
+    kept.set(kind, (kept.get(kind) ?? 0) + 1)
+    if (kept.get(kind)! <= KEPT_INSTANCES) findings.push(finding)
+  }
+  const verdict = Object.keys(bad).length > 0 ? 'invalid' : reason === undefined ? 'valid' : 'unknown'
+  return { checker, verdict, findings, counts, bad, ...(reason === undefined ? {} : { reason }) }
+}
+
+function whyUnknown({ anomaly, title, records }: Finding, { text }: Breach): string {
+  const doubt = records === undefined ? 'the finding names no `records`' : 'these are not the records of the finding'
+  return `${anomaly} may be caused by Kafka or by your code (${title}): ${text}, which these settings permit, but ${doubt}`
 }
 
 /** Checks are not always typed, and may use the name `records` for something else: that names no record. */

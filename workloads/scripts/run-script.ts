@@ -12,6 +12,7 @@ import { DEFAULT_ADMIN_CONFIG } from '../../src/config/client.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { ClientContext, Edge } from '../contract.ts'
 import type { ConsumerWatch } from './async-consumer.ts'
+import { ClientSettings } from './client-settings.ts'
 import { type ReaderActivity, ScriptActivity } from './script-activity.ts'
 import { type ScriptContext, scriptContext, type ScriptSupervisor } from './script-context.ts'
 
@@ -49,7 +50,15 @@ export function* runScript(
   ended.onSettled(() => first.complete())
   supervisor.rested.onSettled(() => first.complete())
   // Decide before the settling time is over: then the trial reports an unfinished client as one without progress.
-  stop.onSettled(() => env.timer(Math.round(0.8 * settleUs), () => first.complete()))
+  const decideAfter = (us: Micros, waitedUs: Micros): void => {
+    env.timer(us, () => {
+      // Clients may set their timeouts at any time. A script that has nothing left to do waits for none of them.
+      const { waitedUs: neededUs } = supervisor.settings
+      if (neededUs > waitedUs && !supervisor.goesOnForNothing) decideAfter(neededUs - waitedUs, neededUs)
+      else first.complete()
+    })
+  }
+  stop.onSettled(() => decideAfter(Math.round(0.8 * settleUs), 0))
   yield* first.wait()
   if (!ended.isSettled && !supervisor.rested.isSettled) {
     // Goes on waiting if records are unread or a call has no result, so that the trial reports an unfinished client.
@@ -117,6 +126,7 @@ class WatchedEdge implements Edge {
 class Supervisor implements ScriptSupervisor {
   readonly edge: WatchedEdge
   readonly activity: ScriptActivity
+  readonly settings: ClientSettings
   /** Completes when the script has polled for `QUIET_MS` after the stop signal, without reading or sending a record. */
   readonly rested = new Future<void>()
   private readonly context: ClientContext
@@ -133,6 +143,7 @@ class Supervisor implements ScriptSupervisor {
     this.feeders = feeders
     this.edge = new WatchedEdge(context.edge)
     this.activity = ScriptActivity.begin(outside)
+    this.settings = ClientSettings.of(outside)
     this.processNumber = this.activity.starts(spec.host)
     stop.onSettled(() => void (this.stoppedAt = env.now()))
   }
@@ -146,7 +157,7 @@ class Supervisor implements ScriptSupervisor {
     const now = env.now()
     if (stoppedAt === undefined || this.feeders.some(isBusy)) return false
     // The limit ends scripts with records that are never read, for instance because a partition is paused.
-    this.hasToStop ||= this.hasReadAll || now - stoppedAt >= settleUs / 2
+    this.hasToStop ||= this.hasReadAll || now - stoppedAt >= settleUs / 2 + this.settings.waitedUs
     return this.hasToStop
   }
 
@@ -179,7 +190,12 @@ class Supervisor implements ScriptSupervisor {
     config: Parameters<ScriptSupervisor['watch']>[0],
     consumer: Parameters<ScriptSupervisor['watch']>[1],
   ): ReturnType<ScriptSupervisor['watch']> {
-    return this.watchReader(this.activity.reader(this.context.spec.host, config, consumer))
+    const { env, spec, isBusy } = this.context
+    const reader = this.activity.reader(spec.host, config, consumer)
+    const isOpen = (): boolean => env.isAlive && isBusy(spec.host) && reader.isOpen
+    if (config.groupId !== null && config.groupInstanceId !== null)
+      this.settings.joins(config.groupId, config.groupInstanceId, { host: spec.host, isOpen })
+    return this.watchReader(reader)
   }
 
   watchShared(groupId: string): ConsumerWatch {

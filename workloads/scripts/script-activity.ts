@@ -58,6 +58,10 @@ export class ReaderActivity {
     readers.open.add(this)
   }
 
+  get isOpen(): boolean {
+    return this.readers.open.has(this)
+  }
+
   shares(): void {
     this.readers.sharedAt ??= Infinity
   }
@@ -153,6 +157,10 @@ export class ScriptActivity {
     const topics = this.written.get(host)
     if (topics === undefined) this.written.set(host, new Set([topic]))
     else topics.add(topic)
+  }
+
+  get writtenTopics(): ReadonlySet<string> {
+    return new Set([...this.written.values()].flatMap(topics => [...topics]))
   }
 
   reader(

@@ -25,6 +25,7 @@ import { checkGroup, checkTime } from './check-arguments.ts'
 import type { ClientContext, OpenOperation } from '../contract.ts'
 import { type DatabaseTransaction, ExternalDatabase } from '../clients/external-database.ts'
 import type { SqlTransaction } from '../clients/sql-database.ts'
+import { ClientSettings, type TimeoutName } from './client-settings.ts'
 import { DATABASE, sqlDatabaseIn } from './finished-trial.ts'
 import { ScriptActivity } from './script-activity.ts'
 import { TopicChanges } from './topic-changes.ts'
@@ -90,6 +91,12 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
   const clientId = spec.host
   const calls = new UserCalls(env, supervisor.edge, folder)
   const { membership, delivery } = timesFor(timeouts.requestTimeoutMs ?? DEFAULT_PRODUCER_CONFIG.requestTimeoutMs)
+  const usual: Timeouts = { ...timeouts, ...membership, ...delivery }
+  const own = <C extends object>(client: string, given: C | undefined): C => {
+    const config = usable(supervisor, client, given)
+    noteTimeouts(ClientSettings.of(outside), config, usual)
+    return config
+  }
   return {
     host: spec.host,
     incarnation: env.incarnation,
@@ -104,24 +111,23 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
         clientId,
         ...membership,
         ...timeouts,
-        ...usable(supervisor, 'consumer', given),
+        ...own('consumer', given),
       }
       return new AsyncConsumer(calls, config, changes, consumer => supervisor.watch(config, consumer))
     },
     shareConsumer(given) {
-      const own = usable(supervisor, 'share consumer', given)
-      checkGroup(own.groupId)
-      const config = { ...DEFAULT_SHARE_CONSUMER_CONFIG, clientId, ...timeouts, ...own }
+      const config = { ...DEFAULT_SHARE_CONSUMER_CONFIG, clientId, ...timeouts, ...own('share consumer', given) }
+      checkGroup(given?.groupId)
       return new AsyncShareConsumer(calls, config, supervisor.watchShared(config.groupId))
     },
     producer(given) {
       const defaults = { ...DEFAULT_PRODUCER_CONFIG, clientId, ...timeouts, ...delivery }
-      const config = producerConfigOf(defaults, usable(supervisor, 'producer', given))
+      const config = producerConfigOf(defaults, own('producer', given))
       if (config.transactionalId !== null) ScriptActivity.of(outside).transactionalIds.add(config.transactionalId)
       return new AsyncProducer(calls, config, topic => supervisor.writes(topic))
     },
     admin(given) {
-      const config = { ...DEFAULT_ADMIN_CONFIG, clientId, ...timeouts, ...usable(supervisor, 'admin', given) }
+      const config = { ...DEFAULT_ADMIN_CONFIG, clientId, ...timeouts, ...own('admin', given) }
       return new AsyncAdmin(calls, config, changes)
     },
     ...databasesOf(context, supervisor, calls),
@@ -170,6 +176,21 @@ function usable<C extends object>(supervisor: ScriptSupervisor, client: string, 
       "names are Kafka's, camel-cased; ranges are those of its clients",
     )
   return config
+}
+
+const TIMEOUTS = {
+  transactionTimeoutMs: 'transaction.timeout.ms',
+  sessionTimeoutMs: 'session.timeout.ms',
+  maxPollIntervalMs: 'max.poll.interval.ms',
+  deliveryTimeoutMs: 'delivery.timeout.ms',
+  requestTimeoutMs: 'request.timeout.ms',
+} as const satisfies Record<string, TimeoutName>
+
+type Timeouts = { readonly [Field in keyof typeof TIMEOUTS]?: number }
+
+function noteTimeouts(settings: ClientSettings, given: Timeouts, usual: Timeouts): void {
+  for (const field of Object.keys(TIMEOUTS) as (keyof Timeouts)[])
+    settings.setsTimeout(TIMEOUTS[field], given[field] ?? 0, usual[field] ?? 0)
 }
 
 /** The history keeps a result as it was, whatever the script does with the object later. */

@@ -1,12 +1,14 @@
 /**
- * The Kafka clients that a project has installed: which codecs they read, and their known faults. A finding that only
- * such a fault can explain is reported as known, with the client's version and a link, because no change of the service
- * mends it. Findings of users' own checks may have any cause: they stay failures, and name the fault.
+ * The Kafka clients that a project has installed: which codecs they read, and their known faults. A finding about the
+ * very partitions or records that such a fault touched is reported as known, with the client's version and a link,
+ * because no change of the service fixes it.
+ * Findings of users' own checks may have any cause: they stay failures, and name the fault.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { CheckResult, Finding } from '../../checkers/contract.ts'
+import type { Finding } from '../../checkers/contract.ts'
 import type { CompressionType } from '../../src/base/compression-type.ts'
+import { type Blockage, blockagesBehind, type Stall } from './client-stalls.ts'
 import { decodeLeniently } from '../../src/base/file-text.ts'
 
 /** What was seen of a client. */
@@ -22,10 +24,8 @@ interface KnownFault {
   /** What the client does. */
   readonly text: string
   readonly link: string
-  /** The anomaly of the default check that nothing else explains once the fault was seen. */
-  readonly explains?: string
-  /** Anomalies that the fault can cause, but that the service can prevent: they stay failures. */
-  readonly mayCause?: readonly string[]
+  /** Anomalies of the default check that the fault can cause: their reports name it. */
+  readonly mayCause: readonly string[]
 }
 
 interface Library {
@@ -35,7 +35,6 @@ interface Library {
 }
 
 const PLATFORMATIC = 'https://github.com/platformatic/kafka'
-const OF_DEFAULT_CHECK = ['handled-twice', 'handled-uncommitted', 'never-handled', 'no-progress']
 
 const LIBRARIES: Readonly<Record<string, Library>> = {
   kafkajs: {
@@ -48,7 +47,7 @@ const LIBRARIES: Readonly<Record<string, Library>> = {
         sight: 'silent connection',
         text: 'goes on sending on a connection that has gone silent, although its requests time out',
         link: 'https://github.com/tulios/kafkajs/pull/1783',
-        explains: 'no-progress',
+        mayCause: ['no-progress'],
       },
       {
         sight: 'retry to another partition',
@@ -67,19 +66,19 @@ const LIBRARIES: Readonly<Record<string, Library>> = {
         sight: 'silent connection',
         text: 'goes on sending on a connection that has gone silent, although its requests time out',
         link: `${PLATFORMATIC}/pull/389`,
-        explains: 'no-progress',
+        mayCause: ['no-progress'],
       },
       {
         sight: 'two aborted transactions',
         text: 'returns records of an aborted transaction when one fetch holds two of them by the same producer',
         link: `${PLATFORMATIC}/blob/v1.35.0/src/clients/consumer/consumer.ts`,
-        explains: 'handled-twice',
+        mayCause: ['handled-twice'],
       },
       {
         sight: 'abort marker',
         text: 'fails at the marker of an aborted transaction that began before the fetch',
         link: `${PLATFORMATIC}/issues/391`,
-        explains: 'no-progress',
+        mayCause: ['no-progress'],
       },
       {
         sight: 'join timed out',
@@ -141,33 +140,88 @@ export function readableCodecs(entries: readonly string[]): readonly Compression
   return first === undefined ? ['none', 'gzip'] : first.filter(codec => others.every(one => one.includes(codec)))
 }
 
-/** Marks findings as known that a fault of a client explains. @param seen what was seen, by the program's entry */
-export function excuseClients(result: CheckResult, seen: ReadonlyMap<string, ReadonlySet<Sight>>): CheckResult {
-  const faults = [...seen].flatMap(([entry, sights]) =>
-    installedFor(entry).flatMap(({ name, version }) =>
-      LIBRARIES[name]!.faults.flatMap(fault =>
-        sights.has(fault.sight) ? [{ ...fault, client: `${name} ${version}` }] : [],
-      ),
-    ),
-  )
-  if (faults.length === 0) return result
-  const causeOf = (anomaly: string): (typeof faults)[number] | undefined =>
-    faults.find(({ explains }) => explains === anomaly)
-  const findings = result.findings.map((finding): Finding => {
-    const cause = causeOf(finding.anomaly)
-    const isOfDefaultCheck = OF_DEFAULT_CHECK.includes(finding.anomaly)
-    const named =
-      cause ?? faults.find(({ mayCause }) => !isOfDefaultCheck || mayCause?.includes(finding.anomaly) === true)
-    if (named === undefined || finding.status !== 'bad') return finding
-    const { client, text, link } = named
-    const contradiction = `${finding.contradiction} A known fault of ${client} struck in this trial: it ${text} (${link}).`
-    return cause === undefined
-      ? { ...finding, contradiction }
-      : { ...finding, status: 'known', contradiction, known: { mend: client, link } }
-  })
-  const bad = Object.fromEntries(
-    Object.entries(result.bad ?? {}).map(([anomaly, count]) => [anomaly, causeOf(anomaly) === undefined ? count : 0]),
-  )
-  const isBad = Object.values(bad).some(count => count > 0)
-  return { ...result, findings, bad, verdict: result.verdict === 'invalid' && !isBad ? 'valid' : result.verdict }
+/** What was seen of the clients of one trial. The maps are by program. */
+export interface SeenOfClients {
+  /** The files that the programs start with. */
+  readonly entries: ReadonlyMap<string, string>
+  readonly sights: ReadonlyMap<string, ReadonlySet<Sight>>
+  readonly blockages: readonly Blockage[]
+  /** Ids in aborted records of the fetches that held two aborted transactions of one producer. */
+  readonly abortedIds: ReadonlyMap<string, ReadonlySet<number>>
 }
+
+interface SeenFault extends KnownFault {
+  readonly program: string
+  /** Name and version. */
+  readonly client: string
+}
+
+/** Attributes findings to the known bugs of clients that were seen in a trial. */
+export class ClientBugs {
+  private readonly seen: SeenOfClients
+  private readonly faults: readonly SeenFault[]
+
+  constructor(seen: SeenOfClients) {
+    this.seen = seen
+    this.faults = [...seen.sights].flatMap(([program, sights]) =>
+      installedFor(seen.entries.get(program) ?? '').flatMap(({ name, version }) =>
+        LIBRARIES[name]!.faults.flatMap(fault =>
+          sights.has(fault.sight) ? [{ ...fault, program, client: `${name} ${version}` }] : [],
+        ),
+      ),
+    )
+  }
+
+  /** With a silent connection the finding stays bad until a run without its cause confirms `suspected`. */
+  ofStall(finding: Finding, stall: Stall): Finding {
+    const behind = blockagesBehind(
+      stall,
+      this.seen.blockages.flatMap(blockage => {
+        const fault = this.faults.find(({ program, sight }) => program === blockage.program && sight === blockage.sight)
+        return fault === undefined ? [] : [{ ...blockage, fault }]
+      }),
+    )
+    if (behind === undefined) return this.mention(finding)
+    const silent = behind.filter(one => one.sight === 'silent connection')
+    if (silent.length === 0) return asKnown(finding, behind[0]!.fault)
+    const { fault } = silent[0]!
+    const suspected = { known: knownOf(fault), connections: silent.map(({ connection }) => connection) }
+    return { ...naming(finding, fault), suspected }
+  }
+
+  /** For the default check's finding that the record with this id was handled twice. */
+  ofRepetition(finding: Finding, id: number): Finding {
+    const fault = this.faults.find(
+      ({ program, sight }) => sight === 'two aborted transactions' && this.seen.abortedIds.get(program)?.has(id),
+    )
+    return fault === undefined ? this.mention(finding) : asKnown(finding, fault)
+  }
+
+  /** For other findings of the default check: names a bug that may have caused it. */
+  mention(finding: Finding): Finding {
+    return naming(
+      finding,
+      this.faults.find(({ mayCause }) => mayCause.includes(finding.anomaly)),
+    )
+  }
+
+  /** A finding of a user's own check may have any cause, whatever its name. */
+  ofOwnCheck(finding: Finding): Finding {
+    return naming(finding, this.faults[0])
+  }
+}
+
+function naming(finding: Finding, fault: SeenFault | undefined): Finding {
+  if (fault === undefined) return finding
+  const { client, text, link } = fault
+  const contradiction = `${finding.contradiction} A known fault of ${client} struck in this trial: it ${text} (${link}).`
+  return { ...finding, contradiction }
+}
+
+const knownOf = ({ client, link }: SeenFault): NonNullable<Finding['known']> => ({ mend: client, link })
+
+const asKnown = (finding: Finding, fault: SeenFault): Finding => ({
+  ...naming(finding, fault),
+  status: 'known',
+  known: knownOf(fault),
+})

@@ -1,8 +1,8 @@
 /** Judges a finished trial of services: by the user's check, or by the default check. */
 import type { CheckContext, CheckResult } from '../../checkers/contract.ts'
 import type { History } from '../../src/history/operation.ts'
-import { judgeByUser, type UserFinding } from '../scripts/finished-trial.ts'
-import { excuseClients, type Sight } from './client-libraries.ts'
+import { judgeByUser, type Judging, type UserFinding } from '../scripts/finished-trial.ts'
+import { ClientBugs } from './client-libraries.ts'
 import { findUnhandled, processedRecords, undeclaredNote } from './default-check.ts'
 import type { ServiceDefinition } from './definition.ts'
 import { isStuck, leftTraces } from './left-traces.ts'
@@ -20,7 +20,7 @@ export function judgeService(
   outside: ReadonlyMap<string, unknown>,
   entries: ReadonlyMap<string, string>,
 ): CheckResult {
-  const { name, requires = ['read-stays'] } = definition
+  const { name, requires = ['read-stays'], allowed = [] } = definition
   const undecided = (reason: string): CheckResult => {
     return { checker: name, verdict: 'unknown', findings: [], counts: {}, reason }
   }
@@ -44,41 +44,66 @@ export function judgeService(
   }
   const stalls = [...withoutProgress(traffic, activity)]
   const check = definition.check ?? (() => findUnhandled({ ...left, missed }))
-  let hasOwnRepetition = false
-  const result = judgeByUser(
+  const tooEarly = stalls.length === 0 ? undefined : traffic.settings.whyTooEarly
+  const { result } = judgeByUser(
     {
       name,
       check: function* (trial) {
-        yield* stalls
-        for (const finding of check(trial)) {
-          hasOwnRepetition ||= isOwnRepetition(finding, traffic)
-          yield finding
-        }
+        if (tooEarly === undefined) yield* stalls
+        yield* check(trial)
       },
       requires,
+      allowed,
+      written: traffic.writtenTopics,
+      attribute: attribution(definition, stalls, { traffic, activity, entries }),
+      ...(definition.check === undefined ? { breachesOf: breachesById(traffic) } : {}),
     },
     history,
     context,
     outside,
-  ).result
-  // Aborted records excuse only their own copies.
-  const counts = (sight: Sight): boolean => !hasOwnRepetition || sight !== 'two aborted transactions'
-  const seen = [...traffic.sights].map(
-    ([program, sights]) => [entries.get(program) ?? '', new Set([...sights].filter(counts))] as const,
   )
-  return { ...excuseClients(result, new Map(seen)), sideEffects }
+  if (tooEarly === undefined) return { ...result, sideEffects }
+  const reason = `${stalls[0]!.title} They may still recover: ${tooEarly}`
+  return { ...result, verdict: result.verdict === 'invalid' ? 'invalid' : 'unknown', reason, sideEffects }
 }
 
-/** Whether the finding is of a record that was handled twice, although no aborted copy of it reached a service. */
-function isOwnRepetition(finding: UserFinding | null, { abortedIds }: ServiceTraffic): boolean {
-  // What a user's check yields has not been looked at yet.
-  if (finding?.anomaly !== 'handled-twice') return false
-  return !abortedIds.has((finding.evidence as { readonly id?: number } | undefined)?.id ?? -1)
+/** Only for findings of the default check. */
+const idOf = ({ evidence }: UserFinding): number | undefined => (evidence as { readonly id?: number } | undefined)?.id
+
+/** The default check follows ids, and the traffic shows at which offsets an id has been. */
+function breachesById({ records }: ServiceTraffic): NonNullable<Judging['breachesOf']> {
+  return (found, breaches, log) => {
+    const id = idOf(found)
+    if (id === undefined || breaches.length === 0) return undefined
+    const isLack = found.anomaly === 'never-handled'
+    return [isLack ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
+  }
+}
+
+interface Observed {
+  readonly traffic: ServiceTraffic
+  readonly activity: ServiceActivity
+  readonly entries: ReadonlyMap<string, string>
+}
+
+/** @param stalls our own findings: a user's check may yield others with the same name */
+function attribution(
+  { check }: ServiceDefinition,
+  stalls: readonly UserFinding[],
+  { traffic, activity: { failedPrograms }, entries }: Observed,
+): NonNullable<Judging['attribute']> {
+  const { sights, blockages, abortedIds, neverRead: unread = [], wasRebalancing } = traffic
+  const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
+  return (finding, found) => {
+    if (stalls.includes(found)) return bugs.ofStall(finding, { unread, failedPrograms, wasRebalancing })
+    if (check !== undefined) return bugs.ofOwnCheck(finding)
+    return found.anomaly === 'handled-twice' ? bugs.ofRepetition(finding, idOf(found)!) : bugs.mention(finding)
+  }
 }
 
 function* withoutProgress(traffic: ServiceTraffic, activity: ServiceActivity): Iterable<UserFinding> {
   if (!isStuck(traffic, activity)) return
-  const { neverRead = [] } = traffic
+  const neverRead = (traffic.neverRead ?? []).map(({ text }) => text)
   const { failedPrograms, lastWords } = activity
   yield {
     anomaly: 'no-progress',

@@ -78,7 +78,7 @@ export function* runService(context: ClientContext, program: ServiceProgram): Ta
       },
       wrote: line => {
         activity.writes(env.node, line)
-        if (showsAbortMarker(line)) traffic.saw(program.name, 'abort marker')
+        if (showsAbortMarker(line)) traffic.failsAtAbortMarker(program.name)
         if (showsTimeout(line) && traffic.isJoining(env)) traffic.saw(program.name, 'join timed out')
         observed.wrote(line)
       },

@@ -12,9 +12,12 @@ import type { FetchOffsets } from '../../src/wire/tap/fetch-sessions.ts'
 import { LogNames } from '../../src/wire/tap/log-names.ts'
 import type { ConnectionTap } from '../../src/wire/tap/tap.ts'
 import type { LogEnd } from '../contract.ts'
+import { ClientSettings } from '../scripts/client-settings.ts'
 import { BrokerConnection } from './broker-connection.ts'
 import type { Sight } from './client-libraries.ts'
+import { Blockages, type UnreadPartition } from './client-stalls.ts'
 import { KeylessRetries } from './keyless-retries.ts'
+import { SeenRecords } from './seen-records.ts'
 
 /** Longer than clients wait between two attempts. */
 const QUIET_US = msToUs(8_000)
@@ -47,8 +50,11 @@ export class ServiceTraffic {
   readonly now: () => Micros
   /** What points to known faults of the clients, by program. */
   readonly sights = new Map<string, Set<Sight>>()
-  /** Ids in aborted records of the fetches that held two aborted transactions of one producer. */
-  readonly abortedIds = new Set<number>()
+  /** By program, ids in aborted records of the fetches that held two aborted transactions of one producer. */
+  readonly abortedIds = new Map<string, Set<number>>()
+  readonly blockages = new Blockages()
+  readonly records = new SeenRecords()
+  readonly settings: ClientSettings
   readonly retries = new KeylessRetries(program => this.saw(program, 'retry to another partition'))
   private readonly connections = new Set<BrokerConnection>()
   /** By program and log, the largest offset from which it has fetched. */
@@ -62,16 +68,17 @@ export class ServiceTraffic {
   private readonly written = new Set<string>()
   /** The services were told to stop, because they had nothing left to do. */
   private hasFinished = false
-  /** What no consumer has read, such as `orders-0 (3 of 7 records)`. Undefined: the services still run. */
-  neverRead: readonly string[] | undefined = undefined
+  /** What no consumer has read. Undefined: the services still run. */
+  neverRead: readonly UnreadPartition[] | undefined = undefined
   /** A group was in a rebalance when the services had to stop. */
   wasRebalancing = false
-  /** When they must stop in any case. */
+  /** When they must stop, unless their clients have longer timeouts than usual. */
   private deadline: Micros | undefined = undefined
   /** By group and log. */
   private readonly committed = new Map<string, Map<string, number>>()
 
-  constructor(ends: () => Iterable<LogEnd>, now: () => Micros) {
+  constructor(ends: () => Iterable<LogEnd>, now: () => Micros, settings: ClientSettings) {
+    this.settings = settings
     this.ends = ends
     this.now = now
     const ids = new Map<string, string>()
@@ -96,7 +103,7 @@ export class ServiceTraffic {
   static of(outside: Map<string, unknown>, ends: () => Iterable<LogEnd>, now: () => Micros): ServiceTraffic {
     const known = ServiceTraffic.in(outside)
     if (known !== undefined) return known
-    const traffic = new ServiceTraffic(ends, now)
+    const traffic = new ServiceTraffic(ends, now, ClientSettings.of(outside))
     traffic.waitsLong = outside.has(WAITS_LONG)
     outside.set(TRAFFIC, traffic)
     return traffic
@@ -125,6 +132,15 @@ export class ServiceTraffic {
     else known.add(sight)
   }
 
+  gotAborted(program: string, id: number): void {
+    this.abortedIds.set(program, (this.abortedIds.get(program) ?? new Set<number>()).add(id))
+  }
+
+  failsAtAbortMarker(program: string): void {
+    this.saw(program, 'abort marker')
+    this.blockages.failsAtAbortMarker(program, this.now())
+  }
+
   /** A service has changed something, such as a row, a record or a system outside. */
   works(): void {
     this.latestWork = this.now()
@@ -140,7 +156,9 @@ export class ServiceTraffic {
     if (reached === undefined) this.reached.set(program, (reached = new Map()))
     let first = this.firstFetched.get(program)
     if (first === undefined) this.firstFetched.set(program, (first = new Map()))
+    const now = this.now()
     for (const [log, offset] of offsets) {
+      this.blockages.fetches(program, log, offset, now)
       if (offset >= 0 && offset < (first.get(log) ?? Infinity)) first.set(log, offset)
       if (offset > (reached.get(log) ?? -1)) reached.set(log, offset)
     }
@@ -170,7 +188,7 @@ export class ServiceTraffic {
   isDone(topics: ReadonlySet<string>, settleUs: Micros, isRecovering: boolean): boolean {
     // Before the settling time is over, so that a service that never gets ready still ends in order.
     this.deadline ??= this.now() + 0.8 * settleUs
-    if (!this.hasFinished && this.now() >= this.deadline) {
+    if (!this.hasFinished && this.now() >= this.deadline + this.settings.waitedUs) {
       this.wasRebalancing ||= this.isRebalancing
       this.concludes(topics)
       return true
@@ -178,7 +196,7 @@ export class ServiceTraffic {
     this.hasFinished ||=
       !isRecovering && this.isQuiet && !this.isRebalancing && this.unread(topics, this.positions).length === 0
     if (!this.hasFinished || !this.waitsLong) return this.hasFinished
-    this.lateWorkUntil ??= Math.min(this.now() + LONG_QUIET_US, this.deadline)
+    this.lateWorkUntil ??= Math.min(this.now() + LONG_QUIET_US, this.deadline + this.settings.waitedUs)
     return this.now() >= this.lateWorkUntil
   }
 
@@ -190,10 +208,12 @@ export class ServiceTraffic {
   concludes(topics: ReadonlySet<string>): void {
     if (this.neverRead !== undefined) return
     this.neverRead = this.hasFinished ? [] : this.unread(topics, this.reached)
-    for (const { program, silentSince, rebalances } of this.open)
+    for (const { program, silentSince, rebalances, waitingLogs, asSilent } of this.open) {
       // A broker answers the requests of a connection in order, so all wait behind a JoinGroup.
-      if (silentSince !== undefined && rebalances === 0 && this.now() - silentSince >= SILENT_US)
-        this.saw(program, 'silent connection')
+      if (silentSince === undefined || rebalances > 0 || this.now() - silentSince < SILENT_US) continue
+      this.saw(program, 'silent connection')
+      this.blockages.isSilent(program, waitingLogs, asSilent)
+    }
   }
 
   /** The topics that services have read. */
@@ -265,13 +285,15 @@ export class ServiceTraffic {
   private unread(
     topics: ReadonlySet<string>,
     positions: ReadonlyMap<string, ReadonlyMap<string, number>>,
-  ): readonly string[] {
+  ): readonly UnreadPartition[] {
     return this.logs().flatMap(({ log, topic, partition, offset }) => {
       const readers = [...this.reached].filter(([, logs]) => logs.has(log))
       if (readers.length === 0 && !topics.has(topic)) return []
       const passed = readers.map(([program]) => positions.get(program)?.get(log) ?? 0)
       const least = Math.min(...passed, offset)
-      return least >= offset && readers.length > 0 ? [] : [`${topic}-${partition} (${least} of ${offset} records)`]
+      if (least >= offset && readers.length > 0) return []
+      const programs = readers.flatMap(([program], index) => (passed[index]! < offset ? [program] : []))
+      return [{ log, programs, text: `${partitionName(topic, partition)} (${least} of ${offset} records)` }]
     })
   }
 

@@ -20,10 +20,7 @@ export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output:
       "a producer's deliveryTimeoutMs is below lingerMs plus requestTimeoutMs, which Kafka's producer refuses; it " +
         'ran with that sum instead. Raise deliveryTimeoutMs, or set a lower requestTimeoutMs',
     )
-  const permitted = Object.entries(totals.anomalies).flatMap(([name, count]) =>
-    name.endsWith(':allowed') ? [`${count} ${name.slice(0, -':allowed'.length)}`] : [],
-  )
-  if (permitted.length > 0) output.note(`permitted by this configuration: ${permitted.join(', ')}`)
+  for (const line of allowedLines(totals)) output.note(line)
   const mends = new Map(known.map(({ mend, link }) => [mend, link]))
   for (const [mend, link] of mends)
     output.line(
@@ -33,6 +30,22 @@ export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output:
   for (const line of sideEffectLines(outcome)) output.line(line)
   output.line(totalsOf(outcome))
   for (const problem of problems) output.line(problem)
+}
+
+/** Tells apart what the user has accepted, what Kafka did to the user's records, and what it did to others. */
+export function allowedLines({ anomalies, allowedOfUsers = {} }: CampaignOutcome['totals']): readonly string[] {
+  const names = Object.keys(anomalies).flatMap(name => /^(.*):allowed$/s.exec(name)?.[1] ?? [])
+  const accepted = (name: string): number => allowedOfUsers[`${name}:accepted`] ?? 0
+  const byKafka = (name: string): number => allowedOfUsers[`${name}:by-kafka`] ?? 0
+  const line = (heading: string, countOf: (name: string) => number): readonly string[] => {
+    const counted = names.filter(name => countOf(name) > 0).map(name => `${countOf(name)} ${name}`)
+    return counted.length === 0 ? [] : [`${heading}: ${counted.join(', ')}`]
+  }
+  return [
+    ...line('permitted by this configuration', name => anomalies[`${name}:allowed`]! - accepted(name) - byKafka(name)),
+    ...line('accepted by your `allowed`', accepted),
+    ...line('caused by Kafka, in trials whose settings let it lose or repeat these records', byKafka),
+  ]
 }
 
 /** For each service, what its verdict rests on. */

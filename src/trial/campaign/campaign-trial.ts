@@ -134,9 +134,13 @@ async function runJob(
 
 function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyof CampaignJob> {
   const anomalies: { [name: string]: number } = {}
+  const allowedOfUsers: { [name: string]: number } = {}
   for (const finding of result.findings) {
     const name = `${finding.anomaly}:${finding.status}`
     anomalies[name] = (anomalies[name] ?? 0) + 1
+    if (finding.isUsers !== true || finding.status !== 'allowed') continue
+    const why = `${finding.anomaly}:${finding.guarantee === null ? 'accepted' : 'by-kafka'}`
+    allowedOfUsers[why] = (allowedOfUsers[why] ?? 0) + 1
   }
   const reason = result.results.find(({ verdict }) => verdict === 'unknown')?.reason
   const sideEffects = placeCountsOf(result.results)
@@ -153,6 +157,7 @@ function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyo
       finding.known === undefined ? [] : [{ anomaly: finding.anomaly, ...finding.known }],
     ),
     owed: result.owed,
+    ...(Object.keys(allowedOfUsers).length === 0 ? {} : { allowedOfUsers }),
     ...(sideEffects === undefined ? {} : { sideEffects }),
     ...(reason === undefined ? {} : { reason }),
   }

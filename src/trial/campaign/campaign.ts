@@ -69,6 +69,11 @@ export interface TrialSummary extends CampaignJob {
   readonly marks: MarkCounts
   /** Only in the search that learns. */
   readonly reached?: Reached
+  /**
+   * The allowed findings of users' checks by anomaly and reason: `handled-twice:accepted` by the workload's `allowed`,
+   * `never-handled:by-kafka`. `anomalies` counts them, too.
+   */
+  readonly allowedOfUsers?: MarkCounts
   /** Counts by anomaly and status, `lost-write:allowed`. */
   readonly anomalies: { readonly [anomalyAndStatus: string]: number }
   /** Findings that a known behaviour of Kafka excuses. `mend`: the switch that corrects the behaviour. */
@@ -158,6 +163,8 @@ export interface CampaignTotals {
   nondeterminism: number
   readonly marks: MarkCounts
   readonly anomalies: MarkCounts
+  /** See `TrialSummary`; absent: none. */
+  allowedOfUsers?: MarkCounts
   /** Only with trials of services. */
   sideEffects?: PlaceCounts
 }
@@ -187,6 +194,7 @@ export function addToTotals(totals: CampaignTotals, summary: Omit<TrialSummary, 
   if (summary.nondeterminism !== undefined) totals.nondeterminism++
   addCounts(totals.marks, summary.marks)
   addCounts(totals.anomalies, summary.anomalies)
+  if (summary.allowedOfUsers !== undefined) addCounts((totals.allowedOfUsers ??= {}), summary.allowedOfUsers)
   if (summary.sideEffects !== undefined) totals.sideEffects = addPlaceCounts(totals.sideEffects, summary.sideEffects)
 }
 

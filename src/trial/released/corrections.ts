@@ -39,6 +39,10 @@ const CORRECTIONS: Corrections = {
         topics.some(({ configs }) => 'segment.index.bytes' in configs),
       rule: "an index that fills up in the middle of a follower's append fails that append",
     },
+    {
+      concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
+      rule: 'the time for recovery counts the timeouts that your own clients set',
+    },
   ],
 }
 

@@ -2,8 +2,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { CheckResult, Finding } from '../../../checkers/contract.ts'
-import { excuseClients, readableCodecs, type Sight } from '../../../workloads/services/client-libraries.ts'
+import type { Finding } from '../../../checkers/contract.ts'
+import {
+  ClientBugs,
+  readableCodecs,
+  type SeenOfClients,
+  type Sight,
+} from '../../../workloads/services/client-libraries.ts'
+import { type Blockage, Blockages, type Stall } from '../../../workloads/services/client-stalls.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -40,53 +46,90 @@ describe('codecs of a plan', () => {
   })
 })
 
-function judged(anomaly: string, entry: string, ...sights: readonly Sight[]): CheckResult {
-  const finding: Finding = {
-    anomaly,
-    checker: 'billing',
-    status: 'bad',
-    title: 'A title.',
-    guarantee: null,
-    evidence: null,
-    steps: [],
-    contradiction: 'It is wrong.',
-  }
-  const counts = { [anomaly]: 1 }
-  const result: CheckResult = { checker: 'billing', verdict: 'invalid', findings: [finding], counts, bad: counts }
-  return excuseClients(result, new Map([[entry, new Set(sights)]]))
-}
+const found = (anomaly: string): Finding => ({
+  anomaly,
+  checker: 'billing',
+  status: 'bad',
+  title: 'A title.',
+  guarantee: null,
+  evidence: null,
+  steps: [],
+  contradiction: 'It is wrong.',
+})
 
-describe('a finding that a fault of a client explains', () => {
-  it('is known, and names the client, its version and where the fault is described', () => {
-    const { verdict, findings } = judged('no-progress', withKafkajs, 'silent connection')
-    expect(verdict).toBe('valid')
-    expect(findings[0]).toMatchObject({
-      status: 'known',
-      known: { mend: 'kafkajs 2.2.4', link: 'https://github.com/tulios/kafkajs/pull/1783' },
+const bugsOf = (entry: string, sight: Sight, more: Partial<SeenOfClients> = {}): ClientBugs =>
+  new ClientBugs({
+    entries: new Map([['main', entry]]),
+    sights: new Map([['main', new Set([sight])]]),
+    blockages: [],
+    abortedIds: new Map(),
+    ...more,
+  })
+
+const stallOf = (program: string, ...logs: string[]): Stall => ({
+  unread: logs.map(log => ({ log, programs: [program], text: log })),
+  failedPrograms: [],
+  wasRebalancing: false,
+})
+
+describe('a stall', () => {
+  const connection = { client: 'client-3', broker: 'broker-1', openedAt: 1, heardAt: 2 }
+  const silent: Blockage = { sight: 'silent connection', program: 'main', logs: new Set(['orders-0']), connection }
+
+  it('is suspected of a silent connection only if all its partitions wait behind it', () => {
+    const bugs = bugsOf(withKafkajs, 'silent connection', { blockages: [silent] })
+    const of = (stall: Stall): Finding => bugs.ofStall(found('no-progress'), stall)
+    expect(of(stallOf('main', 'orders-0'))).toMatchObject({
+      status: 'bad',
+      suspected: {
+        known: { mend: 'kafkajs 2.2.4', link: 'https://github.com/tulios/kafkajs/pull/1783' },
+        connections: [connection],
+      },
     })
-    expect(findings[0]!.contradiction).toContain('A known fault of kafkajs 2.2.4 struck in this trial')
+    expect(of(stallOf('main', 'orders-0', 'orders-1')).suspected).toBeUndefined()
+    expect(of(stallOf('other', 'orders-0')).suspected).toBeUndefined()
+    expect(of({ ...stallOf('main', 'orders-0'), failedPrograms: ['other'] }).suspected).toBeUndefined()
   })
 
-  it('stays a failure, and names the fault, when the service can prevent it', () => {
-    const { verdict, findings } = judged('handled-twice', withKafkajs, 'retry to another partition')
-    expect(verdict).toBe('invalid')
-    expect(findings[0]!.contradiction).toContain('a key or a partition prevents that')
-    expect(judged('no-progress', withKafkajs, 'retry to another partition').findings[0]!.contradiction).toBe(
-      'It is wrong.',
-    )
+  it('is known by an abort marker only where the client was reading then, and has not read on', () => {
+    const blockages = new Blockages()
+    blockages.fetches('main', 'stalled-before', 4, 0)
+    for (const log of ['stalled-then', 'stalled-later']) blockages.fetches('main', log, 4, 20_000_000)
+    blockages.failsAtAbortMarker('main', 20_100_000)
+    blockages.fetches('main', 'stalled-later', 9, 40_000_000)
+    const statusOf = (entry: string, log: string): string =>
+      bugsOf(entry, 'abort marker', { blockages: blockages.all }).ofStall(found('no-progress'), stallOf('main', log))
+        .status
+    expect(statusOf(withPlatformatic, 'stalled-then')).toBe('known')
+    expect(statusOf(withPlatformatic, 'stalled-before')).toBe('bad')
+    expect(statusOf(withPlatformatic, 'stalled-later')).toBe('bad')
+    expect(statusOf(withKafkajs, 'stalled-then')).toBe('bad')
+  })
+})
+
+describe('other findings', () => {
+  it('are known by aborted transactions only for the records in them, and for the client with that bug', () => {
+    const abortedIds = new Map([['main', new Set([7])]])
+    const statusOf = (entry: string, id: number): string =>
+      bugsOf(entry, 'two aborted transactions', { abortedIds }).ofRepetition(found('handled-twice'), id).status
+    expect([statusOf(withPlatformatic, 7), statusOf(withPlatformatic, 8), statusOf(withKafkajs, 7)]).toEqual([
+      'known',
+      'bad',
+      'bad',
+    ])
   })
 
-  it('stays a failure when that client has no such fault, or when it cannot have caused the anomaly', () => {
-    expect(judged('handled-twice', withPlatformatic, 'two aborted transactions').verdict).toBe('valid')
-    expect(judged('handled-twice', withKafkajs, 'two aborted transactions').verdict).toBe('invalid')
-    expect(judged('never-handled', withKafkajs, 'silent connection').verdict).toBe('invalid')
-    expect(judged('never-handled', withPlatformatic, 'two aborted transactions').verdict).toBe('invalid')
-    expect(judged('never-handled', withPlatformatic).verdict).toBe('invalid')
+  it('stay failures, and name the fault, when the service can prevent it', () => {
+    const bugs = bugsOf(withKafkajs, 'retry to another partition')
+    const twice = bugs.ofRepetition(found('handled-twice'), 7)
+    expect(twice.status).toBe('bad')
+    expect(twice.contradiction).toContain('a key or a partition prevents that')
+    expect(bugs.mention(found('no-progress')).contradiction).toBe('It is wrong.')
   })
 
-  it("stays a failure when a user's own check reports it, and names the fault", () => {
-    const { verdict, findings } = judged('lost-bill', withKafkajs, 'silent connection')
-    expect(verdict).toBe('invalid')
-    expect(findings[0]!.contradiction).toContain('A known fault of kafkajs 2.2.4 struck in this trial')
+  it("stay failures when a user's own check reports them, and name the fault", () => {
+    const { status, contradiction } = bugsOf(withKafkajs, 'silent connection').ofOwnCheck(found('lost-bill'))
+    expect(status).toBe('bad')
+    expect(contradiction).toContain('kafkajs 2.2.4')
   })
 })

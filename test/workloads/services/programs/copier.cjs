@@ -15,7 +15,8 @@ const kafka = new Kafka({
 const producer = kafka.producer()
 const consumer = kafka.consumer({
   groupId: 'copier',
-  sessionTimeout: 6000,
+  sessionTimeout: Number(process.env.SESSION_MS ?? 6000),
+  rebalanceTimeout: Number(process.env.SESSION_MS ?? 60_000),
   heartbeatInterval: 1000,
   maxWaitTimeInMs: 300,
 })
@@ -29,6 +30,8 @@ async function copy({ key, value, headers }) {
   }
   if (moods.has('drops') && handled === 2) return
   if (moods.has('sleeps') && handled === 1) await sleep(20_000)
+  if (moods.has('drops-late') && handled === 6) return
+  if (moods.has('hangs') && handled === 5) await sleep(3_600_000)
   if (moods.has('exits') && handled === 3) process.exit(1)
   if (moods.has('tries-again') && handled === 2) {
     await producer.send({ topic: 'orders', messages: [{ key, value, headers: { ...headers, attempt: '2' } }] })

@@ -1,0 +1,17 @@
+/** The summary of a campaign says who has allowed a finding. */
+import { expect, it } from 'vitest'
+import { allowedLines } from '../../src/cli/run/campaign-summary.ts'
+import { emptyTotals } from '../../src/trial/campaign/campaign.ts'
+
+it("counts what the configuration permits, what the user accepts, and Kafka's losses on a line each", () => {
+  const lines = allowedLines({
+    ...emptyTotals(),
+    anomalies: { 'lost-write:allowed': 4, 'handled-twice:allowed': 3, 'never-handled:allowed': 2, 'mine:bad': 1 },
+    allowedOfUsers: { 'handled-twice:accepted': 3, 'never-handled:by-kafka': 2 },
+  })
+  expect(lines).toEqual([
+    expect.stringMatching(/^permitted .*: 4 lost-write$/),
+    expect.stringMatching(/`allowed`: 3 handled-twice$/),
+    expect.stringMatching(/Kafka.*: 2 never-handled$/),
+  ])
+})
