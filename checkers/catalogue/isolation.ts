@@ -3,7 +3,7 @@
  * registers that need no cycle. The required consistency model decides which of them are bad.
  */
 import type { Anomaly } from '../anomalies.ts'
-import { ruledOut } from '../isolation/consistency-models.ts'
+import { DEFAULT_MODEL, ruledOut } from '../isolation/consistency-models.ts'
 
 type Entry = Omit<Anomaly, 'forbiddenBy' | 'models' | 'checker'> & { readonly checker?: string }
 
@@ -267,6 +267,25 @@ const OTHERS: readonly Entry[] = [
       'not promise.',
     link: ELLE,
   },
+  {
+    id: 'no-version-order',
+    title: 'No order of the writes explains the reads',
+    checker: 'rw-register',
+    definition:
+      'Every order of the versions of the keys violates the required consistency model. The finding derives the ' +
+      'order of some versions step by step, by cases where necessary, and ends in a contradiction.',
+    example: [
+      'T1: write x 1, write y 1     ok',
+      'T2: write x 2, write y 2     ok',
+      'T3: read x 1, read y 2       ok',
+      '',
+      'T3 saw both writers. Its read of x puts T2 before T1, and its read of y puts T1 before T2.',
+    ],
+    falseAlarm:
+      'A model that the database does not promise: the default is strict-serializable. Read committed allows the ' +
+      'example.',
+    link: 'https://arxiv.org/abs/1908.04509',
+  },
 ]
 
 function varied(entry: Entry): Entry[] {
@@ -291,5 +310,6 @@ export const ISOLATION_ANOMALIES: readonly Anomaly[] = [...CYCLES.flatMap(varied
   // The second argument is true if the cycle concerns single keys, not ranges. Only G2 and its variants concern ranges.
   // The variants get true here, too, but they rule out the same models with either value. `not`: the weakest models
   // that the anomaly rules out.
-  models: ruledOut([entry.id], entry.id !== 'G2').not,
+  // Which models `no-version-order` rules out depends on its proof; the strongest is always among them.
+  models: entry.id === 'no-version-order' ? [DEFAULT_MODEL] : ruledOut([entry.id], entry.id !== 'G2').not,
 }))

@@ -1,7 +1,8 @@
 /**
  * The consistency models that a set of anomalies rules out: Adya's levels, the models of Cerone, Bernardi and Gotsman,
  * and their session and strong variants, related as in Elle (https://github.com/jepsen-io/elle,
- * `elle.consistency-model`).
+ * `elle.consistency-model`). `strong-session-causal` and `strong-session-read-atomic` are not in Elle: they are causal
+ * consistency and read atomic as Biswas and Enea define them, with the order of each process.
  *
  * There are three relations: a model implies weaker models; an anomaly implies other anomalies; a model forbids
  * anomalies. A model is ruled out if the model, or a weaker one, forbids an anomaly that was seen or that follows from
@@ -19,7 +20,9 @@ const WEAKER: Relation = {
   'view-serializable': [],
   'update-serializable': ['forward-consistent-view'],
   'strong-snapshot-isolation': ['strong-session-snapshot-isolation', 'strong-read-committed'],
-  'strong-session-snapshot-isolation': ['snapshot-isolation', 'strong-session-read-committed'],
+  'strong-session-snapshot-isolation': ['snapshot-isolation', 'strong-session-causal'],
+  'strong-session-causal': ['causal-cerone', 'strong-session-read-atomic'],
+  'strong-session-read-atomic': ['read-atomic', 'strong-session-read-committed'],
   'snapshot-isolation': [
     'forward-consistent-view',
     'monotonic-atomic-view',
@@ -164,9 +167,12 @@ export function forbids(model: string, anomaly: string, items: boolean): boolean
   return false
 }
 
-export function ruledOut(anomalies: Iterable<string>, items: boolean): RuledOut {
+/** `refuted`: models that are known not to hold, whatever the anomalies. */
+export function ruledOut(anomalies: Iterable<string>, items: boolean, refuted: readonly string[] = []): RuledOut {
   const implied = impliedBy(anomalies, items)
-  const broken = CONSISTENCY_MODELS.filter(model => (FORBIDS[model] ?? []).some(name => implied.has(name)))
+  const broken = CONSISTENCY_MODELS.filter(
+    model => refuted.includes(model) || (FORBIDS[model] ?? []).some(name => implied.has(name)),
+  )
   const impossible = CONSISTENCY_MODELS.filter(model => [...weakerThan(model)].some(one => broken.includes(one)))
   const not = impossible.filter(model => ![...weakerThan(model)].some(one => one !== model && impossible.includes(one)))
   return { not: not.sort(), alsoNot: impossible.filter(model => !not.includes(model)).sort() }

@@ -17,12 +17,25 @@ export class IsolationReport {
   private readonly seen = new Set<string>()
   private readonly forbidden = new Map<string, boolean>()
   private readonly context: CheckContext
+  private refuted: readonly string[] = []
 
   /** Throws TrialError('usage') if the context requires an unknown model. */
   constructor(checker: string, context: CheckContext) {
     this.model = findModel(context.consistencyModel ?? DEFAULT_MODEL)
     this.context = context
     this.found = new FindingCollector(checker, context.guarantees)
+  }
+
+  get isViolated(): boolean {
+    return this.found.anyBad
+  }
+
+  get isExplained(): boolean {
+    return this.context.isExplained === true
+  }
+
+  newBudget(): Budget {
+    return new Budget(this.context.limits)
   }
 
   /**
@@ -37,12 +50,20 @@ export class IsolationReport {
     this.found.add(anomaly as AnomalyId, build, this.forbids(proves) ? [] : 'never')
   }
 
+  /** Reports that no order of versions satisfies the required model, nor any other of `models`. */
+  refute(models: readonly string[], build: () => FindingBody): void {
+    this.refuted = models
+    this.seen.add('no-version-order')
+    this.found.add('no-version-order' as AnomalyId, build, [])
+  }
+
   /** True if the required model forbids the anomaly. */
   forbids(anomaly: string): boolean {
     let forbidden = this.forbidden.get(anomaly)
     if (forbidden === undefined) {
       // `true`: transactions read lists and registers by single keys, never by ranges, so all cycles concern items.
-      forbidden = forbids(this.model, anomaly, true)
+      // View serializability differs from serializability only in the order of writes that no read shows.
+      forbidden = forbids(this.model === 'view-serializable' ? 'serializable' : this.model, anomaly, true)
       this.forbidden.set(anomaly, forbidden)
     }
     return forbidden
@@ -51,7 +72,7 @@ export class IsolationReport {
   /** Adds an anomaly for each cycle that it finds in the graph. */
   addCycles(graph: DependencyGraph, teller: CycleTeller): CycleSearch {
     const { transactions } = teller
-    const search = findCycles(graph, new Budget(this.context.limits), {
+    const search = findCycles(graph, this.newBudget(), {
       order: (first, second) => transactions.order(first, second),
     })
     for (const cycle of search.cycles) this.add(cycle.anomaly, () => explainCycle(cycle, teller))
@@ -62,6 +83,6 @@ export class IsolationReport {
   result(reason?: string): CheckResult {
     const result = this.found.result(reason)
     // `true`: no reads of ranges, as in `forbids`.
-    return this.seen.size === 0 ? result : { ...result, ruledOut: ruledOut(this.seen, true) }
+    return this.seen.size === 0 ? result : { ...result, ruledOut: ruledOut(this.seen, true, this.refuted) }
   }
 }

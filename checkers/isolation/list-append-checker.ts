@@ -6,6 +6,8 @@
 import type { Operation } from '../../src/history/operation.ts'
 import type { Checker, CheckContext, CheckResult, ExplanationStep, HistoryCheck } from '../contract.ts'
 import { show } from '../show.ts'
+import { listAccesses } from './accesses.ts'
+import { decideModel, needsSerialOrder, needsVersionOrder } from './decide-model.ts'
 import { IsolationReport } from './isolation-report.ts'
 import { findListAppendAnomalies } from './list-append-anomalies.ts'
 import { ListAppendGraph } from './list-append-graph.ts'
@@ -18,10 +20,8 @@ export const LIST_APPEND = 'list-append'
 export class ListAppendCheck implements HistoryCheck {
   private readonly report: IsolationReport
   private readonly history = new ListAppendHistory()
-  private readonly isExplained: boolean
 
   constructor(context: CheckContext) {
-    this.isExplained = context.isExplained === true
     this.report = new IsolationReport(LIST_APPEND, context)
   }
 
@@ -41,7 +41,7 @@ export class ListAppendCheck implements HistoryCheck {
       )
     history.finish()
     // A serial order proves that there is no anomaly. It is collected only if the caller wants to show it.
-    const order = this.isExplained ? [] : undefined
+    const order = report.isExplained ? [] : undefined
     if (hasSerialOrder(history, order))
       return order === undefined
         ? report.result()
@@ -54,9 +54,16 @@ export class ListAppendCheck implements HistoryCheck {
       explain: (first, second, kind, firstName, secondName) =>
         graph.explain(first, second, kind, firstName, secondName),
     })
-    return report.result(
-      unfinished === undefined ? undefined : `The search for cycles was not completed: ${unfinished}.`,
-    )
+    if (unfinished !== undefined) return report.result(`The search for cycles was not completed: ${unfinished}.`)
+    return report.isViolated || this.isDecidedByCycles() ? report.result() : decideModel(listAccesses(history), report)
+  }
+
+  /** True if the absence of forbidden cycles proves the model. Only the order of unread appends is open. */
+  private isDecidedByCycles(): boolean {
+    const { model } = this.report
+    if (!needsVersionOrder(model) || needsSerialOrder(model)) return true
+    const isDefinedByCycles = model === 'consistent-view' || /^(strong-(session-)?)?snapshot-isolation$/.test(model)
+    return isDefinedByCycles && this.history.keys.every(({ unread }) => unread.length <= 1)
   }
 
   /** The transactions in serial order, as steps for the report. */

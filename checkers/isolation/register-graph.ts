@@ -35,9 +35,10 @@ export class RegisterGraph {
       for (let micro = history.first(transaction); micro < history.end(transaction); micro++) {
         const version = history.version(micro)
         if (history.isOuterWrite(micro)) writersOfKey[history.key(micro)]!.push(transaction)
-        else if (transactions.status(transaction) === OK && history.isOuterRead(transaction, micro)) {
+        else if (transactions.status(transaction) === OK && !history.isWrite(micro)) {
           const writer = this.writer(version)
           if (writer !== NONE) builder.link(writer, transaction, WR)
+          if (!history.isOuterRead(transaction, micro)) continue
           const others = this.readers[version]
           if (others === undefined) this.readers[version] = [transaction]
           else others.push(transaction)

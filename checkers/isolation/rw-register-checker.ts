@@ -1,12 +1,14 @@
 /**
- * The checker for transactions over registers (Elle's rw-register). The written values of a key must be unique. The
- * order of versions is mostly unknown, so this checker finds fewer anomalies than the list-append checker.
- * `versionOrders` of the context adds assumptions about that order.
+ * The checker for transactions over registers (Elle's rw-register). The written values of a key must be unique. It
+ * first looks for anomalies that show without knowing the order of versions, or with the assumptions in `versionOrders`
+ * of the context. If the model forbids none of them, it searches for an order that satisfies the model.
  */
 import type { Operation } from '../../src/history/operation.ts'
 import type { Checker, CheckContext, CheckResult, HistoryCheck } from '../contract.ts'
 import { show } from '../show.ts'
-import { Budget, Exhausted } from './budget.ts'
+import { registerAccesses } from './accesses.ts'
+import { Exhausted } from './budget.ts'
+import { decideModel, needsVersionOrder } from './decide-model.ts'
 import { IsolationReport } from './isolation-report.ts'
 import { addCyclicVersions, findRegisterAnomalies } from './register-anomalies.ts'
 import { RegisterGraph } from './register-graph.ts'
@@ -44,7 +46,7 @@ export class RwRegisterCheck implements HistoryCheck {
     const doubt = findRegisterAnomalies(history, report)
     let versions: Versions
     try {
-      versions = orderVersions(history, context.versionOrders ?? [], new Budget(context.limits))
+      versions = orderVersions(history, context.versionOrders ?? [], report.newBudget())
     } catch (error) {
       if (!(error instanceof Exhausted)) throw error
       return report.result(`The search for the order of versions was not completed: ${error.message}.`)
@@ -57,7 +59,9 @@ export class RwRegisterCheck implements HistoryCheck {
       explain: (first, second, kind, firstName, secondName) =>
         graph.explain(first, second, kind, firstName, secondName),
     })
-    return report.result(unfinished === undefined ? doubt : `The search for cycles was not completed: ${unfinished}.`)
+    if (unfinished !== undefined) return report.result(`The search for cycles was not completed: ${unfinished}.`)
+    if (report.isViolated || !needsVersionOrder(report.model)) return report.result(doubt)
+    return decideModel(registerAccesses(history, versions.graph), report, doubt)
   }
 }
 

@@ -92,7 +92,7 @@ export function defineCheck(command: Command): void {
       .addOption(
         new ValueOption(
           '--version-orders <NAME...>',
-          `rw-register: assumptions about the order of versions: ${VERSION_ORDERS.join(', ')}`,
+          `rw-register: assumptions about the order of versions, beyond the model: ${VERSION_ORDERS.join(', ')}`,
           amongNames(VERSION_ORDERS),
         ),
       )

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import type { CheckResult } from '../../../checkers/contract.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'
 import { checkListAppend } from '../../../checkers/isolation/list-append-checker.ts'
-import type { Json, Operation } from '../../../src/history/operation.ts'
+import type { Operation } from '../../../src/history/operation.ts'
 import { STRICT } from '../history-fixture.ts'
 import { isSerializable, isSnapshotIsolated } from './brute-force.ts'
 import { KeyedRandom } from './seeded.ts'
@@ -19,23 +19,6 @@ const guarantees = guaranteesFor(STRICT)
 
 function check(operations: readonly Operation[], consistencyModel: string): CheckResult {
   return checkListAppend(operations, { guarantees, drained: true, logStart: {}, consistencyModel })
-}
-
-function everyAppendWasRead(operations: readonly Operation[]): boolean {
-  const read = new Set<string>()
-  for (const { type, value } of operations) {
-    if (type === 'ok')
-      for (const [f, key, list] of value as unknown as [string, Json, Json[]][])
-        if (f === 'r') for (const element of list) read.add(`${key} ${element}`)
-  }
-  return operations.every(
-    ({ type, value }) =>
-      type === 'invoke' ||
-      type === 'fail' ||
-      (value as unknown as [string, Json, Json][]).every(
-        ([f, key, element]) => f === 'r' || read.has(`${key} ${element}`),
-      ),
-  )
 }
 
 describe.each(LEVELS)('a %s database', level => {
@@ -64,8 +47,6 @@ describe.each(LEVELS)('a %s database', level => {
       ] as const
       for (const [model, holds] of cases) {
         const { verdict, counts } = check(operations, model)
-        // Skip: the order of appends that were never read is unknown, and snapshot isolation depends on it.
-        if (model === 'snapshot-isolation' && !holds && !everyAppendWasRead(operations)) continue
         if ((verdict === 'valid') !== holds)
           expect.fail(
             `seed ${seed}: ${model} ${holds ? 'holds' : 'does not hold'}, but the checker says ${verdict}: ${JSON.stringify(counts)}\n${operations.map(one => JSON.stringify(one)).join('\n')}`,

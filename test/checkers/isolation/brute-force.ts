@@ -7,7 +7,7 @@ import type { Json, Operation } from '../../../src/history/operation.ts'
 
 type Micro = readonly [string, Json, Json]
 
-interface Transaction {
+export interface Transaction {
   readonly micros: readonly Micro[]
   readonly process: number
   readonly invoked: number
@@ -17,7 +17,7 @@ interface Transaction {
 
 export type Order = 'none' | 'process' | 'realtime'
 
-function transactionsOf(operations: readonly Operation[]): Transaction[] {
+export function transactionsOf(operations: readonly Operation[]): Transaction[] {
   const found: Transaction[] = []
   operations.forEach((operation, at) => {
     if (operation.type !== 'invoke') return
@@ -35,7 +35,7 @@ function transactionsOf(operations: readonly Operation[]): Transaction[] {
   return found
 }
 
-function precedes(a: Transaction, b: Transaction, order: Order): boolean {
+export function precedes(a: Transaction, b: Transaction, order: Order): boolean {
   if (order === 'none' || a.completed > b.invoked) return false
   return order === 'realtime' || a.process === b.process
 }

@@ -131,7 +131,7 @@ const SHOWS: { readonly [anomaly: string]: readonly RegisterCase[] } = {
         t('ok', 'r x 2', 1),
         t('ok', 'r x 1', 1),
       ],
-      counts: {},
+      counts: { 'no-version-order': 1 },
     },
     {
       name: 'each process saw a line',
@@ -192,7 +192,7 @@ const SHOWS: { readonly [anomaly: string]: readonly RegisterCase[] } = {
         t('ok', 'r y 2', 2),
         t('ok', 'r y 1', 2),
       ],
-      counts: {},
+      counts: { 'no-version-order': 1 },
     },
     {
       name: 'nothing wrong',
