@@ -119,7 +119,12 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
           )
         }
       }
-      return found.result()
+      const isEarly =
+        context.isRecorded === true &&
+        history.some(({ f, type }, at) => at > read && type === 'invoke' && (f === 'input' || f === 'output'))
+      return found.result(
+        isEarly ? 'The outputs were not read at the end: the pipeline went on afterwards.' : undefined,
+      )
     },
   }
 }

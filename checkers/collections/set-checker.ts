@@ -1,7 +1,7 @@
 /**
  * `set`: additions, and a read at the end that must contain all of them (Jepsen's `checker/set`). Only the last
  * successful read is judged. An element is lost if it was acknowledged before that read began and the read lacks it.
- * Without a read the verdict is unknown.
+ * Without a read, or with an addition that began after the last read, the verdict is unknown.
  *
  * Unlike in Jepsen's checker, the last read may lack an addition that was acknowledged only while it ran, and must not
  * contain an addition that definitely failed.
@@ -11,7 +11,7 @@ import { FindingCollector } from '../finding-collector.ts'
 import { oneByOne } from '../one-by-one.ts'
 import { show } from '../show.ts'
 import { SetFinder } from './set-finder.ts'
-import { SetHistory } from './set-history.ts'
+import { NEVER, SetHistory } from './set-history.ts'
 
 export const setChecker: Checker = {
   name: 'set',
@@ -33,8 +33,10 @@ function judgeLastRead(set: SetHistory, context: CheckContext): CheckResult {
   new SetFinder(set, found).findStrange(last, 1)
   const present = new Uint8Array(values.size)
   for (const number of last.elements) present[number] = 1
+  let unread = 0
   for (let number = 0; number < values.size; number++) {
     const since = acknowledged.at(number)
+    if (since !== NEVER && set.invoked.at(number) > last.completed) unread++
     if (present[number] === 1 || since >= last.invoked) continue
     found.add('lost-element', () => {
       const value = show(values.at(number))
@@ -49,5 +51,9 @@ function judgeLastRead(set: SetHistory, context: CheckContext): CheckResult {
       }
     })
   }
-  return found.result()
+  return found.result(
+    unread === 0
+      ? undefined
+      : `The set was not read at the end. Acknowledged additions after the last read: ${unread}.`,
+  )
 }

@@ -73,7 +73,8 @@ export const shareGroupChecker: Checker = {
   check(history: History, context: CheckContext): CheckResult {
     const found = new FindingCollector('share-group', context.guarantees)
     new ShareHistory(history, context, found).judge()
-    return found.result()
+    const isOpen = context.isRecorded === true && !history.some(({ f, type }) => f === 'in-log' && type === 'ok')
+    return found.result(isOpen ? 'Without `in-log` it is unknown whether every record was delivered.' : undefined)
   },
 }
 
