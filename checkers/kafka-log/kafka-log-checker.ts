@@ -69,7 +69,9 @@ export class KafkaLogCheck implements HistoryCheck {
           'If clients sent equal values, use --equal-values.',
       )
     const story = new Story(scan)
-    const unjudged = findLoss(scan, story, context, found)
+    const unread = findLoss(scan, story, context, found)
+    // Polls without a result may have read these records, and `--drained` would not help.
+    const unjudged = scan.missingResults.reason ?? unread
     findValues(scan, story, context, found)
     findSendOrder(scan, story, context, found)
     findPollOrder(scan, story, context, found)

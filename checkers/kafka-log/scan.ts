@@ -20,6 +20,7 @@
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { History, Json, Operation } from '../../src/history/operation.ts'
 import { IntList } from '../isolation/int-list.ts'
+import { MissingResults } from './missing-results.ts'
 import { moveReader } from './move-reader.ts'
 import { NameTable } from './name-table.ts'
 import { isOffset, noOffset } from '../offset.ts'
@@ -76,6 +77,7 @@ export class Scan {
   /** Sends of unknown outcome that got an offset. */
   readonly placed: PlacedSend[] = []
   readonly polls = new PollOrder(this.names)
+  readonly missingResults = new MissingResults()
   /** Reads that no send explains: the value was not sent before the read, or was sent to another partition. */
   readonly strange: StrangeRead[] = []
   /** True if the history has polls of the drain. */
@@ -240,6 +242,7 @@ export class Scan {
     const moved = rebalancedKeys(operation)
     if (moved === undefined) this.follow(operation, at, polled)
     else this.followRebalance(operation, at, moved)
+    this.missingResults.take(operation, this.polls)
   }
 
   private follow(operation: Operation, at: number, polled: PolledRecords): void {

@@ -14,7 +14,8 @@ import { OPEN, READ, UNCONFIRMED } from './send-table.ts'
  * `declared` by the caller (`isReadToEnd`), or `none`.
  */
 export function drainOf(scan: Scan, context: CheckContext): 'marked' | 'declared' | 'none' {
-  if (!context.drained) return 'none'
+  const { count, isInDrain } = scan.missingResults
+  if (!context.drained || (scan.drained ? isInDrain : count > 0)) return 'none'
   return scan.drained ? 'marked' : context.isReadToEnd === true ? 'declared' : 'none'
 }
 

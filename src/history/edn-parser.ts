@@ -6,7 +6,7 @@
  * other tag becomes `{"~#tag": value}`.
  *
  * A string key and an integer key with the same text are one key ("0" and 0), because Jepsen's Kafka histories name
- * partitions by either. A map with both is rejected.
+ * partitions by either. A map with both is rejected. `marksTextKeys` keeps them apart.
  *
  * We have our own parser because no EDN library for JavaScript reads synchronously form by form without holding the
  * whole text, reports the line of an error, and keeps large integers.
@@ -22,19 +22,21 @@ import { EdnTokens } from './edn-tokens.ts'
 import { ListStack } from './list-stack.ts'
 import { OperationFields, type ReadOperation, setOwn } from './operation-fields.ts'
 import type { Json } from './operation.ts'
-import { stringText } from './scalar-text.ts'
+import { stringText, textKey } from './scalar-text.ts'
 import { MAX_VALUE_DEPTH } from './validate.ts'
 
 export class EdnParser extends EdnTokens {
   private readonly fields = new OperationFields()
   private readonly lists = new ListStack()
+  private readonly marksTextKeys: boolean
   /** Closing bracket of the vector or list that holds the operations; 0 outside. */
   private closing = 0
   private started = false
   private ended = false
 
-  constructor(source: ByteSource, chunk?: number) {
+  constructor(source: ByteSource, chunk?: number, marksTextKeys = false) {
     super(source, chunk)
+    this.marksTextKeys = marksTextKeys
   }
 
   /** The next operation; undefined at the end. @throws TrialError('input') with the line */
@@ -199,7 +201,7 @@ export class EdnParser extends EdnTokens {
       }
       let key: string
       if (byte === 0x3a) key = qualified(this.keyword(), space)
-      else if (byte === 0x22) key = stringText(this.string())
+      else if (byte === 0x22) key = this.marksTextKeys ? textKey(stringText(this.string())) : stringText(this.string())
       else {
         const number = this.integer(byte)
         if (number === undefined) {

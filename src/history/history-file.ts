@@ -1,5 +1,5 @@
 /** Opens histories by their path: a file, standard input, or a folder of Jepsen's store or of a run of Trial. */
-import { closeSync, existsSync, openSync, statSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { TrialError } from '../base/trial-error.ts'
 import { fileSource } from './byte-source.ts'
@@ -8,11 +8,34 @@ import { HistoryReader, type ReadOptions } from './history-reader.ts'
 /** The names of histories in a folder; the first that exists is read. */
 const NAMES = ['history.edn', 'history.jsonl', 'history.json', 'history.edn.gz', 'history.jsonl.gz', 'history.txt']
 
+/** The last polls of a history are within this many bytes of its end. */
+const TAIL_BYTES = 1 << 16
+const POLL_WITHOUT_RESULT = /:type :ok\b.*:value \[\[:poll\]\]/
+const TXT_NOTE = 'history.txt was read, because the last polls in history.edn have no result.'
+
+/** Maelstrom writes the results of its last polls only to `history.txt`, which has the same operations. */
+function lacksPollResults(folder: string): boolean {
+  const edn = join(folder, 'history.edn')
+  if (!existsSync(edn) || !existsSync(join(folder, 'history.txt'))) return false
+  let descriptor: number | undefined
+  try {
+    descriptor = openSync(edn, 'r')
+    const tail = Buffer.alloc(TAIL_BYTES)
+    const length = readSync(descriptor, tail, 0, TAIL_BYTES, Math.max(0, statSync(edn).size - TAIL_BYTES))
+    return POLL_WITHOUT_RESULT.test(tail.toString('latin1', 0, length))
+  } catch {
+    // The reader of the file reports why it cannot be read.
+    return false
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor)
+  }
+}
+
 /** The file that a path names: for a folder the history in it. @throws TrialError('input') */
 export function historyPath(path: string): string {
   if (path === '-' || statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return path
   const name = NAMES.find(one => existsSync(join(path, one)))
-  if (name !== undefined) return join(path, name)
+  if (name !== undefined) return join(path, lacksPollResults(path) ? 'history.txt' : name)
   const latest = join(path, 'latest')
   throw new TrialError(
     'input',
@@ -32,7 +55,8 @@ export function withHistoryFile<T>(path: string, options: ReadOptions, use: (rea
   let descriptor: number | undefined
   try {
     descriptor = file === '-' ? 0 : openSync(file, 'r')
-    return use(new HistoryReader(fileSource(descriptor), options))
+    const isReplaced = file !== path && lacksPollResults(path)
+    return use(new HistoryReader(fileSource(descriptor), isReplaced ? { ...options, note: TXT_NOTE } : options))
   } catch (error) {
     const shown = file === '-' ? 'standard input' : `'${file}'`
     // Readers know no path: their hints have `FILE` in its place, and some messages begin with the line.

@@ -26,6 +26,10 @@ export interface ReadOptions {
    * such a history.
    */
   readonly invocations?: 'as-recorded'
+  /** EDN: the key "9" of a map becomes `~=9`, not the same as 9. For a history that is written as EDN again. */
+  readonly marksTextKeys?: boolean
+  /** What the caller has to say about the source; the first of `notes`. */
+  readonly note?: string
 }
 
 interface Parser {
@@ -41,6 +45,9 @@ export class HistoryReader implements Iterable<Operation> {
   private readonly log: LogLines | undefined
   private readonly validator: HistoryValidator
   private readonly completer: OperationCompleter
+  private readonly note: string | undefined
+  /** True if the source is JSON, whose keys of objects are always text. */
+  readonly isJson: boolean
   /** Does the reader add invocations if none was recorded? */
   private readonly completes: boolean
   /** Has it read an operation of a client yet? */
@@ -58,10 +65,12 @@ export class HistoryReader implements Iterable<Operation> {
     this.log = format === 'log' ? new LogLines(from) : undefined
     this.parser =
       format === 'edn' || format === 'log'
-        ? new EdnParser(this.log?.source ?? from, options.chunk)
+        ? new EdnParser(this.log?.source ?? from, options.chunk, options.marksTextKeys)
         : new JsonLinesParser(from, options.chunk)
     this.validator = new HistoryValidator(() => `line ${this.parser.begun}`, options.times)
     this.completer = new OperationCompleter(this.validator)
+    this.note = options.note
+    this.isJson = this.parser instanceof JsonLinesParser
     this.completes = options.invocations === undefined
   }
 
@@ -69,6 +78,7 @@ export class HistoryReader implements Iterable<Operation> {
   get notes(): string[] {
     const { skipped } = this.log ?? { skipped: 0 }
     return [
+      ...(this.note === undefined ? [] : [this.note]),
       ...(this.parser.missing === undefined ? [] : [this.parser.missing]),
       ...this.validator.notes,
       ...(this.completed === undefined

@@ -40,6 +40,11 @@ export function stringText(text: string): string {
   return OPERATORS.has(text) ? `~=${text}` : text
 }
 
+/** Marks the key of a map as text if it looks like an integer, so that it is written to EDN in quotes. */
+export function textKey(key: string): string {
+  return /^-?\d+$/.test(key) ? `~=${key}` : key
+}
+
 /**
  * A decimal integer of any length, with or without a sign. Beyond 2^53 it becomes a number only if that number prints
  * the same digits; otherwise it stays text.

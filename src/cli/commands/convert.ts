@@ -4,6 +4,8 @@ import { formatEdnOperation } from '../../history/edn-format.ts'
 import { withHistoryFile } from '../../history/history-file.ts'
 import { HISTORY_FORMATS, type HistoryFormat, READ_FORMATS, type ReadFormat } from '../../history/history-format.ts'
 import { formatHistory, formatOperation } from '../../history/json-lines.ts'
+import type { Operation } from '../../history/operation.ts'
+import { PartitionKeys } from '../../history/partition-keys.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { writeWhole } from '../../artifacts/write-file.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
@@ -29,10 +31,14 @@ export function defineConvert(command: Command): void {
         const options = {
           times: flags.anyTimes === true ? 'any' : 'rising',
           invocations: 'as-recorded',
+          marksTextKeys: format === 'edn',
           ...(flags.from === undefined ? {} : { format: flags.from }),
         } as const
         const { count, operations, notes } = withHistoryFile(from, options, reader => {
-          writeWhole(to, formatHistory(reader, format === 'edn' ? formatEdnOperation : formatOperation))
+          const keys = new PartitionKeys()
+          const asEdn = (operation: Operation): string =>
+            formatEdnOperation(reader.isJson ? keys.mark(operation) : operation)
+          writeWhole(to, formatHistory(reader, format === 'edn' ? asEdn : formatOperation))
           return { count: reader.count, operations: reader.operations, notes: reader.notes }
         })
         for (const note of notes) output.note(`note: ${note}`)
