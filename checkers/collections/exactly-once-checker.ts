@@ -119,14 +119,15 @@ export function exactlyOnceChecker(semantics: DeliverySemantics = 'exactly-once'
           )
         }
       }
-      const isEarly =
-        context.isRecorded === true &&
-        history.some(({ f, type }, at) => at > read && type === 'invoke' && (f === 'input' || f === 'output'))
-      return found.result(
-        isEarly ? 'The outputs were not read at the end: the pipeline went on afterwards.' : undefined,
-      )
+      return found.result(context.isRecorded === true ? whyNotFinal(history, read) : undefined)
     },
   }
+}
+
+/** What the pipeline did after the last read of its outputs cannot be judged. */
+function whyNotFinal(history: History, read: number): string | undefined {
+  const goesOn = history.some(({ f, type }, at) => at > read && type === 'invoke' && (f === 'input' || f === 'output'))
+  return goesOn ? 'The outputs were not read at the end: the pipeline went on afterwards.' : undefined
 }
 
 function readPipeline(history: History): {
