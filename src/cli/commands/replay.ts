@@ -9,6 +9,7 @@ import { DEFAULT_OUT, planFileOf, prepareOut, prepareReport, toJson } from '../.
 import { checkWritable, writeWhole } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { firstDifference } from '../../trial/campaign/campaign-trial.ts'
+import { placeCountsOf, placeLines } from '../../trial/place-counts.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import { CHECKPOINT_EVERY } from '../../sim/digest.ts'
 import type { MendId } from '../../config/mends.ts'
@@ -93,6 +94,8 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
       `${result.digests.history}, ${result.digests.eventCount} events, ${(result.virtualUs / 1e6).toFixed(3)} ` +
       'virtual seconds',
   )
+  const sideEffects = placeCountsOf(result.results)
+  if (sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(`  ${line}`)
   for (const finding of result.findings.filter(({ status }) => status !== 'bad').slice(0, 8))
     output.note(
       `  ${finding.status}: ${finding.anomaly}: ${finding.title}${finding.known === undefined ? '' : ` (${finding.known.link})`}`,

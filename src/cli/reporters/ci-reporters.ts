@@ -12,6 +12,7 @@ import {
   failureText,
   othersOf,
 } from '../run/campaign-outcome.ts'
+import { sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
 /** GitHub shows only a few annotations of a step. */
@@ -91,6 +92,10 @@ export function markdownOf(outcome: CampaignOutcome): string {
     '',
     `${(totals.virtualUs / 3.6e9).toFixed(2)} virtual hours.`,
     '',
+    ...sideEffectLines(outcome).flatMap(line => [
+      `${line.startsWith(' ') ? '- ' : ''}${markdownText(line.trim())}`,
+      '',
+    ]),
     ...allProblems(outcome).flatMap(problem => [`**${markdownText(problem)}**`, '']),
     ...markdownTable(failures),
     ...clusterBugLines(outcome).flatMap(line => [markdownText(line), '']),

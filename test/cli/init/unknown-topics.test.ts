@@ -46,6 +46,30 @@ it('takes topics and group from the requests of a service that has them in setti
   expect(stdout).toMatch(/\n +group +sorters /)
   expect(stdout).toMatch(/topic labels: (\d+) of \1 records.*\nnext: \S.* run\n$/)
   expect(code).toBe(0)
+
+  const config = configIn(cwd).replace(
+    "{ name: 'labels' }]",
+    "{ name: 'labels' }, { name: 'returns' }], records: [4, 4]",
+  )
+  writeFileSync(join(cwd, 'trial.config.ts'), config)
+  const run = await trial(
+    cwd,
+    ...'run --seed 1 --seeds 1 --jobs 1 --faults none --add-reporter json=run.json'.split(' '),
+  )
+  expect(run.stdout).toContain('topic returns: 0 of 4 records')
+  expect(JSON.parse(readFileSync(join(cwd, 'run.json'), 'utf8'))).toMatchObject({
+    valid: 1,
+    sideEffects: [
+      {
+        workload: 'parcels',
+        records: 4,
+        places: [
+          { place: 'topic labels', reached: 4 },
+          { place: 'topic returns', reached: 0, isRequired: false },
+        ],
+      },
+    ],
+  })
 }, 480_000)
 
 it('shows what a service printed that subscribes to nothing, without the values of its .env', async () => {
