@@ -4,10 +4,12 @@
  * any test runner.
  */
 /// <reference types="node" preserve="true" />
+import '../base/require-node.ts'
 import { findChecker, selectCheckers } from '../../checkers/index.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
 import { compareRun, whereToLook } from '../artifacts/compare-run.ts'
+import { correctedRule } from '../artifacts/corrected-rule.ts'
 import { reportFailure } from '../artifacts/report-failure.ts'
 import { traceRun } from '../artifacts/failure-report.ts'
 import { homeOf, homeOutsideTests } from '../artifacts/reproduce-lines.ts'
@@ -23,6 +25,7 @@ import { missedFloors } from '../trial/coverage.ts'
 import { loadConfiguredWorkloads } from '../trial/load-config.ts'
 import { type Failure, sizeOf } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
+import { withRealTimers } from './real-timers.ts'
 
 export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workload'>> {
   /** A workload made with `defineWorkload`, or the name of a workload of this package. */
@@ -51,7 +54,11 @@ export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workloa
  * Runs trials until the first failure. @returns the totals of a campaign without failures
  * @throws Error with the text of the failure as on the terminal; TrialError for options that cannot be used
  */
-export async function runTrials(options: RunTrialsOptions): Promise<CampaignTotals> {
+export function runTrials(options: RunTrialsOptions): Promise<CampaignTotals> {
+  return withRealTimers(() => runUntilFailure(options))
+}
+
+async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotals> {
   const {
     workload: workloadOrName,
     seeds = 100,
@@ -80,6 +87,9 @@ export async function runTrials(options: RunTrialsOptions): Promise<CampaignTota
     trials: seeds,
     jobs: defaultJobs(),
     timeMs,
+    // A test without any trial would pass without having checked anything.
+    enough: ({ trials }) => trials > 0,
+    patienceMs: Number.POSITIVE_INFINITY,
     maxFailures: 1,
     follows: true,
     failOnClusterBug,
@@ -136,7 +146,11 @@ export interface ReplayOptions {
  * @throws Error when the run does not show what is expected or differs from the recorded run; TrialError for a bad
  * token
  */
-export async function replayToken(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
+export function replayToken(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
+  return withRealTimers(() => replay(tokenOrFile, options))
+}
+
+async function replay(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
   const { expect, out = DEFAULT_OUT } = options
   const reproduction = await findReproduction(tokenOrFile, await workloadsOf(options))
   const { plan, token, workload } = reproduction
@@ -175,7 +189,8 @@ export async function replayToken(tokenOrFile: string, options: ReplayOptions): 
     throw new Error(`'${name}' is unknown, not valid: ${beside.reason}`)
   }
   if (run.finding === undefined) {
-    const reason = result.results.find(({ verdict }) => verdict === 'unknown')?.reason
+    const reason =
+      result.results.find(({ verdict }) => verdict === 'unknown')?.reason ?? (await correctedRule(reproduction, result))
     throw new Error(`'${name}' is ${result.verdict}, not ${expect}${reason === undefined ? '' : `: ${reason}`}`)
   }
   prepareOut(out)
