@@ -7,14 +7,17 @@ jobs:
   trial:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
         with:
           node-version: 22
           cache: npm
       - run: npm ci
-      - run: npx trial run --seed @git --time 10m --reporter pretty,github,junit=reports/results.xml,html=reports/index.html
-      - uses: actions/upload-artifact@v4
+      - run: npx trial run --time 10m --reporter pretty,github,junit=reports/results.xml,html=reports/index.html
+        env:
+          # A push takes its commit as seed. Each night takes a new one, also when nothing was pushed.
+          TRIAL_SEED: ${{ github.event_name == 'schedule' && github.run_id || '@git' }}
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: kafka-trial

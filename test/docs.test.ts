@@ -96,6 +96,22 @@ describe('the README and docs/', () => {
     }
   })
 
+  it('have workflows without actions for Node 20, whose nightly run has a seed of its own', () => {
+    const first: Readonly<Record<string, number>> = {
+      checkout: 5,
+      'setup-node': 5,
+      'upload-artifact': 6,
+      'download-artifact': 7,
+    }
+    const actions = [...[...PAGES.values()].join('\n').matchAll(/actions\/([\w-]+)@v(\d+)/g)]
+    expect(actions).not.toEqual([])
+    for (const [text, name, version] of actions) expect(Number(version), text).toBeGreaterThanOrEqual(first[name!]!)
+    const workflow = readFileSync(join(ROOT, 'examples/kafka-trial.yml'), 'utf8')
+    expect(workflow).toMatch(/TRIAL_SEED: .*'schedule' && github\.run_id/)
+    // A flag would take precedence over the variable.
+    expect(workflow).not.toContain('--seed ')
+  })
+
   it('show the files that `trial init` writes', () => {
     for (const [page, name] of [
       ['docs/your-own-workload.md', 'billing.config.ts'],
