@@ -1,6 +1,7 @@
 /**
- * Refuses a Node that `engines` of package.json does not admit. Not compiled and without imports, so that it runs before
- * the build, and before any module that such a Node cannot load. `src/base/require-node.ts` does this for the library.
+ * Refuses a Node that `engines` of package.json does not admit. Not compiled and without imports, so that it runs
+ * before the build, and before any module that such a Node cannot load. `src/base/require-node.ts` does this for the
+ * library.
  */
 
 /** Prints an error and sets the exit code. @returns true if this Node is too old */

@@ -1,6 +1,7 @@
 /**
- * Imported first by the entries of the library: refuses a Node that `engines` of package.json does not admit. Node links
- * all modules before it runs this one, so they take what Node 20.0 lacks, such as `parseEnv`, from default imports.
+ * Imported first by the entries of the library: refuses a Node that `engines` of package.json does not admit. Node
+ * links all modules before it runs this one, so they take what Node 20.0 lacks, such as `parseEnv`, from default
+ * imports.
  */
 import { TrialError } from './trial-error.ts'
 

@@ -2,7 +2,9 @@
 
 const PLAIN = /^[\w@+./:\\-]+$/
 
-/** Within quotes, `cmd.exe` gives a meaning only to the quote and to `%`; programs also to backslashes before a quote. */
+/**
+ * Within quotes, `cmd.exe` gives a meaning only to the quote and to `%`; programs also to backslashes before a quote.
+ */
 function quoted(word: string): string {
   // A script such as npm.cmd does not find its own folder when its bare name is quoted.
   if (PLAIN.test(word)) return word

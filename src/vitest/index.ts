@@ -50,6 +50,9 @@ export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workloa
   readonly failOnClusterBug?: boolean
 }
 
+/** However short its time is: a test without any trial would pass without having checked anything. */
+const AT_LEAST_ONE_TRIAL = { enough: ({ trials }: CampaignTotals) => trials > 0, patienceMs: Number.POSITIVE_INFINITY }
+
 /**
  * Runs trials until the first failure. @returns the totals of a campaign without failures
  * @throws Error with the text of the failure as on the terminal; TrialError for options that cannot be used
@@ -70,9 +73,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
     failOnClusterBug = false,
   } = options
   const workload = typeof workloadOrName === 'string' ? shippedWorkload(workloadOrName) : workloadOrName
-  // These two lines only reject unknown names, before time is spent on trials.
-  selectCheckers(checkers ?? ['all'])
-  for (const name of workload.checkers) findChecker(name)
+  refuseUnknownCheckers(workload, checkers)
   for (const token of options.regressions ?? [])
     await replayToken(token, { expect: 'valid', workloads: [workload], out, failOnClusterBug })
   const generate = { ...DEFAULT_GENERATE_OPTIONS, ...onlyGenerateOptions(options), workload: workload.name }
@@ -87,9 +88,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
     trials: seeds,
     jobs: defaultJobs(),
     timeMs,
-    // A test without any trial would pass without having checked anything.
-    enough: ({ trials }) => trials > 0,
-    patienceMs: Number.POSITIVE_INFINITY,
+    ...AT_LEAST_ONE_TRIAL,
     maxFailures: 1,
     follows: true,
     failOnClusterBug,
@@ -221,6 +220,12 @@ function unwritten(write: () => unknown): string {
   } catch (error) {
     return `\n  error   ${error instanceof Error ? error.message : String(error)}`
   }
+}
+
+/** Before time is spent on trials. @throws TrialError */
+function refuseUnknownCheckers(workload: Workload, checkers: readonly string[] = ['all']): void {
+  selectCheckers(checkers)
+  for (const name of workload.checkers) findChecker(name)
 }
 
 function shippedWorkload(name: string): Workload {

@@ -1,6 +1,6 @@
 /**
- * The handler that `fetch` gives its dispatcher. undici, the client behind `fetch`, has two interfaces for it: callbacks
- * up to Node 24, and a controller in Node 26.
+ * The handler that `fetch` gives its dispatcher. undici, the client behind `fetch`, has two interfaces for it:
+ * callbacks up to Node 24, and a controller in Node 26.
  */
 
 export interface Handler {
