@@ -48,10 +48,7 @@ export function digestOfOffsets(
 function linesAround(state: GroupState, record: CoordinatorRecord): string[] {
   switch (record.type) {
     case 'OffsetCommit':
-      return [
-        ...linesOfMemberless(state, record.key.group),
-        ...state.offsets.describe(record.key.group, record.key.topic, record.key.partition),
-      ]
+      return [...state.offsets.describe(record.key.group, record.key.topic, record.key.partition)]
     case 'GroupMetadata':
       return groupLines(state, record.key.group)
     case 'ConsumerGroupMetadata':
@@ -74,15 +71,6 @@ function linesAround(state: GroupState, record: CoordinatorRecord): string[] {
   }
 }
 
-/**
- * An offset commit can create a group, but never changes a group with members. Skip such groups, because their lines
- * are long.
- */
-function linesOfMemberless(state: GroupState, groupId: string): string[] {
-  const group = state.groups.get(groupId)
-  return group?.kind === 'classic' && group.value.members.length > 0 ? [] : groupLines(state, groupId)
-}
-
 function groupLines(state: GroupState, groupId: string): string[] {
   const group = state.groups.get(groupId)
   if (group === undefined) return []
@@ -94,6 +82,8 @@ function groupLines(state: GroupState, groupId: string): string[] {
     ]
   if (group.kind === 'consumer')
     return [`consumer ${groupId} epochs ${group.groupEpoch} ${group.assignmentEpoch} hash ${group.metadataHash}`]
+  // A simple group has no record of its own. If its only commit was aborted, compaction removes every sign of it.
+  if (state.isSimple(group)) return []
   const { generation, protocolType, protocol, leader, members } = group.value
   const texts = members
     .map(member => `${member.memberId}/${member.groupInstanceId}:${member.assignment.join('.')}`)

@@ -105,6 +105,11 @@ export class GroupState implements CoordinatorState {
     this.sum = (this.sum - before + digestOfOffsets(this, partitions)) | 0
   }
 
+  /** True for a group that only an offset commit has created. */
+  isSimple({ value }: ClassicRecord): boolean {
+    return value === SIMPLE_GROUP
+  }
+
   consumerGroup(groupId: string): ConsumerGroup | undefined {
     const group = this.groups.get(groupId)
     return group?.kind === 'consumer' ? group : undefined
