@@ -4,6 +4,7 @@
  * balances only when it has seen both halves of every transfer. Then, and at the end, the total must be unchanged.
  */
 import fc, { type Arbitrary } from 'fast-check'
+import { partitionsOf } from '../checkers/known-behaviour/subjects.ts'
 import type { Task } from '../src/base/task.ts'
 import { US_PER_MS } from '../src/base/time.ts'
 import { decodeUtf8, encodeUtf8 } from '../src/base/utf8.ts'
@@ -194,4 +195,6 @@ export const bank: Workload = {
   },
   checkers: ['kafka-log', 'transactional-ids', 'bank', 'expiry'],
   requires: ['no-loss', 'read-stays', 'no-duplicate'],
+  // A total is made of all accounts.
+  subjectsOf: ({ checker }, topics) => (checker === 'bank' ? { partitions: partitionsOf(TOPIC, topics) } : {}),
 }

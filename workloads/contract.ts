@@ -4,8 +4,9 @@
  * and the anomalies that the workload allows beyond those allowed by the configuration.
  */
 import type { Arbitrary } from 'fast-check'
-import type { CheckContext, CheckResult } from '../checkers/contract.ts'
+import type { CheckContext, CheckResult, Finding } from '../checkers/contract.ts'
 import type { GuaranteeId } from '../checkers/guarantees.ts'
+import type { Subjects } from '../checkers/known-behaviour/subjects.ts'
 import type { Future, Task } from '../src/base/task.ts'
 import type { Micros } from '../src/base/time.ts'
 import type { ClientSpec, PlanOperation, TopicSpec, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
@@ -161,6 +162,8 @@ export interface Workload {
    * reset what trials share, such as a database, so `check` must not read that.
    */
   compare?(trial: FinishedRun, runs: ControlRuns): Promise<void>
+  /** The partitions and groups behind a finding about the workload's data, where the finding does not name them. */
+  subjectsOf?(finding: Finding, topics: readonly TopicSpec[]): Subjects
   /** Called before each trial; loads once what all trials of this process need, such as a database. */
   prepare?(): Promise<void>
   /** Called after each trial, also after one that has thrown an error. */

@@ -29,6 +29,8 @@ interface Call {
 interface Membership {
   readonly from: Micros
   readonly to: Micros
+  /** The end of the commit that proves it. */
+  readonly proof: Operation
 }
 
 interface Group {
@@ -50,19 +52,32 @@ export function findVanishedOffsets(history: History, context: CheckContext, fou
         const commit = ofPartition.findLast(({ completed }) => completed.index < listing.invoked.index)
         if (commit === undefined || Object.hasOwn(mapOf(offsets), partition)) continue
         const due = commit.invoked.time + lifetime
-        if (firstUnused(due, memberships, protocol === 'classic' ? lifetime : 0) <= listing.completed.time) continue
-        report(found, { group: name, partition, isDue: due <= listing.completed.time }, commit, listing)
+        const kept = keptPast(listing.completed.time, due, memberships, protocol === 'classic' ? lifetime : 0)
+        if (kept === undefined) continue
+        report(found, { group: name, partition, ...kept }, commit, listing)
         break
       }
     }
   }
 }
 
-/** The first time from `due` on at which the group may have been empty for `emptyUs`. */
-function firstUnused(due: Micros, memberships: readonly Membership[], emptyUs: Micros): Micros {
-  let time = due
-  for (const { from, to } of memberships) if (from <= time) time = Math.max(time, to + emptyUs)
-  return time
+/**
+ * Defined if an offset that is due at `due` must still exist at `time`, because the group cannot have been empty for
+ * `emptyUs` since. `proof`: the commit that shows a member for that long; absent: the offset is not due yet.
+ */
+function keptPast(
+  time: Micros,
+  due: Micros,
+  memberships: readonly Membership[],
+  emptyUs: Micros,
+): { readonly proof?: Operation } | undefined {
+  if (due > time) return {}
+  let unused = due
+  for (const { from, to, proof } of memberships) {
+    if (from <= unused) unused = Math.max(unused, to + emptyUs)
+    if (unused > time) return { proof }
+  }
+  return undefined
 }
 
 function groupsOf(history: History): ReadonlyMap<string, Group> {
@@ -97,7 +112,7 @@ function takeCallOfMember({ commits, memberships, generations }: Group, call: Ca
   if (invoked.f === 'revoke') generations.delete(member)
   if (invoked.f !== 'commit') return
   if (generation >= 0 && known?.generation === generation && known.from <= invoked.time)
-    memberships.push({ from: known.from, to: invoked.time })
+    memberships.push({ from: known.from, to: invoked.time, proof: completed })
   for (const [partition, offset] of Object.entries(mapOf(fields['offsets']))) {
     // A commit of null deletes the offset, at a time that may lie before a listing that has begun earlier.
     if (offset === null) commits.delete(partition)
@@ -110,11 +125,12 @@ const mapOf = (value: unknown): Fields => (typeof value === 'object' && value !=
 
 function report(
   found: FindingCollector,
-  { group, partition, isDue }: { readonly group: string; readonly partition: string; readonly isDue: boolean },
+  { group, partition, proof }: { readonly group: string; readonly partition: string; readonly proof?: Operation },
   commit: Call,
   listing: Call,
 ): void {
   const step = ({ index, time }: Operation, text: string) => ({ text, operation: index, time })
+  const isDue = proof !== undefined
   const reason = isDue ? 'the group had members' : 'offsets.retention.minutes had not passed'
   found.add('vanished-offset', () => ({
     title: `The committed offset of ${partition} in group ${group} is gone, although ${reason}.`,
@@ -122,7 +138,8 @@ function report(
     steps: [
       step(commit.completed, `An offset of ${partition} is committed.`),
       step(listing.completed, `The group has no committed offset of ${partition}.`),
-    ],
+      ...(isDue ? [step(proof, 'A commit is accepted from a member that has been in the group since before.')] : []),
+    ].sort((a, b) => a.operation - b.operation),
     contradiction:
       'A committed offset expires only in a group without members, and only after offsets.retention.minutes; ' +
       `however, ${reason}.`,

@@ -3,9 +3,9 @@
  * harm, so a join counts only if the replica has loaded a shorter log than its fetch had claimed.
  */
 import type { ObservationOf } from '../../src/env/observation.ts'
-import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
+import { type Detection, type Detectors, keyOf } from './detector.ts'
 
-type Join = ObservationOf<'joins-without-broker-epoch'>
+type Join = ObservationOf<'joins-without-broker-epoch'> & { readonly time: number }
 
 export function brokerEpochMechanisms(): Detectors {
   const hosts = new Map<number, string>()
@@ -17,7 +17,7 @@ export function brokerEpochMechanisms(): Detectors {
     'broker-started': (event, node) => void hosts.set(event.brokerId, node),
     'log-loaded': (event, node) => void loadedEnds.set(`${node} ${keyOf(event)}`, event.endOffset),
     'isr-proposed': event => void proposed.delete(keyOf(event)),
-    'joins-without-broker-epoch': event => void proposed.set(keyOf(event), event),
+    'joins-without-broker-epoch': (event, _node, time) => void proposed.set(keyOf(event), { ...event, time }),
     'partition-registered': event => {
       const key = keyOf(event)
       const join = proposed.get(key)
@@ -32,7 +32,8 @@ export function brokerEpochMechanisms(): Detectors {
 function joined(join: Join, loadedEnd: number): Detection {
   return {
     mend: 'fetch-without-broker-epoch',
-    keys: [keyOf(join), NO_PARTITION],
+    keys: [keyOf(join)],
+    since: join.time,
     text:
       `adds broker ${join.brokerId} to the ISR of ${keyOf(join)} because of a fetch at offset ${join.offset} without ` +
       `a broker epoch: the broker has restarted with a log that ends at offset ${loadedEnd}`,

@@ -1,6 +1,6 @@
 /**
- * Detects that a known behaviour has cost a coordinator its state. The internal topics hold the transactions and groups
- * of all partitions, so a loss there may explain findings anywhere (`LOSS_OF_COORDINATOR_STATE`).
+ * Detects that a known behaviour has cost a coordinator its state. The internal topics hold the state of transactions
+ * and groups, so a loss there may explain findings about them (`LOSS_OF_COORDINATOR_STATE`).
  *
  * Most mechanisms are frequent and seldom lose a record, and a mend also changes the timing of a run. A mechanism
  * therefore counts for other partitions only after its own partition has really lost committed records.
@@ -8,8 +8,7 @@
 import type { MendId } from '../../src/config/mends.ts'
 import type { Observation } from '../../src/env/observation.ts'
 import { canLoseCommitted, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'
-import { type Detection, type Detectors, type InPartition, keyOf, NO_PARTITION } from './detector.ts'
-import type { PartitionRegistrations } from './partition-registrations.ts'
+import { type Detection, type Detectors, type InPartition, keyOf } from './detector.ts'
 
 interface CoordinatorLog {
   /** The latest leader epoch, and the end of its leader's log at the election. */
@@ -18,16 +17,11 @@ interface CoordinatorLog {
   /** The highest high watermark that a leader has reported. An election that loses records lowers it. */
   committedEnd: number
   /** The mechanisms since the last loss that can lose committed records, each as a clause with its node. */
-  readonly causes: Map<MendId, string>
+  readonly causes: Map<MendId, { readonly cause: string; readonly since: number }>
 }
 
 export class CoordinatorLogs {
   private readonly logs = new Map<string, CoordinatorLog>()
-  private readonly registrations: PartitionRegistrations
-
-  constructor(registrations: PartitionRegistrations) {
-    this.registrations = registrations
-  }
 
   readonly detectors: Detectors = {
     'became-leader': event => {
@@ -61,10 +55,12 @@ export class CoordinatorLogs {
   }
 
   /** Remembers a mechanism that can lose committed records, if its observation is about a coordinator's log. */
-  noteCause({ mend, text, ...detection }: Detection, event: Observation, node: string): void {
+  noteCause({ mend, text, ...detection }: Detection, event: Observation, node: string, time: number): void {
     if (detection.coordinatorTopic !== undefined || !canLoseCommitted(mend)) return
     if (!('topic' in event && 'partition' in event)) return
-    this.logOf(event)?.causes.set(mend, `${detection.node ?? node} ${text.replace(/,$/, '')}`)
+    const causes = this.logOf(event)?.causes
+    const since = causes?.get(mend)?.since ?? detection.since ?? time
+    causes?.set(mend, { cause: `${detection.node ?? node} ${text.replace(/,$/, '')}`, since })
   }
 
   private logOf(where: InPartition): CoordinatorLog | undefined {
@@ -76,11 +72,13 @@ export class CoordinatorLogs {
     return log
   }
 
-  private lost({ topic }: InPartition, { causes }: CoordinatorLog, loss: string): readonly Detection[] {
-    const detections = [...causes].map(([mend, cause]) => ({
+  private lost(where: InPartition, { causes }: CoordinatorLog, loss: string): readonly Detection[] {
+    const detections = [...causes].map(([mend, { cause, since }]): Detection => ({
       mend,
-      keys: [...this.registrations.keys(), NO_PARTITION],
-      coordinatorTopic: topic,
+      keys: [keyOf(where)],
+      since,
+      affectsCoordinator: true,
+      coordinatorTopic: where.topic,
       text: `${loss}: the coordinator loses state. Before that, ${cause}`,
     }))
     causes.clear()

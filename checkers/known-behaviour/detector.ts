@@ -9,8 +9,20 @@ import type { ObservationKind, ObservationOf } from '../../src/env/observation.t
 export interface Detection {
   /** The switch (`--mend`) that corrects the behaviour. */
   readonly mend: MendId
-  /** The partitions whose findings it may explain; the empty key: findings that name no partition. */
+  /** The partitions, groups and transactional ids that the mechanism touches (subjects.ts). */
   readonly keys: Iterable<string>
+  /**
+   * When the mechanism began, if it has several steps and only the last one gives it away. The run that proves it has
+   * the fix from this time on. Absent: the time of the observation.
+   */
+  readonly since?: number | undefined
+  /** The harm may be done before the observation that gives the mechanism away: at any time from `since` on. */
+  readonly isSeenLate?: true
+  /**
+   * The mechanism changes what the coordinator on a partition among `keys` knows or responds, and so also touches the
+   * groups and transactions of that coordinator.
+   */
+  readonly affectsCoordinator?: true
   /** Absent: the mechanism concerns every producer of the partition. */
   readonly producerId?: number
   /** The internal topic whose coordinator has lost state. The detection then explains only what follows from that. */
@@ -35,9 +47,6 @@ export interface InPartition {
   readonly topic: string
   readonly partition: number
 }
-
-/** The key of findings that name no partition. */
-export const NO_PARTITION = ''
 
 export function keyOf({ topic, partition }: InPartition): string {
   return partitionName(topic, partition)

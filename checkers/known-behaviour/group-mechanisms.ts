@@ -3,8 +3,9 @@
  * coordinator that lags behind. `mend`: the switch (`--mend`) that corrects the behaviour.
  */
 import type { ObservationOf } from '../../src/env/observation.ts'
-import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
+import { type Detection, type Detectors, keyOf } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
+import { groupKey } from './subjects.ts'
 
 export function groupMechanisms(registrations: PartitionRegistrations): Detectors {
   /** New ids that static members got from a coordinator before the log had them. */
@@ -14,31 +15,31 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
     'stranger-fenced': event => unrecordedJoin(event, unrecordedJoins, registrations),
     'static-member-reverted': event => ({
       mend: 'static-member-reverted',
-      keys: [NO_PARTITION],
+      keys: [groupKey(event.groupId)],
       text:
         `restores the old member id of ${event.instanceId}, a static member of group ${event.groupId}, although it ` +
         'has already joined with a new id,',
     }),
     'late-join-taken': event => ({
       mend: 'late-join-fences',
-      keys: [NO_PARTITION],
+      keys: [groupKey(event.groupId)],
       text: `accepts a delayed request of ${event.instanceId}, a static member of group ${event.groupId}, to join,`,
     }),
     'late-commit-taken': event => ({
       mend: 'late-commit-wins',
-      keys: [NO_PARTITION],
+      keys: [groupKey(event.groupId)],
       text:
         `accepts a delayed commit of group ${event.groupId} that ${event.committer} sent before a commit that it ` +
         'has already accepted,',
     }),
     'former-member-commit-taken': event => ({
       mend: 'former-member-commits',
-      keys: [NO_PARTITION, ...event.partitions.map(keyOf)],
+      keys: [groupKey(event.groupId), ...event.partitions.map(keyOf)],
       text: `accepts a commit of a former member of group ${event.groupId}, which has no members now,`,
     }),
     'client-took-withdrawn': event => ({
       mend: 'withdrawn-partitions-taken',
-      keys: [NO_PARTITION, ...event.partitions.map(keyOf)],
+      keys: [groupKey(event.groupId), ...event.partitions.map(keyOf)],
       text: `takes over an assignment that group ${event.groupId} has withdrawn meanwhile,`,
     }),
     'client-offset-by-name': offsetsByName(registrations),
@@ -47,7 +48,8 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
       if (event.coordinatorEpoch >= leaderEpoch) return undefined
       return {
         mend: event.isHeartbeat === true ? 'deposed-coordinator-keeps-members' : 'deposed-coordinator-answers',
-        keys: [NO_PARTITION],
+        keys: [keyOf(event)],
+        affectsCoordinator: true,
         text:
           `responds for partition ${event.partition} of ${event.topic} as coordinator of epoch ` +
           `${event.coordinatorEpoch}, although epoch ${leaderEpoch} has another coordinator,`,
@@ -55,7 +57,8 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
     },
     'coordinator-read-stale': event => ({
       mend: 'coordinator-reads-stale-watermark',
-      keys: [NO_PARTITION],
+      keys: [keyOf(event)],
+      affectsCoordinator: true,
       text:
         `answers from ${keyOf(event)} only up to its high watermark, although it has loaded offset ` +
         `${event.loadedOffset}, too: what its predecessor acknowledged last is missing from the answer`,
@@ -64,17 +67,20 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
 }
 
 function offsetsByName(registrations: PartitionRegistrations): NonNullable<Detectors['client-offset-by-name']> {
-  /** By group, partition and committed offset: the id of the topic that was read. */
-  const origins = new Map<string, string>()
-  return event => {
+  /** By group, partition and committed offset: the id of the topic that was read, and the time of the commit. */
+  const origins = new Map<string, { readonly topicId: string; readonly time: number }>()
+  return (event, _node, time) => {
     const { use, groupId, topic, topicId, offset } = event
     const key = `${groupId} ${keyOf(event)} ${offset}`
-    if (use === 'commit') return void origins.set(key, topicId)
     const origin = origins.get(key)
-    if (origin === undefined || origin === (use === 'read' ? topicId : registrations.topicIdOf(topic))) return undefined
+    // Of the repetitions of a commit, any may be the one that the coordinator accepts.
+    if (use === 'commit') return void (origin?.topicId === topicId || origins.set(key, { topicId, time }))
+    if (origin === undefined || origin.topicId === (use === 'read' ? topicId : registrations.topicIdOf(topic)))
+      return undefined
     return {
       mend: 'offsets-by-name',
-      keys: [NO_PARTITION],
+      keys: [keyOf(event)],
+      since: origin.time,
       text:
         `begins at offset ${offset} of ${keyOf(event)}, which group ${groupId} committed for a deleted topic of that ` +
         'name,',
@@ -93,7 +99,7 @@ function unrecordedJoin(
   const admission = isDeposed ? 'the next coordinator' : 'another coordinator that wrote no record of it'
   return {
     mend: 'unrecorded-join',
-    keys: [NO_PARTITION],
+    keys: [groupKey(groupId)],
     text: `fences ${memberId} of group ${groupId}, which has joined at ${admission},`,
   }
 }

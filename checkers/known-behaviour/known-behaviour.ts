@@ -1,51 +1,75 @@
 /**
- * Known behaviours of Kafka 4.3.1 that break a promise. Two conditions must hold before a finding is excused:
+ * Which known issues of Kafka 4.3.1 may have caused a finding. The trace must show the mechanism of the issue
  *
- * - The trace shows the mechanism on the partition of the finding and, if the mechanism names a producer id, for a
- *   producer that the finding concerns. Or it shows that a coordinator has lost state after the mechanism.
- * - The trial runner replays the plan with the `--mend` switch of this behaviour. The anomaly disappears, or the trace
- *   of the replay excuses the rest by another switch.
+ * - before the anomaly,
+ * - on a subject of the finding (subjects.ts), or in the coordinator of that subject (coordinator-map.ts),
+ * - for a producer that the finding concerns, if the mechanism names one,
  *
- * The finding is then `known`: reported with a link, never counted as valid. A finding that a server died of its own
- * error names no partition; for this finding, the mechanism must be on that server.
+ * and the anomaly must be among the consequences of the issue. That makes the issue a suspect. The trial runner then
+ * proves it by a run with the fix (src/trial/excuse-findings.ts).
  */
 import { MENDS, type MendId } from '../../src/config/mends.ts'
-import type { Json } from '../../src/history/operation.ts'
 import { canLoseCommitted, CONSEQUENCES, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'
 import type { Finding } from '../contract.ts'
 import type { Mechanism, Mechanisms } from './mechanisms.ts'
+import { evidenceOf, joinSubjects, keysOf, offsetsOf, type Subjects, subjectsOf, timeOf } from './subjects.ts'
 
-/** A `--mend` switch that might remove the anomaly, and the mechanisms that suggest it. */
+/** A known issue that may have caused an anomaly, and the mechanisms that suggest it. */
 export interface Excuse {
   readonly mend: MendId
   readonly link: string
   readonly mechanisms: readonly Mechanism[]
+  /** When the first of these mechanisms began. */
+  readonly since: number
 }
+
+export interface Circumstances {
+  /** The fix that was on in this run and did not suffice. */
+  readonly after?: MendId | undefined
+  /** Subjects that the finding does not name, but its workload knows. */
+  readonly subjects?: Subjects
+}
+
 /**
- * A `--mend` switch may itself cause the mechanism of another known behaviour. In a replay with this switch, the other
- * behaviour is then no excuse for an anomaly that is left. The keys are the switches that do this, the values the
- * switches of the behaviours that they cause.
+ * A fix may itself cause the mechanism of another known issue. In a run with this fix, the other issue then explains no
+ * anomaly that is left. The keys are the fixes that do this, the values the issues that they cause.
  *
- * With the switch of KAFKA-14359 a broker rejects sequences that Kafka accepts from a new producer, and the client then
- * renumbers its batches (KAFKA-14034). Together the two switches would excuse a broker that lost its producer state for
- * any reason.
+ * With the fix of KAFKA-14359 a broker rejects sequences that Kafka accepts from a new producer, and the client then
+ * renumbers its batches (KAFKA-14034). Together the two would explain a broker that lost its producer state for any
+ * reason.
  */
 const PROVOKED: { readonly [first in MendId]?: ReadonlySet<MendId> } = { 'KAFKA-14359': new Set(['KAFKA-14034']) }
+
+/** Issues by which a client only reacts to what a broker did. The broker's issue is the better answer. */
+const REACTIONS: ReadonlySet<MendId> = new Set(['KAFKA-14034'])
+
 /**
- * The `--mend` switches worth a replay, in catalogue order; none for a finding that is not bad. `after`: the switch
- * that was on in this run and did not suffice.
+ * Suspects in the order in which to try them. The later a fix begins, the less of the run it changes, and the less
+ * likely it is to remove an anomaly by luck.
  */
-export function excusesFor(finding: Finding, seen: Mechanisms, after?: MendId): readonly Excuse[] {
-  if (finding.status !== 'bad') return []
-  const concerns = finding.key === undefined ? concernsServer(finding) : concernsPartition(finding, finding.key, seen)
-  const excuses: Excuse[] = []
-  for (const { id, link } of MENDS) {
+export function likeliestFirst(suspects: readonly Excuse[]): readonly Excuse[] {
+  return suspects.toSorted((a, b) => Number(REACTIONS.has(a.mend)) - Number(REACTIONS.has(b.mend)) || b.since - a.since)
+}
+
+/**
+ * The suspects, in catalogue order. None for a finding that is not bad, and none for a finding of a user's check: the
+ * user chose the name of its anomaly, so the name says nothing about the cause.
+ */
+export function excusesFor(finding: Finding, seen: Mechanisms, known: Circumstances = {}): readonly Excuse[] {
+  if (finding.status !== 'bad' || finding.isUsers === true) return []
+  const { after, subjects = {} } = known
+  const touches =
+    finding.anomaly === 'broker-assertion' ? stopsServer(finding) : touchesSubject(finding, subjects, seen)
+  const time = timeOf(finding)
+  return MENDS.flatMap(({ id, link }) => {
     const mend = id as MendId
-    if (after !== undefined && PROVOKED[after]?.has(mend) === true) continue
-    const mechanisms = seen.list.filter(one => one.mend === mend && canCause(one, finding, seen) && concerns(one))
-    if (mechanisms.length > 0) excuses.push({ mend, link, mechanisms })
-  }
-  return excuses
+    if (after !== undefined && PROVOKED[after]?.has(mend) === true) return []
+    const mechanisms = seen.list.filter(
+      one => one.mend === mend && one.harmsFrom <= time && canCause(one, finding, seen) && touches(one),
+    )
+    if (mechanisms.length === 0) return []
+    return { mend, link, mechanisms, since: mechanisms.reduce((first, { since }) => Math.min(first, since), time) }
+  })
 }
 
 function canCause({ mend, coordinatorTopic, alsoCauses }: Mechanism, finding: Finding, seen: Mechanisms): boolean {
@@ -64,66 +88,57 @@ function canCause({ mend, coordinatorTopic, alsoCauses }: Mechanism, finding: Fi
  * have written this offset twice. A loss does not explain two copies in one log.
  */
 function isDuplicateAcrossLogs(finding: Finding, seen: Mechanisms): boolean {
-  const { anomaly, key, evidence } = finding
-  if (anomaly !== 'duplicate' || key === undefined || recordOf(evidence)['inOneLog'] === true) return false
+  const { anomaly, key } = finding
+  if (anomaly !== 'duplicate' || key === undefined || evidenceOf(finding)['inOneLog'] === true) return false
   const offsets = offsetsOf(finding)
   const last = Math.max(...offsets)
   const earlier = offsets.filter(offset => offset < last)
   return earlier.length > 0 && earlier.every(offset => seen.isRewritten(key, offset))
 }
 
-function concernsPartition(finding: Finding, key: string, seen: Mechanisms): (mechanism: Mechanism) => boolean {
+function touchesSubject(finding: Finding, further: Subjects, seen: Mechanisms): (mechanism: Mechanism) => boolean {
+  const { anomaly, key } = finding
+  const named = subjectsOf(finding)
+  const subjects = joinSubjects([named, further])
+  const keys = new Set(keysOf(subjects))
+  // A finding that names a group is about the state of that group, not about the records of its partitions.
+  const logs = seen.coordinators.logsBehind(subjects, named.groups.length === 0)
+  // Whoever needs a coordinator waits while its log has no leader, or commits nothing.
+  const isWaiting = anomaly === 'no-progress' && key === undefined
   // A client may renumber because a broker wrongly rejected a batch that the broker still held. That is the broker's
-  // fault, so the renumbering excuses nothing.
-  const producers = new Set(
-    [...seen.producersAt(key, offsetsOf(finding))].filter(id => !seen.wronglyRefused.has(`${key} ${id}`)),
-  )
-  const keys = new Set<Json>([key, ...listed(finding, 'partitions')])
-  return one => keys.has(one.key) && (one.producerId === undefined || producers.has(one.producerId))
+  // fault, so the renumbering explains nothing.
+  const isOfProducer = (id: number): boolean =>
+    key !== undefined && seen.producersAt(key, offsetsOf(finding)).has(id) && !seen.wronglyRefused.has(`${key} ${id}`)
+  return one =>
+    (keys.has(one.key) || (logs.has(one.key) && (isWaiting || one.affectsCoordinator === true))) &&
+    (one.producerId === undefined || isOfProducer(one.producerId))
+}
+
+/** A server that died of an assertion: only a mechanism on that server at that time. */
+function stopsServer(finding: Finding): (mechanism: Mechanism) => boolean {
+  const { node, time } = evidenceOf(finding)
+  return one => one.node === node && one.time === time
+}
+
+export function mendsThatCouldExcuse(finding: Finding, seen: Mechanisms, subjects: Subjects = {}): readonly MendId[] {
+  return excusesFor(finding, seen, { subjects }).map(({ mend }) => mend)
 }
 
 /**
- * A server that died of an assertion: only a mechanism on that server at that time. Other findings without a partition:
- * any mechanism that names no partition.
- */
-function concernsServer({ anomaly, evidence }: Finding): (mechanism: Mechanism) => boolean {
-  const { node, time } = recordOf(evidence)
-  return anomaly === 'broker-assertion' ? one => one.node === node && one.time === time : one => one.key === ''
-}
-
-export function mendsThatCouldExcuse(finding: Finding, seen: Mechanisms): readonly MendId[] {
-  return excusesFor(finding, seen).map(({ mend }) => mend)
-}
-
-/**
- * Marks a finding as known, after a replay with the switch on. `others`: the behaviours that explain what is left of
- * the anomaly in the replay.
+ * Marks a finding as known, after a run with the fix. `others`: the known issues that explain what is left of the
+ * anomaly in that run.
  */
 export function asKnown(finding: Finding, excuse: Excuse, others: readonly string[] = []): Finding {
   const rest =
     others.length === 0
       ? []
       : [{ text: `With this corrected, ${others.join(' and ')} still causes the anomaly, and nothing else does.` }]
+  // One event is listed once for each subject that it touches.
+  const events = excuse.mechanisms.filter((one, index, all) => one.event !== all[index - 1]?.event)
   const steps = [
     ...finding.steps,
-    ...excuse.mechanisms.slice(0, 2).map(({ text, time, event }) => ({ text, time, event, isCause: true as const })),
+    ...events.slice(0, 2).map(({ text, time, event }) => ({ text, time, event, isCause: true as const })),
     ...rest,
   ]
   return { ...finding, status: 'known', steps, known: { mend: excuse.mend, link: excuse.link } }
-}
-
-function offsetsOf(finding: Finding): readonly number[] {
-  const offsets = listed(finding, 'offsets').filter(one => typeof one === 'number')
-  return finding.offset === undefined ? offsets : [...offsets, finding.offset]
-}
-
-function listed({ evidence }: Finding, field: 'offsets' | 'partitions'): readonly Json[] {
-  const list = recordOf(evidence)[field]
-  return Array.isArray(list) ? (list as readonly Json[]) : []
-}
-
-function recordOf(evidence: Json): { readonly [key: string]: Json } {
-  return typeof evidence === 'object' && evidence !== null && !Array.isArray(evidence)
-    ? (evidence as { readonly [key: string]: Json })
-    : {}
 }

@@ -4,30 +4,34 @@
  */
 import type { MendId } from '../../src/config/mends.ts'
 import { RETURN_OF_MEMBERS, WRONG_PRODUCER_STATE } from './consequences.ts'
-import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
+import { type Detection, type Detectors, keyOf } from './detector.ts'
+import type { LogTimes } from './log-times.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 
-export function logMechanisms(registrations: PartitionRegistrations): Detectors {
+export function logMechanisms(registrations: PartitionRegistrations, times: LogTimes): Detectors {
+  /** By server: when it last loaded its metadata log. */
+  const loadedAt = new Map<string, number>()
   return {
+    'raft-recovered': (_event, node, time) => void loadedAt.set(node, time),
     'kept-below-leader-start': event => ({
       mend: 'diverged-below-log-start',
       keys: [keyOf(event)],
+      // The leader forgot the epochs below its log start when that moved.
+      since: times.removedAt(keyOf(event), 0),
       text:
         `truncates its log to offset ${event.offset}, where the log of its leader starts, but keeps the state of ` +
         'producers that wrote below,',
     }),
     'shorter-copy-kept': event => ({
       mend: 'shorter-copy-replaces-log',
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text:
         `replaces its log, which ended at offset ${event.previousEnd}, by a copy that ends at offset ` +
         `${event.endOffset},`,
     }),
     'epochs-left-behind': event => ({
       mend: 'KAFKA-15608',
-      // Without the epoch the replica cannot rejoin the ISR. The whole trial may then make no progress, and the finding
-      // about that names no partition.
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text: `moves its log to another directory and forgets epoch ${event.epoch}`,
     }),
     'epoch-behind-gap': event => ({
@@ -39,31 +43,28 @@ export function logMechanisms(registrations: PartitionRegistrations): Detectors 
     }),
     'abort-entry-hides': event => ({
       mend: 'abort-index-hides-next',
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text:
         `writes an entry of the abort index that hides the transaction of producer ${event.producerId} ` +
         `from offset ${event.firstOffset} on`,
     }),
     'transactions-not-replayed': event => ({
       mend: 'empty-state-skips-replay',
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text: `truncates a log whose producers have expired, and forgets the transactions from offset ${event.offset}`,
     }),
-    'damaged-beyond-crc': event => {
-      // Groups and transactions are stored in logs too, so damage to an internal topic may concern any partition.
-      const own = keyOf(event)
-      const keys = event.topic.startsWith('__') ? registrations.keys() : [own]
-      return [...keys, NO_PARTITION].map(key => ({
-        mend: 'served-beyond-crc',
-        keys: [key],
-        node: event.host,
-        text: `serves a log with damage that no CRC covers${key === own ? '' : `, the log of ${own}, which may affect clients`}`,
-      }))
-    },
-    'raft-epochs-lost': event => ({
+    'damaged-beyond-crc': event => ({
+      mend: 'served-beyond-crc',
+      keys: [keyOf(event)],
+      affectsCoordinator: true,
+      node: event.host,
+      text: 'serves a log with damage that no CRC covers',
+    }),
+    'raft-epochs-lost': (event, node) => ({
       mend: 'metadata-log-start-forgotten',
+      since: loadedAt.get(node),
       // The server does not come back. If other servers are missing too, no partition makes progress.
-      keys: [...registrations.keys(), NO_PARTITION],
+      keys: [...registrations.keys()],
       text: `has metadata records from ${event.startOffset} to ${event.endOffset}, but not their epochs`,
     }),
   }
@@ -79,8 +80,8 @@ export function indexMechanisms(registrations: PartitionRegistrations): Detector
       const isInternal = event.topic.startsWith('__')
       const failure: Detection = {
         mend,
-        // The internal topics hold the state of groups and transactions, which may concern any partition.
-        keys: [...(isInternal ? registrations.keys() : [keyOf(event)]), NO_PARTITION],
+        keys: [keyOf(event)],
+        affectsCoordinator: true,
         text:
           `fails to write the ${event.index} index of ${keyOf(event)} at offset ${event.offset}: it goes on with ` +
           (isAbort ? 'an abort that the index lacks' : 'a batch beyond its log end'),
@@ -99,14 +100,14 @@ export function indexMechanisms(registrations: PartitionRegistrations): Detector
       name === 'markers-abandoned'
         ? [...seen].map(mend => ({
             mend,
-            keys: [...registrations.keys(), NO_PARTITION],
+            keys: [...registrations.keys()],
             text: 'stops sending markers: a leader has answered UNKNOWN_SERVER_ERROR after a failed index write',
           }))
         : undefined,
   }
 }
 
-export function cleanerMechanisms(): Detectors {
+export function cleanerMechanisms(times: LogTimes): Detectors {
   /** Tombstones and markers that cleaners have removed, by partition and offset. */
   const removed = new Map<string, Map<number, string>>()
   return {
@@ -128,8 +129,10 @@ export function cleanerMechanisms(): Detectors {
       const [offset, what] = ofGroup ?? missed[0]!
       return {
         mend: 'cleaned-before-copied',
-        // Findings about groups and transactions, whose state is in the internal topics, name no partition.
-        keys: event.topic.startsWith('__') ? [keyOf(event), NO_PARTITION] : [keyOf(event)],
+        // A cleaner decides when to remove the record in its first pass over it.
+        since: times.appendedAt(keyOf(event), Math.min(...missed.map(([at]) => at))),
+        keys: [keyOf(event)],
+        affectsCoordinator: true,
         ...(ofGroup === undefined ? {} : { alsoCauses: RETURN_OF_MEMBERS }),
         text: `never gets the ${what} at offset ${offset}, because a cleaner has already removed it,`,
       }

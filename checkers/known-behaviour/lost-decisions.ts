@@ -9,27 +9,34 @@
  * The new coordinator had loaded the log before this decision was replicated.
  */
 import type { ObservationOf } from '../../src/env/observation.ts'
-import { type Detection, NO_PARTITION } from './detector.ts'
+import type { Detection } from './detector.ts'
+import { transactionKey } from './subjects.ts'
 
 type TransactionState = ObservationOf<'transaction-state'>
 
+interface Loaded {
+  readonly state: TransactionState
+  readonly node: string
+  readonly time: number
+}
+
 export class LostDecisions {
   /** By transactional id: the last record that a new coordinator loaded before the record was replicated. */
-  private readonly unreplicated = new Map<string, { readonly state: TransactionState; readonly node: string }>()
+  private readonly unreplicated = new Map<string, Loaded>()
 
   /** @param node the coordinator */
-  follow(event: TransactionState, node: string): Detection | undefined {
+  follow(event: TransactionState, node: string, time: number): Detection | undefined {
     const { transactionalId, coordinatorEpoch } = event
     const before = this.unreplicated.get(transactionalId)
     const loaded = before?.state
     if (loaded !== undefined && coordinatorEpoch < loaded.coordinatorEpoch) return undefined
     const isLost = loaded !== undefined && lacks(event, loaded)
     if (!event.isReplicated && (isDecision(event) || event.state === 'Ongoing'))
-      this.unreplicated.set(transactionalId, { state: event, node })
+      this.unreplicated.set(transactionalId, { state: event, node, time })
     // Once this record is replicated, the loaded record before it in the log is replicated too and cannot get lost.
     // After a loss it is forgotten as well, so that the loss is reported only once.
     else if (event.isReplicated || isLost) this.unreplicated.delete(transactionalId)
-    return isLost ? lostRecord(loaded, before!.node) : undefined
+    return isLost ? { ...lostRecord(loaded, before!.node), since: before!.time, isSeenLate: true } : undefined
   }
 }
 
@@ -53,7 +60,7 @@ function lacks(event: TransactionState, loaded: TransactionState): boolean {
 }
 
 function lostRecord({ transactionalId, state, partitions }: TransactionState, previous: string): Detection {
-  const keys = [...partitions, NO_PARTITION]
+  const keys = [...partitions, transactionKey(transactionalId)]
   if (state === 'Ongoing') {
     return {
       mend: 'verified-before-replication',

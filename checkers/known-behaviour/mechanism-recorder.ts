@@ -22,14 +22,16 @@ export class MechanismRecorder implements Observer {
 
   constructor() {
     const registrations = new PartitionRegistrations()
-    this.coordinatorLogs = new CoordinatorLogs(registrations)
+    this.coordinatorLogs = new CoordinatorLogs()
     const tables: readonly Detectors[] = [
       { 'partition-registered': event => registrations.follow(event) },
+      this.seen.coordinators.detectors,
+      this.seen.logTimes.detectors,
       replicationMechanisms(registrations),
       quorumMechanisms(registrations, this.seen),
-      logMechanisms(registrations),
+      logMechanisms(registrations, this.seen.logTimes),
       indexMechanisms(registrations),
-      cleanerMechanisms(),
+      cleanerMechanisms(this.seen.logTimes),
       readerMechanisms(registrations),
       producerMechanisms(this.seen),
       groupMechanisms(registrations),
@@ -53,9 +55,10 @@ export class MechanismRecorder implements Observer {
     for (const detect of detectors) {
       const detected = detect(event, node, time)
       if (detected === undefined) continue
+      const observed = { kind: event.kind, host: node }
       for (const detection of [detected].flat()) {
-        this.seen.add(detection, { kind: event.kind, host: node }, time)
-        this.coordinatorLogs.noteCause(detection, event, node)
+        this.seen.add(detection, observed, time)
+        this.coordinatorLogs.noteCause(detection, event, node, time)
       }
     }
   }

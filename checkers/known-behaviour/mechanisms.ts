@@ -4,12 +4,21 @@
  */
 import type { MendId } from '../../src/config/mends.ts'
 import type { ObservedEvent } from '../contract.ts'
+import { CoordinatorMap } from './coordinator-map.ts'
 import type { Detection } from './detector.ts'
+import { LogTimes } from './log-times.ts'
+import { isPartitionKey } from './subjects.ts'
 
 export interface Mechanism {
   readonly mend: MendId
-  /** `topic-partition`; empty: for findings that name no partition. */
+  /** The subject that it touches: `topic-partition`, or a key of subjects.ts. */
   readonly key: string
+  /** See `Detection`. */
+  readonly since: number
+  /** The mechanism explains no anomaly that was complete before this time. */
+  readonly harmsFrom: number
+  /** See `Detection`. */
+  readonly affectsCoordinator?: true
   /** Absent: the mechanism concerns every producer of the partition. */
   readonly producerId?: number
   /** See `Detection`. */
@@ -24,6 +33,8 @@ export interface Mechanism {
 
 export class Mechanisms {
   readonly list: Mechanism[] = []
+  readonly coordinators = new CoordinatorMap()
+  readonly logTimes = new LogTimes()
   /**
    * `topic-partition producerId` if a broker rejected a batch of the producer although it held the batch among its last
    * five.
@@ -38,19 +49,21 @@ export class Mechanisms {
     event: ObservedEvent,
     time: number,
   ): void {
-    const node = detection.node ?? event.host
+    const { node = event.host, since = time } = detection
     for (const key of keys) {
       this.list.push({
         mend,
         key,
+        since,
+        harmsFrom: detection.isSeenLate === true ? since : time,
+        ...(detection.affectsCoordinator === undefined ? {} : { affectsCoordinator: true }),
         ...(producerId === undefined ? {} : { producerId }),
         ...(coordinatorTopic === undefined ? {} : { coordinatorTopic }),
         ...(alsoCauses === undefined ? {} : { alsoCauses }),
         node,
         time,
         // Some texts end with a comma, which is right only before `on ...`.
-        // What follows a colon is a sentence of its own, to which no place can be added.
-        text: key === '' || text.includes(': ') ? `${node} ${text.replace(/,$/, '')}.` : `${node} ${text} on ${key}.`,
+        text: lacksPlace(text, key) ? `${node} ${text} on ${key}.` : `${node} ${text.replace(/,$/, '')}.`,
         event,
       })
     }
@@ -78,6 +91,12 @@ export class Mechanisms {
     return producers
   }
 
+  /** The first offsets of the batches that leaders appended for the producer, in order. */
+  batchesOf(key: string, producerId: number): readonly number[] {
+    const batches = this.writers.get(key) ?? []
+    return batches.filter((_, i) => i % 3 === 0 && batches[i + 2] === producerId)
+  }
+
   /** True if leaders appended several batches at this offset: a later log has replaced an earlier log there. */
   isRewritten(key: string, offset: number): boolean {
     const batches = this.writers.get(key) ?? []
@@ -89,4 +108,9 @@ export class Mechanisms {
     const batches = this.writers.get(key) ?? []
     return new Set(batches.filter((_, i) => i % 3 === 2 && batches[i - 1]! < offset))
   }
+}
+
+/** What follows a colon is a sentence of its own, to which no place can be added. */
+function lacksPlace(text: string, key: string): boolean {
+  return isPartitionKey(key) && !text.includes(': ') && !text.includes(` of ${key.slice(0, key.lastIndexOf('-'))}`)
 }

@@ -6,7 +6,7 @@
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { type Detection, type Detectors, type InPartition, keyOf } from './detector.ts'
 import type { Mechanisms } from './mechanisms.ts'
-import { RememberedBatches } from './remembered-batches.ts'
+import { BATCHES_TO_RETAIN, RememberedBatches } from './remembered-batches.ts'
 
 export function producerMechanisms(seen: Mechanisms): Detectors {
   return { ...batchesOfReplicas(seen), ...reportedLosses(seen), ...FORGOTTEN_OR_RENUMBERED }
@@ -72,7 +72,7 @@ function batchesOfReplicas(seen: Mechanisms): Detectors {
       return cut
         .filter(producer => !isKnownForgotten(producer, seen, node, time))
         .map(one =>
-          forgottenProducer(one, `truncates the last batches of producer ${one.producerId} above its log start`),
+          forgottenProducer(one, seen, `truncates the last batches of producer ${one.producerId} above its log start`),
         )
     },
     'log-loaded': (event, node, time) => {
@@ -111,8 +111,11 @@ function reportedLosses(seen: Mechanisms): Detectors {
       // This event follows the rejection directly. It shows that the rejection is Kafka's own behaviour, not a wrong
       // one.
       seen.wronglyRefused.delete(`${keyOf(event)} ${event.producerId}`)
+      const [oldest = 0] = seen.batchesOf(keyOf(event), event.producerId).slice(-BATCHES_TO_RETAIN)
       return {
         mend: 'KAFKA-5494-snapshot',
+        // The snapshot was written after the batches that it lacks.
+        since: seen.logTimes.appendedAt(keyOf(event), oldest),
         keys: [keyOf(event)],
         producerId: event.producerId,
         text:
@@ -123,7 +126,7 @@ function reportedLosses(seen: Mechanisms): Detectors {
     'producer-forgotten': (event, node, time) =>
       isKnownForgotten(event, seen, node, time)
         ? undefined
-        : forgottenProducer(event, `forgets producer ${event.producerId}, whose batches lie below its log start`),
+        : forgottenProducer(event, seen, `forgets producer ${event.producerId}, whose batches lie below its log start`),
   }
 }
 
@@ -140,6 +143,7 @@ function producersBelowNewStart(
     .map(producer =>
       forgottenProducer(
         producer,
+        seen,
         `restarts its log at offset ${endOffset} without the state of producer ${producer.producerId}, which wrote ` +
           'below,',
       ),
@@ -182,6 +186,7 @@ function producersNotLoaded(
     .map(producer =>
       forgottenProducer(
         producer,
+        seen,
         `loads its log without producer ${producer.producerId}, which wrote below its start,`,
       ),
     )
@@ -200,10 +205,13 @@ function expiredProducer(producer: ProducerInPartition): Detection {
   }
 }
 
-function forgottenProducer(producer: ProducerInPartition, text: string): Detection {
+function forgottenProducer(producer: ProducerInPartition, seen: Mechanisms, text: string): Detection {
+  const key = keyOf(producer)
   return {
     mend: 'producer-state-behind-log-start',
-    keys: [keyOf(producer)],
+    keys: [key],
+    // From then on, snapshots that hold the producer are skipped, deleted or not written.
+    since: seen.logTimes.removedAt(key, seen.batchesOf(key, producer.producerId)[0] ?? 0),
     producerId: producer.producerId,
     text,
   }

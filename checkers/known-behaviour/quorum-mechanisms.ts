@@ -1,5 +1,5 @@
 /** Detects known behaviours of Kafka in the metadata quorum. `mend`: the switch (`--mend`) that corrects it. */
-import { type Detectors, NO_PARTITION } from './detector.ts'
+import type { Detectors } from './detector.ts'
 import type { Mechanisms } from './mechanisms.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 
@@ -28,7 +28,7 @@ export function quorumMechanisms(registrations: PartitionRegistrations, seen: Me
       return {
         mend: 'observer-ahead-of-leader',
         // A broker without metadata may be a replica of any partition.
-        keys: [...registrations.keys(), NO_PARTITION],
+        keys: [...registrations.keys()],
         text:
           `still leads the metadata quorum in epoch ${epoch}: ` +
           `${ahead[0]} is in epoch ${ahead[1]} and cannot follow`,

@@ -2,7 +2,7 @@
  * Detects known behaviours of Kafka that affect what consumers and members of share groups read. `mend`: the switch
  * (`--mend`) that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
  */
-import { type Detectors, keyOf, NO_PARTITION } from './detector.ts'
+import { type Detectors, keyOf } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 
 export function readerMechanisms(registrations: PartitionRegistrations): Detectors {
@@ -27,8 +27,7 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
       const what = event.offset < 0 ? `epoch ${event.epoch} is unknown` : `offset ${event.offset} is out of range`
       return {
         mend: 'deposed-leader-resets-readers',
-        // The consumer may reset its position and skip records. A finding about that may name no partition.
-        keys: [keyOf(event), NO_PARTITION],
+        keys: [keyOf(event)],
         text:
           `responds to a consumer that ${what}, as leader of epoch ${event.leaderEpoch}, although epoch ` +
           `${leaderEpoch} has another leader,`,
@@ -55,8 +54,7 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
     }),
     'share-state-emptied': event => ({
       mend: 'late-initialization-resets',
-      // The findings of `single-holder` name no partition.
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text: `initializes the state of share group ${event.groupId} a second time`,
     }),
     'share-partition-added': event => ({

@@ -6,7 +6,7 @@ import type { BatchColumns } from '../../src/env/batch-columns.ts'
 import type { BatchSummary } from '../../src/env/observation.ts'
 
 /** Number of batches that a leader keeps for each producer (ProducerStateEntry.NUM_BATCHES_TO_RETAIN). */
-const BATCHES_TO_RETAIN = 5
+export const BATCHES_TO_RETAIN = 5
 
 type RememberedBatch = Pick<BatchSummary, 'lastOffset' | 'producerEpoch' | 'baseSequence'>
 

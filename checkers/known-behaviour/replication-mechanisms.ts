@@ -4,31 +4,35 @@
  * `Detection`.
  */
 import type { ObservationOf } from '../../src/env/observation.ts'
-import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
+import { type Detection, type Detectors, keyOf } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 
 export function replicationMechanisms(registrations: PartitionRegistrations): Detectors {
+  /** By partition: its last registration before the change that left a last known leader who is no replica. */
+  const consistentAt = new Map<string, number>()
   return {
+    'partition-registered': (event, _node, time) => {
+      if (event.lastKnownElr.every(broker => event.replicas.includes(broker))) consistentAt.set(keyOf(event), time)
+    },
     'isr-proposal-forgotten': event => ({
       mend: 'pending-isr-overwritten',
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text: `drops its pending ISR [${event.proposed.join(' ')}] when it applies metadata that it already knew,`,
     }),
     'follower-offsets-kept': event => ({
       mend: 'follower-offsets-outlive-epoch',
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text: `has missed a leader epoch, and keeps the old end offsets of the followers [${event.followers.join(' ')}]`,
     }),
     'high-watermark': event => minIsrAppliedLate(event, registrations),
     'elr-cleared-without-leader': event => ({
       mend: 'elr-cleared-without-leader',
-      // A finding about missing progress may name no partition.
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text: 'clears the ELR of a partition whose ISR is too small, because min.insync.replicas has changed,',
     }),
     'watermark-left-behind': event => ({
       mend: 'watermark-waits-for-write',
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text: `keeps its high watermark at ${event.offset} although the ISR has more records and is now large enough`,
     }),
     'unfenced-after-shutdown': event => ({
@@ -39,22 +43,21 @@ export function replicationMechanisms(registrations: PartitionRegistrations): De
     }),
     'joins-with-deleted-records': event => ({
       mend: 'deleted-records-return',
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text:
         `adds broker ${event.brokerId} to the ISR before the broker knows that everything below offset ` +
         `${event.leaderStart} is deleted,`,
     }),
     'elr-kept-removed-replica': event => ({
       mend: 'elr-outlives-replica',
-      // While the ELR contains a removed replica, the controller elects no other broker, so the partition stays without
-      // a leader. A finding about missing progress may name no partition.
-      keys: [keyOf(event), NO_PARTITION],
+      keys: [keyOf(event)],
       text: `keeps [${event.brokers.join(' ')}] in the ELR, although they are no longer replicas,`,
     }),
     'unassigned-replica-considered': event => ({
       mend: 'last-leader-outlives-replica',
+      since: consistentAt.get(keyOf(event)),
       // Without an active controller no partition makes progress.
-      keys: [...registrations.keys(), NO_PARTITION],
+      keys: [...registrations.keys()],
       text:
         `resigns as active controller, because its election for ${keyOf(event)} fails at broker ${event.broker}, ` +
         'which is no longer a replica,',
@@ -81,7 +84,7 @@ function minIsrAppliedLate(
     return undefined
   return {
     mend: 'min-isr-applied-late',
-    keys: [keyOf(event), NO_PARTITION],
+    keys: [keyOf(event)],
     text:
       `moves the high watermark to ${event.offset} with the ISR [${event.maximalIsr.join(' ')}], which is smaller ` +
       "than the controller's min.insync.replicas,",

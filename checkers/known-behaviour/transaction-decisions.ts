@@ -11,7 +11,7 @@
  *   marker.
  */
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
-import { type Detection, keyOf, NO_PARTITION } from './detector.ts'
+import { type Detection, keyOf } from './detector.ts'
 
 interface Decision {
   readonly commit: boolean
@@ -75,7 +75,7 @@ export class TransactionDecisions {
     const keys = new Set(decisions.flatMap(({ partitions }) => partitions))
     return {
       mend: 'KAFKA-17754',
-      keys: [...keys, NO_PARTITION],
+      keys,
       text:
         `gets ${phase} for a transaction of ${transactionalId} that was decided as ` +
         decisions.map(({ commit }) => (commit ? 'commit' : 'abort')).join(', '),
@@ -111,7 +111,7 @@ export class TransactionDecisions {
     if (state?.state === (commit ? 'PrepareCommit' : 'PrepareAbort')) return undefined
     return {
       mend: 'KAFKA-17754',
-      keys: [keyOf({ topic, partition }), NO_PARTITION],
+      keys: [keyOf({ topic, partition })],
       text: `ends an open transaction of producer ${producerId} with a marker for another transaction`,
     }
   }

@@ -6,8 +6,9 @@ import { msToUs, usToMs } from '../../src/base/time.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { OperatorAborts } from '../operator-aborts.ts'
 import { WRONG_OUTCOME_OF_OFFSETS } from './consequences.ts'
-import { type Detection, type Detectors, keyOf, NO_PARTITION } from './detector.ts'
+import { type Detection, type Detectors, keyOf } from './detector.ts'
 import { LostDecisions } from './lost-decisions.ts'
+import { transactionKey } from './subjects.ts'
 import { TransactionDecisions } from './transaction-decisions.ts'
 
 export function transactionMechanisms(): Detectors {
@@ -30,7 +31,7 @@ function lateRecords(): Detectors {
       if (client === undefined || !event.guarded) return undefined
       return {
         mend: 'KAFKA-17754',
-        keys: [keyOf(event), NO_PARTITION],
+        keys: [keyOf(event)],
         text:
           `opens a transaction in the same epoch in which ${client} gave up a record, which may arrive only ` + 'now,',
       }
@@ -44,8 +45,14 @@ function decisionsAndTimeouts(): Detectors {
   const lostDecisions = new LostDecisions()
   /** By transactional id: when its ongoing transaction began, in virtual microseconds. */
   const ongoing = new Map<string, number>()
+  /** By transactional id: when its client began the current transaction, which a late EndTxn may end since. */
+  const begun = new Map<string, number>()
   return {
-    'client-transaction': event => withCommittedOffsets(decisions.follow(event)),
+    'client-transaction': (event, _client, time) => {
+      const detection = withCommittedOffsets(decisions.follow(event))
+      if (event.phase === 'begin' || event.phase === 'initialized') begun.set(event.transactionalId, time)
+      return detection && { ...detection, since: begun.get(event.transactionalId), isSeenLate: true }
+    },
     'client-end-sent': event => decisions.follow(event),
     'transaction-decided': event => decisions.follow(event),
     'operator-aborts': event => void operatorAborts.add(event),
@@ -54,7 +61,7 @@ function decisionsAndTimeouts(): Detectors {
       if (event.state !== 'Ongoing') ongoing.delete(event.transactionalId)
       else if (!ongoing.has(event.transactionalId)) ongoing.set(event.transactionalId, time)
       decisions.follow(event)
-      return withCommittedOffsets(lostDecisions.follow(event, node))
+      return withCommittedOffsets(lostDecisions.follow(event, node, time))
     },
     'transaction-timed-out': (event, _node, time) => {
       const since = ongoing.get(event.transactionalId)
@@ -62,7 +69,7 @@ function decisionsAndTimeouts(): Detectors {
       if (!isEarly) return undefined
       return {
         mend: 'transaction-timeout-by-wall-clock',
-        keys: [NO_PARTITION],
+        keys: [transactionKey(event.transactionalId)],
         text:
           `aborts a transaction of ${event.transactionalId} with a time-out of ${event.timeoutMs} ms after only ` +
           `${usToMs(time - since)} ms`,
@@ -75,33 +82,33 @@ function decisionsAndTimeouts(): Detectors {
 function withCommittedOffsets(detection: Detection | undefined): Detection | undefined {
   if (detection === undefined) return undefined
   const hasOffsets = [...detection.keys].some(key => key.startsWith('__consumer_offsets-'))
-  return hasOffsets ? { ...detection, alsoCauses: WRONG_OUTCOME_OF_OFFSETS } : detection
+  return hasOffsets ? { ...detection, affectsCoordinator: true, alsoCauses: WRONG_OUTCOME_OF_OFFSETS } : detection
 }
 
 const COORDINATORS: Detectors = {
   'coordinator-half-loaded': event => withCommittedOffsets(halfLoadedCoordinator(event)),
   'transaction-begins-in-future': event => ({
     mend: 'transaction-timeout-by-wall-clock',
-    keys: [...event.partitions, NO_PARTITION],
+    keys: [...event.partitions, transactionKey(event.transactionalId)],
     text:
       `coordinates a transaction of ${event.transactionalId} that began ${event.aheadMs} ms in the future of its ` +
       'clock',
   }),
   'late-init-taken': event => ({
     mend: 'late-init-fences',
-    keys: [NO_PARTITION],
+    keys: [transactionKey(event.transactionalId)],
     text:
       `accepts a delayed InitProducerId request for the transactional id ${event.transactionalId} as that of a ` +
       'newer producer,',
   }),
   'late-add-taken': event => ({
     mend: 'late-add-opens-transaction',
-    keys: [NO_PARTITION],
+    keys: [transactionKey(event.transactionalId)],
     text: `opens a transaction of ${event.transactionalId} for a delayed request of a transaction that has ended,`,
   }),
   'stale-epoch-taken': event => ({
     mend: 'stale-epoch-fences',
-    keys: [NO_PARTITION],
+    keys: [transactionKey(event.transactionalId)],
     text: `aborts a transaction of ${event.transactionalId} because a fenced producer requests the next epoch,`,
   }),
 }
@@ -110,7 +117,8 @@ function halfLoadedCoordinator(event: ObservationOf<'coordinator-half-loaded'>):
   const log = `partition ${event.partition} of __transaction_state`
   return {
     mend: 'half-loaded-coordinator',
-    keys: [...event.partitions, NO_PARTITION],
+    keys: [...event.partitions, keyOf({ topic: '__transaction_state', partition: event.partition })],
+    affectsCoordinator: true,
     text:
       event.lastOffset < 0
         ? `cannot read ${log}, and treats it as a state without transactions,`

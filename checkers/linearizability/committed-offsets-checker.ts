@@ -58,7 +58,10 @@ function withLapses(history: History, lifetime: Micros): History {
   return changed
 }
 
-/** Names the group and the offsets in the title if a fetch is wrong, and one offset must have been committed. */
+/**
+ * Adds group and partition to the evidence. Names them and the offsets in the title if a fetch is wrong, and one offset
+ * must have been committed.
+ */
 function inWordsOfKafka(finding: Finding): Finding {
   const { key, impossible, states } = finding.evidence as {
     readonly key: Json
@@ -66,12 +69,14 @@ function inWordsOfKafka(finding: Finding): Finding {
     readonly states: readonly string[]
   }
   const place = /^(.*)\/([^/]+)$/.exec(String(key))
-  if (place === null || impossible.f === 'commit' || states.length !== 1) return finding
-  const [, group, partition] = place
+  if (place === null) return finding
+  const [group, partition] = [place[1]!, place[2]!]
+  const named = { ...finding, evidence: { ...(finding.evidence as object), group, partition } }
+  if (impossible.f === 'commit' || states.length !== 1) return named
   const got =
     impossible.f === LAPSE || impossible.output === null
       ? 'no committed offset'
       : `offset ${JSON.stringify(impossible.output)}`
   const committed = states[0] === 'null' ? 'none was committed' : `${states[0]} was committed`
-  return { ...finding, title: `Group ${group} got ${got} for ${partition}, although ${committed}.` }
+  return { ...named, title: `Group ${group} got ${got} for ${partition}, although ${committed}.` }
 }

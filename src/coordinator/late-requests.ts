@@ -11,6 +11,7 @@
  *   late-add-opens-transaction
  *                     an old AddPartitionsToTxn or AddOffsetsToTxn opens a transaction that the producer does not know
  *                     (TransactionCoordinator#handleAddPartitionsToTransaction)
+ *   KAFKA-17754       an old EndTxn or marker ends the next transaction, or old records become part of it
  *
  * A request is late if any coordinator has accepted a request of the same series that was sent after it. Only the
  * simulation knows this, so without a mend the result is only observed. With the mend, the checks throw ApiError
@@ -52,6 +53,23 @@ export function checkLateAdd(env: Env, transactionalId: string, sender: Producer
     env.observe({ kind: 'late-add-taken', transactionalId })
 }
 
+/** KAFKA-17754: an EndTxn that a later one has overtaken. */
+export function dropsLateEnd(env: Env, transactionalId: string, { peer, sendOrder }: ProducerSender): boolean {
+  return recordOrder(env, 'KAFKA-17754', [transactionalId, peer], sendOrder) && dropsLateRequests(env)
+}
+
+/** KAFKA-17754: records that the EndTxn of their transaction has overtaken. */
+export function dropsLateRecords(env: Env, transactionalId: string, { peer, sendOrder }: ProducerSender): boolean {
+  return dropsLateRequests(env) && sendOrder < newestOf(env, seriesKey('KAFKA-17754', [transactionalId, peer]))
+}
+
+/** KAFKA-17754: a marker that its repetition has overtaken. `marker`: producer, coordinator epoch and partition. */
+export function dropsLateMarker(env: Env, marker: readonly string[], sendOrder: number): boolean {
+  return recordOrder(env, 'KAFKA-17754', marker, sendOrder) && dropsLateRequests(env)
+}
+
+const dropsLateRequests = (env: Env): boolean => env.mends.has('drop-late-transaction-requests')
+
 /** Records a request that is in order. @throws ApiError for a late request with the mend */
 function acceptsLate(env: Env, mend: MendId, series: readonly string[], sendOrder: number): boolean {
   const isLate = recordOrder(env, mend, series, sendOrder)
@@ -61,8 +79,11 @@ function acceptsLate(env: Env, mend: MendId, series: readonly string[], sendOrde
 
 /** Records a request that is in order, and returns whether the request is late. */
 function recordOrder(env: Env, mend: MendId, series: readonly string[], sendOrder: number): boolean {
-  const key = JSON.stringify([mend, ...series])
-  const isLate = sendOrder < (env.newestRequests.get(key) ?? 0)
+  const key = seriesKey(mend, series)
+  const isLate = sendOrder < newestOf(env, key)
   if (!isLate) env.newestRequests.set(key, sendOrder)
   return isLate
 }
+
+const seriesKey = (mend: MendId, series: readonly string[]): string => JSON.stringify([mend, ...series])
+const newestOf = (env: Env, key: string): number => env.newestRequests.get(key) ?? 0

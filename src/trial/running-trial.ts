@@ -25,6 +25,7 @@ import { ClientProcesses } from './client-processes.ts'
 import { ClientEvents } from './client-events.ts'
 import { Coverage } from './coverage.ts'
 import { FaultCoverage } from './fault-coverage.ts'
+import type { LateFixes } from './late-fixes.ts'
 import { LogEnds } from './log-ends.ts'
 import { LostBatches } from './lost-batches.ts'
 import { OutsideClients } from './outside-clients.ts'
@@ -50,6 +51,8 @@ export interface RunOptions {
   readonly situations?: boolean
   /** True: monitors that are not among the checkers run as well, and the result has their findings in `guides`. */
   readonly guides?: boolean
+  /** Fixes that are switched on in the middle of this run. */
+  readonly lateFixes?: LateFixes
   /** For tests of the digest: inverts one bit of the n-th frame hash, disk write or draw. */
   readonly flip?: { readonly kind: 'frame' | 'disk' | 'draw'; readonly nth: number }
 }
@@ -133,6 +136,7 @@ export class RunningTrial {
         ...(options.progress === undefined ? [] : [options.progress]),
       ],
       ...(options.trace === undefined ? {} : { trace: options.trace }),
+      lateFixes: options.lateFixes,
       ...(options.flip === undefined ? {} : { flip: options.flip }),
     })
     this.outsideClients = new OutsideClients(this.world, this.sessionTap.tap, {

@@ -17,6 +17,7 @@ import {
 import type { Env } from '../env/env.ts'
 import type { Observer } from '../env/observation.ts'
 import type { LeaderMove, VoterChange, WorldPort } from '../nemesis/ports.ts'
+import type { Mends } from '../config/mends.ts'
 import type { Plan } from '../plan/plan.ts'
 import { bytesFrameCodec, objectFrameCodec } from '../protocol/frame-codec.ts'
 import { diskId } from '../sim/disk-id.ts'
@@ -24,12 +25,14 @@ import { Simulation } from '../sim/simulation.ts'
 import type { TraceSink } from '../trace/trace.ts'
 import { alterConfigs, type ConfigChange } from './config-operator.ts'
 import { LeaderOperator } from './leader-operator.ts'
+import type { LateFixes } from './late-fixes.ts'
 import { CONFIG_HOST, ELECTION_HOST, OPERATOR_HOST, RELEASE_HOST } from './reserved-hosts.ts'
 import { changeVoters, updateMetadataVersion } from './voter-operator.ts'
 
 export interface WorldOptions {
   readonly observers: readonly Observer[]
   readonly trace?: TraceSink
+  readonly lateFixes?: LateFixes | undefined
   /** For tests of the digest, see RunOptions. */
   readonly flip?: { readonly kind: 'frame' | 'disk' | 'draw'; readonly nth: number }
 }
@@ -40,10 +43,9 @@ export class World implements WorldPort {
   readonly clients: string[]
   /** Machines that stand for clients outside the simulation. */
   private readonly outside = new Set<string>()
-  /** True: file systems have checksums of their own, so a damaged file cannot be read. */
-  readonly checksFiles: boolean
   /** Records what a fault changes, and then changes it. Only in runs with a trace. */
   readonly disturb?: NonNullable<WorldPort['disturb']>
+  private readonly mends: Mends
   private readonly cluster: ClusterConfig
   private readonly specs: ReadonlyMap<string, ServerSpec>
   private readonly handles = new Map<string, ServerHandle>()
@@ -81,7 +83,8 @@ export class World implements WorldPort {
               host,
             })),
     }
-    this.checksFiles = plan.mends.includes('served-beyond-crc')
+    const ofPlan: Mends = new Set(plan.mends)
+    this.mends = options.lateFixes?.switches(ofPlan, () => this.simulation) ?? ofPlan
     this.specs = new Map(plan.cluster.servers.map(spec => [spec.host, spec]))
     this.hosts = plan.cluster.servers.map(spec => spec.host)
     this.clients = plan.clients.map(client => client.host)
@@ -93,7 +96,7 @@ export class World implements WorldPort {
       interleaving: plan.interleaving,
       choices: plan.choices,
       defects: new Set(plan.defects),
-      mends: new Set(plan.mends),
+      mends: this.mends,
       buggify: new Set(plan.buggify),
       observers: [
         { wants: kind => kind === 'process-stopped', observe: (_event, node) => this.watchStops(node) },
@@ -111,6 +114,11 @@ export class World implements WorldPort {
       this.simulation.addMachine(spec.host, spec.roles.includes('broker') ? server.logDirs : 1)
     for (const host of this.clients) this.simulation.addMachine(host)
     if (this.cluster.initialVoters?.length !== 0) this.simulation.addMachine(OPERATOR_HOST)
+  }
+
+  /** True: file systems have checksums of their own, so a damaged file cannot be read. */
+  get checksFiles(): boolean {
+    return this.mends.has('served-beyond-crc')
   }
 
   get network(): Simulation['network'] {

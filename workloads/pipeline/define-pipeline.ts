@@ -3,6 +3,9 @@
  * instance finishes the work after everything has healed. The drain, the last phase of a trial, then reads inputs and
  * outputs back for the checkers, which compare them.
  */
+import type { Finding } from '../../checkers/contract.ts'
+import { evidenceOf, partitionsOf, type Subjects } from '../../checkers/known-behaviour/subjects.ts'
+import { partitionName } from '../../src/base/partition-name.ts'
 import type { Task } from '../../src/base/task.ts'
 import type { ConsumerRecord } from '../../src/client/completed-fetch.ts'
 import { IMPORT, type TopicSpec } from '../../src/config/workload.ts'
@@ -50,6 +53,24 @@ export function definePipeline(pipeline: PipelineDefinition): Workload {
       'expiry',
     ],
     requires: ['no-loss', 'read-stays'],
+    subjectsOf: (finding, topics) => subjectsOf(pipeline, finding, topics),
+  }
+}
+
+/** An output depends on the partition of its input, on its own partition, and on the position of the group. */
+function subjectsOf(pipeline: PipelineDefinition, finding: Finding, topics: readonly TopicSpec[]): Subjects {
+  const { group, outputs } = pipeline
+  // An instance without a position waits for the committed offset, or for the leader of an input partition.
+  if (finding.anomaly === 'no-progress' && finding.key === undefined)
+    return { groups: [group], partitions: partitionsOf(pipeline.input, topics) }
+  const { input } = evidenceOf(finding)
+  if (!Array.isArray(input)) return {}
+  const key = String(input[0])
+  const partition = Number(key.slice(key.lastIndexOf('-') + 1))
+  const written = topics.filter(({ name }) => outputs.includes(name))
+  return {
+    partitions: [key, ...written.map(({ name, partitions }) => partitionName(name, partition % partitions))],
+    groups: [group],
   }
 }
 

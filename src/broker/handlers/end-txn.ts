@@ -3,6 +3,7 @@
  * transaction (KIP-890).
  */
 import type { Task } from '../../base/task.ts'
+import { dropsLateEnd } from '../../coordinator/late-requests.ts'
 import type { EndTxnRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
@@ -14,6 +15,7 @@ const EPOCH_BUMP_VERSION = 5
 export function* handleEndTxn(context: BrokerContext, request: RpcRequest): Task<void> {
   const { transactionalId, producerId, producerEpoch, committed } = request.body as EndTxnRequest
   yield* context.env.pause('end-transaction')
+  if (dropsLateEnd(context.env, transactionalId, request)) return request.close()
   const clientVersion = request.apiVersion >= EPOCH_BUMP_VERSION ? 2 : 0
   const { transactions } = context
   const ended = yield* transactions.endTransaction(transactionalId, {

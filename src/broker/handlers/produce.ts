@@ -13,6 +13,7 @@ import { COMPRESSION_TYPES } from '../../base/compression-type.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Millis } from '../../base/time.ts'
 import { isInternalTopic } from '../../coordinator/internal-topics.ts'
+import { dropsLateRecords } from '../../coordinator/late-requests.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'
@@ -84,6 +85,8 @@ export function* handleProduce(context: BrokerContext, request: RpcRequest): Tas
   yield* env.pause('produce')
   const transaction = transactionOf(context, body, request.apiVersion)
   const verdicts = typeof transaction === 'object' ? yield* verifyForProduce(context, transaction) : NOTHING_TO_VERIFY
+  if (typeof transaction === 'object' && dropsLateRecords(env, transaction.transactionalId, request))
+    return request.close()
   const outcomes = appendAll(context, request, typeof transaction === 'number' ? transaction : ErrorCode.NONE, verdicts)
   yield* env.pause('produce-appended')
   const appends: PendingAppend[] = []

@@ -8,6 +8,7 @@
 import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
 import { GROUP_TOPIC } from '../../coordinator/internal-topics.ts'
+import { dropsLateMarker } from '../../coordinator/late-requests.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { WriteTxnMarkersRequest, WriteTxnMarkersRequestWritableTxnMarker } from '../../protocol/generated/types.ts'
@@ -45,7 +46,7 @@ export function* handleWriteTxnMarkers(context: BrokerContext, request: RpcReque
     hasFailed = failsRequest(context, marker)
     if (hasFailed) break
     for (const { name, partitionIndexes } of marker.topics) {
-      for (const index of partitionIndexes) outcomes.push(writeOne(context, marker, name, index))
+      for (const index of partitionIndexes) outcomes.push(writeOne(context, marker, name, index, request.sendOrder))
     }
   }
   yield* env.pause('markers-written')
@@ -93,10 +94,12 @@ function failedOutcomes({ producerId, topics }: Marker): Outcome[] {
   )
 }
 
-function writeOne(context: BrokerContext, marker: Marker, topic: string, index: number): Outcome {
+function writeOne(context: BrokerContext, marker: Marker, topic: string, index: number, sendOrder: number): Outcome {
   const { producerId, producerEpoch, coordinatorEpoch, transactionResult: commit, transactionVersion } = marker
   const named = { producerId, topic, index }
   try {
+    if (dropsLateMarker(context.env, [`${producerId} ${coordinatorEpoch} ${index}`, 'marker', topic], sendOrder))
+      throw new ApiError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     if (topic === GROUP_TOPIC) {
       const ended = { producerId, producerEpoch, coordinatorEpoch, commit, transactionVersion }
       const completion = context.groups.completeTransaction(index, ended)

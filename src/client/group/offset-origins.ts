@@ -21,7 +21,6 @@ export class OffsetOrigins {
   private readonly metadata: ClusterMetadata
   private readonly groupId: string
   private readonly isClassic: boolean
-  private readonly isMended: boolean
   /** By topic: the id of the last record that was returned. */
   private readonly readIds = new Map<string, string>()
   /** By partition: the committed offset that it began at, until its first record is returned. */
@@ -32,7 +31,10 @@ export class OffsetOrigins {
     this.metadata = metadata
     this.groupId = groupId
     this.isClassic = config.groupProtocol === 'classic'
-    this.isMended = this.isClassic && env.mends.has('offsets-by-name')
+  }
+
+  private get isMended(): boolean {
+    return this.isClassic && this.env.mends.has('offsets-by-name')
   }
 
   /** Chooses between topic names and ids for OffsetCommit and OffsetFetch. */

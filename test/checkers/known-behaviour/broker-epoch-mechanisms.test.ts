@@ -48,8 +48,8 @@ it('counts a join with a shorter log, for its partition only', () => {
   expect(recorded.mends({ anomaly: 'vanished-read', key: 'orders-1' })).toEqual([])
 })
 
-it("counts a join to a coordinator's log for every partition, once the replica leads without records", () => {
-  const finding = { anomaly: 'double-ownership', key: 'orders-1' }
+it("counts a join to a coordinator's log for its groups, once the replica leads without records", () => {
+  const finding = { anomaly: 'double-ownership', key: 'orders-1', evidence: { group: 'billing' } }
   const recorded = restarted(0, OFFSETS).see(committed(OFFSETS, 4)).see(ledIn(1, OFFSETS))
   expect(recorded.mends(finding)).toEqual([])
   expect(recorded.see(elected(OFFSETS, 0)).mends(finding)).toEqual([MEND])

@@ -1,17 +1,35 @@
 /** Tests when a known behaviour that loses committed records explains the anomalies of coordinators. */
 import { expect, it } from 'vitest'
-import { mendsThatCouldExcuse } from '../../../checkers/known-behaviour/known-behaviour.ts'
 import type { Observation } from '../../../src/env/observation.ts'
-import { committed, DUPLICATE, elected, forgotten, ledIn, Recorded, type Where, WHERE } from './recorded-mechanisms.ts'
+import { committed, elected, forgotten, ledIn, Recorded, type Where, WHERE } from './recorded-mechanisms.ts'
 
 const MEND = 'pending-isr-overwritten'
 const TRANSACTIONS = { ...WHERE, topic: '__transaction_state' }
 const HANGING = { anomaly: 'hanging-transaction' }
-const { key: _, ...NOWHERE } = DUPLICATE
+
+const SHARED: Observation = {
+  kind: 'share-records',
+  ...WHERE,
+  groupId: 'billing',
+  leaderEpoch: 0,
+  change: 'acquired',
+  memberId: 'client-1',
+  firstOffset: 0,
+  lastOffset: 0,
+  deliveryCount: 1,
+  startOffset: 0,
+}
+
+/** Each internal topic has one partition. A transaction and a share group have used orders-0. */
+const registered = (): Recorded =>
+  ['orders', '__transaction_state', '__consumer_offsets', '__share_group_state']
+    .reduce((recorded, topic) => recorded.see(ledIn(0, { ...WHERE, topic })), new Recorded())
+    .transacted('copier')
+    .see(SHARED)
 
 const mechanism = (where: Where): Observation => ({ ...forgotten, ...where }) as Observation
 const after = (...events: Observation[]): Recorded =>
-  events.reduce((recorded, event) => recorded.see(event), new Recorded().see(ledIn(0)))
+  events.reduce((recorded, event) => recorded.see(event), registered())
 
 function lossIn(topic: string): Recorded {
   const where = { ...WHERE, topic }
@@ -35,17 +53,24 @@ it.each([
   ['__share_group_state', ['decided-record-acquired']],
   ['orders', []],
 ])('a loss in %s explains %j', (topic, explained) => {
-  const { seen } = lossIn(topic)
-  const anomalies = [
-    'no-progress',
-    'hanging-transaction',
-    'double-ownership',
-    'vanished-offset',
-    'decided-record-acquired',
-  ]
-  expect(anomalies.filter(anomaly => mendsThatCouldExcuse({ ...NOWHERE, anomaly }, seen).includes(MEND))).toEqual(
-    explained,
-  )
+  const recorded = lossIn(topic)
+  const findings = Object.entries({
+    'no-progress': { unread: ['orders-0'] },
+    'hanging-transaction': { transactionalId: 'copier' },
+    'double-ownership': { group: 'billing' },
+    'vanished-offset': { group: 'billing' },
+    'decided-record-acquired': { groupId: 'billing', topic: 'orders', partition: 0 },
+  })
+  const ofLoss = findings.filter(([anomaly, evidence]) => recorded.mendsAbout(anomaly, evidence).includes(MEND))
+  expect(ofLoss.map(([anomaly]) => anomaly)).toEqual(explained)
+})
+
+it('explains nothing about partitions and ids that the coordinator has never held', () => {
+  const recorded = lossIn(TRANSACTIONS.topic).see(ledIn(0, { ...TRANSACTIONS, partition: 1 }))
+  // Of two partitions, the second one holds 'a' and the first one 'b'.
+  expect(recorded.mendsAbout('hanging-transaction', { transactionalId: 'b' })).toEqual([MEND])
+  expect(recorded.mendsAbout('hanging-transaction', { transactionalId: 'a' })).toEqual([])
+  expect(recorded.mends({ ...HANGING, key: 'payments-0' })).toEqual([])
 })
 
 it('explains neither the replication nor the leadership of another partition', () => {

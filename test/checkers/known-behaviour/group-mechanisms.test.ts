@@ -1,8 +1,7 @@
 /** Tests the detection of mechanisms of group coordinators, with similar events that must not be detected. */
 import { describe, expect, it } from 'vitest'
-import { mendsThatCouldExcuse } from '../../../checkers/known-behaviour/known-behaviour.ts'
 import type { Observation } from '../../../src/env/observation.ts'
-import { DUPLICATE, ledIn, Recorded } from './recorded-mechanisms.ts'
+import { ledIn, Recorded } from './recorded-mechanisms.ts'
 
 describe('a coordinator that answers from memory', () => {
   const INTERNAL = { topicId: 'id', topic: '__consumer_offsets', partition: 1 } as const
@@ -12,13 +11,22 @@ describe('a coordinator that answers from memory', () => {
     partition,
     coordinatorEpoch,
   })
-  const mends = (recorded: Recorded): readonly string[] =>
-    mendsThatCouldExcuse({ ...DUPLICATE, anomaly: 'nonlinearizable', key: '' }, recorded.seen)
+  const mends = (recorded: Recorded): readonly string[] => recorded.mendsAbout('nonlinearizable', { group: 'a' })
 
   it('is known to when another one has replaced it', () => {
     expect(mends(new Recorded().see(ledIn(0, INTERNAL)).see(ledIn(1, INTERNAL)).see(read(0)))).toEqual([
       'deposed-coordinator-answers',
     ])
+  })
+
+  it.each([
+    ['deposed-coordinator-answers', read(0)],
+    ['coordinator-reads-stale-watermark', { kind: 'coordinator-read-stale', ...INTERNAL, loadedOffset: 4 } as const],
+  ])('%s explains the offset of a partition, but only for the groups of that coordinator', (mend, event) => {
+    const recorded = new Recorded().see(ledIn(0, INTERNAL)).see(ledIn(1, INTERNAL)).see(event)
+    const regression = (group: string) => recorded.mends({ anomaly: 'commit-regression', evidence: { group } })
+    // Of two partitions, the second one holds 'a' and the first one 'b'.
+    expect([regression('a'), regression('b')]).toEqual([[mend], []])
   })
 
   it('is not, while it leads, or of another partition', () => {
@@ -31,8 +39,8 @@ describe('a coordinator that answers from memory', () => {
 describe('a commit that was held up', () => {
   it('may have made the next owner process again, and takes a committed offset back; nothing else', () => {
     const recorded = new Recorded().see({ kind: 'late-commit-taken', groupId: 'billing', committer: 'client-3' })
-    const { key: _, ...nowhere } = DUPLICATE
-    const mends = (anomaly: string): readonly string[] => mendsThatCouldExcuse({ ...nowhere, anomaly }, recorded.seen)
+    const mends = (anomaly: string, group = 'billing'): readonly string[] => recorded.mendsAbout(anomaly, { group })
+    expect(mends('duplicate-output', 'analytics')).toEqual([])
     expect([mends('duplicate-output'), mends('commit-regression'), mends('duplicate')]).toEqual([
       ['late-commit-wins'],
       ['late-commit-wins'],
@@ -46,7 +54,6 @@ describe('a commit that was held up', () => {
 })
 
 it('a static member may be fenced by a coordinator that cannot know its id, and no other', () => {
-  const { key: _, ...nowhere } = DUPLICATE
   const INTERNAL = { topicId: 'id', topic: '__consumer_offsets', partition: 1 } as const
   const mends = (memberId: string, coordinatorEpoch = 1): readonly string[] => {
     const recorded = new Recorded()
@@ -54,7 +61,7 @@ it('a static member may be fenced by a coordinator that cannot know its id, and 
       .see(ledIn(1, INTERNAL))
       .see({ kind: 'static-member-joined', groupId: 'billing', memberId: 'client-1-x' })
       .see({ kind: 'stranger-fenced', groupId: 'billing', memberId, partition: 1, coordinatorEpoch })
-    return mendsThatCouldExcuse({ ...nowhere, anomaly: 'fenced-living-member' }, recorded.seen)
+    return recorded.mendsAbout('fenced-living-member', { group: 'billing' })
   }
   expect([mends('client-1-x'), mends('client-1-y'), mends('client-1-y', 0)]).toEqual([
     ['unrecorded-join'],
@@ -68,10 +75,9 @@ it.each([
   ['is taken for a newer instance of itself', 'late-join-taken', 'late-join-fences'],
 ] as const)('a static member that %s may be fenced', (_, kind, mend) => {
   const recorded = new Recorded().see({ kind, groupId: 'billing', instanceId: 'client-1' })
-  const { key: __, ...nowhere } = DUPLICATE
   expect([
-    mendsThatCouldExcuse({ ...nowhere, anomaly: 'fenced-living-member' }, recorded.seen),
-    mendsThatCouldExcuse({ ...nowhere, anomaly: 'duplicate-output' }, recorded.seen),
+    recorded.mendsAbout('fenced-living-member', { group: 'billing' }),
+    recorded.mendsAbout('duplicate-output', { group: 'billing' }),
   ]).toEqual([[mend], []])
 })
 
@@ -90,8 +96,7 @@ it.each([
       .see({ ...byName, use: 'commit', topicId: 'old', offset: 3 })
       .see(ledIn(0, { ...where, topicId: now }))
       .see({ ...byName, use, topicId, offset })
-    const { key: _, ...nowhere } = DUPLICATE
-    expect(mendsThatCouldExcuse({ ...nowhere, anomaly: 'missing-output' }, recorded.seen)).toEqual(
+    expect(recorded.mendsAbout('missing-output', { partition: 'orders@new-0' })).toEqual(
       isKnown ? ['offsets-by-name'] : [],
     )
   },

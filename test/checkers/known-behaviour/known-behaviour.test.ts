@@ -14,7 +14,8 @@ import { accepted, DUPLICATE, forgotten, PRODUCER, Recorded, shrunk, WHERE, writ
 describe('an excuse', () => {
   it('is not what an earlier mend has brought about: refused by a broker that KAFKA-14359 mends, a client renumbers', () => {
     const { seen } = written().see(shrunk).renumbered()
-    const after = (mend: MendId): readonly string[] => excusesFor(DUPLICATE, seen, mend).map(excuse => excuse.mend)
+    const after = (mend: MendId): readonly string[] =>
+      excusesFor(DUPLICATE, seen, { after: mend }).map(excuse => excuse.mend)
     expect(after('producer-state-behind-log-start')).toEqual(['KAFKA-5494-snapshot', 'KAFKA-14034'])
     expect(after('KAFKA-14359')).toEqual(['KAFKA-5494-snapshot'])
   })
@@ -88,6 +89,8 @@ describe('no excuse', () => {
     ["for loss by a producer's numbers", { anomaly: 'aborted-read' }],
     ['for what is allowed already', { status: 'allowed' }],
     ['for what is known already', { status: 'known' }],
+    ["for the finding of a user's check, whatever its name", { isUsers: true }],
+    ['for an anomaly that was complete before the mechanism', { steps: [{ text: 'It is read twice.', time: 2 }] }],
   ])('%s', (_, change) => {
     expect(recorded().mends().length).toBeGreaterThan(0)
     expect(recorded().mends(change)).toEqual([])

@@ -1,17 +1,16 @@
 /** Tests the detection of mechanisms of logs on disk, with similar events that must not be detected. */
 import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
-import { mendsThatCouldExcuse } from '../../../checkers/known-behaviour/known-behaviour.ts'
 import type { Observation } from '../../../src/env/observation.ts'
 import type { Json } from '../../../src/history/operation.ts'
-import { DUPLICATE, ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
+import { ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 it('metadata-log-start-forgotten concerns the server that dies of it, then', () => {
-  const recorded = new Recorded().see({ kind: 'raft-epochs-lost', startOffset: 20, endOffset: 24 }, 'controller-103')
+  const recorded = new Recorded()
+    .see(ledIn(0))
+    .see({ kind: 'raft-epochs-lost', startOffset: 20, endOffset: 24 }, 'controller-103')
   const { time } = recorded.seen.list[0]!
-  const { key: _, ...nowhere } = DUPLICATE
-  const mends = (evidence: Json, anomaly = 'broker-assertion') =>
-    mendsThatCouldExcuse({ ...nowhere, anomaly, evidence }, recorded.seen)
+  const mends = (evidence: Json, anomaly = 'broker-assertion') => recorded.mendsAbout(anomaly, evidence)
   expect(mends({ node: 'controller-103', time })).toEqual(['metadata-log-start-forgotten'])
   expect([
     mends({ node: 'controller-102', time }),
@@ -19,7 +18,6 @@ it('metadata-log-start-forgotten concerns the server that dies of it, then', () 
     mends(null),
     mends({ node: 'controller-103', time }, 'duplicate'),
   ]).toEqual([[], [], [], []])
-  expect(recorded.mends({ anomaly: 'broker-assertion', evidence: { node: 'controller-103', time } })).toEqual([])
 })
 
 it('a replica that remembers whose records it had below the log start of its leader may acknowledge them', () => {
@@ -36,21 +34,22 @@ it('a replica that remembers whose records it had below the log start of its lea
 
 describe('damage that no CRC covers', () => {
   const damaged = (topic: string): Recorded =>
-    new Recorded().see(ledIn(0)).see({ kind: 'damaged-beyond-crc', host: 'broker-2', topic, partition: 0 })
+    new Recorded()
+      .see(ledIn(0, { ...WHERE, topic }))
+      .see({ kind: 'damaged-beyond-crc', host: 'broker-2', topic, partition: 0 })
 
-  it('may show in its partition, and that of a coordinator anywhere', () => {
+  it('may show in its partition, and that of a coordinator in its groups', () => {
     const skipped: Partial<Finding> = { anomaly: 'poll-skip' }
     expect(damaged('orders').mends(skipped)).toEqual(['served-beyond-crc'])
-    expect(damaged('__consumer_offsets').mends(skipped)).toEqual(['served-beyond-crc'])
+    expect(damaged('__consumer_offsets').mends(skipped)).toEqual([])
+    expect(damaged('__consumer_offsets').mendsAbout('duplicate-output', { group: 'billing' })).toEqual([
+      'served-beyond-crc',
+    ])
     expect(damaged('payments').mends(skipped)).toEqual([])
     expect(damaged('orders').seen.list[0]).toMatchObject({
       node: 'broker-2',
       text: 'broker-2 serves a log with damage that no CRC covers on orders-0.',
     })
-    expect(damaged('__consumer_offsets').seen.list[0]!.text).toBe(
-      'broker-2 serves a log with damage that no CRC covers, the log of __consumer_offsets-0, which may affect ' +
-        'clients on orders-0.',
-    )
   })
 })
 
@@ -85,11 +84,10 @@ describe('a cleaner', () => {
   })
 
   it('explains two owners only by a missed tombstone of a group', () => {
-    const { key: _, ...nowhere } = DUPLICATE
     const excuses = (topic: string, ...removed: readonly Observation[]): readonly string[] => {
-      const recorded = new Recorded()
+      const recorded = new Recorded().see(ledIn(0, { ...WHERE, topic }))
       for (const event of [...removed, copied(3, 6)]) recorded.see({ ...event, topic } as Observation)
-      return mendsThatCouldExcuse({ ...nowhere, anomaly: 'two-owners' }, recorded.seen)
+      return recorded.mendsAbout('two-owners', { groupId: 'billing' })
     }
     const [marker, tombstone] = [cleaned('marker', 3), cleaned('tombstone', 4)]
     expect(excuses('__consumer_offsets', marker, tombstone)).toEqual(['cleaned-before-copied'])

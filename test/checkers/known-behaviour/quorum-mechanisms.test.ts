@@ -1,8 +1,7 @@
 /** Tests the detection of mechanisms of the metadata quorum, with similar events that must not be detected. */
 import { expect, it } from 'vitest'
-import { mendsThatCouldExcuse } from '../../../checkers/known-behaviour/known-behaviour.ts'
 import type { Observation } from '../../../src/env/observation.ts'
-import { DUPLICATE, Recorded } from './recorded-mechanisms.ts'
+import { ledIn, Recorded } from './recorded-mechanisms.ts'
 
 const enters = (role: 'leader' | 'unattached', epoch: number, isVoter: boolean): Observation => ({
   kind: 'raft-role',
@@ -14,11 +13,13 @@ const enters = (role: 'leader' | 'unattached', epoch: number, isVoter: boolean):
 })
 const commits: Observation = { kind: 'raft-high-watermark', offset: 9, epoch: 2, asLeader: true }
 const behind = (epoch: number, isVoter: boolean): Recorded =>
-  new Recorded().see(enters('leader', 2, true), 'controller-102').see(enters('unattached', epoch, isVoter), 'node-1')
+  new Recorded()
+    .see(ledIn(0))
+    .see(enters('leader', 2, true), 'controller-102')
+    .see(enters('unattached', epoch, isVoter), 'node-1')
 
 function mends(recorded: Recorded, anomaly = 'no-progress'): readonly string[] {
-  const { key: _, ...nowhere } = DUPLICATE
-  return mendsThatCouldExcuse({ ...nowhere, anomaly }, recorded.seen)
+  return recorded.mendsAbout(anomaly, { unread: ['orders-0'] })
 }
 
 it('observer-ahead-of-leader explains missing progress until a later leader is elected', () => {

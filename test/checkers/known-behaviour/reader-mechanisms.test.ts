@@ -14,7 +14,7 @@ describe('a reader that was told that its position is out of range', () => {
   })
   const twice: Partial<Finding> = { anomaly: 'duplicate-output' }
 
-  it('may process again if a deposed leader said so, whatever the finding names', () => {
+  it('may process again if a deposed leader said so, in that partition only', () => {
     expect(new Recorded().see(ledIn(0)).see(ledIn(1)).see(told(0)).mends(twice)).toEqual([
       'deposed-leader-resets-readers',
     ])
@@ -23,8 +23,8 @@ describe('a reader that was told that its position is out of range', () => {
         .see(ledIn(0))
         .see(ledIn(1))
         .see(told(0))
-        .mends({ ...twice, key: '' }),
-    ).toEqual(['deposed-leader-resets-readers'])
+        .mends({ ...twice, key: 'orders-1' }),
+    ).toEqual([])
   })
 
   it('may not if the leader did', () => {

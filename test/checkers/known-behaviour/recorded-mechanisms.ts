@@ -6,6 +6,7 @@ import type { Finding } from '../../../checkers/contract.ts'
 import { mendsThatCouldExcuse } from '../../../checkers/known-behaviour/known-behaviour.ts'
 import { MechanismRecorder } from '../../../checkers/known-behaviour/mechanism-recorder.ts'
 import type { BatchSummary, Observation, ObservationOf } from '../../../src/env/observation.ts'
+import type { Json } from '../../../src/history/operation.ts'
 
 export const WHERE = { topicId: 'id', topic: 'orders', partition: 0 } as const
 export const PRODUCER = 7
@@ -71,6 +72,19 @@ export class Recorded extends MechanismRecorder {
     )
   }
 
+  /** For a finding without a key, whose evidence names its subjects. */
+  mendsAbout(anomaly: string, evidence: Json): readonly string[] {
+    const { key: _, ...keyless } = DUPLICATE
+    return mendsThatCouldExcuse({ ...keyless, anomaly, evidence }, this.seen)
+  }
+
+  /** A transaction of this id has included the partitions. */
+  transacted(transactionalId: string, partitions = ['orders-0']): this {
+    const producer = { producerId: PRODUCER, producerEpoch: 0, nextProducerId: -1, clientVersion: 0 }
+    const state = { coordinatorEpoch: 0, offset: 0, isReplicated: true, state: 'Ongoing' }
+    return this.see({ kind: 'transaction-state', transactionalId, partitions, ...producer, ...state })
+  }
+
   mends(change: Partial<Finding> = {}): readonly string[] {
     return mendsThatCouldExcuse({ ...DUPLICATE, ...change }, this.seen)
   }
@@ -83,7 +97,7 @@ export const DUPLICATE: Finding = {
   title: 'Record a lies at offsets 4 and 5 of orders-0.',
   guarantee: 'no-duplicate',
   evidence: { value: 'a', offsets: [4, 5] },
-  steps: [{ text: 'client-1 sends record a.', time: 1, operation: 0 }],
+  steps: [{ text: 'client-1 sends record a.', time: 1_000, operation: 0 }],
   contradiction: '',
   key: 'orders-0',
   offset: 4,

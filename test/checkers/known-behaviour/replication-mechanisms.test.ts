@@ -1,8 +1,7 @@
 /** Tests the detection of mechanisms of elections, the ISR and the high watermark, with similar events that must not be detected. */
 import { expect, it } from 'vitest'
-import { mendsThatCouldExcuse } from '../../../checkers/known-behaviour/known-behaviour.ts'
 import type { Observation } from '../../../src/env/observation.ts'
-import { DUPLICATE, forgotten, Recorded, WHERE } from './recorded-mechanisms.ts'
+import { forgotten, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 it('pending-isr-overwritten concerns every producer of the partition, even none', () => {
   const recorded = new Recorded().see(forgotten)
@@ -45,10 +44,7 @@ it('last-leader-outlives-replica concerns whoever waits for a controller', () =>
     recorded.mends({ anomaly: 'no-progress', key: 'orders-1' }),
     recorded.mends({ anomaly: 'duplicate', key: 'orders-1' }),
   ]).toEqual([['last-leader-outlives-replica'], []])
-  const { key: _, ...nowhere } = DUPLICATE
-  expect(mendsThatCouldExcuse({ ...nowhere, anomaly: 'no-progress' }, recorded.seen)).toEqual([
-    'last-leader-outlives-replica',
-  ])
+  expect(recorded.mendsAbout('no-progress', { unread: ['orders-1'] })).toEqual(['last-leader-outlives-replica'])
   expect(recorded.seen.list[0]!.text).toContain('its election for orders-0 fails at broker 2')
 })
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import { mendsThatCouldExcuse } from '../../../checkers/known-behaviour/known-behaviour.ts'
 import type { Observation, ObservationOf } from '../../../src/env/observation.ts'
-import { DUPLICATE, PRODUCER, Recorded, WHERE } from './recorded-mechanisms.ts'
+import { DUPLICATE, ledIn, PRODUCER, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 it('transaction-timeout-by-wall-clock concerns the partitions of the transaction, and progress as a whole', () => {
   const recorded = new Recorded().see({
@@ -12,10 +12,7 @@ it('transaction-timeout-by-wall-clock concerns the partitions of the transaction
     aheadMs: 5_000,
     partitions: ['orders-0'],
   })
-  const { key: _, ...nowhere } = DUPLICATE
-  expect(mendsThatCouldExcuse({ ...nowhere, anomaly: 'no-progress' }, recorded.seen)).toEqual([
-    'transaction-timeout-by-wall-clock',
-  ])
+  expect(recorded.mendsAbout('no-progress', { unread: ['orders-0'] })).toEqual(['transaction-timeout-by-wall-clock'])
   expect([
     recorded.mends({ anomaly: 'no-progress' }),
     recorded.mends({ anomaly: 'no-progress', key: 'orders-1' }),
@@ -243,27 +240,24 @@ describe('KAFKA-17754', () => {
         [{ kind: 'coordinator-half-loaded', partition: 0, coordinatorEpoch: 1, lastOffset: 3, partitions }],
       ],
     ])('%s', (mend, events) => {
-      const { key: _, ...nowhere } = DUPLICATE
-      const recorded = new Recorded()
+      const recorded = new Recorded().see(ledIn(0, { ...WHERE, topic: '__consumer_offsets' }))
       for (const event of events) recorded.see(event)
-      const mends = (anomaly: string): readonly string[] => mendsThatCouldExcuse({ ...nowhere, anomaly }, recorded.seen)
-      expect(mends('wrong-total')).toEqual([mend])
-      expect(mends('nonlinearizable')).toEqual(isExplained ? [mend] : [])
+      expect(recorded.mendsAbout('wrong-total', { partitions })).toEqual([mend])
+      expect(recorded.mendsAbout('nonlinearizable', { group: 'billing' })).toEqual(isExplained ? [mend] : [])
     })
   })
 })
 
 it('a record that was given up may show in a later transaction, in its partition and in totals, if the leader asked whether there is one', () => {
-  const { key: _, ...nowhere } = DUPLICATE
   const mends = (guarded: boolean): readonly (readonly string[])[] => {
     const recorded = new Recorded()
       .see({ kind: 'client-epoch-kept', topic: 'orders', partition: 0, producerId: 3 })
       .see({ kind: 'transaction-opened', ...WHERE, producerId: 3, producerEpoch: 0, firstOffset: 7, guarded })
     return [
-      { ...DUPLICATE, anomaly: 'aborted-read' },
-      { ...nowhere, anomaly: 'wrong-total' },
-      { ...DUPLICATE, anomaly: 'aborted-read', key: 'orders-1' },
-    ].map(finding => mendsThatCouldExcuse(finding, recorded.seen))
+      recorded.mends({ anomaly: 'aborted-read' }),
+      recorded.mendsAbout('wrong-total', { partitions: ['orders-0', 'orders-1'] }),
+      recorded.mends({ anomaly: 'aborted-read', key: 'orders-1' }),
+    ]
   }
   expect([mends(true), mends(false)]).toEqual([
     [['KAFKA-17754'], ['KAFKA-17754'], []],
@@ -273,11 +267,9 @@ it('a record that was given up may show in a later transaction, in its partition
 
 describe('a producer that is fenced though no other has its transactional id', () => {
   const mends = (...events: readonly Observation[]): readonly string[] => {
-    const { key: _, ...nowhere } = DUPLICATE
-    return mendsThatCouldExcuse(
-      { ...nowhere, anomaly: 'fenced-living-producer' },
-      events.reduce((recorded, event) => recorded.see(event), new Recorded()).seen,
-    )
+    const recorded = events.reduce((all, event) => all.see(event), new Recorded())
+    expect(recorded.mendsAbout('fenced-living-producer', { transactionalId: 'y' })).toEqual([])
+    return recorded.mendsAbout('fenced-living-producer', { transactionalId: 'x' })
   }
   const state = (name: string): Observation => ({
     kind: 'transaction-state',
@@ -354,24 +346,20 @@ describe('a coordinator that takes over', () => {
       about('torn-transaction', 'orders-1'),
       about('duplicate', 'orders-0'),
     ]).toEqual([['half-loaded-coordinator'], [], []])
-    const { key: _, ...nowhere } = DUPLICATE
-    expect(mendsThatCouldExcuse({ ...nowhere, anomaly: 'coordinator-state-mismatch' }, recorded.seen)).toEqual([
+    expect(recorded.mendsAbout('coordinator-state-mismatch', { topic: '__transaction_state', partition: 1 })).toEqual([
       'half-loaded-coordinator',
     ])
   })
 
   it('may find no log at all, as its log directory is offline, and is known to refuse the living then', () => {
-    const recorded = new Recorded().see({
+    const recorded = new Recorded().see(ledIn(0, { ...WHERE, topic: '__transaction_state', partition: 1 })).see({
       kind: 'coordinator-half-loaded',
       partition: 1,
       coordinatorEpoch: 2,
       lastOffset: -1,
       partitions: [],
     })
-    const { key: _, ...nowhere } = DUPLICATE
-    expect(mendsThatCouldExcuse({ ...nowhere, anomaly: 'fenced-living-producer' }, recorded.seen)).toEqual([
-      'half-loaded-coordinator',
-    ])
+    expect(recorded.mendsAbout('fenced-living-producer', { transactionalId: 'a' })).toEqual(['half-loaded-coordinator'])
     expect(recorded.seen.list[0]!.text).toBe(
       'broker-1 cannot read partition 1 of __transaction_state, and treats it as a state without ' + 'transactions.',
     )
