@@ -14,7 +14,8 @@ import type { MendId } from '../config/mends.ts'
 import type { Plan } from '../plan/plan.ts'
 import { furtherSubjects } from './finding-subjects.ts'
 import { type LateFix, LateFixes } from './late-fixes.ts'
-import { type RunOptions, runTrial } from './run-plan.ts'
+import { runMasked } from './masked-run.ts'
+import { type RunOptions, runUnmasked } from './run-plan.ts'
 import { sameAnomaly, type TrialResult } from './trial-result.ts'
 
 export interface ExcusedRunOptions extends RunOptions {
@@ -42,7 +43,10 @@ const MAX_FIXES = 2
  */
 export async function runExcused(plan: Plan, workload: Workload, options: ExcusedRunOptions): Promise<TrialResult> {
   const { trace: _trace, observers: _observers, ...withoutObservers } = options
-  return excuseRun(await runObserved(plan, workload, options), workload, withoutObservers)
+  // Secrets are masked last, so that they cannot change what a finding is attributed to.
+  return runMasked(plan, workload, options, async given =>
+    excuseRun(await runObserved(plan, workload, given), workload, withoutObservers),
+  )
 }
 
 /** Marks the findings of a run that has ended. `seen`: what a MechanismRecorder saw in it. */
@@ -59,7 +63,7 @@ export async function excuseRun(
 
 async function runObserved(plan: Plan, workload: Workload, options: ExcusedRunOptions): Promise<ObservedRun> {
   const recorder = new MechanismRecorder()
-  const result = await runTrial(plan, workload, { ...options, observers: [...(options.observers ?? []), recorder] })
+  const result = await runUnmasked(plan, workload, { ...options, observers: [...(options.observers ?? []), recorder] })
   options.onRun?.(result.digests.eventCount)
   return { plan, result, seen: recorder.seen }
 }
