@@ -67,6 +67,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   vitest: ['base', 'checkers', 'workloads', 'reports', 'plan', 'trial', 'artifacts'],
   cli: [
     'base',
+    'env',
     'config',
     'protocol',
     'trace',

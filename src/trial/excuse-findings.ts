@@ -58,7 +58,10 @@ export async function excuseRun(
   const { result } = run
   if (result.verdict !== 'invalid') return result
   const findings = await new Attribution(workload, options).attribute({ ...run, fixes: [] })
-  return { ...result, findings, verdict: findings.some(({ status }) => status === 'bad') ? 'invalid' : 'valid' }
+  if (findings.some(({ status }) => status === 'bad')) return { ...result, findings }
+  // A known issue that stops the drain also explains why checkers lack the end of the history, but no other doubt.
+  const isUnknown = result.drained && result.results.some(({ reason }) => reason !== undefined)
+  return { ...result, findings, verdict: isUnknown ? 'unknown' : 'valid' }
 }
 
 async function runObserved(plan: Plan, workload: Workload, options: ExcusedRunOptions): Promise<ObservedRun> {

@@ -77,6 +77,11 @@ describe('a duplicate by KAFKA-14359', () => {
     expect(statuses(await runExcused(plan, checked({}, unknown), {}), 'duplicate')).toEqual(['bad'])
   })
 
+  it('leaves a trial unknown that another check could not decide', async () => {
+    const result = await runExcused(plan, checked({ verdict: 'unknown', reason: 'out of time' }, {}), {})
+    expect([result.verdict, statuses(result, 'duplicate')]).toEqual(['unknown', [FIX]])
+  })
+
   it('is a failure if the run with the fix is not read back to its end', async () => {
     let runs = 0
     const workload: Workload = {
