@@ -11,9 +11,9 @@ import { msToUs } from '../../base/time.ts'
 import { baselinePlan } from '../../trial/control-runs.ts'
 import { evaluateConfig } from '../../trial/load-config.ts'
 import { runControl } from '../../trial/run-plan.ts'
+import { ServiceLog } from '../../trial/service-log.ts'
 import type { FoundTopic, Traffic } from './find-topics.ts'
 import { CLIENTS, type FoundService } from './survey.ts'
-import { ServiceLog } from './try-service.ts'
 
 /** A definition needs a feed, even if nobody reads it. */
 const NO_TOPIC = 'trial-init'

@@ -1,12 +1,11 @@
 /** Tries a service in one trial without faults, to see whether the records that it gets leave a trace. */
 import type { Finding, PlaceCounts } from '../../../checkers/contract.ts'
-import { masked } from '../../base/secrets.ts'
-import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { loadConfig } from '../../trial/load-config.ts'
 import { placeCountsOf } from '../../trial/place-counts.ts'
 import { runTrial } from '../../trial/run-plan.ts'
+import { ServiceLog } from '../../trial/service-log.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 
 export interface TriedService {
@@ -22,8 +21,6 @@ export interface TriedService {
   readonly log: readonly string[]
 }
 
-const MOST_LINES = 12
-const LONGEST_LINE = 300
 const SEED = 'init'
 
 /** @throws TrialError if the config file cannot be loaded */
@@ -46,31 +43,4 @@ export async function tryService(file: string): Promise<TriedService> {
     reason: result.results.find(({ reason }) => reason !== undefined)?.reason,
     log: log.lastLines,
   }
-}
-
-/** Collects what the services of a run print, without their secrets. */
-export class ServiceLog implements Observer {
-  private readonly lines: string[] = []
-
-  wants(kind: ObservationKind): boolean {
-    return kind === 'service-wrote'
-  }
-
-  observe(event: Observation): void {
-    if (event.kind === 'service-wrote') this.lines.push(...masked(event.line).split('\n'))
-  }
-
-  get lastLines(): readonly string[] {
-    return withoutRepetition(this.lines).slice(-MOST_LINES)
-  }
-}
-
-/**
- * Each line once, without calls inside the harness: a process that fails at its start says the same again and again.
- */
-function withoutRepetition(lines: readonly string[]): readonly string[] {
-  const said = lines.filter(line => !/^\s+at /.test(line) && line.trim() !== '')
-  // Lines that differ only in times and counts say the same.
-  const byWords = new Map(said.map(line => [line.replace(/\d+/g, ''), line]))
-  return [...byWords.values()].map(line => (line.length > LONGEST_LINE ? `${line.slice(0, LONGEST_LINE)}…` : line))
 }
