@@ -74,7 +74,9 @@ ${lines.map(line => `      ${line}\n`).join('')}    }),
 
 /** The line that a config without topics lacks. */
 export const feedsToWrite = (service: FoundService): string =>
-  `feeds: [${feed('YOUR_TOPIC', service).replace(/\n */g, ' ')}],`
+  `feeds: [${feed('YOUR_TOPIC', service)
+    .replace(/,\n *\}/g, ' }')
+    .replace(/\n */g, ' ')}],`
 
 function feed(topic: string, { record, inserted }: FoundService): string {
   const value = record && recordValue(topic, record.shape, inserted)

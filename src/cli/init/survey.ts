@@ -78,9 +78,9 @@ export function presumedService(project: Project): FoundService | undefined {
   return undefined
 }
 
-/** A trial feeds topics, so a service that reads some comes first, and then one that leaves something. */
+/** A trial feeds topics, so a consumer comes first, even with unknown topics, and then one that leaves something. */
 const likelihood = ({ traffic, database, sqlite }: FoundService): number =>
-  (traffic.reads.length > 0 ? 4 : 0) +
+  (traffic.reads.length > 0 || (traffic.groups.length > 0 && traffic.unknown.length > 0) ? 4 : 0) +
   ((database ?? sqlite) === undefined ? 0 : 2) +
   (traffic.writes.length > 0 ? 1 : 0)
 

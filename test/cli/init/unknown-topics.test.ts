@@ -89,6 +89,10 @@ it('says what to write while no topic is known, and `trial run` does not pass', 
     { 'main.js': `${KAFKA}; kafka.producer().send({ topic: 'jobs', messages: [] })` },
     { 'main.js': `${KAFKA}; const groupId = 'sorters'; kafkaConsumer.consume(groupId, handle)` },
     { 'main.js': `${KAFKA}; consumer.subscribe(process.env.KAFKA_GROUP_ID ?? 'a')`, '.env': 'KAFKA_GROUP_ID=sorters' },
+    {
+      'main.js': `${KAFKA}; kafka.consumer({ groupId: 'audit' }).subscribe({ topic: settings.get('topic') })`,
+      'tool.js': `${KAFKA}; kafka.consumer({ groupId: 'tool' }).subscribe({ topic: 'known' })`,
+    },
     { 'main.js': "require('our-messaging').start()" },
     {},
   ].map(project)
