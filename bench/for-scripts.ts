@@ -20,8 +20,8 @@ export {
   recordCountOf,
   stampOffsets,
 } from '../src/protocol/records/record-batch.ts'
-export { runCampaign } from '../src/trial/campaign/campaign.ts'
-export { measureGuarantees } from '../src/trial/campaign/guarantees.ts'
-export { WorkerPool } from '../src/trial/campaign/worker-pool.ts'
+export { runCampaign } from '../src/campaign/campaign.ts'
+export { measureGuarantees } from '../src/campaign/guarantees.ts'
+export { WorkerPool } from '../src/campaign/executors/worker-pool.ts'
 export { runPlan, runTrial } from '../src/trial/run-plan.ts'
 export { findWorkload, WORKLOADS } from '../workloads/index.ts'

@@ -4,7 +4,7 @@
  */
 import { fileURLToPath } from 'node:url'
 import { defineService } from '../workloads/define-service.ts'
-import { defineWorkload } from '../workloads/define-workload.ts'
+import { defineWorkload } from '../workloads/user/define-workload.ts'
 import type { Workload } from '../workloads/contract.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../src/plan/generate-options.ts'
 import { generatePlan } from '../src/plan/generate-plan.ts'

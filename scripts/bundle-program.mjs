@@ -15,7 +15,7 @@ const ENTRIES = [
   'src/vitest/index',
   'src/cli/main',
   'src/cli/check/check-worker',
-  'src/trial/campaign/campaign-worker',
+  'src/campaign/executors/campaign-worker',
   'src/trial/write-build-id',
   'reports/page/shown-time',
   'bench/main',

@@ -12,7 +12,7 @@ import type { Micros } from '../src/base/time.ts'
 import type { ClientSpec, PlanOperation, TopicSpec, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
 import type { Env } from '../src/env/env.ts'
 import type { History, Json } from '../src/history/operation.ts'
-import type { WorkloadDefinition } from './define-workload.ts'
+import type { WorkloadDefinition } from './user/define-workload.ts'
 
 /**
  * An invoked operation without a completion yet. Complete it exactly once: `ok` with its result, `fail` when it

@@ -1,6 +1,6 @@
 /** What a conversation needs of a cluster, real or simulated, and the settings that both have. */
 import type { ServerConfig, ServerSpec } from '../../src/config/cluster.ts'
-import { type ClusterRequest, servedPlan } from '../../src/serve/served-plan.ts'
+import { type ClusterRequest, servedPlan } from '../../src/backend/served/served-plan.ts'
 import type { Address } from '../../src/wire/addresses.ts'
 
 export const BROKERS = [1, 2, 3] as const

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { ServerSpec } from '../../src/config/cluster.ts'
 import { changedSettings } from '../../src/config/server-properties.ts'
-import { portsFrom } from '../../src/serve/free-ports.ts'
+import { portsFrom } from '../../src/backend/served/free-ports.ts'
 import { BROKERS, CONTROLLER, PLAN, type Setup } from './cluster.ts'
 
 export const LOOPBACK = '127.0.0.1'

@@ -4,7 +4,7 @@
 import { msToUs } from '../../src/base/time.ts'
 import { BROKER_PORT, CONTROLLER_PORT } from '../../src/config/cluster.ts'
 import type { Env } from '../../src/env/env.ts'
-import { World } from '../../src/trial/world.ts'
+import { World } from '../../src/backend/simulated/world.ts'
 import type { Address } from '../../src/wire/addresses.ts'
 import { GatewayConnection } from '../../src/wire/gateway-connection.ts'
 import type { ConnectionTap } from '../../src/wire/tap/tap.ts'

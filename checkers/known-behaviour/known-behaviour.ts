@@ -6,7 +6,7 @@
  * - for a producer that the finding concerns, if the mechanism names one,
  *
  * and the anomaly must be among the consequences of the issue. That makes the issue a suspect. The trial runner then
- * proves it by a run with the fix (src/trial/excuse-findings.ts).
+ * proves it by a run with the fix (src/trial/attribution/attribute-findings.ts).
  */
 import { MENDS, type MendId } from '../../src/config/mends.ts'
 import { canLoseCommitted, CONSEQUENCES, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'

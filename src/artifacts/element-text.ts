@@ -1,9 +1,9 @@
 /** The elements of a plan in the words of its run: a fault is told as it struck, with the time that it lasted. */
 import type { TrialResult } from '../trial/trial-result.ts'
-import { describeElement } from '../plan/describe-element.ts'
-import type { Element } from '../plan/elements.ts'
+import { describeElement } from '../plan/shrink/describe-element.ts'
+import type { Element } from '../plan/shrink/elements.ts'
 import type { Plan } from '../plan/plan.ts'
-import type { RemainingElement } from '../plan/shrink.ts'
+import type { RemainingElement } from '../plan/shrink/shrink.ts'
 
 /** @param struck the faults that struck in the run of the plan */
 export function elementText(plan: Plan, element: Element, struck: TrialResult['faults']): string {

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import timers from 'node:timers'
 import timersPromises from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
-import { thrownAt } from '../../workloads/scripts/thrown-at.ts'
+import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import { PACKAGE } from '../base/package-folder.ts'
 
 /** Folders with code of this package, as paths and as URLs: a stack trace may contain either. */

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { isListOf, isText } from '../base/value-checks.ts'
-import type { PlanFile } from '../trial/plan-file.ts'
+import type { PlanFile } from '../trial/input/plan-file.ts'
 import { PLAN_FILE } from './failure-report.ts'
 
 export interface RecordedAnomaly {

@@ -9,7 +9,7 @@ import type { Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
 import type { Plan } from '../plan/plan.ts'
 import { isToken } from '../base/token-form.ts'
-import { findConfigFile, loadConfig } from '../trial/load-config.ts'
+import { findConfigFile, loadConfig } from '../trial/input/load-config.ts'
 import { pathHere, trialCommand } from './shell-command.ts'
 
 /** Where the workload of a run is defined: in this package, in a config file, or only in the test that ran it. */

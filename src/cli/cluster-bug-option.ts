@@ -1,7 +1,7 @@
 /** `--fail-on-cluster-bug`, as `run`, `replay`, `merge` and `serve` have it. */
 import { Option } from 'commander'
 import type { TrialResult } from '../trial/trial-result.ts'
-import { besideClusterBugs } from '../trial/cluster-bugs.ts'
+import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import type { Verdict } from '../../checkers/contract.ts'
 import type { Output } from './output.ts'
 

@@ -1,7 +1,7 @@
 /** Loads the config file of a command, and the workloads that it may name. */
 import type { Workload } from '../../workloads/contract.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
-import { findConfigFile, loadConfig, type TrialConfig } from '../trial/load-config.ts'
+import { findConfigFile, loadConfig, type TrialConfig } from '../trial/input/load-config.ts'
 import type { CommonFlags } from './command-context.ts'
 
 export interface LoadedConfig {

@@ -1,7 +1,7 @@
 /** Finds the run that a command names, in the folders in which runs of this project are kept. */
 import { storedRun, tokenIn } from '../artifacts/stored-runs.ts'
 import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
-import type { TrialConfig } from '../trial/load-config.ts'
+import type { TrialConfig } from '../trial/input/load-config.ts'
 import { isToken } from '../base/token-form.ts'
 
 /**

@@ -4,7 +4,7 @@
  */
 import type { Command } from 'commander'
 import { TrialError } from '../base/trial-error.ts'
-import type { TrialConfig } from '../trial/load-config.ts'
+import type { TrialConfig } from '../trial/input/load-config.ts'
 import { closest, oneOf } from './suggest.ts'
 
 type Settings = Readonly<Record<string, string | number | boolean>>

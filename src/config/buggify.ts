@@ -7,7 +7,7 @@
 export interface Site {
   readonly id: string
   readonly describes: string
-  /** An addition draws the site (src/plan/draw). Any other new site changes what every seed draws. */
+  /** An addition draws the site (src/plan/scenarios). Any other new site changes what every seed draws. */
   readonly isDrawnApart?: boolean
 }
 

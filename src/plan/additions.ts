@@ -39,7 +39,7 @@ export interface Surroundings {
   readonly chaosUs: Micros
   /** The user has asked for this length. */
   readonly isChaosFixed: boolean
-  /** The measure for durations of faults: twice the session time-out (draw-schedule.ts). */
+  /** The measure for durations of faults: twice the session time-out (schedule.ts). */
   readonly maxOutageUs: Micros
   /** True: a crash may take down the whole machine, which then loses unsynced writes. */
   readonly machineCrashes: boolean

@@ -129,8 +129,8 @@ function closeUpSwarm(options: GenerateOptions, pinned: PinnedConfig): Arbitrary
 }
 
 /**
- * Kinds of faults of the general schedule. Kinds that need a prepared cluster are drawn apart (draw-quorum.ts,
- * draw-rolling.ts, ...).
+ * Kinds of faults of the general schedule. Kinds that need a prepared cluster are drawn apart (quorum.ts,
+ * rolling.ts, ...).
  */
 function allowedKinds(options: GenerateOptions, pinned: PinnedConfig): FaultKind[] {
   const families = pinned.families ?? options.families

@@ -15,7 +15,7 @@ import type { Observation, ObservationKind, Observer } from '../env/observation.
 import type { HistoryRecorder } from '../history/history-recorder.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { ClientContext, LogEnd, Workload } from '../../workloads/contract.ts'
-import type { World } from './world.ts'
+import type { World } from '../backend/simulated/world.ts'
 import { recreatedTopics } from '../../workloads/clients/topic-incarnations.ts'
 
 const SHORTEST_PAUSE_US = 500 * US_PER_MS

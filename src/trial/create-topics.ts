@@ -4,8 +4,8 @@ import { US_PER_MS } from '../base/time.ts'
 import { Admin } from '../client/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../config/client.ts'
 import type { Plan } from '../plan/plan.ts'
-import { SETUP_HOST } from './reserved-hosts.ts'
-import type { World } from './world.ts'
+import { SETUP_HOST } from '../backend/reserved-hosts.ts'
+import type { World } from '../backend/simulated/world.ts'
 
 /** @returns a future that completes when every topic exists */
 export function createTopics(world: World, plan: Plan, bootstrapServers: readonly string[]): Future<void> {

@@ -8,7 +8,7 @@ import { statusOf } from '../../checkers/anomalies.ts'
 import type { CheckResult, Finding } from '../../checkers/contract.ts'
 import type { GuaranteeSet } from '../../checkers/guarantees.ts'
 import { sourceStack } from '../base/source-stack.ts'
-import { thrownAt } from '../../workloads/scripts/thrown-at.ts'
+import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import { CommittedTruncation } from '../raft/metadata-log.ts'
 import type { ProcessCrash } from '../sim/options.ts'
 

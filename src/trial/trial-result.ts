@@ -3,8 +3,8 @@ import type { CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
 import type { Micros } from '../base/time.ts'
 import type { Operation } from '../history/operation.ts'
 import type { FiredFault } from '../nemesis/struck-faults.ts'
-import type { MarkCounts } from './coverage.ts'
-import type { Reached } from './search/situations.ts'
+import type { MarkCounts } from './coverage/coverage.ts'
+import type { Reached } from './coverage/situations.ts'
 
 export interface Digests {
   /** Over every kernel event. */

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { traceRun } from '../../src/artifacts/failure-report.ts'
-import type { PlanFile } from '../../src/trial/plan-file.ts'
+import type { PlanFile } from '../../src/trial/input/plan-file.ts'
 import { findWorkload } from '../../workloads/index.ts'
 
 it('explains the known behaviour, and calls the run valid', async () => {

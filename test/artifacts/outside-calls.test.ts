@@ -6,7 +6,7 @@ import { outsideCalls } from '../../src/artifacts/outside-calls.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
-import { defineWorkload } from '../../workloads/define-workload.ts'
+import { defineWorkload } from '../../workloads/user/define-workload.ts'
 
 const names = (calls: readonly string[]): string[] =>
   calls.map(call => call.replace(/ at test\/artifacts\/outside-calls\.test\.ts:\d+:\d+$/, ''))

@@ -24,7 +24,7 @@ import { prepareReport } from '../../src/artifacts/write-artifacts.ts'
 import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
-import { packPlan, unpackPlan } from '../../src/plan/pack-plan.ts'
+import { packPlan, unpackPlan } from '../../src/plan/token/pack-plan.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { model } from '../reports/model.ts'
 

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { recordSession } from '../../src/cli/serve/record-session.ts'
-import { servedPlan } from '../../src/serve/served-plan.ts'
+import { servedPlan } from '../../src/backend/served/served-plan.ts'
 import { emptyFolder, removeFolders, trial } from './run-cli.ts'
 
 afterAll(removeFolders)

@@ -9,8 +9,8 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { Output } from '../../src/cli/output.ts'
 import { createReporters, REPORTER_NAMES } from '../../src/cli/reporters/index.ts'
 import { durationOf, progressLine } from '../../src/cli/run/progress-line.ts'
-import { CampaignTally } from '../../src/cli/run/campaign-tally.ts'
-import type { CampaignName, FoundFailure, TrialRecord } from '../../src/cli/run/trial-record.ts'
+import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
+import type { CampaignName, FoundFailure, TrialRecord } from '../../src/campaign/trial-record.ts'
 import { problemsOfMarkup } from '../reports/well-formed.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'trial-reporters-'))

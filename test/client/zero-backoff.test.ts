@@ -7,7 +7,7 @@ import { defineWorkload, type ScriptContext } from '../../src/index.ts'
 import type { Fault } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
-import { runExcused } from '../../src/trial/excuse-findings.ts'
+import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
 
 const NONE = {
   retryBackoffMs: 0,

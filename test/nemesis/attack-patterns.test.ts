@@ -68,7 +68,7 @@ describe('plans', () => {
     expect(aimed.length).toBeGreaterThan(25)
     expect(aimed.length).toBeLessThan(55)
     expect(waiting.length).toBeGreaterThan(10)
-    // Late messages of a broker's earlier process end with such faults of their own (draw-late-messages.ts).
+    // Late messages of a broker's earlier process end with such faults of their own (late-messages.ts).
     for (const plan of waiting) if (!plan.swarm.includes('words of a former life')) expect(aimed).toContain(plan)
   })
 })

@@ -8,7 +8,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { isCloseUpSeed } from '../../src/plan/swarm.ts'
 import { type Variation, variedPlan } from '../../src/plan/vary-plan.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
-import { situationsOf } from '../../src/trial/search/situations.ts'
+import { situationsOf } from '../../src/trial/coverage/situations.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 
 const SEEDS = Array.from({ length: 30 }, (_, at) => `vary-${at}`)

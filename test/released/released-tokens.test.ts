@@ -3,9 +3,9 @@
  * that build find them, over all workloads, profiles and families of faults.
  */
 import { expect, it } from 'vitest'
-import { runExcused } from '../../src/trial/excuse-findings.ts'
-import { readPlanFile } from '../../src/trial/plan-file.ts'
-import { resolveToken } from '../../src/trial/resolve-token.ts'
+import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
+import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
 import tokens from './tokens.json' with { type: 'json' }
 

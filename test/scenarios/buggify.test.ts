@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { BUGGIFY_SITES, type BuggifySite } from '../../src/config/buggify.ts'
 import type { Plan } from '../../src/plan/plan.ts'
-import { readPlanFile } from '../../src/trial/plan-file.ts'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 

@@ -5,8 +5,8 @@
 import { describe, expect, test } from 'vitest'
 import type { DefectId } from '../../src/config/defects.ts'
 import { expectationOf } from '../../src/cli/commands/corpus.ts'
-import { runExcused } from '../../src/trial/excuse-findings.ts'
-import { readPlanFile } from '../../src/trial/plan-file.ts'
+import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { findWorkload } from '../../workloads/index.ts'
 
 const SCENARIOS = [

@@ -7,9 +7,9 @@ import { describe, expect, test } from 'vitest'
 import { type DefectId, HISTORICAL_DEFECTS } from '../../src/config/defects.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { expectationOf } from '../../src/cli/commands/corpus.ts'
-import { runExcused } from '../../src/trial/excuse-findings.ts'
+import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
 import { sizeOf } from '../../src/trial/shrink-failure.ts'
-import { readPlanFile } from '../../src/trial/plan-file.ts'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 
@@ -73,7 +73,7 @@ const ELSEWHERE: readonly string[] = ['group', 'transaction', 'consumer']
 const NOT_YET: readonly string[] = ['KIP-320', 'KAFKA-14034']
 /** Need a compacted topic: test/workloads/compacted-table.test.ts, test/storage/cleaner/transactions.test.ts. */
 const COMPACTED: readonly string[] = ['KAFKA-13727', 'KAFKA-14055']
-/** Seen by a client that lists producers: test/plan/draw/draw-expiry.test.ts. */
+/** Seen by a client that lists producers: test/plan/scenarios/cluster/expiry.test.ts. */
 const WATCHED: readonly string[] = ['KAFKA-5829']
 
 test('every historical defect that costs clients of this workload their records has its plan', () => {

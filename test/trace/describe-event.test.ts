@@ -6,7 +6,7 @@ import { ColumnarTrace, type TraceEvent } from '../../src/trace/columnar-trace.t
 import { describeEvent, describeObservation, hostOf, textOf } from '../../src/trace/words/describe-event.ts'
 import { eventLine } from '../../src/trace/words/event-line.ts'
 import { KnownNames, namesOf } from '../../src/trace/words/known-names.ts'
-import { readPlanFile } from '../../src/trial/plan-file.ts'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { findWorkload } from '../../workloads/index.ts'
 

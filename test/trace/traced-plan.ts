@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url'
 import type { Finding } from '../../checkers/contract.ts'
 import { type TracedRun, traceRun } from '../../src/artifacts/failure-report.ts'
-import { readPlanFile } from '../../src/trial/plan-file.ts'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { sizeOf } from '../../src/trial/shrink-failure.ts'
 import { findWorkload } from '../../workloads/index.ts'
 

@@ -4,7 +4,7 @@ import { Future } from '../../src/base/task.ts'
 import type { HistoryRecorder } from '../../src/history/history-recorder.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { ClientProcesses } from '../../src/trial/client-processes.ts'
-import type { World } from '../../src/trial/world.ts'
+import type { World } from '../../src/backend/simulated/world.ts'
 import type { Workload } from '../../workloads/contract.ts'
 
 it('starts a database again that ended by itself, although it had no operations left', () => {

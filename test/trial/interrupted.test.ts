@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
-import { shrink } from '../../src/plan/shrink.ts'
+import { shrink } from '../../src/plan/shrink/shrink.ts'
 import { SMALL } from '../plan/fixture.ts'
 
 const MAIN = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url))

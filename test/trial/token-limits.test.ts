@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import type { Plan } from '../../src/plan/plan.ts'
-import { decodeToken, encodeToken } from '../../src/plan/token.ts'
-import { parsePlanFile } from '../../src/trial/plan-file.ts'
-import { resolveToken } from '../../src/trial/resolve-token.ts'
+import { decodeToken, encodeToken } from '../../src/plan/token/token.ts'
+import { parsePlanFile } from '../../src/trial/input/plan-file.ts'
+import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 
 const HUGE = readFileSync(new URL('./huge-partitions.token', import.meta.url), 'utf8').trim()
 const content = decodeToken(HUGE)

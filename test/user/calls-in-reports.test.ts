@@ -14,7 +14,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { loadConfiguredWorkloads } from '../../src/trial/load-config.ts'
+import { loadConfiguredWorkloads } from '../../src/trial/input/load-config.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { sizeOf } from '../../src/trial/shrink-failure.ts'
 

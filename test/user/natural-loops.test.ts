@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it } from 'vitest'
 import { defineWorkload, type FinishedTrial, type ScriptContext, type UserFinding } from '../../src/index.ts'
-import { loadConfig } from '../../src/trial/load-config.ts'
+import { loadConfig } from '../../src/trial/input/load-config.ts'
 import { runTrials } from '../../src/vitest/index.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))

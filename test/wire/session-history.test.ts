@@ -1,6 +1,6 @@
 /** What the history says about clients that use nothing but Kafka's protocol. */
 import { expect, it } from 'vitest'
-import { groupsChecker } from '../../checkers/collections/groups-checker.ts'
+import { groupsChecker } from '../../checkers/groups/groups-checker.ts'
 import { guaranteesFor } from '../../checkers/guarantees.ts'
 import { beginCheck } from '../../src/cli/check/running-check.ts'
 import type { Json } from '../../src/history/operation.ts'

@@ -4,7 +4,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { runExcused } from '../../src/trial/excuse-findings.ts'
+import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
 import { rebalance } from '../../workloads/pipeline-workload.ts'
 
 const OPTIONS = { ...DEFAULT_GENERATE_OPTIONS, workload: rebalance.name, families: [] }

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { readPlanFile } from '../../src/trial/plan-file.ts'
+import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { shareQueue } from '../../workloads/share-queue.ts'
 

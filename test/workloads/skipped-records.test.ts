@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { runExcused } from '../../src/trial/excuse-findings.ts'
+import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
 import { findWorkload } from '../../workloads/index.ts'
 
 const MOST_PLANS = 100

@@ -3,7 +3,7 @@
  * carries its id, once, and in each place that is required (required-places.ts).
  */
 import type { History } from '../../src/history/operation.ts'
-import type { FinishedTrial, NamedRecord, UserFinding } from '../scripts/finished-trial.ts'
+import type { FinishedTrial, NamedRecord, UserFinding } from '../user/scripts/finished-trial.ts'
 import type { ProcessedRecord } from './required-places.ts'
 import { FIRST_ID, idsIn, type Trace } from './traces.ts'
 

@@ -1,7 +1,7 @@
 /** What a user writes for `defineService`. */
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
-import type { UserTopic } from '../fed-topics.ts'
-import type { UserCheck } from '../scripts/finished-trial.ts'
+import type { UserTopic } from '../user/fed-topics.ts'
+import type { UserCheck } from '../user/scripts/finished-trial.ts'
 
 /** A program for Node, as a user would start it. */
 export interface ProgramDefinition {

@@ -1,7 +1,7 @@
 /** Judges a finished trial of services: by the user's check, or by the default check. */
 import type { CheckContext, CheckResult } from '../../checkers/contract.ts'
 import type { History } from '../../src/history/operation.ts'
-import { judgeByUser, type Judging, type UserFinding } from '../scripts/finished-trial.ts'
+import { judgeByUser, type Judging, type UserFinding } from '../user/scripts/finished-trial.ts'
 import { ClientBugs } from './client-libraries.ts'
 import { findUnhandled, processedRecords, undeclaredNote } from './default-check.ts'
 import type { ServiceDefinition } from './definition.ts'

@@ -1,6 +1,6 @@
 /** Collects what the services of a finished run have left, as the default check takes it. */
 import type { History } from '../../src/history/operation.ts'
-import { DrainedLog } from '../scripts/finished-trial.ts'
+import { DrainedLog } from '../user/scripts/finished-trial.ts'
 import { type LeftTraces, sentIds } from './default-check.ts'
 import type { ServiceDefinition } from './definition.ts'
 import { ServiceActivity } from './service-activity.ts'

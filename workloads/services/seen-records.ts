@@ -12,8 +12,8 @@ import {
   readRecords,
 } from '../../src/protocol/records/record-batch.ts'
 import { DecodeError } from '../../src/protocol/wire.ts'
-import { breachAt } from '../scripts/cause-of-finding.ts'
-import type { FinishedTrial } from '../scripts/finished-trial.ts'
+import { breachAt } from '../user/scripts/cause-of-finding.ts'
+import type { FinishedTrial } from '../user/scripts/finished-trial.ts'
 import { idsIn } from './traces.ts'
 
 /** By id its places, each under its name. */

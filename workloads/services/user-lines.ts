@@ -6,7 +6,7 @@
 import { type AsyncHook, createHook, executionAsyncResource } from 'node:async_hooks'
 import { readFileSync } from 'node:fs'
 import { decodeLeniently } from '../../src/base/file-text.ts'
-import { isUserPath } from '../scripts/user-place.ts'
+import { isUserPath } from '../user/scripts/user-place.ts'
 
 /** Deep enough for a call through libraries. */
 const DEEPEST = 100

@@ -8,7 +8,7 @@ import type {
   JoinGroupRequest,
   ProduceRequest,
 } from '../../src/protocol/generated/types.ts'
-import type { ClientSettings } from '../scripts/client-settings.ts'
+import type { ClientSettings } from '../user/scripts/client-settings.ts'
 
 /** What the time for recovery in plans of services covers: the defaults of kafkajs. */
 const USUAL_MS = { session: 30_000, rebalance: 60_000, transaction: 60_000, request: 30_000 }

@@ -1,7 +1,7 @@
 /** A message in words. */
 import { shownTime } from '../shown-time.ts'
 import type { Run } from './run.ts'
-import { messageName } from './scene.ts'
+import { messageName } from './diagram/scene.ts'
 
 /** Bits of `fate`: a fault held the message back, or it was lost. */
 const HELD = 1

@@ -1,7 +1,7 @@
 /** The cursor in time and the stretch of time that a diagram shows. One cursor drives every panel of the page. */
 import { firstAtLeast, lastAtMost } from '../search-sorted.ts'
 import { shownTime } from '../shown-time.ts'
-import { shortenedAxis, type TimeAxis, trueAxis } from './time-axis.ts'
+import { shortenedAxis, type TimeAxis, trueAxis } from './diagram/time-axis.ts'
 
 export type View = readonly [from: number, to: number]
 

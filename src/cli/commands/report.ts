@@ -12,7 +12,7 @@ import { DEFAULT_OUT, folderOfToken, PAGE_FILE, toJson } from '../../artifacts/w
 import { reasonOf, writeWhole } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { findWorkload } from '../../../workloads/index.ts'
-import { findConfigFile, loadConfig } from '../../trial/load-config.ts'
+import { findConfigFile, loadConfig } from '../../trial/input/load-config.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../exit-code.ts'

@@ -5,9 +5,9 @@
  */
 import type { Command } from 'commander'
 import { HISTORICAL_DEFECTS } from '../../config/defects.ts'
-import { detect } from '../../trial/campaign/detect.ts'
-import { defaultJobs, runCampaign } from '../../trial/campaign/campaign.ts'
-import { WorkerPool } from '../../trial/campaign/worker-pool.ts'
+import { detect } from '../../campaign/detect.ts'
+import { defaultJobs, runCampaign } from '../../campaign/campaign.ts'
+import { WorkerPool } from '../../campaign/executors/worker-pool.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { WORKLOADS } from '../../../workloads/index.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'

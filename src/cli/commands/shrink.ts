@@ -11,7 +11,7 @@ import { DEFAULT_OUT, planFileOf, prepareOut, prepareReport, toJson } from '../.
 import { checkWritable, writeWhole } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
-import { runExcused } from '../../trial/excuse-findings.ts'
+import { runExcused } from '../../trial/attribution/attribute-findings.ts'
 import { boundsOf, followViolations, violationsOf } from '../../trial/follow/follow-violation.ts'
 import { type FailedTrial, shrinkFailure } from '../../trial/shrink-failure.ts'
 import { firstBad } from '../../trial/trial-result.ts'

@@ -8,8 +8,8 @@ import {
   type RequestedTopics,
 } from '../../../workloads/services/requested-topics.ts'
 import { msToUs } from '../../base/time.ts'
-import { baselinePlan } from '../../trial/control-runs.ts'
-import { evaluateConfig } from '../../trial/load-config.ts'
+import { baselinePlan } from '../../trial/users/control-runs.ts'
+import { evaluateConfig } from '../../trial/input/load-config.ts'
 import { runControl } from '../../trial/run-plan.ts'
 import { ServiceLog } from '../../trial/service-log.ts'
 import type { FoundTopic, Traffic } from './find-topics.ts'

@@ -1,7 +1,7 @@
 /** Tries the service of a new config file, and says how it went. */
 import { masked } from '../../base/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { placeLines } from '../../trial/place-counts.ts'
+import { placeLines } from '../../trial/users/place-counts.ts'
 import type { Output } from '../output.ts'
 import { tryService } from './try-service.ts'
 

@@ -1,6 +1,12 @@
 /** Reporter for programs that read text: short and complete. */
 import { plainText } from '../../base/plain-text.ts'
-import { allFound, allProblems, type CampaignOutcome, clusterBugLines, failureText } from '../run/campaign-outcome.ts'
+import {
+  allFound,
+  allProblems,
+  type CampaignOutcome,
+  clusterBugLines,
+  failureText,
+} from '../../campaign/campaign-outcome.ts'
 import { sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 

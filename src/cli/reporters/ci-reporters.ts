@@ -11,7 +11,7 @@ import {
   type DistinctFailure,
   failureText,
   othersOf,
-} from '../run/campaign-outcome.ts'
+} from '../../campaign/campaign-outcome.ts'
 import { sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 

@@ -2,8 +2,8 @@
 import { dirname, relative, sep } from 'node:path'
 import { type CampaignFailure, campaignHtml } from '../../../reports/html/campaign-html.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
-import { firedMark } from '../../trial/fault-coverage.ts'
-import { allProblems, type CampaignOutcome, type DistinctFailure, othersOf } from '../run/campaign-outcome.ts'
+import { firedMark } from '../../trial/coverage/fault-coverage.ts'
+import { allProblems, type CampaignOutcome, type DistinctFailure, othersOf } from '../../campaign/campaign-outcome.ts'
 import { reachedMarks } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 

@@ -2,8 +2,8 @@
 import { isClientBug } from '../../../checkers/known-source.ts'
 import { toJson } from '../../artifacts/write-artifacts.ts'
 import { LineFile } from '../../artifacts/write-file.ts'
-import { allProblems, type CampaignOutcome, type DistinctFailure } from '../run/campaign-outcome.ts'
-import { type EndRecord, valueOf } from '../run/trial-record.ts'
+import { allProblems, type CampaignOutcome, type DistinctFailure } from '../../campaign/campaign-outcome.ts'
+import { type EndRecord, valueOf } from '../../campaign/trial-record.ts'
 import { type Destination, type Reporter, type ReporterDefinition, textReporter } from './reporter.ts'
 
 export const JSON_OBJECT = textReporter('json', outcome => toJson(jsonOf(outcome)))

@@ -2,8 +2,8 @@
 import type { ReportedFailure } from '../../artifacts/report-failure.ts'
 import { writeWhole } from '../../artifacts/write-file.ts'
 import type { Output } from '../output.ts'
-import type { CampaignOutcome } from '../run/campaign-outcome.ts'
-import type { CampaignName, TrialRecord } from '../run/trial-record.ts'
+import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
+import type { CampaignName, TrialRecord } from '../../campaign/trial-record.ts'
 
 export interface ReporterDefinition {
   /** As in `--reporter NAME` or `--reporter NAME=PATH`. */

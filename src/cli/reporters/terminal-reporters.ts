@@ -9,7 +9,7 @@ import {
   clusterBugLines,
   failureText,
   othersOf,
-} from '../run/campaign-outcome.ts'
+} from '../../campaign/campaign-outcome.ts'
 import { sideEffectLines, totalsOf } from '../run/campaign-summary.ts'
 import { fileReporter, type ReporterDefinition } from './reporter.ts'
 

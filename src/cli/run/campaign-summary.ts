@@ -5,11 +5,11 @@
 import { sourceOf } from '../../../checkers/known-source.ts'
 import { DELIVERY_TIMEOUT_RAISED } from '../../config/client-problems.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
-import { CORE_MARKS, type MarkCounts } from '../../trial/coverage.ts'
-import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/fault-coverage.ts'
-import { placeLines } from '../../trial/place-counts.ts'
+import { CORE_MARKS, type MarkCounts } from '../../trial/coverage/coverage.ts'
+import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/coverage/fault-coverage.ts'
+import { placeLines } from '../../trial/users/place-counts.ts'
 import type { Output } from '../output.ts'
-import { type CampaignOutcome, clusterBugLines } from './campaign-outcome.ts'
+import { type CampaignOutcome, clusterBugLines } from '../../campaign/campaign-outcome.ts'
 import { table } from '../table.ts'
 
 export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output: Output): void {

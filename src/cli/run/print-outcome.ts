@@ -7,7 +7,7 @@ import { reasonOf } from '../../artifacts/write-file.ts'
 import type { Output } from '../output.ts'
 import { markdownOf } from '../reporters/ci-reporters.ts'
 import type { Reporter } from '../reporters/reporter.ts'
-import type { CampaignOutcome } from './campaign-outcome.ts'
+import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { summarise } from './campaign-summary.ts'
 
 /** GitHub drops the whole summary of a step that is longer than 1 MiB. */

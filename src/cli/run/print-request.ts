@@ -1,9 +1,9 @@
 /** Prints what `trial run` is about to do: its settings, its first trials, or the lines above a campaign. */
 import { pathHere, withCommandName } from '../../artifacts/shell-command.ts'
 import { buildId } from '../../trial/build-id.ts'
-import { plannedJobs, planOfJob } from '../../trial/campaign/jobs.ts'
+import { plannedJobs, planOfJob } from '../../campaign/jobs.ts'
 import { releaseOfBuild } from '../../trial/released/releases.ts'
-import { BLOCK_TRIALS } from '../../trial/search/blocks.ts'
+import { BLOCK_TRIALS } from '../../campaign/search/blocks.ts'
 import { packageVersion } from '../command-context.ts'
 import { ExitCode } from '../exit-code.ts'
 import type { Output } from '../output.ts'

@@ -5,7 +5,7 @@ import { seedInName, toJson } from '../../artifacts/write-artifacts.ts'
 import { isSystemError, reasonOf } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { SessionRecorder } from '../../serve/session-recorder.ts'
+import { SessionRecorder } from '../../backend/served/session-recorder.ts'
 import { buildId } from '../../trial/build-id.ts'
 
 /**

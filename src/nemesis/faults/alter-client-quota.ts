@@ -17,7 +17,7 @@ export const alterClientQuota = defineFault('alter-client-quota', fields, {
 
   schedule: 'apart',
   weight: 1,
-  // Plans do not use this: `draw-quotas.ts` draws the fault with the configuration that it needs.
+  // Plans do not use this: `quotas.ts` draws the fault with the configuration that it needs.
   draw: sources => ({
     clientId: fc.constant(null),
     name: fc.constant('request_percentage'),

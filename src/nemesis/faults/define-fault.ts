@@ -67,7 +67,7 @@ interface Rules<K extends string, F extends FieldChecks> {
   describe(action: ActionFor<K, F>, words: Words): string
   /**
    * `general`: part of the general schedule of faults (src/plan/swarm.ts). `apart`: the cluster must be prepared for
-   * the fault, so a file in src/plan/draw draws the fault together with the configuration that it needs. A new kind in
+   * the fault, so a file in src/plan/scenarios draws the fault together with the configuration that it needs. A new kind in
    * the general schedule changes what every seed draws.
    */
   readonly schedule: 'general' | 'apart'

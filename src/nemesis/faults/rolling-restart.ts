@@ -33,7 +33,7 @@ export const rollingRestart = defineFault('rolling-restart', fields, {
 
   schedule: 'apart',
   weight: 1,
-  // `src/plan/draw/draw-rolling.ts` draws the new configuration and release, which must fit the cluster.
+  // `src/plan/scenarios/cluster/rolling.ts` draws the new configuration and release, which must fit the cluster.
   draw: sources => ({
     target: sources.server(),
     server: fc.constant({}),

@@ -152,7 +152,7 @@ const keepAwayAfterRegistration: Follow = ({ host }, plan) => {
   }
 }
 
-/** Do the other servers suffice? The conditions are those of draw-departure.ts. */
+/** Do the other servers suffice? The conditions are those of departure.ts. */
 function mayLoseBroker(plan: Plan): boolean {
   const { topics, faults, cluster } = plan
   const minIsr = ({ configs }: Plan['topics'][number]): number =>

@@ -4,7 +4,7 @@
  */
 import type { Finding, Verdict } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import type { WorkloadDefinition } from '../../../workloads/define-workload.ts'
+import type { WorkloadDefinition } from '../../../workloads/user/define-workload.ts'
 import { programFile } from '../../base/package-folder.ts'
 import { TrialError, type TrialErrorCode } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'

@@ -4,8 +4,8 @@
  */
 import { describe, expect, it } from 'vitest'
 import { exactlyOnceChecker } from '../../../checkers/collections/exactly-once-checker.ts'
-import { groupsChecker } from '../../../checkers/collections/groups-checker.ts'
-import { shareGroupChecker } from '../../../checkers/collections/share-group-checker.ts'
+import { groupsChecker } from '../../../checkers/groups/groups-checker.ts'
+import { shareGroupChecker } from '../../../checkers/groups/share-group-checker.ts'
 import { transactionalIdsChecker } from '../../../checkers/collections/transactional-ids-checker.ts'
 import type { Checker } from '../../../checkers/contract.ts'
 import { type CollectionCase, h, judgeWith } from './recorded-history.ts'

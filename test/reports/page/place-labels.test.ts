@@ -8,7 +8,7 @@ import {
   type Label,
   overlap,
   placeLabels,
-} from '../../../reports/page/client/place-labels.ts'
+} from '../../../reports/page/client/diagram/place-labels.ts'
 
 const FRAME: Box = { x: 1, y: 22, width: 398, height: 176 }
 const coordinate = fc.integer({ min: -40, max: 440 })

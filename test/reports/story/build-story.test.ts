@@ -8,7 +8,7 @@ import { traceRun } from '../../../src/artifacts/failure-report.ts'
 import type { Observation } from '../../../src/env/observation.ts'
 import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
-import { readPlanFile } from '../../../src/trial/plan-file.ts'
+import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { FINDING, textOf } from './story-parts.ts'
 

@@ -1,8 +1,8 @@
 /** Tests that a marker row does not hide a lost result, and that filters, branches and late work raise no alarm. */
 import { describe, expect, it, vi } from 'vitest'
 import type { Plan } from '../../../src/plan/plan.ts'
-import { baselinePlan } from '../../../src/trial/control-runs.ts'
-import { addPlaceCounts, placeCountsOf } from '../../../src/trial/place-counts.ts'
+import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
+import { addPlaceCounts, placeCountsOf } from '../../../src/trial/users/place-counts.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { defineService } from '../../../workloads/define-service.ts'

@@ -1,0 +1,32 @@
+/**
+ * Links that faults cut at a time, bundled by host: first the host with most cut links, with the hosts that it does not
+ * reach and those that do not reach it, and then the same for the links that are left.
+ */
+import type { Timeline } from '../../../../src/trace/timeline/timeline.ts'
+import { valueAt } from '../../../../src/trace/timeline/track.ts'
+
+/** Hosts are indices in the timeline's hosts. */
+export interface CutLink {
+  readonly host: number
+  readonly others: readonly number[]
+  /** True: `host` sends, and `others` do not receive. False: the other way round. */
+  readonly isOutgoing: boolean
+}
+
+export function cutLinksAt({ hosts }: Timeline, time: number): CutLink[] {
+  const index = new Map(hosts.map(({ name }, host) => [name, host]))
+  let links = hosts.flatMap(({ cannotReach }, from) =>
+    (valueAt(cannotReach, time) ?? []).map(name => [from, index.get(name)!] as const),
+  )
+  const cutLinks: CutLink[] = []
+  while (links.length > 0) {
+    const count = (host: number): number => links.filter(link => link.includes(host)).length
+    const host = [...hosts.keys()].reduce((most, other) => (count(other) > count(most) ? other : most))
+    const receivers = links.flatMap(([from, to]) => (from === host ? [to] : []))
+    const senders = links.flatMap(([from, to]) => (to === host ? [from] : []))
+    if (receivers.length > 0) cutLinks.push({ host, others: receivers, isOutgoing: true })
+    if (senders.length > 0) cutLinks.push({ host, others: senders, isOutgoing: false })
+    links = links.filter(link => !link.includes(host))
+  }
+  return cutLinks
+}

@@ -1,0 +1,63 @@
+/** The run as a diagram: time to the right, a row for each host, messages between them. */
+import { Component } from 'preact'
+import { shownTime } from '../../shown-time.ts'
+import { CanvasBox, type Target } from './canvas-box.tsx'
+import { textWidth } from './canvas.ts'
+import type { ExplorerState } from '../explorer-state.ts'
+import { HostNames } from './host-names.tsx'
+import { troubleAt } from '../host-status.ts'
+import { messageFate, messageTitle } from '../message-words.ts'
+import { nearest } from './near.ts'
+import { paintScene } from './paint.ts'
+import { buildScene, type Scene, sceneHeight } from './scene.ts'
+
+/** Height that the lanes of all hosts share on a wide screen. */
+const LANES_HEIGHT = 340
+const NARROW = 680
+
+export class Diagram extends Component<{ readonly state: ExplorerState }> {
+  #scene: Scene | null = null
+
+  render() {
+    const { state } = this.props
+    const { length } = state.rows
+    const isNarrow = state.width < NARROW
+    const rowHeight = isNarrow ? 44 : Math.max(36, Math.min(60, Math.round(LANES_HEIGHT / length)))
+    return (
+      <div class="diagram">
+        <HostNames state={state} rowHeight={rowHeight} isNarrow={isNarrow} />
+        <CanvasBox
+          view={state}
+          height={sceneHeight(length, rowHeight)}
+          label="The run in time, as in the list of key events"
+          paint={canvas => {
+            this.#scene = buildScene(state, { width: canvas.clientWidth, rowHeight, textWidth })
+            paintScene(canvas, state, this.#scene)
+          }}
+          targetAt={(x, y, time) => (this.#scene === null ? null : targetAt(state, this.#scene, [x, y, time]))}
+        />
+      </div>
+    )
+  }
+}
+
+function targetAt(state: ExplorerState, scene: Scene, [x, y, time]: readonly [number, number, number]): Target | null {
+  const { run } = state
+  const near = nearest(scene, x, y)
+  if (near === null) {
+    const host = [...scene.lanes].find(([, lane]) => Math.abs(lane - y) < 10)?.[0]
+    const text = host === undefined ? '' : troubleAt(run.timeline, host, time)
+    return text === '' ? null : { text }
+  }
+  if ('message' in near) {
+    const { message } = near
+    const text = `${messageTitle(run, message)}\n${messageFate(run, message)}`
+    return { text, choose: () => state.choose(message) }
+  }
+  const event = run.timeline.events[near.event]!
+  const choose = (): void => {
+    state.message = -1
+    state.go(event.time)
+  }
+  return { text: `${shownTime(event.time)}  ${event.host} ${event.text}`, choose }
+}

@@ -1,0 +1,157 @@
+/** What the diagram shows of a stretch of time: where each line, mark and label stands. Drawn by `paint.ts`. */
+import type { ExplorerState } from '../explorer-state.ts'
+import { type Box, type Label, type Line, placeLabels } from './place-labels.ts'
+import type { Run } from '../run.ts'
+import { firstAtLeast } from '../../search-sorted.ts'
+import { chooseMessages } from './shown-messages.ts'
+
+export interface Layout {
+  readonly width: number
+  readonly rowHeight: number
+  readonly textWidth: (text: string, isStrong: boolean) => number
+}
+
+export interface MessageLine extends Line {
+  readonly message: number
+  readonly weight: number
+  readonly isFaint: boolean
+}
+
+export interface EventMark {
+  readonly event: number
+  readonly x: number
+  readonly y: number
+  readonly radius: number
+  readonly weight: number
+}
+
+export interface PlacedText {
+  readonly box: Box
+  readonly text: string
+  readonly isStrong: boolean
+  /** Index of the message that it names; -1: it names an event. */
+  readonly message: number
+  readonly isInStory: boolean
+}
+
+export interface Scene {
+  /** Index of a host -> the height of its line; undefined: it is hidden. */
+  readonly lanes: ReadonlyMap<number, number>
+  readonly lines: readonly MessageLine[]
+  readonly marks: readonly EventMark[]
+  readonly texts: readonly PlacedText[]
+}
+
+/** Height of the ruler above the lanes. */
+export const RULER = 26
+const FOOT = 10
+const TEXT_HEIGHT = 14
+const MOST_LABELS = 160
+const MOST_MARKS = 4_000
+
+export const sceneHeight = (rows: number, rowHeight: number): number => RULER + rows * rowHeight + FOOT
+
+export function buildScene(state: ExplorerState, layout: Layout): Scene {
+  const lanes = new Map(state.rows.map((host, row) => [host, RULER + (row + 0.5) * layout.rowHeight]))
+  const lines = messageLines(state, lanes, layout.width)
+  const marks = eventMarks(state, lanes, layout.width)
+  return { lanes, lines, marks, texts: placeTexts(state, layout, { lanes, lines, marks }) }
+}
+
+function messageLines(state: ExplorerState, lanes: Scene['lanes'], width: number): MessageLine[] {
+  const { data, timeline } = state.run
+  const { from, to, sentAt, arrivedAt } = timeline.messages
+  const { strong, faint } = chooseMessages(state, lanes)
+  return [...faint, ...strong].map((message, index) => {
+    const [y0, y1] = [lanes.get(from[message]!)!, lanes.get(to[message]!)!]
+    const x0 = state.x(sentAt[message]!, width)
+    const isLost = arrivedAt[message]! < 0
+    return {
+      message,
+      weight: data.messageWeights[message]!,
+      isFaint: index < faint.length,
+      x0,
+      y0,
+      // A lost message ends on its way.
+      x1: isLost ? x0 + 12 : state.x(arrivedAt[message]!, width),
+      y1: isLost ? y0 + (y1 - y0) * 0.45 : y1,
+    }
+  })
+}
+
+function eventMarks(state: ExplorerState, lanes: Scene['lanes'], width: number): EventMark[] {
+  const { eventTimes, eventWeights, eventHosts, timeline } = state.run
+  const [first, last] = [firstAtLeast(eventTimes, state.view[0]), firstAtLeast(eventTimes, state.view[1] + 1)]
+  const least = last - first > MOST_MARKS ? 2 : 1
+  const marks: EventMark[] = []
+  for (let event = first; event < last; event++) {
+    const weight = eventWeights[event]!
+    const y = lanes.get(eventHosts[event]!)
+    if (weight < least || y === undefined) continue
+    const { about } = timeline.events[event]!
+    if (state.partition !== '' && about.length > 0 && !about.includes(state.partition)) continue
+    marks.push({ event, x: state.x(eventTimes[event]!, width), y, radius: [0, 2.5, 4, 5.5][weight]!, weight })
+  }
+  return marks
+}
+
+interface Wish extends Label, Omit<PlacedText, 'box'> {
+  readonly rank: number
+}
+
+function placeTexts(state: ExplorerState, layout: Layout, { lanes, lines, marks }: Omit<Scene, 'texts'>): PlacedText[] {
+  const { width } = layout
+  const height = sceneHeight(lanes.size, layout.rowHeight)
+  const shown = lines.filter(({ isFaint }) => !isFaint)
+  const wishes = [...eventWishes(state, layout, marks), ...messageWishes(state, layout, shown)]
+    .sort((a, b) => b.rank - a.rank)
+    .slice(0, MOST_LABELS)
+  const cursor = state.x(state.cursor, width)
+  const boxes = placeLabels(wishes, {
+    frame: { x: 1, y: RULER - 4, width: width - 2, height: height - RULER + 3 },
+    marks: marks.map(({ x, y, radius }) => ({ x: x - radius, y: y - radius, width: radius * 2, height: radius * 2 })),
+    lines: [
+      ...Array.from(lanes.values(), y => ({ x0: 0, y0: y, x1: width, y1: y })),
+      { x0: cursor, y0: RULER, x1: cursor, y1: height },
+      ...shown.filter(({ weight }) => weight >= 2).slice(0, 150),
+    ],
+  })
+  return wishes.flatMap((wish, index) => (boxes[index] == null ? [] : [{ ...wish, box: boxes[index] }]))
+}
+
+function eventWishes({ run, cursor }: ExplorerState, { textWidth }: Layout, marks: readonly EventMark[]): Wish[] {
+  return marks.map(({ event, x, y, weight }) => {
+    const { label: text, time } = run.timeline.events[event]!
+    const isNow = time === cursor
+    const isInStory = weight >= 3
+    const isStrong = isNow || isInStory
+    const width = textWidth(text, isStrong) + 6
+    const places = [x - 3, x - width + 3, x - width / 2].flatMap(left =>
+      [y - 8 - TEXT_HEIGHT, y + 8].map(top => [left, top] as const),
+    )
+    const rank = weight * 2 + (isNow ? 10 : 0) + 1
+    return { width, height: TEXT_HEIGHT, places, rank, text, isStrong, isInStory, message: -1 }
+  })
+}
+
+/** Names of messages stand beside the middle of their lines. */
+function messageWishes(state: ExplorerState, { textWidth }: Layout, lines: readonly MessageLine[]): Wish[] {
+  const isCrowded = lines.length > 45
+  const wished = isCrowded ? lines.filter(({ weight, message }) => weight >= 3 || message === state.message) : lines
+  return wished.map(({ message, weight, x0, y0, x1, y1 }) => {
+    const text = messageName(state.run, message)
+    const width = textWidth(text, false) + 6
+    const places = [0.5, 0.32, 0.68].flatMap(part => {
+      const [x, y] = [x0 + (x1 - x0) * part, y0 + (y1 - y0) * part - TEXT_HEIGHT / 2]
+      return [[x + 4, y] as const, [x - width - 4, y] as const]
+    })
+    const rank = message === state.message ? 20 : weight * 2
+    return { width, height: TEXT_HEIGHT, places, rank, text, isStrong: false, isInStory: false, message }
+  })
+}
+
+/** `messages.api` is twice the index of the API, plus 1 for a response. */
+export function messageName({ timeline: { messages } }: Run, message: number): string {
+  const api = messages.api[message]!
+  return `${messages.apis[api >> 1]}${api % 2 === 1 ? ' response' : ''}`
+}

@@ -1,0 +1,45 @@
+/**
+ * Places times on the axis of the diagram: true to scale, or with quiet stretches shortened, so that events that are
+ * microseconds apart can be told apart beside events that are seconds apart.
+ */
+import { firstAtLeast } from '../../search-sorted.ts'
+
+export interface TimeAxis {
+  /** The end of the run on this axis, which begins at 0. */
+  readonly length: number
+  position(time: number): number
+  time(position: number): number
+}
+
+/** A gap of this length adds 1 to LEAST_DISTANCE. In long gaps, twice the time adds 1 more. */
+const SHORT_US = 1_500
+const LEAST_DISTANCE = 0.25
+
+export const trueAxis = (end: number): TimeAxis => axisThrough([0, end], [0, end])
+
+/** @param times of events: what lies between two of them counts by its logarithm */
+export function shortenedAxis(times: ArrayLike<number>, end: number): TimeAxis {
+  const stops = Float64Array.from(new Set([0, ...Array.from(times), end])).sort()
+  let position = 0
+  const positions = stops.map((time, stop) =>
+    stop === 0 ? 0 : (position += LEAST_DISTANCE + Math.log2(1 + (time - stops[stop - 1]!) / SHORT_US)),
+  )
+  return axisThrough(stops, positions)
+}
+
+function axisThrough(stops: ArrayLike<number>, positions: ArrayLike<number>): TimeAxis {
+  return {
+    length: positions[positions.length - 1]!,
+    position: time => between(stops, positions, time),
+    time: position => between(positions, stops, position),
+  }
+}
+
+/** The value in `to` that lies where `value` lies in `from`. */
+function between(from: ArrayLike<number>, to: ArrayLike<number>, value: number): number {
+  if (from.length < 2) return to[0]!
+  const index = Math.min(Math.max(firstAtLeast(from, value), 1), from.length - 1)
+  const [low, high] = [from[index - 1]!, from[index]!]
+  const part = high === low ? 0 : (value - low) / (high - low)
+  return to[index - 1]! + (to[index]! - to[index - 1]!) * Math.min(Math.max(part, 0), 1)
+}

@@ -1,0 +1,61 @@
+/** The state of a served cluster, as the control port shows it. */
+import { brokersOf, controllersOf } from '../../config/cluster.ts'
+import type { RunningTrial } from '../../trial/running-trial.ts'
+
+export type MachineState = 'up' | 'starting' | 'paused' | 'down'
+
+export interface ClusterState {
+  /** All servers are up, and every partition has a leader and all of its replicas in sync. */
+  readonly healthy: boolean
+  readonly brokers: readonly { readonly host: string; readonly address: string; readonly state: MachineState }[]
+  readonly controllers: readonly { readonly host: string; readonly state: MachineState; readonly active: boolean }[]
+  /** Names by which faults can aim at the network of a client. */
+  readonly clients: readonly string[]
+  readonly partitions: readonly {
+    readonly topic: string
+    readonly partition: number
+    readonly leader: string | null
+    readonly isr: readonly string[]
+    readonly replicas: readonly string[]
+  }[]
+  /** The faults that last now. */
+  readonly faults: readonly { readonly hosts: readonly string[]; readonly text: string }[]
+}
+
+export function stateOf(trial: RunningTrial, addressOf: (host: string) => string): ClusterState {
+  const { view, world, nemesis, plan } = trial
+  const brokers = brokersOf(plan.cluster).map(({ host }) => ({
+    host,
+    address: addressOf(host),
+    state: stateOfMachine(trial, host, view.isUnfenced(host)),
+  }))
+  const controllers = controllersOf(plan.cluster).map(({ host }) => ({
+    host,
+    state: stateOfMachine(trial, host, true),
+    active: view.activeController === host,
+  }))
+  const partitions = view.partitions().map(({ topic, partition }) => ({
+    topic,
+    partition,
+    leader: view.leaderOf(topic, partition) ?? null,
+    isr: view.isrOf(topic, partition),
+    replicas: view.replicasOf(topic, partition),
+  }))
+  return {
+    healthy:
+      [...brokers, ...controllers].every(({ state }) => state === 'up') &&
+      partitions.every(({ leader, isr, replicas }) => leader !== null && replicas.every(host => isr.includes(host))),
+    brokers,
+    controllers,
+    clients: world.clients,
+    partitions,
+    faults: (nemesis?.lasting ?? []).map(({ hosts, text }) => ({ hosts, text })),
+  }
+}
+
+function stateOfMachine({ world }: RunningTrial, host: string, isUnfenced: boolean): MachineState {
+  const machine = world.machine(host)
+  if (!machine.isRunning) return 'down'
+  if (machine.isPaused) return 'paused'
+  return isUnfenced ? 'up' : 'starting'
+}

@@ -1,0 +1,89 @@
+/**
+ * Draws faults for a session of unknown length: one part after another, each from the seed and its number. A part has
+ * as many faults as a trial of `trial run`, over as many session time-outs of a broker.
+ */
+import fc from 'fast-check'
+import { type Micros, US_PER_MS } from '../../base/time.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { ServerConfig } from '../../config/cluster.ts'
+import { NO_COORDINATORS } from '../../nemesis/draw-action.ts'
+import { faultSchedule } from '../../nemesis/draw-faults.ts'
+import {
+  definitionOf,
+  type Fault,
+  FAULT_FAMILIES,
+  type FaultFamily,
+  type FaultKind,
+  retarget,
+} from '../../nemesis/fault.ts'
+import { MAX_FAULTS, maxOutageUs, WIDE_RUNS } from '../../plan/scenarios/schedule.ts'
+import type { FaultRate } from '../../plan/generate-options.ts'
+import { drawOne, rootOf } from '../../plan/seed-random.ts'
+
+export interface DrawnFaults {
+  readonly families: readonly FaultFamily[]
+  readonly rate: FaultRate
+  readonly seed: string
+}
+
+/** In session time-outs of a broker. */
+const LENGTH = 8
+
+/** Kinds that need no prepared cluster. */
+const kindsOf = (family: FaultFamily): readonly FaultKind[] =>
+  FAULT_FAMILIES[family].filter(kind => definitionOf(kind).schedule === 'general')
+
+/** Families from which faults are drawn while real clients work. */
+export const DRAWN_FAMILIES = (Object.keys(FAULT_FAMILIES) as FaultFamily[]).filter(
+  family => kindsOf(family).length > 0,
+)
+/** Without clocks: those of real clients do not step with them. */
+export const USUAL_FAMILIES = DRAWN_FAMILIES.filter(family => family !== 'clock')
+
+/** Length of a part of the session. */
+export const partUs = ({ brokerSessionTimeoutMs }: ServerConfig): Micros => LENGTH * brokerSessionTimeoutMs * US_PER_MS
+
+export interface Situation {
+  readonly server: ServerConfig
+  readonly voters: number
+  readonly topics: readonly { readonly name: string; readonly partitions: number }[]
+}
+
+/** The faults of the `part`-th part. Their times count from its beginning. */
+export function drawFaults(
+  { families, rate, seed }: DrawnFaults,
+  part: number,
+  { server, voters, topics }: Situation,
+): readonly Fault[] {
+  const kinds = families.flatMap(kindsOf)
+  if (kinds.length === 0) throw new TrialError('usage', `no faults are drawn from ${families.join(', ')}`)
+  const { random } = rootOf(`${seed}/part-${part}`)
+  // As in a trial, each part leaves some kinds out, so that rare combinations get their turn.
+  const chosen = drawOne(fc.subarray(kinds, { minLength: Math.ceil(kinds.length / 2) }), random)
+  const schedule = faultSchedule({
+    kinds: chosen,
+    chaosUs: partUs(server),
+    // Before clients have created a topic, faults are about the offsets topic, which they create first.
+    topics: topics.length > 0 ? topics : [{ name: '__consumer_offsets', partitions: server.offsetsTopicNumPartitions }],
+    minFaults: 1,
+    maxFaults: MAX_FAULTS[rate],
+    coordinators: NO_COORDINATORS,
+    voters,
+    runs: { ...WIDE_RUNS, hasPatterns: part % 2 === 1 },
+    maxOutageUs: maxOutageUs(server),
+    machineCrashes: true,
+    underTest: [],
+    expendable: [],
+  })
+  return drawOne(schedule, random).map(sparingClients)
+}
+
+/** The process of a real client is not ours to stop: a broker takes its place. */
+function sparingClients(fault: Fault): Fault {
+  const { kind } = fault.action
+  if (kind !== 'crash' && kind !== 'pause') return fault
+  const action = retarget(fault.action, target =>
+    'role' in target && target.role === 'any-client' ? { ...target, role: 'any-broker' } : target,
+  )
+  return { ...fault, action }
+}

@@ -1,0 +1,53 @@
+/** Chooses the ports of a served cluster before it starts, so that a port in use is told at once. */
+import { createServer } from 'node:net'
+import { TrialError } from '../../base/trial-error.ts'
+import { LOOPBACK } from './broker-port.ts'
+
+/**
+ * Free ports are looked for here: above them the system chooses ports of outgoing connections, which could take the
+ * port of a broker while that is down.
+ */
+const FIRST = 20_000
+const LAST = 32_000
+
+/**
+ * A block of ports. `first` 0: the first block that is free and has none of the ports in `taken`.
+ * @throws TrialError('usage') when a port is in use, or may not be opened
+ */
+export async function portsFrom(
+  first: number,
+  count: number,
+  taken: readonly number[] = [],
+): Promise<readonly number[]> {
+  const block = (from: number): number[] => Array.from({ length: count }, (_, index) => from + index)
+  if (first !== 0) {
+    for (const port of block(first)) {
+      const problem = await problemWith(port)
+      if (problem !== undefined)
+        throw new TrialError(
+          'usage',
+          `port ${port} ${problem === 'EADDRINUSE' ? 'is in use' : `cannot be opened: ${problem}`}`,
+          'give other ports with --port and --control-port; 0 takes free ones',
+        )
+    }
+    return block(first)
+  }
+  // Clusters that start at the same time begin to look at different ports.
+  const start = (process.pid * count) % (LAST - FIRST)
+  for (let tried = 0; tried < LAST - FIRST; tried += count) {
+    const ports = block(FIRST + ((start + tried) % (LAST - FIRST)))
+    if (ports.some(port => taken.includes(port))) continue
+    const problems = await Promise.all(ports.map(problemWith))
+    if (problems.every(problem => problem === undefined)) return ports
+  }
+  throw new TrialError('usage', `there are no ${count} free ports from ${FIRST} on`, 'name one with --port')
+}
+
+/** Code of the error with which a port cannot be opened. */
+function problemWith(port: number): Promise<string | undefined> {
+  return new Promise(resolve => {
+    const server = createServer()
+    server.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message))
+    server.listen(port, LOOPBACK, () => server.close(() => resolve(undefined)))
+  })
+}

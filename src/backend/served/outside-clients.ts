@@ -1,0 +1,98 @@
+/**
+ * The clients outside that `trial serve` lets in. Whatever comes from outside passes through here, live and when the
+ * session runs again, so both give the same events. Clients with the same client id share one simulated machine.
+ */
+import { BROKER_PORT } from '../../config/cluster.ts'
+import type { Env } from '../../env/env.ts'
+import type { Fault, FaultAction } from '../../nemesis/fault.ts'
+import type { SessionInput } from '../../plan/served-session.ts'
+import { type AddressOf } from '../../wire/addresses.ts'
+import { type ClientSocket, GatewayConnection } from '../../wire/gateway-connection.ts'
+import type { Tap } from '../../wire/tap/tap.ts'
+import { RESERVED_HOSTS } from '../reserved-hosts.ts'
+import type { World } from '../simulated/world.ts'
+
+/** The client id of clients that send none. */
+const NAMELESS = 'unnamed'
+
+const NO_ADDRESSES: AddressOf = () => undefined
+
+export interface OutsideFaults {
+  strike(action: FaultAction): void
+  add(faults: readonly Fault[]): void
+  /** `host`: ends only the faults there. */
+  heal(host: string | undefined): void
+}
+
+export class OutsideClients {
+  private readonly world: World
+  private readonly tap: Tap
+  private readonly faults: OutsideFaults
+  private readonly connections = new Map<number, GatewayConnection>()
+  private readonly machines = new Map<string, Env>()
+  /** Where clients reach the brokers; only while the cluster is served. */
+  addressOf: AddressOf = NO_ADDRESSES
+
+  constructor(world: World, tap: Tap, faults: OutsideFaults) {
+    this.world = world
+    this.tap = tap
+    this.faults = faults
+  }
+
+  /** True once a client has sent a request. */
+  get hasClients(): boolean {
+    return this.machines.size > 0
+  }
+
+  /** `socketOf`: the client's end of a new connection; absent in a replay. */
+  apply(input: SessionInput, socket?: ClientSocket): void {
+    const [, what] = input
+    switch (what) {
+      case 'open':
+        return this.open(input[2], input[3], socket)
+      case 'data':
+        return this.connections.get(input[2])?.push(Buffer.from(input[3], 'base64'))
+      case 'close':
+        this.connections.get(input[2])?.close()
+        return void this.connections.delete(input[2])
+      case 'fault':
+        return this.faults.strike(input[2])
+      case 'faults':
+        return this.faults.add(input[2])
+      case 'heal':
+        return this.faults.heal(input[2])
+      case 'clock':
+        return this.world.simulation.stepClocks(input[2])
+      case 'end':
+    }
+  }
+
+  private open(connection: number, broker: string, socket: ClientSocket | undefined): void {
+    this.connections.set(
+      connection,
+      new GatewayConnection({
+        connect: clientId => {
+          const env = this.machineOf(clientId ?? NAMELESS)
+          return { connection: env.network.connect(broker, BROKER_PORT), tap: this.tap(env.node, broker) }
+        },
+        addressOf: nodeId => this.addressOf(nodeId),
+        socket,
+      }),
+    )
+  }
+
+  private machineOf(clientId: string): Env {
+    const known = this.machines.get(clientId)
+    if (known !== undefined) return known
+    const host = hostOf(clientId)
+    this.world.addOutsideClient(host)
+    this.world.machine(host).start(env => this.machines.set(clientId, env))
+    return this.machines.get(clientId)!
+  }
+}
+
+/** The prefixes keep the name apart from those of servers and of the trial's own machines. */
+function hostOf(clientId: string): string {
+  const host = `client-${clientId}`
+  return RESERVED_HOSTS.includes(host) ? `outside-${host}` : host
+}

@@ -1,0 +1,57 @@
+/** Runs the command that uses a served cluster, such as a test suite. Its input and output are those of `trial`. */
+import { spawn } from 'node:child_process'
+import { constants } from 'node:os'
+import { TrialError } from '../../base/trial-error.ts'
+import { windowsCommandLine } from './windows-command.ts'
+
+export interface CommandEnd {
+  /** As a shell gives it: 128 and the number of the signal for a command that a signal ended. */
+  readonly code: number
+  readonly signal: NodeJS.Signals | undefined
+}
+
+/** Signals that end a command. The terminal sends SIGINT to the command itself. */
+const PASSED_ON: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP']
+const SIGNALLED = 128
+
+/**
+ * Resolves when the command has ended.
+ * @throws TrialError('usage') when it cannot be started
+ */
+export function runCommand(
+  [program = '', ...args]: readonly string[],
+  environment: Readonly<Record<string, string>>,
+): Promise<CommandEnd> {
+  const options = { stdio: 'inherit', env: { ...process.env, ...environment } } as const
+  // On Windows, commands such as `npm` are scripts, which only a shell starts.
+  const child =
+    process.platform === 'win32'
+      ? spawn(windowsCommandLine([program, ...args]), { ...options, shell: true })
+      : spawn(program, args, options)
+  const handlers = PASSED_ON.filter(signal => signal !== 'SIGINT' || process.stdin.isTTY !== true).map(
+    signal => [signal, (): void => void child.kill(signal)] as const,
+  )
+  const end = (): void => void child.kill()
+  for (const [signal, pass] of handlers) process.on(signal, pass)
+  process.on('exit', end)
+  return new Promise<CommandEnd>((resolve, reject) => {
+    child.on('error', (error: NodeJS.ErrnoException) =>
+      reject(
+        new TrialError(
+          'usage',
+          error.code === 'ENOENT' ? `there is no command '${program}'` : `cannot start '${program}': ${error.message}`,
+          'what follows -- is started as it is; for a line of shell write -- sh -c "..."',
+        ),
+      ),
+    )
+    child.on('exit', (code, signal) =>
+      resolve({
+        code: signal === null ? (code ?? 1) : SIGNALLED + constants.signals[signal],
+        signal: signal ?? undefined,
+      }),
+    )
+  }).finally(() => {
+    for (const [signal, pass] of handlers) process.off(signal, pass)
+    process.off('exit', end)
+  })
+}

@@ -1,0 +1,178 @@
+/** Serves the cluster of a running trial on ports of this machine, and records what comes from outside. */
+import { randomBytes } from 'node:crypto'
+import type { Socket } from 'node:net'
+import type { Micros } from '../../base/time.ts'
+import { BROKER_PORT, brokersOf, controllersOf } from '../../config/cluster.ts'
+import { askedFault } from '../../nemesis/asked-fault.ts'
+import type { SessionInput } from '../../plan/served-session.ts'
+import type { RunningTrial } from '../../trial/running-trial.ts'
+import { type ClientSocket, isBadRequest } from '../../wire/gateway-connection.ts'
+import { BrokerPort, LOOPBACK } from './broker-port.ts'
+import { Authentication } from '../../wire/sasl/authentication.ts'
+import type { Users } from '../../wire/sasl/exchange.ts'
+import { type ClusterState, stateOf } from './cluster-state.ts'
+import type { Controlled, Struck } from './control-port.ts'
+import { type DrawnFaults, drawFaults, partUs } from './drawn-faults.ts'
+import { LiveClock } from './live-clock.ts'
+import { RequestGate } from './request-gate.ts'
+
+/** The wall clocks of the cluster are set when they are off by more, for example after this machine has slept. */
+const CLOCK_ERROR_MS = 1_000
+
+type Rest<T> = T extends readonly [unknown, ...infer R] ? R : never
+
+export interface ServeOptions {
+  /** Faults that are drawn all the time. */
+  readonly faults: DrawnFaults | undefined
+  /** The port of the first broker; those of the others follow. */
+  readonly firstPort: number
+  /** Names and passwords that SASL accepts. */
+  readonly users: Users
+  /** Gets every input, in order. */
+  readonly record: (input: SessionInput) => void
+  /** Called with an error of the simulation itself, which ends the session. */
+  readonly onError: (error: unknown) => void
+}
+
+export class ServedCluster implements Controlled {
+  readonly trial: RunningTrial
+  private readonly options: ServeOptions
+  private readonly clock: LiveClock
+  private readonly start: Micros
+  private readonly sockets = new Map<number, Socket>()
+  private readonly ports = new Map<string, BrokerPort>()
+  private connections = 0
+  /** Parts of the session for which faults were drawn. */
+  private parts = 0
+
+  constructor(trial: RunningTrial, options: ServeOptions) {
+    const { firstPort, onError } = options
+    this.trial = trial
+    this.options = options
+    this.start = trial.simulation.now
+    this.clock = new LiveClock(trial.simulation, {
+      turned: () => {
+        this.setClocks()
+        this.followBrokers()
+        this.drawFaults()
+      },
+      failed: onError,
+    })
+    const brokers = brokersOf(trial.plan.cluster)
+    const portOf = new Map(brokers.map(({ nodeId }, index) => [nodeId, firstPort + index]))
+    trial.outsideClients.addressOf = nodeId => {
+      const port = portOf.get(nodeId)
+      return port === undefined ? undefined : { host: LOOPBACK, port }
+    }
+    for (const { nodeId, host } of brokers)
+      this.ports.set(host, new BrokerPort(portOf.get(nodeId)!, socket => this.accept(host, socket)))
+    this.clock.start()
+    this.setClocks()
+    this.followBrokers()
+  }
+
+  /** Addresses of the brokers, as clients take them. */
+  get addresses(): readonly string[] {
+    return [...this.ports.values()].map(({ port }) => `${LOOPBACK}:${port}`)
+  }
+
+  /** Virtual time that was left out, because the process did not get the processor. */
+  get slippedUs(): Micros {
+    return this.clock.slippedUs
+  }
+
+  /** Resolves when all ports are open. */
+  async opened(): Promise<void> {
+    while (![...this.ports.values()].every(({ isOpen }) => isOpen)) await new Promise(resolve => setTimeout(resolve, 1))
+  }
+
+  state(): ClusterState {
+    return stateOf(this.trial, host => `${LOOPBACK}:${this.ports.get(host)!.port}`)
+  }
+
+  /** @throws TrialError('usage') for a fault that there is not */
+  strike(kind: string, fields: ReadonlyMap<string, string>): Struck {
+    const { world, nemesis } = this.trial
+    const action = askedFault(kind, fields, [...world.hosts, ...world.clients])
+    // Drawn faults may strike or be skipped at the same moment.
+    const asked = nemesis!.nextId
+    this.input(['fault', action])
+    const struck = nemesis!.fired.find(({ id }) => id === asked)
+    if (struck !== undefined) return { struck: struck.hosts, text: struck.text }
+    return { refused: nemesis!.skipped.find(({ id }) => id === asked)?.why ?? 'the session is over' }
+  }
+
+  heal(host?: string): void {
+    this.input(host === undefined ? ['heal'] : ['heal', host])
+  }
+
+  /** Passes something from outside on, and records it. No-op once the session is over. */
+  input(input: Rest<SessionInput>, socket?: ClientSocket): void {
+    this.clock.enter(() => {
+      const dated = [this.trial.simulation.now - this.start, ...input] as unknown as SessionInput
+      this.options.record(dated)
+      this.trial.outsideClients.apply(dated, socket)
+    })
+  }
+
+  /** Ends the session: closes all connections and ports. */
+  stop(): void {
+    for (const port of this.ports.values()) port.set(false)
+    for (const connection of this.sockets.keys()) this.input(['close', connection])
+    this.input(['end'])
+    this.clock.stop()
+    for (const socket of this.sockets.values()) socket.destroy()
+  }
+
+  private accept(host: string, socket: Socket): void {
+    const connection = ++this.connections
+    this.sockets.set(connection, socket)
+    socket.on('error', () => {})
+    const gate = new RequestGate(socket, requests =>
+      this.input(['data', connection, Buffer.concat(requests).toString('base64')]),
+    )
+    const end = (): void => socket.destroySoon()
+    this.input(['open', connection, host], { write: bytes => gate.respond(bytes), end })
+    const write = (bytes: Uint8Array): void => void socket.write(bytes)
+    const authentication = new Authentication({ users: this.options.users, randomBytes, write, end })
+    socket.on('data', chunk => {
+      const requests = this.requestsIn(authentication, chunk)
+      if (requests === undefined) socket.destroy()
+      else gate.add(requests)
+    })
+    socket.on('close', () => {
+      if (this.sockets.delete(connection)) this.input(['close', connection])
+    })
+  }
+
+  /** Undefined: the client sent what is no request, and Kafka closes the connection. */
+  private requestsIn(authentication: Authentication, chunk: Uint8Array): readonly Uint8Array[] | undefined {
+    try {
+      return authentication.push(chunk)
+    } catch (error) {
+      if (!isBadRequest(error)) this.options.onError(error)
+      return undefined
+    }
+  }
+
+  private followBrokers(): void {
+    for (const [host, port] of this.ports) {
+      const { process, isPowered } = this.trial.simulation.machine(host)
+      // A machine without power does not refuse connections, it is silent.
+      port.set(!isPowered || process?.network.acceptor(BROKER_PORT) !== undefined)
+    }
+  }
+
+  private drawFaults(): void {
+    const { options, trial, start } = this
+    const { server } = trial.plan.cluster
+    if (options.faults === undefined || trial.simulation.now < start + this.parts * partUs(server)) return
+    const voters = controllersOf(trial.plan.cluster).length
+    this.input(['faults', drawFaults(options.faults, this.parts++, { server, voters, topics: trial.topics })])
+  }
+
+  private setClocks(): void {
+    const behindMs = Date.now() - this.trial.simulation.wallClock
+    if (behindMs > CLOCK_ERROR_MS) this.input(['clock', behindMs])
+  }
+}

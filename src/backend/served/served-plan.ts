@@ -1,0 +1,116 @@
+/** The plan of a cluster that `trial serve` runs: what a user would start for tests, and Kafka's defaults beyond. */
+import { served } from '../../../workloads/served.ts'
+import {
+  DEFAULT_SERVER_CONFIG,
+  OUTSIDE_CLIENT_SETTINGS,
+  type ServerConfig,
+  type ServerSpec,
+} from '../../config/cluster.ts'
+import type { TopicSpec } from '../../config/workload.ts'
+import { settleBoundMs } from '../../plan/generate-plan.ts'
+import { type LatencyModel, PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
+import { rootOf } from '../../plan/seed-random.ts'
+import { type Millis, US_PER_MS } from '../../base/time.ts'
+
+export interface ClusterRequest {
+  readonly brokers: number
+  /** `partitions` undefined: num.partitions. */
+  readonly topics: readonly { readonly name: string; readonly partitions: number | undefined }[]
+  /** Settings that differ from those below. */
+  readonly server: Partial<ServerConfig>
+  readonly seed: string
+  readonly beyondBudget: boolean
+}
+
+const REPLICAS = 3
+const CONTROLLERS = [101, 102, 103]
+const RACKS = ['a', 'b', 'c']
+/** Of a network and a disk that are never in the way. */
+const QUICK: LatencyModel = { kind: 'constant', minUs: 50, maxUs: 50 }
+/** Longest waits of the client that reads everything at the end. */
+const CLIENT_MS = 30_000
+/**
+ * The clocks of the cluster begin this long ago: it starts within this time, and then they are set to the real time.
+ */
+export const BEFORE_START_MS = 60_000
+
+export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
+  const { seed, beyondBudget } = cluster
+  const server = serverConfigOf(cluster)
+  const timing = { startUs: 0, chaosUs: 0, settleUs: settleBoundMs(server, CLIENT_MS, CLIENT_MS) * US_PER_MS }
+  return {
+    format: PLAN_FORMAT,
+    workload: served.name,
+    seed,
+    rootKey: rootOf(seed).rootKey,
+    cluster: { clusterId: 'kafkaTrialClusterAAAAA', servers: serversOf(cluster, server), server },
+    topics: cluster.topics.map(({ name, partitions }): TopicSpec => ({
+      name,
+      partitions: partitions ?? server.numPartitions,
+      replicationFactor: server.defaultReplicationFactor,
+      configs: {},
+    })),
+    clients: [],
+    operations: [],
+    faults: [],
+    latency: QUICK,
+    fsync: QUICK,
+    interleaving: { kind: 'off', probability: 0, depth: 0 },
+    // Only a power failure leaves something to chance: what it leaves of the writes that were not flushed.
+    choices: { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 0.5 },
+    timing,
+    defects: [],
+    mends: [],
+    wire: 'objects',
+    beyondBudget,
+    swarm: [],
+    served: { epochMs: nowMs - BEFORE_START_MS, inputs: [] },
+  }
+}
+
+/** Kafka's defaults, but for what tests need. docs/serve.md lists the differences. */
+function serverConfigOf({ brokers, server }: ClusterRequest): ServerConfig {
+  const replicas = Math.min(REPLICAS, brokers)
+  const minIsr = Math.min(2, replicas)
+  return {
+    ...DEFAULT_SERVER_CONFIG,
+    ...OUTSIDE_CLIENT_SETTINGS,
+    defaultReplicationFactor: replicas,
+    minInsyncReplicas: minIsr,
+    offsetsTopicReplicationFactor: replicas,
+    transactionStateLogReplicationFactor: replicas,
+    transactionStateLogMinIsr: minIsr,
+    groupInitialRebalanceDelayMs: 0,
+    brokerHeartbeatIntervalMs: heartbeatMs(server),
+    controllerRegistration: true,
+    ...server,
+    share: {
+      shareCoordinatorStateTopicReplicationFactor: replicas,
+      shareCoordinatorStateTopicMinIsr: minIsr,
+      ...server.share,
+    },
+  }
+}
+
+/** With a shorter session brokers have to tell sooner that they live. */
+function heartbeatMs({ brokerSessionTimeoutMs = Infinity }: Partial<ServerConfig>): Millis {
+  return Math.max(1, Math.min(DEFAULT_SERVER_CONFIG.brokerHeartbeatIntervalMs, Math.floor(brokerSessionTimeoutMs / 4)))
+}
+
+function serversOf({ brokers }: ClusterRequest, { rackAwareReplicaSelector }: ServerConfig): ServerSpec[] {
+  const ids = Array.from({ length: brokers }, (_, index) => index + 1)
+  return [
+    ...ids.map((nodeId): ServerSpec => ({
+      nodeId,
+      host: `broker-${nodeId}`,
+      roles: ['broker'],
+      rack: rackAwareReplicaSelector ? RACKS[(nodeId - 1) % RACKS.length]! : null,
+    })),
+    ...CONTROLLERS.map((nodeId): ServerSpec => ({
+      nodeId,
+      host: `controller-${nodeId}`,
+      roles: ['controller'],
+      rack: null,
+    })),
+  ]
+}

@@ -1,0 +1,117 @@
+/**
+ * What a served cluster owes. Its clients differ, and so do its topics, which they create: each topic is judged by its
+ * own settings, by the weakest producer that wrote to it, and by the faults that struck.
+ */
+import { type GuaranteeConfig, type GuaranteeSet, guaranteesFor } from '../../../checkers/guarantees.ts'
+import type { OwedTopics } from '../../../checkers/kafka-log/owed-by-topic.ts'
+import { controllersOf } from '../../config/cluster.ts'
+import type { Json, Operation } from '../../history/operation.ts'
+import { losesData } from '../../nemesis/fault.ts'
+import type { Nemesis } from '../../nemesis/nemesis.ts'
+import type { Plan } from '../../plan/plan.ts'
+import type { ObservedTopics, TopicSettings } from './observed-topics.ts'
+
+type Writers = Pick<GuaranteeConfig, 'acks' | 'idempotence'>
+
+const STRONGEST: Writers = { acks: -1, idempotence: true }
+
+/** The guarantees of the cluster itself, for its groups, transactions and metadata. They follow the faults. */
+export class SessionGuarantees implements GuaranteeSet {
+  private readonly plan: Plan
+  private readonly topics: ObservedTopics
+  private readonly nemesis: () => Nemesis | undefined
+
+  constructor(plan: Plan, topics: ObservedTopics, nemesis: () => Nemesis | undefined) {
+    this.plan = plan
+    this.topics = topics
+    this.nemesis = nemesis
+  }
+
+  get config(): GuaranteeConfig {
+    const { server } = this.plan.cluster
+    return this.configOf({
+      replicationFactor: Math.min(server.offsetsTopicReplicationFactor, server.transactionStateLogReplicationFactor),
+      minInsyncReplicas: Math.min(server.minInsyncReplicas, server.transactionStateLogMinIsr),
+      uncleanLeaderElection: server.uncleanLeaderElectionEnable,
+      isCompacted: false,
+    })
+  }
+
+  get owed(): GuaranteeSet['owed'] {
+    return guaranteesFor(this.config).owed
+  }
+
+  /** Undefined for a topic that does not exist. */
+  ofTopic(name: string, writers?: Writers): GuaranteeSet | undefined {
+    const settings = this.topics.settingsOf(name)
+    return settings === undefined ? undefined : guaranteesFor(this.configOf(settings, writers))
+  }
+
+  /**
+   * Topics with equal guarantees together. `history`: names the producers of each topic. `logStart`: from the drain,
+   * which reads everything at the end.
+   */
+  groupTopics(topics: readonly string[], history: Iterable<Operation>, logStart: OwedTopics['logStart']): OwedTopics[] {
+    const writers = writersOf(history)
+    const groups = new Map<string, { topics: string[]; config: GuaranteeConfig }>()
+    for (const topic of topics) {
+      const config = this.ofTopic(topic, writers.get(topic))?.config
+      if (config === undefined) continue
+      const name = JSON.stringify(config)
+      const group = groups.get(name)
+      if (group === undefined) groups.set(name, { topics: [topic], config })
+      else group.topics.push(topic)
+    }
+    return [...groups.values()].map(group => ({
+      ...group,
+      logStart: Object.fromEntries(
+        Object.entries(logStart).filter(
+          ([key, start]) => start > 0 && group.topics.includes(key.slice(0, key.lastIndexOf('-'))),
+        ),
+      ),
+    }))
+  }
+
+  private configOf(topic: TopicSettings, writers = STRONGEST): GuaranteeConfig {
+    const { cluster } = this.plan
+    const nemesis = this.nemesis()
+    const struck = nemesis?.struck.actions ?? []
+    return {
+      ...writers,
+      replicationFactor: topic.replicationFactor,
+      minInsyncReplicas: topic.minInsyncReplicas,
+      uncleanLeaderElection: topic.uncleanLeaderElection,
+      cleanup: topic.isCompacted ? 'compact' : 'delete',
+      // Requests do not show these settings. Most producers retry, with several batches in flight.
+      retries: true,
+      maxInFlight: 5,
+      // Polls of read_uncommitted readers are marked where it matters.
+      isolation: 'read_committed',
+      followerReads: cluster.server.rackAwareReplicaSelector,
+      lossyCrashes: nemesis?.mostUnclean ?? 0,
+      eligibleLeaderReplicas: cluster.server.eligibleLeaderReplicasEnable,
+      voters: controllersOf(cluster).length,
+      lossyVoterCrashes: struck.filter(losesData).length,
+      clocksDisagree: struck.some(({ kind }) => kind.startsWith('clock-')),
+    }
+  }
+}
+
+/** By topic: the weakest of its producers. */
+function writersOf(history: Iterable<Operation>): ReadonlyMap<string, Writers> {
+  const writers = new Map<string, Writers>()
+  for (const { f, type, value, acks, idempotent } of history) {
+    if (type !== 'invoke' || f !== 'send') continue
+    const [, log] = (value as readonly Json[])[0] as readonly [string, string, Json]
+    const topic = log.slice(0, log.lastIndexOf('-'))
+    const { acks: weakest, idempotence } = writers.get(topic) ?? STRONGEST
+    // -1 stands for all replicas.
+    const isWeaker = acks !== undefined && acks !== -1 && (weakest === -1 || (acks as number) < weakest)
+    if (isWeaker || (idempotence && idempotent !== true))
+      writers.set(topic, {
+        acks: isWeaker ? (acks as GuaranteeConfig['acks']) : weakest,
+        idempotence: idempotence && idempotent === true,
+      })
+  }
+  return writers
+}

@@ -1,0 +1,66 @@
+/**
+ * The administrator that changes topic configurations and client quotas (`kafka-configs.sh --alter`), one after
+ * another, and repeats each until the cluster has accepted it, at most `MOST_ATTEMPTS` times. It also requests moves of
+ * replicas to other log directories, once each. Runs on its own machine, which no fault affects.
+ */
+import type { Task } from '../../base/task.ts'
+import { msToUs } from '../../base/time.ts'
+import { Admin } from '../../client/admin.ts'
+import type { ReplicaMove } from '../../client/cluster-calls.ts'
+import { DEFAULT_ADMIN_CONFIG } from '../../config/client.ts'
+import type { Env } from '../../env/env.ts'
+
+const BACKOFF_MS = 50
+const MOST_ATTEMPTS = 200
+
+/** A null value restores the default. */
+export type ConfigChange =
+  | { readonly topic: string; readonly name: string; readonly value: string | null }
+  | { readonly clientId: string | null; readonly name: string; readonly value: number | null }
+  | ReplicaMove
+
+/** Takes changes from `changes` until it is empty, then calls `done`. The caller may add changes meanwhile. */
+export function* alterConfigs(
+  env: Env,
+  bootstrapServers: readonly string[],
+  changes: ConfigChange[],
+  done: () => void,
+): Task<void> {
+  const admin = new Admin(env, {
+    ...DEFAULT_ADMIN_CONFIG,
+    clientId: 'operator',
+    bootstrapServers,
+    requestTimeoutMs: 700,
+    defaultApiTimeoutMs: 1_500,
+    retryBackoffMs: 20,
+    retryBackoffMaxMs: 100,
+    reconnectBackoffMs: 20,
+    reconnectBackoffMaxMs: 100,
+    socketConnectionSetupTimeoutMs: 500,
+    metadataMaxAgeMs: 500,
+  })
+  for (let change = changes.shift(); change !== undefined; change = changes.shift()) {
+    if ('logDir' in change) {
+      const [moved] = yield* admin.alterReplicaLogDirs([change])
+      if (moved?.ok === true) env.observe({ kind: 'mark', name: 'replica-move-begun' })
+      continue
+    }
+    for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
+      const [result] =
+        'topic' in change
+          ? yield* admin.incrementalAlterConfigs([
+              { topic: change.topic, entries: [{ name: change.name, value: change.value }] },
+            ])
+          : yield* admin.alterClientQuotas([
+              { entity: { 'client-id': change.clientId }, values: { [change.name]: change.value } },
+            ])
+      if (result?.ok === true) {
+        env.observe({ kind: 'mark', name: `config-altered-${change.name}` })
+        break
+      }
+      yield* env.sleep(msToUs(BACKOFF_MS)).wait()
+    }
+  }
+  admin.close()
+  done()
+}

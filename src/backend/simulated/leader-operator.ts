@@ -1,0 +1,58 @@
+/**
+ * The administrator that moves leaderships: it reorders the replicas of partitions, and requests the election of the
+ * preferred leaders (`kafka-reassign-partitions.sh`, `kafka-leader-election.sh`). It talks to the active controller
+ * itself (KIP-919), sends each request once, and runs on its own machine, which no fault affects.
+ */
+import type { Task } from '../../base/task.ts'
+import { electLeadersRequest, reassignmentsRequest } from '../../client/partition-calls.ts'
+import { CONTROLLER_PORT } from '../../config/cluster.ts'
+import type { Env } from '../../env/env.ts'
+import { ApiKey } from '../../protocol/api-keys.ts'
+import { ErrorCode } from '../../protocol/errors.ts'
+import type { ListPartitionReassignmentsResponse } from '../../protocol/generated/types.ts'
+import { RpcClient } from '../../rpc/rpc-client.ts'
+
+const TIMEOUT_MS = 500
+
+export interface ReplicaOrder {
+  readonly topic: string
+  readonly partition: number
+  /** Broker ids, the new leader first. */
+  readonly replicas: readonly number[]
+}
+
+export class LeaderOperator {
+  private readonly env: Env
+  private readonly rpc: RpcClient
+
+  constructor(env: Env) {
+    this.env = env
+    this.rpc = new RpcClient(env, {
+      clientId: 'operator',
+      requestTimeoutMs: TIMEOUT_MS,
+      connectionSetupTimeoutMs: TIMEOUT_MS,
+      maxInFlight: 5,
+      reconnectBackoffMs: 0,
+      reconnectBackoffMaxMs: 0,
+    })
+  }
+
+  move(controller: string, orders: readonly ReplicaOrder[]): void {
+    this.env.timer(0, () => this.env.spawn('operator', this.reorderAndElect(controller, orders)))
+  }
+
+  private *reorderAndElect(controller: string, wanted: readonly ReplicaOrder[]): Task<void> {
+    const send = (apiKey: number, body: object) => this.rpc.send(controller, CONTROLLER_PORT, apiKey, body).wait()
+    const listed = yield* send(ApiKey.ListPartitionReassignments, { timeoutMs: TIMEOUT_MS, topics: null })
+    if (!listed.ok) return
+    const { errorCode, topics } = listed.body as ListPartitionReassignmentsResponse
+    // A new order would replace the target replicas of a reassignment in progress.
+    const orders = wanted.filter(
+      ({ topic, partition }) =>
+        !topics.some(({ name, partitions }) => name === topic && partitions.some(p => p.partitionIndex === partition)),
+    )
+    if (errorCode !== ErrorCode.NONE || orders.length === 0) return
+    const reordered = yield* send(ApiKey.AlterPartitionReassignments, reassignmentsRequest(orders, TIMEOUT_MS))
+    if (reordered.ok) yield* send(ApiKey.ElectLeaders, electLeadersRequest('preferred', orders, TIMEOUT_MS))
+  }
+}

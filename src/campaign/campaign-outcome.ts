@@ -1,0 +1,95 @@
+/** The result of a finished campaign, as the summary on the terminal and the reporters receive it. */
+import type { ReportedFailure } from '../artifacts/report-failure.ts'
+import type { CampaignTotals } from './campaign.ts'
+import { NOT_FAILING } from '../cli/cluster-bug-option.ts'
+import type { CampaignName, Ending } from './trial-record.ts'
+
+export interface CampaignOutcome {
+  readonly totals: CampaignTotals
+  readonly workloads: { readonly [workload: string]: CampaignTotals }
+  /** Each failure once, whatever number of trials showed it. */
+  readonly failures: readonly DistinctFailure[]
+  /** Findings about the simulated servers alone that do not fail the campaign, each once. */
+  readonly clusterBugs: readonly DistinctFailure[]
+  readonly undecided: readonly UndecidedTrial[]
+  readonly known: readonly KnownBehaviour[]
+  /** Null: unknown, as for shards that ran at the same time. */
+  readonly wallSeconds: number | null
+  readonly campaign: CampaignName
+  /** Number of trials that were to run; null: until stopped. */
+  readonly planned: number | null
+  readonly ended: Ending
+  /**
+   * What else keeps the campaign from passing, a sentence each: an interruption, or a mark (a count of how often
+   * something rare was reached) below its required number.
+   */
+  readonly problems: readonly string[]
+  /** An error in the user's own workload, which ended the campaign. */
+  readonly mistake: string | null
+}
+
+/** Everything that keeps a campaign from passing, apart from failures and undecided trials. */
+export const allProblems = ({ problems, mistake }: CampaignOutcome): readonly string[] =>
+  mistake === null ? problems : [...problems, mistake]
+
+/** Failures, and then cluster bugs. */
+export const allFound = ({ failures, clusterBugs }: CampaignOutcome): readonly DistinctFailure[] => [
+  ...failures,
+  ...clusterBugs,
+]
+
+export const trialsWith = (found: readonly DistinctFailure[]): number =>
+  found.reduce((sum, { others }) => sum + 1 + others.length, 0)
+
+/** One sentence about the cluster bugs of a campaign, if it has any. */
+export function clusterBugLines({ clusterBugs, totals }: CampaignOutcome): readonly string[] {
+  if (clusterBugs.length === 0) return []
+  const count = `${trialsWith(clusterBugs)} of ${totals.trials} trials`
+  return [`not your code: the simulated cluster broke a rule in ${count}; ${NOT_FAILING}`]
+}
+
+export interface DistinctFailure extends ReportedFailure {
+  /** Further trials that failed for the same reason (`reasonOf` in same-failure.ts). */
+  readonly others: readonly { readonly seed: string; readonly token: string | null }[]
+}
+
+/** A trial without a verdict. */
+export interface UndecidedTrial {
+  readonly seed: string
+  readonly workload: string
+  readonly reason: string
+  /** False: `--unknown` accepts it. */
+  readonly isFailing: boolean
+}
+
+/**
+ * A known behaviour of Kafka that occurred in a trial, with its mend (the switch that corrects it) and a link to its
+ * description.
+ */
+export interface KnownBehaviour {
+  readonly seed: string
+  readonly workload: string
+  readonly anomaly: string
+  readonly mend: string
+  readonly link: string
+}
+
+/** Limit of seeds in a text; the JSON reporter lists all seeds. */
+const MOST_SEEDS = 10
+
+/** "9 more trials fail alike: seeds a, b, c"; undefined for a failure that occurred once. */
+export function othersOf({ others }: DistinctFailure): string | undefined {
+  if (others.length === 0) return undefined
+  const seeds = others.slice(0, MOST_SEEDS).map(({ seed }) => seed)
+  const rest = others.length - seeds.length
+  return (
+    `${others.length} more trial${others.length === 1 ? ' fails' : 's fail'} alike: ` +
+    `seed${others.length === 1 ? '' : 's'} ${seeds.join(', ')}${rest === 0 ? '' : ` and ${rest} more`}`
+  )
+}
+
+/** The text of a failure, with the seeds of the other trials that failed for the same reason. */
+export function failureText(failure: DistinctFailure): string {
+  const others = othersOf(failure)
+  return others === undefined ? failure.text : `${failure.text}\n  others  ${others}`
+}

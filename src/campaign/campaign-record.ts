@@ -1,0 +1,204 @@
+/**
+ * Records the results of a campaign while its trials end: prints what needs attention, writes the report of each
+ * failure, and passes each finished trial to the reporters and to the file with which `--resume` continues.
+ */
+import { UNSTEADY_HINT } from '../artifacts/compare-run.ts'
+import { type FailureReport, reportFailure, type ReportedFailure, withoutReport } from '../artifacts/report-failure.ts'
+import { homeOf } from '../artifacts/reproduce-lines.ts'
+import { findWorkload } from '../../workloads/index.ts'
+import { TrialError } from '../base/trial-error.ts'
+import type { CampaignJob, TrialSummary } from './campaign.ts'
+import { missedFloors } from '../trial/coverage/coverage.ts'
+import { reasonOf } from '../trial/same-failure.ts'
+import type { Failure } from '../trial/shrink-failure.ts'
+import { type ExitCode, exitCodeOf } from '../cli/exit-code.ts'
+import type { Output } from '../cli/output.ts'
+import type { Reporter } from '../cli/reporters/reporter.ts'
+import type { CampaignOutcome } from './campaign-outcome.ts'
+import {
+  campaignNameOf,
+  type CampaignRequest,
+  isShardWithoutBlock,
+  plannedTrials,
+} from '../cli/run/campaign-request.ts'
+import { CampaignState } from './campaign-state.ts'
+import { CampaignTally } from './campaign-tally.ts'
+import { progressLine } from '../cli/run/progress-line.ts'
+import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
+
+export class CampaignRecord {
+  private readonly request: CampaignRequest
+  private readonly reporters: readonly Reporter[]
+  private readonly output: Output
+  private readonly isVerbose: boolean
+  private readonly startedAt = Date.now()
+  private readonly tally: CampaignTally
+  private readonly campaign: CampaignName
+  private readonly state: CampaignState | undefined
+  private readonly pendingReports: Promise<void>[] = []
+  /** Executions so far of each failure that is being shrunk, by the index of its trial. */
+  private readonly shrinking = new Map<number, number>()
+  /** Why the campaign has given up after its first trials. */
+  private hopeless: string | undefined
+
+  constructor(request: CampaignRequest, reporters: readonly Reporter[], output: Output, isVerbose: boolean) {
+    const { stored, toResume, writesReports, flags } = request
+    this.request = request
+    this.reporters = reporters
+    this.output = output
+    this.isVerbose = isVerbose
+    this.tally = new CampaignTally(request.unknown === 'fail', isShardWithoutBlock(request))
+    this.campaign = campaignNameOf(request)
+    for (const trial of stored?.trials ?? []) this.pass(trial)
+    this.state = writesReports ? new CampaignState(flags.out, toResume, stored, output) : undefined
+  }
+
+  add(summary: TrialSummary): void {
+    const { seed, workload, nondeterminism, failure, clusterBug, isRepeated = false, ...trial } = summary
+    this.shrinking.delete(summary.index)
+    if (summary.verdict === 'unknown') this.printUndecided(summary)
+    if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
+    const record = { ...trial, seed, workload, ...(nondeterminism === undefined ? {} : { nondeterminism }) }
+    if (failure !== undefined) this.pendingReports.push(this.keepFailing(record, 'failure', failure, isRepeated))
+    else if (clusterBug === undefined) this.keep(record)
+    else this.pendingReports.push(this.keepFailing(record, 'clusterBug', clusterBug, isRepeated))
+    this.printProgress()
+  }
+
+  shrinks({ index }: CampaignJob, executions: number): void {
+    this.shrinking.set(index, executions)
+    this.printProgress()
+  }
+
+  givesUp(sentence: string): void {
+    this.hopeless = sentence
+  }
+
+  /** Waits for the reports that are still being made. */
+  async finish(isInterrupted: boolean): Promise<CampaignOutcome> {
+    await Promise.all(this.pendingReports)
+    this.state?.close(!isInterrupted)
+    const { tally, request, campaign } = this
+    const { trials, marks } = tally.totals
+    const planned = plannedTrials(request)
+    return {
+      ...tally.result,
+      campaign,
+      planned,
+      ended: isInterrupted ? 'interrupted' : this.ending(planned),
+      wallSeconds: (Date.now() - this.startedAt + (request.stored?.elapsedMs ?? 0)) / 1000,
+      problems: [
+        ...(isInterrupted ? [`interrupted: ${trials}${planned === null ? '' : ` of ${planned}`} trials ran`] : []),
+        ...(this.hopeless === undefined ? [] : [this.hopeless]),
+        ...missedFloors(marks, request.floors),
+        ...tally.problems,
+      ],
+    }
+  }
+
+  /** Returns the exit code of the campaign, and prints the first error in the user's own workload. */
+  exitCode(): ExitCode {
+    const { mistake, totals } = this.tally
+    if (mistake !== undefined)
+      this.output.error(new TrialError('config', mistake.message, mistake.hint), this.isVerbose)
+    return this.tally.exitCode(missedFloors(totals.marks, this.request.floors).length > 0)
+  }
+
+  private ending(planned: number | null): Ending {
+    const { totals, mistake } = this.tally
+    if (mistake !== undefined) return 'mistake'
+    if (this.hopeless !== undefined) return 'unknown'
+    if (planned !== null && totals.trials >= planned) return 'complete'
+    const { maxFailures } = this.request
+    return maxFailures > 0 && totals.invalid >= maxFailures ? 'failures' : 'time'
+  }
+
+  /** Stores a newly finished trial for `--resume`, then counts it. */
+  private keep(trial: TrialRecord): void {
+    this.state?.add(trial, this.campaign)
+    this.pass(trial)
+  }
+
+  /** Counts a trial and passes it to the reporters; also used for the stored trials of a resumed campaign. */
+  private pass({ reached: _onlyForSearch, ...trial }: TrialRecord): void {
+    this.tally.add(trial)
+    for (const reporter of this.reporters) reporter.onResult?.(trial, this.campaign)
+  }
+
+  /** A failing trial is finished when its report is written. */
+  private async keepFailing(
+    trial: TrialRecord,
+    field: 'failure' | 'clusterBug',
+    failed: Failure,
+    isRepeated: boolean,
+  ): Promise<void> {
+    // Later trials in which only the same monitor fails are not followed, and belong to this failure.
+    const reason = reasonOf(trial.workload, failed.followed ?? failed.finding)
+    const found = isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial.workload)
+    this.keep({ ...trial, [field]: { ...found, reason, isRepeated } })
+  }
+
+  /**
+   * Describes a failure without a report: an earlier failure for the same reason has one, or the report could not be
+   * made.
+   */
+  private brief(failed: Failure, workloadName: string): ReportedFailure {
+    const { workloads, configFile } = this.request
+    const workload = workloads.find(({ name }) => name === workloadName)!
+    return withoutReport(failed, workload, homeOf(workload, configFile))
+  }
+
+  /** Runs a failing plan once more for its report. The text goes to the reporters before the files are written. */
+  private async report(failed: Failure, workloadName: string): Promise<Omit<FoundFailure, 'reason' | 'isRepeated'>> {
+    const { flags, configFile, workloads, checkers, writesReports, keepsTraces } = this.request
+    const workload = workloads.find(({ name }) => name === workloadName)!
+    let error: ExitCode | undefined
+    const { failure, write }: FailureReport = await reportFailure(failed, workload, {
+      out: flags.out,
+      write: writesReports,
+      trace: keepsTraces,
+      home: homeOf(workload, configFile),
+      ...(checkers === undefined ? {} : { checkers }),
+    }).catch((reason: unknown) => {
+      this.output.error(reason, this.isVerbose)
+      error = exitCodeOf(reason)
+      return { failure: this.brief(failed, workloadName), write: () => undefined }
+    })
+    for (const reporter of this.reporters) reporter.onFailure?.(failure)
+    const isWritten = this.output.attempt(write)
+    return { ...failure, ...(isWritten ? {} : { report: null }), ...(error === undefined ? {} : { error }) }
+  }
+
+  private printUndecided({ seed, workload, reason = '', crash, mistake }: TrialSummary): void {
+    if (crash !== undefined)
+      this.output.line(
+        `the harness failed on seed ${seed} of ${workload}: ${this.isVerbose ? crash : crash.split('\n')[0]}`,
+      )
+    else if (this.request.unknown !== 'ignore' && mistake === undefined)
+      this.output.line(`undecided: seed ${seed} of ${workload}: ${reason}`)
+  }
+
+  private printProgress(): void {
+    const { stored, timeMs, shrinkBudget } = this.request
+    const text = progressLine({
+      totals: this.tally.totals,
+      earlier: stored?.trials.length ?? 0,
+      planned: plannedTrials(this.request) ?? Number.POSITIVE_INFINITY,
+      elapsedMs: Date.now() - this.startedAt,
+      timeMs: Math.max(0, timeMs - (stored?.elapsedMs ?? 0)),
+      shrinking: [...this.shrinking.values()],
+      shrinkBudget,
+    })
+    this.output.progress(text)
+  }
+}
+
+function describeDifference(
+  workload: string,
+  seed: string,
+  { first, second, checkpoint }: NonNullable<TrialSummary['nondeterminism']>,
+): string {
+  const digests = `digests ${first} and ${second} differ, first at checkpoint ${checkpoint}`
+  const where = `NONDETERMINISM seed ${seed} of ${workload}: ${digests}`
+  return findWorkload(workload) === undefined ? `${where}; ${UNSTEADY_HINT}` : where
+}

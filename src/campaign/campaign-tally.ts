@@ -1,0 +1,115 @@
+/** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
+import { addToTotals, type CampaignTotals, emptyTotals } from './campaign.ts'
+import { ExitCode, strongest } from '../cli/exit-code.ts'
+import type { CampaignOutcome, DistinctFailure, KnownBehaviour, UndecidedTrial } from './campaign-outcome.ts'
+import type { FoundFailure, TrialRecord } from './trial-record.ts'
+
+type Tallied = Pick<
+  CampaignOutcome,
+  'totals' | 'workloads' | 'failures' | 'clusterBugs' | 'undecided' | 'known' | 'mistake'
+>
+
+export class CampaignTally {
+  readonly totals = emptyTotals()
+  private readonly workloads = new Map<string, CampaignTotals>()
+  /** The first error in the user's own workload. */
+  mistake: TrialRecord['mistake']
+  /** True if trials with the verdict `unknown` make the campaign fail (`--unknown fail`). */
+  private readonly isUnknownFailing: boolean
+  private readonly mayBeEmpty: boolean
+  private readonly found: FoundFailure[] = []
+  private readonly clusterBugs: FoundFailure[] = []
+  private readonly undecided: UndecidedTrial[] = []
+  private readonly known: KnownBehaviour[] = []
+  /** Exit code for errors of the harness; `Valid`: there was none. */
+  private harnessError: ExitCode = ExitCode.Valid
+
+  /** `mayBeEmpty`: it is no problem if no trial runs. */
+  constructor(isUnknownFailing: boolean, mayBeEmpty = false) {
+    this.mayBeEmpty = mayBeEmpty
+    this.isUnknownFailing = isUnknownFailing
+  }
+
+  add(trial: TrialRecord): void {
+    const { seed, workload, verdict, failure, reason = 'unknown', crash } = trial
+    addToTotals(this.totals, trial)
+    let ofWorkload = this.workloads.get(workload)
+    if (ofWorkload === undefined) this.workloads.set(workload, (ofWorkload = emptyTotals()))
+    addToTotals(ofWorkload, trial)
+    if (failure !== undefined) this.found.push(failure)
+    if (trial.clusterBug !== undefined) this.clusterBugs.push(trial.clusterBug)
+    for (const { anomaly, mend, link } of trial.known) this.known.push({ seed, workload, anomaly, mend, link })
+    if (verdict === 'unknown') {
+      const isFailing = this.isUnknownFailing || crash !== undefined
+      this.undecided.push({ seed, workload, reason, isFailing })
+    }
+    this.mistake ??= trial.mistake
+    this.harnessError = strongest(
+      this.harnessError,
+      crash === undefined ? ExitCode.Valid : ExitCode.Internal,
+      (failure ?? trial.clusterBug)?.error ?? ExitCode.Valid,
+    )
+  }
+
+  get result(): Tallied {
+    const { totals, undecided, known } = this
+    return {
+      totals,
+      workloads: Object.fromEntries(this.workloads),
+      undecided,
+      known,
+      failures: distinct(this.found),
+      clusterBugs: distinct(this.clusterBugs),
+      mistake: this.mistake?.message ?? null,
+    }
+  }
+
+  /** Problems other than failures and undecided trials, a sentence each. */
+  get problems(): string[] {
+    const { trials, nondeterminism } = this.totals
+    return [
+      ...(trials === 0 && !this.mayBeEmpty ? ['no trial ran'] : []),
+      ...(nondeterminism === 0 ? [] : [`${nondeterminism} trials gave other digests when they ran again`]),
+    ]
+  }
+
+  /**
+   * Combines everything that went wrong into one exit code. `isIncomplete`: required marks (counts of rare events) were
+   * not reached, or merged reports lack trials.
+   */
+  exitCode(isIncomplete: boolean): ExitCode {
+    const { trials, invalid, unknown, nondeterminism } = this.totals
+    if (this.mistake !== undefined && this.harnessError === ExitCode.Valid && invalid === 0) return ExitCode.Usage
+    // A failure that did not occur again in a second run counts as nondeterminism, not as a violation.
+    const unsteady = this.found.filter(({ error }) => error === ExitCode.Determinism).length
+    return strongest(
+      this.harnessError,
+      invalid > unsteady ? ExitCode.Invalid : ExitCode.Valid,
+      nondeterminism > 0 ? ExitCode.Determinism : ExitCode.Valid,
+      unknown > 0 && this.isUnknownFailing ? ExitCode.Unknown : ExitCode.Valid,
+      (trials === 0 && !this.mayBeEmpty) || isIncomplete ? ExitCode.NothingRun : ExitCode.Valid,
+    )
+  }
+}
+
+/**
+ * Each failure once, in the order in which they were found. Of equal failures, a campaign shrinks and reports one, and
+ * marks the others as `isRepeated`. A failure with a report is shown, if there is one.
+ */
+function distinct(found: readonly FoundFailure[]): DistinctFailure[] {
+  const groups = new Map<string, FoundFailure[]>()
+  for (const failure of found) {
+    const group = groups.get(failure.reason)
+    if (group === undefined) groups.set(failure.reason, [failure])
+    else group.push(failure)
+  }
+  return [...groups.values()].map(group => {
+    const shown =
+      group.find(({ isRepeated, report }) => !isRepeated && report !== null) ??
+      group.find(({ isRepeated }) => !isRepeated) ??
+      group[0]!
+    const { reason: _reason, isRepeated: _isRepeated, error: _error, ...failure } = shown
+    const others = group.filter(other => other !== shown).map(({ seed, token }) => ({ seed, token }))
+    return { ...failure, others }
+  })
+}

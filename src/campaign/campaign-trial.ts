@@ -1,0 +1,204 @@
+/**
+ * One trial of a campaign, from job to summary. Runs in a worker thread. Trials run in the main thread instead if Kafka
+ * Trial runs from source, or if the workload is an object, because its functions cannot be sent to a worker.
+ */
+import { readFileSync } from 'node:fs'
+import { WORKLOADS } from '../../workloads/index.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import { sourceStack } from '../base/source-stack.ts'
+import { TrialError } from '../base/trial-error.ts'
+import type { Observer } from '../env/observation.ts'
+import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
+import { planOfJob } from './jobs.ts'
+import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
+import { boundsOf } from '../trial/follow/follow-violation.ts'
+import { type Judged, judgePlan, type JudgeOptions } from '../trial/judge-trial.ts'
+import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
+import { placeCountsOf } from '../trial/users/place-counts.ts'
+import { runTrial } from '../trial/run-plan.ts'
+import type { Failure } from '../trial/shrink-failure.ts'
+import { firstBad, type TrialResult } from '../trial/trial-result.ts'
+
+/** Callbacks from a running trial to its campaign. */
+export interface TrialHost {
+  /** Called before a failure is shrunk. Returns false when it equals an earlier failure, and so need not be shrunk. */
+  readonly onFailure: (summary: TrialSummary) => boolean | Promise<boolean>
+  /** Called before each execution of a smaller plan, with the number of executions including this one. */
+  readonly onExecution: (executions: number) => void
+}
+
+/** For trials without a campaign around them. */
+const SHRINK_ALL: TrialHost = { onFailure: () => true, onExecution: () => {} }
+
+/** `own`: workloads that were given as objects. */
+export async function createTrialRunner(
+  options: WorkerOptions,
+  own: readonly Workload[] = [],
+  host = SHRINK_ALL,
+): Promise<(job: CampaignJob) => Promise<TrialSummary>> {
+  const extra: readonly Workload[] =
+    options.configFile === undefined ? [] : await loadConfiguredWorkloads(options.configFile)
+  const workloads = [...WORKLOADS, ...extra, ...own]
+  const findWorkload = (name: string): Workload => {
+    const workload = workloads.find(candidate => candidate.name === name)
+    if (workload === undefined)
+      throw new TrialError(
+        'usage',
+        `there is no workload called '${name}'`,
+        `known: ${workloads.map(candidate => candidate.name).join(', ')}`,
+      )
+    return workload
+  }
+  const { witnesses, interrupted, progress } = options
+  const judge: JudgeOptions = {
+    shrinkBudget: options.shrinkBudget,
+    onExecution: host.onExecution,
+    failOnClusterBug: options.failOnClusterBug === true,
+    situations: options.search === 'learning',
+    ...(interrupted === undefined ? {} : { isInterrupted: () => Atomics.load(new Int32Array(interrupted), 0) === 1 }),
+    ...(progress === undefined ? {} : { progress: progressObserver(progress) }),
+    ...(options.checkers === undefined ? {} : { checkers: options.checkers }),
+    ...(options.without === undefined ? {} : { without: options.without }),
+    ...(options.follows === true ? { followWithin: boundsOf(options.generate) } : {}),
+    ...(options.pace === undefined ? {} : { pace: options.pace }),
+    ...(witnesses === undefined
+      ? {}
+      : {
+          select: (result: TrialResult) =>
+            firstBad(result) ?? result.findings.find(({ anomaly }) => witnesses.includes(anomaly)),
+        }),
+  }
+  return job =>
+    runJob(job, { ...options, generate: { ...options.generate, workload: job.workload } }, findWorkload(job.workload), {
+      judge,
+      host,
+    })
+}
+
+/**
+ * Raises the counter from which run-jobs.ts detects a trial that hangs. It counts appends to the metadata log, because
+ * the servers make them in every trial as long as virtual time advances.
+ */
+function progressObserver(progress: SharedArrayBuffer): Observer {
+  const steps = new Int32Array(progress)
+  return { wants: kind => kind === 'raft-append', observe: () => void Atomics.add(steps, 0, 1) }
+}
+
+async function runJob(
+  job: CampaignJob,
+  options: WorkerOptions,
+  workload: Workload,
+  { judge, host }: { readonly judge: JudgeOptions; readonly host: TrialHost },
+): Promise<TrialSummary> {
+  const started = performance.now()
+  let isRepeated = false
+  const failing = (result: TrialResult, failure: Failure): Partial<TrialSummary> => {
+    const beside = options.failOnClusterBug === true ? undefined : besideClusterBugs(result)
+    return beside === undefined ? { failure } : { ...beside, clusterBug: failure }
+  }
+  const mayShrink = async (result: TrialResult, failure: Failure): Promise<boolean> => {
+    const summary = summaryOf(result, performance.now() - started)
+    isRepeated = !(await host.onFailure({ ...job, ...summary, ...failing(result, failure) }))
+    return !isRepeated
+  }
+  try {
+    const draw = () => planOfJob(job, options.generate, workload)
+    const judged = await judgePlan(draw(), workload, { ...judge, mayShrink })
+    const { result, failure } = judged
+    const isVerified = options.verifyEvery > 0 && job.index % options.verifyEvery === 0
+    const nondeterminism = isVerified ? differenceOf(result, await runTrial(draw(), workload, judge)) : undefined
+    return {
+      ...job,
+      ...summaryOf(result, performance.now() - started),
+      ...followingOf(judged),
+      ...(failure === undefined ? {} : failing(result, failure)),
+      ...(isRepeated ? { isRepeated } : {}),
+      ...(nondeterminism === undefined ? {} : { nondeterminism }),
+    }
+  } catch (error) {
+    return {
+      ...job,
+      marks: {},
+      anomalies: {},
+      known: [],
+      owed: [],
+      verdict: 'unknown',
+      virtualUs: 0,
+      wallMs: performance.now() - started,
+      events: 0,
+      digest: '',
+      ...reasonOf(error),
+    }
+  }
+}
+
+function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyof CampaignJob> {
+  const anomalies: { [name: string]: number } = {}
+  const allowedOfUsers: { [name: string]: number } = {}
+  for (const finding of result.findings) {
+    const name = `${finding.anomaly}:${finding.status}`
+    anomalies[name] = (anomalies[name] ?? 0) + 1
+    if (finding.isUsers !== true || finding.status !== 'allowed') continue
+    const why = `${finding.anomaly}:${finding.guarantee === null ? 'accepted' : 'by-kafka'}`
+    allowedOfUsers[why] = (allowedOfUsers[why] ?? 0) + 1
+  }
+  const reason = result.results.find(({ verdict }) => verdict === 'unknown')?.reason
+  const sideEffects = placeCountsOf(result.results)
+  return {
+    verdict: result.verdict,
+    virtualUs: result.virtualUs,
+    wallMs,
+    events: result.digests.eventCount,
+    digest: result.digests.events,
+    marks: result.marks,
+    ...(result.reached === undefined ? {} : { reached: result.reached }),
+    anomalies,
+    known: result.findings.flatMap(finding =>
+      finding.known === undefined ? [] : [{ anomaly: finding.anomaly, ...finding.known }],
+    ),
+    owed: result.owed,
+    ...(Object.keys(allowedOfUsers).length === 0 ? {} : { allowedOfUsers }),
+    ...(sideEffects === undefined ? {} : { sideEffects }),
+    ...(reason === undefined ? {} : { reason }),
+  }
+}
+
+function followingOf({ result, failure, followUps }: Judged): Partial<TrialSummary> {
+  const guided = [...new Set(result.guides?.filter(({ status }) => status === 'bad').map(({ anomaly }) => anomaly))]
+  const marks = {
+    ...result.marks,
+    'violation-followed': 1,
+    ...(failure?.followed === undefined ? {} : { 'violation-reached-clients': 1 }),
+  }
+  return { ...(guided.length === 0 ? {} : { guided }), ...(followUps === 0 ? {} : { followUps, marks }) }
+}
+
+/** Compares two runs of the same plan; undefined when they do not differ. */
+function differenceOf(first: TrialResult, second: TrialResult): TrialSummary['nondeterminism'] {
+  const isSame = first.digests.events === second.digests.events && first.digests.history === second.digests.history
+  if (isSame) return undefined
+  return {
+    first: first.digests.events,
+    second: second.digests.events,
+    checkpoint: firstDifference(first.checkpoints, second.checkpoints),
+  }
+}
+
+/** Why a trial has no result: a mistake of the user, or an error of the harness. */
+function reasonOf(error: unknown): Pick<TrialSummary, 'reason' | 'mistake' | 'crash'> {
+  if (!(error instanceof TrialError) || error.code === 'internal') {
+    return { reason: 'the harness failed', crash: sourceStack(error, readFileSync) }
+  }
+  const { code, message, hint } = error
+  return {
+    reason: hint === undefined ? message : `${message} (${hint})`,
+    ...(code === 'config' ? { mistake: { message, ...(hint === undefined ? {} : { hint }) } } : {}),
+  }
+}
+
+/** Index of the first checkpoint that differs; if one list is the beginning of the other, the shorter length. */
+export function firstDifference(a: readonly string[], b: readonly string[]): number {
+  const length = Math.min(a.length, b.length)
+  for (let index = 0; index < length; index++) if (a[index] !== b[index]) return index
+  return length
+}

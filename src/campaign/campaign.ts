@@ -1,0 +1,286 @@
+/**
+ * Campaigns: run many seeds on worker threads. Summaries arrive in the order in which trials finish, and are reported
+ * at once. After an interrupt no trial starts any more, and trials on worker threads have some seconds to finish (see
+ * run-jobs.ts). Each trial depends only on the options and its index, never on the number of workers, also in the
+ * search that learns (src/campaign/search).
+ */
+import { availableParallelism } from 'node:os'
+import type { PlaceCounts, Verdict } from '../../checkers/contract.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import { IS_COMPILED } from '../base/package-folder.ts'
+import type { MendId } from '../config/mends.ts'
+import type { GenerateOptions } from '../plan/generate-options.ts'
+import type { Means } from '../plan/leave-out.ts'
+import type { Descent } from '../plan/vary-plan.ts'
+import { addCounts, type MarkCounts } from '../trial/coverage/coverage.ts'
+import type { Pace } from '../trial/follow/follow-pace.ts'
+import { addPlaceCounts } from '../trial/users/place-counts.ts'
+import type { Search, Shard } from './search/blocks.ts'
+import type { Recipe } from './search/knowledge.ts'
+import type { Reached } from '../trial/coverage/situations.ts'
+import type { Failure } from '../trial/shrink-failure.ts'
+import { type CampaignHost, runJobs } from './executors/run-jobs.ts'
+import { SeedQueue } from './seed-queue.ts'
+import { WorkerPool } from './executors/worker-pool.ts'
+
+export interface CampaignJob {
+  readonly index: number
+  readonly seed: string
+  readonly workload: string
+  /** Set for a varied plan. Its `seed` is only its name. */
+  readonly descent?: Descent
+}
+
+/** Options that a worker gets once, before its first job. */
+export interface WorkerOptions {
+  readonly generate: GenerateOptions
+  /** Absent: `random`. */
+  readonly search?: Search
+  readonly checkers?: readonly string[]
+  /** Limit of executions for shrinking one failure. */
+  readonly shrinkBudget: number
+  /** Run every k-th trial twice and compare digests; 0: never. */
+  readonly verifyEvery: number
+  /** Module that registers more workloads (a user's config file). */
+  readonly configFile?: string
+  /** Allowed anomalies that count as failures (witness search of `trial guarantees`). */
+  readonly witnesses?: readonly string[]
+  /** A search technique that all plans do without, to measure its value (leave-out.ts). */
+  readonly without?: Means
+  /** True: violations that only monitors see are followed to a failure for clients (src/trial/follow). */
+  readonly follows?: boolean
+  /** True: a cluster bug (cluster-bugs.ts) is a failure, too. */
+  readonly failOnClusterBug?: boolean
+  /** With `follows`: monitors that are not among the checkers run as guides, and are followed at this pace. */
+  readonly pace?: Pace
+  /** One int32, which becomes 1 when the campaign is interrupted: shrinking then stops. */
+  readonly interrupted?: SharedArrayBuffer
+  /** One int32 of this worker, which rises as long as virtual time advances. */
+  readonly progress?: SharedArrayBuffer
+}
+
+export interface TrialSummary extends CampaignJob {
+  readonly verdict: Verdict
+  readonly virtualUs: number
+  readonly wallMs: number
+  readonly events: number
+  readonly digest: string
+  /** How often rare events were reached, by the name of their mark. */
+  readonly marks: MarkCounts
+  /** Only in the search that learns. */
+  readonly reached?: Reached
+  /**
+   * The allowed findings of users' checks by anomaly and reason: `handled-twice:accepted` by the workload's `allowed`,
+   * `never-handled:by-kafka`. `anomalies` counts them, too.
+   */
+  readonly allowedOfUsers?: MarkCounts
+  /** Counts by anomaly and status, `lost-write:allowed`. */
+  readonly anomalies: { readonly [anomalyAndStatus: string]: number }
+  /** Findings that a known behaviour of Kafka excuses. `mend`: the switch that corrects the behaviour. */
+  readonly known: readonly { readonly anomaly: string; readonly mend: MendId | string; readonly link: string }[]
+  /** Ids of the guarantees that the configuration gives. */
+  readonly owed: readonly string[]
+  /** Only of services: how many records have reached each place. */
+  readonly sideEffects?: PlaceCounts
+  /** Why the verdict is `unknown`. */
+  readonly reason?: string
+  readonly failure?: Failure
+  /** In the place of `failure`: only the simulated servers broke a rule. `verdict` is that of the user's code. */
+  readonly clusterBug?: Failure
+  /** Number of follow-ups that ran; absent: none. */
+  readonly followUps?: number
+  /** Anomalies that guides have found and that the configuration forbids; absent: none. */
+  readonly guided?: readonly string[]
+  /** The failure equals an earlier one of this campaign, and was not shrunk. */
+  readonly isRepeated?: boolean
+  /** Set when a second run had another digest. */
+  readonly nondeterminism?: { readonly first: string; readonly second: string; readonly checkpoint: number }
+  /** Stack of an error in Kafka Trial itself, which left the trial without a result. */
+  readonly crash?: string
+  /** An error in the user's own workload prevented the judgement. All further trials would have the same error. */
+  readonly mistake?: { readonly message: string; readonly hint?: string }
+}
+
+export interface CampaignOptions extends WorkerOptions {
+  readonly baseSeed: string
+  /** Workloads that exist only in this thread: trials run here, one at a time. */
+  readonly ownWorkloads?: readonly Workload[]
+  /** Trials alternate between these workloads; absent: the workload of `generate`. */
+  readonly workloads?: readonly string[]
+  /** This process takes every `of`-th trial, or block of trials, beginning with `index`. */
+  readonly shard?: Shard
+  /** Plans with which the search that learns begins. */
+  readonly corpus?: readonly Recipe[]
+  /** Called at the end of a search that learns, with the corpus for a later campaign. */
+  readonly onCorpus?: (corpus: readonly Recipe[]) => void
+  /** Number of trials over all shards; Infinity: no limit. */
+  readonly trials: number
+  readonly jobs: number
+  /** Wall-clock budget in milliseconds; 0: none. Affects only the number of trials, never their course. */
+  readonly timeMs: number
+  /**
+   * Returns false while the trials so far prove too little: the campaign then continues after `timeMs`, until
+   * `patienceMs` have passed since its start.
+   */
+  readonly enough?: (totals: CampaignTotals) => boolean
+  readonly patienceMs?: number
+  /** Threads to use and to keep running; absent: the campaign starts threads and ends them. */
+  readonly pool?: WorkerPool
+  /** Stop after this many failing trials; 0: never. */
+  readonly maxFailures: number
+  /** If given, the campaign stops when its first trials are all unknown for one reason, and calls this. */
+  readonly onHopeless?: (sentence: string) => void
+  /** Shrink only the first of equal failures. */
+  readonly mergesFailures?: boolean
+  /** Trials that an earlier process of this campaign has finished. They do not run again. */
+  readonly earlier?: readonly EarlierTrial[]
+  /** Called before each execution of a smaller plan, with the number of executions including this one. */
+  readonly onShrinking?: (job: CampaignJob, executions: number) => void
+  readonly onResult: (summary: TrialSummary, totals: CampaignTotals) => void
+  /** Stops handing out seeds when aborted. */
+  readonly signal?: AbortSignal
+}
+
+export interface EarlierTrial extends Pick<TrialSummary, 'index' | 'verdict' | 'events' | 'known' | 'reached'> {
+  readonly isFailed: boolean
+  readonly clusterBug?: object
+  /** The reason of its failure, as `reasonOf` names it, if the failure was shrunk and reported. */
+  readonly reason?: string
+}
+
+export interface CampaignTotals {
+  trials: number
+  valid: number
+  invalid: number
+  unknown: number
+  /** Trials with a known behaviour of Kafka and no other failure; not counted as valid. */
+  known: number
+  virtualUs: number
+  events: number
+  /** Trials without a result, because of an error in Kafka Trial itself. */
+  crashes: number
+  /** Trials that gave another digest in a second run. */
+  nondeterminism: number
+  readonly marks: MarkCounts
+  readonly anomalies: MarkCounts
+  /** See `TrialSummary`; absent: none. */
+  allowedOfUsers?: MarkCounts
+  /** Only with trials of services. */
+  sideEffects?: PlaceCounts
+}
+
+export function emptyTotals(): CampaignTotals {
+  return {
+    trials: 0,
+    valid: 0,
+    invalid: 0,
+    unknown: 0,
+    known: 0,
+    virtualUs: 0,
+    events: 0,
+    crashes: 0,
+    nondeterminism: 0,
+    marks: {},
+    anomalies: {},
+  }
+}
+
+export function addToTotals(totals: CampaignTotals, summary: Omit<TrialSummary, 'failure' | 'clusterBug'>): void {
+  totals.trials++
+  totals[summary.verdict === 'valid' && summary.known.length > 0 ? 'known' : summary.verdict]++
+  totals.virtualUs += summary.virtualUs
+  totals.events += summary.events
+  if (summary.crash !== undefined) totals.crashes++
+  if (summary.nondeterminism !== undefined) totals.nondeterminism++
+  addCounts(totals.marks, summary.marks)
+  addCounts(totals.anomalies, summary.anomalies)
+  if (summary.allowedOfUsers !== undefined) addCounts((totals.allowedOfUsers ??= {}), summary.allowedOfUsers)
+  if (summary.sideEffects !== undefined) totals.sideEffects = addPlaceCounts(totals.sideEffects, summary.sideEffects)
+}
+
+/** Default of `--jobs`, the number of worker threads: one for each processor. */
+export function defaultJobs(): number {
+  return Math.max(1, availableParallelism())
+}
+
+export async function runCampaign(options: CampaignOptions): Promise<CampaignTotals> {
+  const totals = emptyTotals()
+  const seeds = new SeedQueue(options, totals)
+  const host: CampaignHost = {
+    nextJob: () => seeds.next(),
+    onFailure: summary => seeds.isNewFailure(summary),
+    onShrinking: (job, executions) => options.onShrinking?.(job, executions),
+    onResult: summary => {
+      addToTotals(totals, summary)
+      seeds.end(summary)
+      options.onResult(summary, totals)
+    },
+  }
+  const { signal } = options
+  const interrupted = new SharedArrayBuffer(4)
+  const interrupt = (): void => {
+    Atomics.store(new Int32Array(interrupted), 0, 1)
+    seeds.wake()
+  }
+  signal?.addEventListener('abort', interrupt)
+  const workerOptions = workerOptionsOf(options, interrupted)
+  // Code that runs from source (our own tests) has no compiled worker. Own workloads contain functions, which cannot be
+  // sent to a worker.
+  const isHere = options.ownWorkloads !== undefined || !IS_COMPILED
+  const run = isHere ? runHere(workerOptions, host, options.ownWorkloads) : runOnWorkers(options, workerOptions, host)
+  // Several campaigns may share one signal.
+  await run.finally(() => signal?.removeEventListener('abort', interrupt))
+  if (seeds.learning !== undefined) options.onCorpus?.(seeds.learning.corpus())
+  return totals
+}
+
+async function runOnWorkers(options: CampaignOptions, workerOptions: WorkerOptions, host: CampaignHost): Promise<void> {
+  const { signal } = options
+  const count = Math.min(Math.max(1, options.jobs), options.trials)
+  const pool = options.pool ?? new WorkerPool()
+  try {
+    await Promise.all(
+      Array.from({ length: count }, (_, place) =>
+        runJobs({ pool, place, options: workerOptions, host, ...(signal === undefined ? {} : { signal }) }),
+      ),
+    )
+  } finally {
+    if (options.pool === undefined) await pool.close()
+  }
+}
+
+/** Runs all trials in this thread, one at a time. */
+async function runHere(
+  options: WorkerOptions,
+  host: CampaignHost,
+  ownWorkloads: readonly Workload[] | undefined,
+): Promise<void> {
+  const { createTrialRunner } = await import('./campaign-trial.ts')
+  let job = await host.nextJob()
+  const onExecution = (executions: number): void => host.onShrinking(job!, executions)
+  const runner = await createTrialRunner(options, ownWorkloads, { onFailure: host.onFailure, onExecution })
+  for (; job !== undefined; job = await host.nextJob()) {
+    host.onResult(await runner(job))
+    // Let Node handle signals and output, which wait while a trial runs in this thread.
+    await new Promise(resolve => setImmediate(resolve))
+  }
+}
+
+/** The part of the options that workers need, as plain data. */
+function workerOptionsOf(options: CampaignOptions, interrupted: SharedArrayBuffer): WorkerOptions {
+  const { generate, shrinkBudget, verifyEvery, checkers, configFile, witnesses, without, search } = options
+  return {
+    generate,
+    shrinkBudget,
+    verifyEvery,
+    interrupted,
+    ...(search === undefined ? {} : { search }),
+    ...(checkers === undefined ? {} : { checkers }),
+    ...(configFile === undefined ? {} : { configFile }),
+    ...(witnesses === undefined ? {} : { witnesses }),
+    ...(without === undefined ? {} : { without }),
+    ...(options.follows === true ? { follows: true } : {}),
+    ...(options.failOnClusterBug === true ? { failOnClusterBug: true } : {}),
+    ...(options.pace === undefined ? {} : { pace: options.pace }),
+  }
+}

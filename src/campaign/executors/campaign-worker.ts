@@ -1,0 +1,41 @@
+/** The worker thread of campaigns: receives the options of the campaign first, then its jobs, one at a time. */
+import { parentPort } from 'node:worker_threads'
+import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
+import { createTrialRunner, type TrialHost } from '../campaign-trial.ts'
+
+export type ToWorker =
+  | { readonly options: WorkerOptions }
+  | { readonly job: CampaignJob }
+  /** Reply to `failed`. */
+  | { readonly mayShrink: boolean }
+export type FromWorker =
+  | 'ready'
+  /** A failure before it is shrunk. The worker waits for `mayShrink`. */
+  | { readonly failed: TrialSummary }
+  /** Number of executions of smaller plans so far, while the failure is being shrunk. */
+  | { readonly executions: number }
+  | { readonly result: TrialSummary }
+
+let run: ((job: CampaignJob) => Promise<TrialSummary>) | undefined
+let decide: ((mayShrink: boolean) => void) | undefined
+
+const send = (message: FromWorker): void => parentPort?.postMessage(message)
+
+const host: TrialHost = {
+  onFailure: failed =>
+    new Promise(resolve => {
+      decide = resolve
+      send({ failed })
+    }),
+  onExecution: executions => send({ executions }),
+}
+
+async function handle(message: ToWorker): Promise<void> {
+  if ('mayShrink' in message) return decide?.(message.mayShrink)
+  if ('job' in message) return send({ result: await run!(message.job) })
+  // `[]`: workloads that a caller passes as objects have functions, which cannot be sent to a worker.
+  run = await createTrialRunner(message.options, [], host)
+  send('ready')
+}
+
+parentPort?.on('message', (message: ToWorker) => void handle(message))

@@ -1,0 +1,204 @@
+/**
+ * Keeps one worker thread busy with the trials of a campaign. When the worker dies or hangs, its trial is given up and
+ * the worker replaced; a failure that it was shrinking is kept as it was found.
+ */
+import { readFileSync } from 'node:fs'
+import type { Worker } from 'node:worker_threads'
+import { sourceStack } from '../../base/source-stack.ts'
+import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
+import type { FromWorker, ToWorker } from './campaign-worker.ts'
+import type { WorkerPool } from './worker-pool.ts'
+
+/** What the worker loops need from their campaign. */
+export interface CampaignHost {
+  /** May wait for trials of other workers. */
+  readonly nextJob: () => Promise<CampaignJob | undefined>
+  /** Called with a failing trial before it is shrunk. False: it need not be shrunk. */
+  readonly onFailure: (summary: TrialSummary) => boolean
+  readonly onShrinking: (job: CampaignJob, executions: number) => void
+  readonly onResult: (summary: TrialSummary) => void
+}
+
+export interface JobLoop {
+  readonly pool: WorkerPool
+  /** Number of the worker's place in the pool. */
+  readonly place: number
+  readonly options: WorkerOptions
+  readonly host: CampaignHost
+  readonly signal?: AbortSignal
+}
+
+/**
+ * When virtual time has stood still for this long, the trial hangs and is stopped together with its worker. The total
+ * duration of a trial has no limit, because a busy machine may slow it down. Virtual time also stands still while the
+ * history is judged, so a trial that ran for longer than this may be judged for as long as it ran.
+ */
+const HANGS_AFTER_MS = 90_000
+/**
+ * The same limit after an interrupt. Virtual time also stands still while a failure is judged, so `look` adds four
+ * times the duration of the slowest trial to this limit and to MOST_INTERRUPTED_MS.
+ */
+const INTERRUPTED_MS = 1_000
+/** After an interrupt a trial is stopped after this time even if virtual time advances. */
+const MOST_INTERRUPTED_MS = 5_000
+const LOOK_EVERY_MS = 250
+
+/** Measures for how long the virtual time of a worker has stood still. */
+class Progress {
+  readonly shared = new SharedArrayBuffer(4)
+  private readonly steps = new Int32Array(this.shared)
+  private seen = 0
+  private started = Date.now()
+  private since = Date.now()
+
+  begin(): void {
+    this.started = this.since = Date.now()
+  }
+
+  /** Wall time from `begin` to the last advance of virtual time. */
+  get ranMs(): number {
+    return this.since - this.started
+  }
+
+  /** Wall time since `begin` or the last advance of virtual time. */
+  stillMs(): number {
+    const steps = Atomics.load(this.steps, 0)
+    if (steps !== this.seen) this.since = Date.now()
+    this.seen = steps
+    return Date.now() - this.since
+  }
+}
+
+/** Runs jobs until there are none. Rejects when a worker cannot be set up. */
+export function runJobs(loop: JobLoop): Promise<void> {
+  return new Promise((resolve, reject) => new WorkerLoop(loop, resolve, reject).launch())
+}
+
+class WorkerLoop {
+  private readonly loop: JobLoop
+  private readonly resolve: () => void
+  private readonly reject: (error: unknown) => void
+  private worker!: Worker
+  private job: CampaignJob | undefined
+  /** The failure of the current job, while it is being shrunk. */
+  private failed: TrialSummary | undefined
+  private progress = new Progress()
+  private watchdog: NodeJS.Timeout | undefined
+  private interruptedAt: number | undefined
+  /** Wall time of the slowest trial without a failure; others include the time for shrinking. */
+  private slowestMs = 0
+
+  constructor(loop: JobLoop, resolve: () => void, reject: (error: unknown) => void) {
+    this.loop = loop
+    this.resolve = resolve
+    this.reject = reject
+  }
+
+  launch(): void {
+    const { pool, place, options } = this.loop
+    this.job = undefined
+    this.progress = new Progress()
+    this.watchdog = setInterval(this.look, LOOK_EVERY_MS)
+    this.worker = pool.at(place)
+    this.worker.on('message', this.onMessage)
+    this.worker.on('error', this.onError)
+    this.send({ options: { ...options, progress: this.progress.shared } })
+  }
+
+  private readonly onMessage = (message: FromWorker): void => {
+    const { host } = this.loop
+    if (message === 'ready') return this.sendNextJob()
+    if ('executions' in message) host.onShrinking(this.job!, message.executions)
+    else if ('failed' in message) {
+      this.failed = message.failed
+      this.send({ mayShrink: host.onFailure(message.failed) })
+    } else {
+      const { result } = message
+      if ((result.failure ?? result.clusterBug) === undefined) this.slowestMs = Math.max(this.slowestMs, result.wallMs)
+      host.onResult(result)
+      this.sendNextJob()
+    }
+  }
+
+  private readonly onError = (error: Error): void => {
+    if (this.job !== undefined) return this.giveUp('the worker died', sourceStack(error, readFileSync))
+    // Without a job, the set-up of the worker has failed. A new worker would fail, too.
+    this.leave()
+    void this.discard().then(() => this.reject(error), this.reject)
+  }
+
+  private readonly look = (): void => {
+    const stillMs = this.progress.stillMs()
+    if (this.loop.signal?.aborted !== true) {
+      if (this.job !== undefined && stillMs >= Math.max(HANGS_AFTER_MS, this.progress.ranMs))
+        this.giveUp(
+          `virtual time has stood still for ${Math.floor(stillMs / 1000)} s: does a client run in a loop that ` +
+            'awaits nothing?',
+        )
+      return
+    }
+    this.interruptedAt ??= Date.now()
+    const extraMs = 4 * this.slowestMs
+    const isSoonOver =
+      stillMs < INTERRUPTED_MS + extraMs && Date.now() - this.interruptedAt < MOST_INTERRUPTED_MS + extraMs
+    if (isSoonOver) return
+    // The trial gets no result. If it has failed and was being shrunk, its failure is reported unshrunk.
+    this.leave()
+    if (this.failed !== undefined) this.loop.host.onResult(this.failed)
+    void this.discard().then(this.resolve, this.reject)
+  }
+
+  private sendNextJob(): void {
+    this.failed = this.job = undefined
+    this.loop.host.nextJob().then(job => this.begin(job), this.reject)
+  }
+
+  private begin(job: CampaignJob | undefined): void {
+    this.progress.begin()
+    this.job = job
+    if (this.job === undefined) {
+      this.leave()
+      this.resolve()
+      return
+    }
+    this.send({ job: this.job })
+  }
+
+  private giveUp(reason: string, crash?: string): void {
+    this.leave()
+    this.loop.host.onResult(this.failed ?? lostTrial(this.job!, reason, crash))
+    this.failed = undefined
+    void this.discard().then(() => this.launch(), this.reject)
+  }
+
+  private leave(): void {
+    clearInterval(this.watchdog)
+    this.worker.off('message', this.onMessage)
+    this.worker.off('error', this.onError)
+  }
+
+  private discard(): Promise<void> {
+    return this.loop.pool.discard(this.loop.place)
+  }
+
+  private send(message: ToWorker): void {
+    this.worker.postMessage(message)
+  }
+}
+
+function lostTrial(job: CampaignJob, reason: string, crash: string | undefined): TrialSummary {
+  return {
+    ...job,
+    verdict: 'unknown',
+    virtualUs: 0,
+    wallMs: 0,
+    events: 0,
+    digest: '',
+    marks: {},
+    anomalies: {},
+    known: [],
+    owed: [],
+    reason,
+    ...(crash === undefined ? {} : { crash }),
+  }
+}

@@ -1,0 +1,165 @@
+/**
+ * Reads the JSON Lines of several shards as one campaign, and reports which of its trials are missing: a shard that was
+ * killed must not look as if all of its trials had passed.
+ */
+import { partsOf } from '../artifacts/descriptors.ts'
+import { isSystemError, reasonOf } from '../artifacts/write-file.ts'
+import { decodeParts } from '../base/file-text.ts'
+import { TrialError } from '../base/trial-error.ts'
+import { trialsOfShard } from './search/blocks.ts'
+import { type CampaignName, type EndRecord, HINT, isEnd, readRecord, type ReadRecord } from './trial-record.ts'
+
+/** One shard, or a whole campaign. */
+interface Shard {
+  readonly campaign: CampaignName
+  /** Indices of the trials that its files contain. */
+  readonly finished: Set<number>
+  /**
+   * The last line that a campaign writes if it ends before all of its trials have run. Undefined: all have run, or the
+   * campaign was killed or is still running.
+   */
+  end: EndRecord | undefined
+}
+
+export class MergedFiles {
+  private readonly shards = new Map<string, Shard>()
+  /** Trials without the name of their campaign, from files of older versions. */
+  private readonly unnamed = new Set<string>()
+  private readonly empty: string[] = []
+  private repeated = 0
+
+  get campaigns(): readonly CampaignName[] {
+    return [...this.shards.values()].map(({ campaign }) => campaign)
+  }
+
+  /** The trials of a file, except those that an earlier file contains. @throws TrialError('input') for other files */
+  *trialsIn(path: string): Generator<ReadRecord> {
+    let count = 0
+    for (const { value, where } of valuesIn(path)) {
+      count++
+      if (isEnd(value)) {
+        this.shardOf(value.campaign).end = value
+        continue
+      }
+      const record = readRecord(value, where)
+      if (this.isNew(record)) yield record
+    }
+    if (count === 0) this.empty.push(path)
+  }
+
+  /** Number of trials that were to run; null: a campaign had no limit, or its file does not contain the number. */
+  get planned(): number | null {
+    const whole = new Map(this.campaigns.map(campaign => [nameOf({ ...campaign, shard: null }), campaign.trials]))
+    if (this.unnamed.size > 0 || [...whole.values()].includes(null)) return null
+    return [...whole.values()].reduce<number>((sum, trials) => sum + (trials ?? 0), 0)
+  }
+
+  /** What is missing, a sentence each. */
+  get missing(): string[] {
+    const incomplete = [...this.shards.values()].flatMap(shard => {
+      const { campaign, finished, end } = shard
+      const planned = plannedOf(campaign)
+      // A campaign that ended early by itself, such as at its time limit, lacks no trials.
+      if (finished.size === planned || (end !== undefined && end.ended !== 'interrupted')) return []
+      const count = `${finished.size}${planned === null ? '' : ` of ${planned}`} trials`
+      return [
+        `${titleOf(campaign)} ${end === undefined ? 'was killed or is still running' : 'was interrupted'}: its file ` +
+          `has ${count}`,
+      ]
+    })
+    return [
+      ...this.empty.map(path => `'${path}' is empty: no trial of that run has finished`),
+      ...incomplete,
+      ...this.absentShards(),
+    ]
+  }
+
+  /** A sentence about trials that several files hold. */
+  get note(): string | undefined {
+    return this.repeated === 0
+      ? undefined
+      : `${this.repeated} trials are in more than one of the files; each is counted once`
+  }
+
+  /** Shards without any file. The names of the other shards (`2/4`) show how many there must be. */
+  private absentShards(): string[] {
+    const groups = new Map<string, CampaignName[]>()
+    for (const campaign of this.campaigns) {
+      const name = nameOf({ ...campaign, shard: null })
+      groups.set(name, [...(groups.get(name) ?? []), campaign])
+    }
+    return [...groups.values()].flatMap(group => {
+      const of = Number(group[0]!.shard?.split('/')[1] ?? 1)
+      const labels = Array.from({ length: of }, (_, index) => (of === 1 ? null : `${index + 1}/${of}`))
+      return labels
+        .filter(label => label !== null && !group.some(({ shard }) => shard === label || shard === null))
+        .map(shard => `${titleOf({ ...group[0]!, shard })} is missing: give its file, too`)
+    })
+  }
+
+  private shardOf(campaign: CampaignName): Shard {
+    const name = nameOf(campaign)
+    let shard = this.shards.get(name)
+    if (shard === undefined) this.shards.set(name, (shard = { campaign, finished: new Set(), end: undefined }))
+    return shard
+  }
+
+  private isNew({ trial, campaign }: ReadRecord): boolean {
+    const { index, seed, workload, digest } = trial
+    const name = `${index} ${seed} ${workload} ${digest}`
+    const isKnown = campaign === undefined ? this.unnamed.has(name) : this.shardOf(campaign).finished.has(index)
+    if (isKnown) this.repeated++
+    else if (campaign === undefined) this.unnamed.add(name)
+    else this.shardOf(campaign).finished.add(index)
+    return !isKnown
+  }
+}
+
+const nameOf = ({ baseSeed, settings, trials, shard }: CampaignName): string =>
+  JSON.stringify([baseSeed, settings, trials, shard])
+
+const titleOf = ({ baseSeed, shard }: CampaignName): string =>
+  shard === null
+    ? `the campaign with base seed ${baseSeed}`
+    : `shard ${shard} of the campaign with base seed ${baseSeed}`
+
+function plannedOf({ trials, shard, search = 'random' }: CampaignName): number | null {
+  if (trials === null) return null
+  const [index, of] = (shard ?? '1/1').split('/').map(Number) as [number, number]
+  return trialsOfShard(trials, search, { index: index - 1, of })
+}
+
+/**
+ * The values of all lines. A kill may cut the last line short, and this line is then ignored. If it is the only line,
+ * that is an error, because the file may contain something else than trials.
+ */
+function* valuesIn(path: string): Generator<{ readonly value: unknown; readonly where: string }> {
+  let number = 0
+  for (const { text, isWhole } of linesOf(path)) {
+    const where = `line ${++number} of '${path}'`
+    if (text.trim() === '') continue
+    let value: unknown
+    try {
+      value = JSON.parse(text)
+    } catch {
+      if (!isWhole && number > 1) return
+      throw new TrialError('input', `${where} is not JSON`, HINT)
+    }
+    yield { value, where }
+  }
+}
+
+function* linesOf(path: string): Generator<{ readonly text: string; readonly isWhole: boolean }> {
+  let rest = ''
+  try {
+    for (const part of decodeParts(partsOf(path), path)) {
+      const lines = (rest + part).split('\n')
+      rest = lines.pop()!
+      for (const text of lines) yield { text, isWhole: true }
+    }
+  } catch (error) {
+    if (!isSystemError(error)) throw error
+    throw new TrialError('input', `cannot read '${path}': ${reasonOf(error)}`, HINT)
+  }
+  if (rest !== '') yield { text: rest, isWhole: false }
+}

@@ -1,0 +1,59 @@
+/** `--resume`: finds the interrupted campaign that the command line means, and its settings. */
+import type { Command } from 'commander'
+import { buildId } from '../trial/build-id.ts'
+import { releaseOfBuild } from '../trial/released/releases.ts'
+import { storedCampaigns, type StoredCampaign } from './campaign-state.ts'
+
+/** Settings that may change when a campaign goes on: they do not decide what its trials are. */
+const FREE = new Set([
+  'seeds',
+  'time',
+  'untilFailure',
+  'maxFailures',
+  'jobs',
+  'shrink',
+  'shrinkBudget',
+  'requireMarks',
+  'unknown',
+  'reporter',
+  'addReporter',
+  'out',
+  'report',
+  'trace',
+  'marks',
+  'profile',
+])
+/** Settings that apply only to this call: they are never taken from the interrupted campaign. */
+const OF_THIS_CALL = new Set(['resume', 'watch', 'list', 'printConfig', 'quiet', 'verbose', 'color', 'progress', 'out'])
+
+type Flags = Readonly<Record<string, unknown>>
+
+/**
+ * The latest campaign in `out` from this build or a release that has the workloads and the settings of this command
+ * line; undefined: there is none. Settings in `FREE` may differ.
+ */
+export function findCampaign(
+  command: Command,
+  names: readonly string[],
+  flags: Flags,
+  out: string,
+): StoredCampaign | undefined {
+  const fixed = givenNames(command).filter(name => !FREE.has(name) && !OF_THIS_CALL.has(name))
+  const isMeant = ({ request }: StoredCampaign): boolean =>
+    (request.build === buildId() || releaseOfBuild(request.build) !== undefined) &&
+    (names.length === 0 || isSame(names, request.names)) &&
+    fixed.every(name => isSame(flags[name], request.flags[name]))
+  return storedCampaigns(out).find(isMeant)
+}
+
+/** The settings of the interrupted campaign, except those that this command line gives. */
+export function resumedFlags<F extends object>(command: Command, flags: F, { request }: StoredCampaign): F {
+  const given = new Set(givenNames(command))
+  const stored = Object.entries(request.flags).filter(([name]) => !OF_THIS_CALL.has(name) && !given.has(name))
+  return { ...flags, ...Object.fromEntries(stored) }
+}
+
+const givenNames = (command: Command): string[] =>
+  command.options.map(option => option.attributeName()).filter(name => command.getOptionValueSource(name) === 'cli')
+
+const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)

@@ -1,0 +1,139 @@
+/**
+ * Hands out the trials of a campaign until its trials, its time or its failures are used up, and knows which failures
+ * are new.
+ */
+import { reasonOf, shapeOf } from '../trial/same-failure.ts'
+import { indexInCampaign, WHOLE } from './search/blocks.ts'
+import { LearningSearch } from './search/learning-search.ts'
+import type { CampaignJob, CampaignOptions, CampaignTotals, EarlierTrial, TrialSummary } from './campaign.ts'
+import { jobOf } from './jobs.ts'
+
+/** When this many first trials are unknown for one reason, the setup is wrong: more trials would show nothing. */
+const MAX_UNKNOWN_AT_START = 10
+
+export class SeedQueue {
+  /** Undefined in a random search. */
+  readonly learning: LearningSearch | undefined
+  private readonly options: CampaignOptions
+  private readonly totals: CampaignTotals
+  private readonly workloads: readonly string[]
+  private readonly startedAt = Date.now()
+  /** Trials of this shard that were handed out or skipped. */
+  private taken = 0
+  /** Trials that an earlier process of this campaign has finished, by index. */
+  private readonly finished: ReadonlyMap<number, EarlierTrial>
+  /** Indices of trials from which the search has yet to learn. */
+  private readonly awaited = new Set<number>()
+  /** Workers that wait for the end of another trial. */
+  private readonly waiting: (() => void)[] = []
+  /** Indices of failing trials, also of those that are still being shrunk. */
+  private readonly failing = new Set<number>()
+  /** Reasons of the failures so far, as `reasonOf` gives them. Equal reasons mean equal failures. */
+  private readonly reasons: Set<string>
+  /** A user's workload has an error that would prevent the judgement of all further trials. */
+  private isMistaken = false
+  /** The reasons of the trials so far, while all are unknown for one reason; undefined afterwards. */
+  private unknownAtStart: string[] | undefined
+  private isHopeless = false
+
+  /** `totals` are those of the campaign, which change while it runs. */
+  constructor(options: CampaignOptions, totals: CampaignTotals) {
+    const { earlier = [], workloads = [options.generate.workload], baseSeed, corpus = [], search } = options
+    this.options = options
+    this.totals = totals
+    this.workloads = workloads
+    this.learning = search === 'learning' ? new LearningSearch({ baseSeed, workloads, corpus }) : undefined
+    this.finished = new Map(earlier.map(trial => [trial.index, trial]))
+    for (const { index, isFailed } of earlier) if (isFailed) this.failing.add(index)
+    this.reasons = new Set(earlier.flatMap(({ reason }) => reason ?? []))
+    const mayStop = options.onHopeless !== undefined && earlier.every(({ verdict }) => verdict === 'unknown')
+    this.unknownAtStart = mayStop ? [] : undefined
+  }
+
+  async next(): Promise<CampaignJob | undefined> {
+    const { search = 'random', shard = WHOLE } = this.options
+    for (;;) {
+      const index = indexInCampaign(this.taken, search, shard)
+      const earlier = this.finished.get(index)
+      if (index >= this.options.trials || (earlier === undefined && this.isExhausted())) return undefined
+      const job = jobOf(index, this.options.baseSeed, this.workloads, this.learning)
+      if (job === undefined) {
+        if (this.isExhausted()) return undefined
+        await new Promise<void>(resolve => this.waiting.push(resolve))
+        continue
+      }
+      this.taken++
+      this.awaited.add(index)
+      if (earlier === undefined) return job
+      this.learnFrom(earlier)
+    }
+  }
+
+  /** Counts a failing trial. @returns false when the campaign merges failures and already has an equal failure */
+  isNewFailure(summary: TrialSummary): boolean {
+    const { index, workload, clusterBug, failure = clusterBug } = summary
+    if (clusterBug === undefined) this.failing.add(index)
+    // Shrinking takes long, and other workers need not wait for it.
+    this.learnFrom(summary)
+    if (this.options.mergesFailures !== true || failure === undefined) return true
+    const reason = reasonOf(workload, failure.finding)
+    const isNew = !this.reasons.has(reason)
+    this.reasons.add(reason)
+    return isNew
+  }
+
+  end(summary: TrialSummary): void {
+    if (summary.failure !== undefined) this.failing.add(summary.index)
+    this.isMistaken ||= summary.mistake !== undefined
+    this.countUnknown(summary)
+    this.learnFrom(summary)
+  }
+
+  private countUnknown({ verdict, reason = '' }: TrialSummary): void {
+    const reasons = this.unknownAtStart
+    if (reasons === undefined || this.isHopeless) return
+    const [first = reason] = reasons
+    if (verdict !== 'unknown' || shapeOf(reason) !== shapeOf(first)) this.unknownAtStart = undefined
+    else if (reasons.push(reason) === MAX_UNKNOWN_AT_START && this.hasMore()) {
+      this.isHopeless = true
+      this.options.onHopeless?.(
+        `stopped: the first ${reasons.length} trials are all undecided for one reason: ${first}`,
+      )
+    }
+  }
+
+  private hasMore(): boolean {
+    const { search = 'random', shard = WHOLE, trials } = this.options
+    return indexInCampaign(this.taken, search, shard) < trials
+  }
+
+  private learnFrom({ index, verdict, known, clusterBug, events, reached }: Omit<EarlierTrial, 'isFailed'>): void {
+    if (!this.awaited.delete(index)) return
+    const isValid = verdict === 'valid' && known.length === 0 && clusterBug === undefined
+    this.learning?.end(index, { events, reached, isValid })
+    this.wake()
+  }
+
+  /** Lets waiting workers check again whether they have a job, or the campaign is over. */
+  wake(): void {
+    for (const resolve of this.waiting.splice(0)) resolve()
+  }
+
+  private isExhausted(): boolean {
+    const { signal, maxFailures } = this.options
+    return (
+      signal?.aborted === true ||
+      this.isMistaken ||
+      this.isHopeless ||
+      this.isTimeUp() ||
+      (maxFailures > 0 && this.failing.size >= maxFailures)
+    )
+  }
+
+  /** The time ends after `timeMs`, or after `patienceMs` while the trials so far prove too little (`enough`). */
+  private isTimeUp(): boolean {
+    const { timeMs, enough, patienceMs = 0 } = this.options
+    const spent = Date.now() - this.startedAt
+    return timeMs > 0 && spent >= timeMs && (enough?.(this.totals) !== false || spent >= patienceMs)
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * The record of a finished trial, as a line of JSON. `--reporter jsonl` writes these lines; `trial merge` and
+ * `--resume` read them. Each line names its campaign, so that a part of a file is enough to know what is missing.
+ */
+import type { ReportedFailure } from '../artifacts/report-failure.ts'
+import { trialCommand } from '../artifacts/shell-command.ts'
+import { TrialError } from '../base/trial-error.ts'
+import type { TrialSummary } from './campaign.ts'
+import type { Search } from './search/blocks.ts'
+import type { ExitCode } from '../cli/exit-code.ts'
+
+export interface TrialRecord extends Omit<TrialSummary, 'failure' | 'clusterBug' | 'isRepeated'> {
+  readonly failure?: FoundFailure
+  /** As in `TrialSummary`. */
+  readonly clusterBug?: FoundFailure
+}
+
+export interface FoundFailure extends ReportedFailure {
+  /** By this a repeated failure is recognised: the workload with the anomaly, or with the user's own reason. */
+  readonly reason: string
+  /** An equal failure of the same campaign was shrunk and reported instead. */
+  readonly isRepeated: boolean
+  /** Set if the report could not be made, or the failure did not occur again in the run for the report. */
+  readonly error?: ExitCode
+}
+
+/** The campaign to which a trial belongs. */
+export interface CampaignName {
+  readonly baseSeed: string
+  /** A hash of everything except the base seed that decides the trials; equal for all shards. */
+  readonly settings: string
+  /** Trials of all shards together; null: until stopped. */
+  readonly trials: number | null
+  /** `1/4`; null: the whole campaign. */
+  readonly shard: string | null
+  readonly build: string
+  /** Absent: `random`. */
+  readonly search?: Search
+}
+
+/**
+ * Why a campaign ended. `time`: its time was over. `failures`: it reached its limit of failing trials. `mistake`: an
+ * error in the user's own workload, which all further trials would have. `unknown`: its first trials were all unknown
+ * for one reason.
+ */
+export type Ending = 'complete' | 'interrupted' | 'time' | 'failures' | 'mistake' | 'unknown'
+
+/** The last line of a campaign that ended before all of its trials had run. */
+export interface EndRecord {
+  readonly ended: Ending
+  /** Trials that have run, and trials that should have run; null: no limit. */
+  readonly trials: number
+  readonly planned: number | null
+  readonly campaign: CampaignName
+}
+
+export interface ReadRecord {
+  readonly trial: TrialRecord
+  /** Undefined in files of older versions. */
+  readonly campaign: CampaignName | undefined
+}
+
+/** The JSON value of a line. Its `failure` omits the fields that the trial itself has. */
+export function valueOf({ failure, ...trial }: TrialRecord, campaign: CampaignName): object {
+  if (failure === undefined) return { ...trial, campaign }
+  const { workload: _workload, seed: _seed, ...rest } = failure
+  return { ...trial, failure: rest, campaign }
+}
+
+/** The trial as `--fail-on-cluster-bug` would have recorded it. */
+export function failingOnClusterBug(trial: TrialRecord): TrialRecord {
+  const { clusterBug, reason: _whyUnknown, ...rest } = trial
+  return clusterBug === undefined ? trial : { ...rest, verdict: 'invalid', failure: clusterBug }
+}
+
+export function isEnd(value: unknown): value is EndRecord {
+  return typeof value === 'object' && value !== null && 'ended' in value && 'campaign' in value
+}
+
+/** Reads a line, and fills in what older versions did not write. @throws TrialError('input') if it is no trial */
+export function readRecord(value: unknown, where: string): ReadRecord {
+  const { campaign, failure, ...line } = (value ?? {}) as Partial<TrialRecord> & { readonly campaign?: CampaignName }
+  const { index, seed, workload, verdict } = line
+  const isTrial =
+    typeof index === 'number' &&
+    typeof seed === 'string' &&
+    typeof workload === 'string' &&
+    ['valid', 'invalid', 'unknown'].includes(verdict as string)
+  if (!isTrial) throw new TrialError('input', `${where} is not the result of a trial`, HINT)
+  const trial = { ...EMPTY, ...line } as TrialRecord
+  return { campaign, trial: failure === undefined ? trial : { ...trial, failure: wholeFailure(failure, trial) } }
+}
+
+export const HINT = 'give files that `trial run --reporter jsonl=FILE` has written'
+
+const EMPTY = { virtualUs: 0, wallMs: 0, events: 0, digest: '', marks: {}, anomalies: {}, known: [], owed: [] }
+
+/** Older versions wrote only the token, the anomaly and the title. */
+function wholeFailure(failure: Partial<FoundFailure>, { workload, seed, digest }: TrialRecord): FoundFailure {
+  const { token = null, anomaly = 'unknown', title = '' } = failure
+  const command = token === null ? 'none: the file names no token' : trialCommand('replay', token)
+  return {
+    token,
+    anomaly,
+    title,
+    digest,
+    key: null,
+    workload,
+    seed,
+    command,
+    report: null,
+    text: `FAIL ${anomaly}  ${title}   workload ${workload}\n  repro   ${command}`,
+    reason: `${workload} ${anomaly}`,
+    isRepeated: false,
+    ...failure,
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * Draws compression: in one of four plans each producer has a codec of its own, and some topics store another codec
+ * than their producers send (`compression.type`). Drawn last, so that the rest of a plan does not depend on it.
+ */
+import fc, { type Arbitrary } from 'fast-check'
+import { COMPRESSION_TYPES, type CompressionType } from '../../../base/compression-type.ts'
+import type { ClientSpec, TopicSpec } from '../../../config/workload.ts'
+
+interface Compressed {
+  readonly clients: readonly ClientSpec[]
+  readonly topics: readonly TopicSpec[]
+  readonly isOn: boolean
+}
+
+/** @param readable codecs that all clients can read; others are drawn as none */
+export function compression(
+  clients: readonly ClientSpec[],
+  topics: readonly TopicSpec[],
+  readable: readonly CompressionType[] = COMPRESSION_TYPES,
+): Arbitrary<Compressed> {
+  const perClient = fc.constantFrom(...COMPRESSION_TYPES).map(codec => (readable.includes(codec) ? codec : 'none'))
+  const perTopic = fc
+    .constantFrom(undefined, undefined, undefined, undefined, 'uncompressed', 'lz4', 'snappy', 'gzip', 'zstd')
+    .map(codec => (codec === undefined || readable.some(one => one === codec) ? codec : 'uncompressed'))
+  return fc
+    .tuple(
+      fc.integer({ min: 0, max: 3 }).map(n => n === 0),
+      fc.tuple(...clients.map(() => perClient)),
+      fc.tuple(...topics.map(() => perTopic)),
+    )
+    .map(([isOn, codecs, stored]) =>
+      isOn
+        ? {
+            clients: clients.map((client, index) =>
+              client.kind === 'producer'
+                ? { ...client, config: { ...client.config, compressionType: codecs[index]! } }
+                : client,
+            ),
+            topics: topics.map((topic, index) =>
+              stored[index] === undefined
+                ? topic
+                : { ...topic, configs: { ...topic.configs, 'compression.type': stored[index] } },
+            ),
+            isOn,
+          }
+        : { clients, topics, isOn },
+    )
+}

@@ -1,0 +1,136 @@
+/**
+ * Draws a client quota that is set while clients work: for one client or for all, low enough to throttle. These draws
+ * have their own random stream, so that the other draws of a seed stay unchanged (`additions.ts`).
+ *
+ * A client may still be throttled when its quota has already been removed. The settle phase, in which clients finish
+ * after the faults, must therefore be as long as a client may be throttled. For a byte rate, that is the time for all
+ * bytes that the client ever sends or reads at that rate, doubled for retries. For a request quota, it is one window.
+ * For partition changes, it is the time for the largest possible request.
+ */
+import fc, { type Random } from 'fast-check'
+import { type Millis, US_PER_MS } from '../../../base/time.ts'
+import type { ClientSpec, PlanOperation } from '../../../config/workload.ts'
+import type { Fault, FaultFamily, QuotaName } from '../../../nemesis/fault.ts'
+import type { Addition, Place } from '../../additions.ts'
+import { drawOne } from '../../seed-random.ts'
+
+export interface QuotaBounds extends Place {
+  readonly clients: readonly ClientSpec[]
+  readonly operations: readonly PlanOperation[]
+  readonly families: readonly FaultFamily[]
+  readonly chaosUs: number
+  /**
+   * The plan has faults of clocks. Token buckets use the wall clock: a controller rejects changes for as long as its
+   * clock was set back.
+   */
+  readonly clocksFail: boolean
+}
+
+export interface QuotaPlan extends Addition {
+  readonly settleMs: Millis
+}
+
+/**
+ * Brokers average the rates of clients over two seconds instead of Kafka's eleven, so that even a short burst exceeds a
+ * quota. The token bucket of the controller, which limits partition changes, fills within one second.
+ */
+const SERVER = {
+  quotaWindowNum: 2,
+  quotaWindowSizeSeconds: 1,
+  controllerQuotaWindowNum: 1,
+  controllerQuotaWindowSizeSeconds: 1,
+}
+const WINDOW_MS = 1_000
+/** Size of a record beside its padding. */
+const RECORD_BYTES = 100
+/** Upper limit, by assumption, of the partitions that one request creates or deletes. */
+const MOST_PARTITIONS = 12
+
+/** Approximate number of bytes that these operations send. */
+function bytesSent(operations: readonly PlanOperation[]): number {
+  return operations.reduce((sum, operation) => {
+    if (operation.f === 'send') return sum + operation.size + RECORD_BYTES
+    if (operation.f === 'transact') return sum + operation.sends.length * RECORD_BYTES
+    return operation.f === 'transfer' ? sum + 2 * RECORD_BYTES : sum
+  }, 0)
+}
+
+/** The most that any client sends, or reads when it reads all records. */
+function mostBytes(name: QuotaName, operations: readonly PlanOperation[]): number {
+  if (name === 'consumer_byte_rate') return bytesSent(operations)
+  return Math.max(
+    ...[...new Set(operations.map(({ client }) => client))].map(client =>
+      bytesSent(operations.filter(operation => operation.client === client)),
+    ),
+  )
+}
+
+/**
+ * Quotas that can limit this client; a quota that is listed twice is drawn twice as often. Members of share groups get
+ * only the request quota, because it throttles both their fetches and their heartbeats, which use separate connections.
+ */
+function limitsOf(client: ClientSpec, clocksFail: boolean): readonly QuotaName[] {
+  switch (client.kind) {
+    case 'producer':
+      return ['producer_byte_rate', 'producer_byte_rate', 'request_percentage']
+    case 'consumer':
+      return ['consumer_byte_rate', 'consumer_byte_rate', 'request_percentage']
+    case 'app':
+      return ['consumer_byte_rate', 'consumer_byte_rate', 'producer_byte_rate', 'request_percentage']
+    case 'share':
+      return ['request_percentage']
+    case 'admin':
+      return clocksFail
+        ? ['request_percentage']
+        : ['controller_mutation_rate', 'controller_mutation_rate', 'request_percentage']
+  }
+}
+
+export function drawQuotas(
+  { clients, operations, families, chaosUs, firstId, room, clocksFail }: QuotaBounds,
+  random: Random,
+): QuotaPlan {
+  const possible = clients.flatMap(client =>
+    limitsOf(client, clocksFail).map(name => ({ clientId: client.host, name })),
+  )
+  const drawn = drawOne(
+    fc.record({
+      share: fc.integer({ min: 0, max: 99 }),
+      pick: fc.integer({ min: 0, max: 1_000_000 }),
+      everybody: fc.boolean(),
+      seconds: fc.constantFrom(5, 10, 20),
+      percentage: fc.constantFrom(0.01, 0.03, 0.1),
+      partitions: fc.constantFrom(0.5, 1, 2),
+      atMs: fc.integer({ min: 0, max: Math.floor(chaosUs / US_PER_MS / 2) }),
+      durationMs: fc.integer({ min: Math.floor(chaosUs / US_PER_MS / 3), max: Math.floor(chaosUs / US_PER_MS) }),
+    }),
+    random,
+  )
+  const limited = possible[drawn.pick % Math.max(1, possible.length)]
+  // At most one of five plans has quotas.
+  if (drawn.share >= 20 || limited === undefined || room <= 0 || !families.includes('config'))
+    return { server: {}, faults: [], words: [], settleMs: 0 }
+  const [value, settleMs] = ((): readonly [number, Millis] => {
+    switch (limited.name) {
+      case 'request_percentage':
+        return [drawn.percentage, WINDOW_MS]
+      case 'controller_mutation_rate':
+        return [drawn.partitions, (MOST_PARTITIONS / drawn.partitions) * 1_000]
+      default:
+        return [Math.max(1, Math.ceil(mostBytes(limited.name, operations) / drawn.seconds)), 2 * drawn.seconds * 1_000]
+    }
+  })()
+  const action: Fault['action'] = {
+    kind: 'alter-client-quota',
+    clientId: drawn.everybody ? null : limited.clientId,
+    name: limited.name,
+    value,
+    durationUs: drawn.durationMs * US_PER_MS,
+  }
+  return {
+    server: SERVER,
+    faults: [{ id: firstId, when: { at: drawn.atMs * US_PER_MS }, action }],
+    wordsOfFaults: ['client quotas'],
+    settleMs,
+  }
+}

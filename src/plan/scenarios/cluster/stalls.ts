@@ -1,0 +1,277 @@
+/**
+ * Threads that stall between two steps for much longer than interleaving delays them, while faults go on around them
+ * (fault `stall`). These draws have their own random streams, see `additions.ts`.
+ */
+import fc, { type Arbitrary, type Random } from 'fast-check'
+import { type Micros, msToUs } from '../../../base/time.ts'
+import { type Focus, micros } from '../../../nemesis/draw-action.ts'
+import type { Fault, FaultAction, FaultFamily, Occurrence, Role, StallPoint, Target } from '../../../nemesis/fault.ts'
+import type { Addition, AdditionBounds } from '../../additions.ts'
+import { drawOne } from '../../seed-random.ts'
+import { stranding } from '../replication/exposure.ts'
+
+/** Percentages of the plans that each situation fits. */
+const SHARES = { longStall: 8, slowThreads: 6, slowCommittedReads: 20, restartDuringStall: 15, unsentRecords: 6 }
+
+const REPLICA_POINTS: readonly StallPoint[] = [
+  'produce',
+  'produce-appended',
+  'fetch',
+  'fetch-read',
+  'fetch-park',
+  'fetch-send',
+  'fetch-response',
+  'high-watermark-moved',
+  'metadata-publish',
+]
+const TRANSACTION_POINTS: readonly StallPoint[] = ['verified', 'write-marker', 'markers-written']
+const COORDINATOR_POINTS: Readonly<Record<string, readonly StallPoint[]>> = {
+  __consumer_offsets: ['coordinator-event'],
+  __transaction_state: ['send-markers', 'complete-transaction'],
+}
+
+/** A place where threads are likely to pass: a pause point, on the broker with a role for a partition. */
+interface Spot {
+  readonly point: StallPoint
+  readonly focus: Focus
+  readonly target: Target
+}
+
+const roleOf = (role: Role, focus: Focus, pick = 0): Target => ({ role, pick, ...focus })
+const stalled = (point: StallPoint, since: number, after: Micros = 0): Occurrence => ({
+  on: { kind: 'thread-stalled', point },
+  nth: 1,
+  after,
+  since,
+})
+
+/** Draws the faults of a situation for `share` percent of the plans. Services have faults of their own. */
+export function sometimes(
+  { services, families }: AdditionBounds,
+  random: Random,
+  situation: { share: number; needs: readonly FaultFamily[]; words: string; faults: () => Arbitrary<readonly Fault[]> },
+): Addition {
+  if (services.length > 0 || !situation.needs.every(family => families.includes(family))) return {}
+  if (drawOne(fc.integer({ min: 0, max: 99 }), random) >= situation.share) return {}
+  return { faults: drawOne(situation.faults(), random), wordsOfFaults: [situation.words] }
+}
+
+/** Partitions of the workload's own topics. */
+export const ownPartitions = ({ partitions }: AdditionBounds): readonly Focus[] =>
+  partitions.filter(({ topic }) => !topic.startsWith('__'))
+
+/** A time in this part of the phase with faults. */
+const between = ({ chaosUs }: AdditionBounds, from: number, to: number): Arbitrary<Micros> =>
+  fc.integer({ min: Math.floor(chaosUs * from), max: Math.floor(chaosUs * to) })
+
+const sessions = ({ server }: AdditionBounds, from: number, to: number): Arbitrary<Micros> =>
+  micros(Math.floor(server.brokerSessionTimeoutMs * from), server.brokerSessionTimeoutMs * to)
+
+function spots(bounds: AdditionBounds): Arbitrary<Spot> {
+  const hasTransactions = bounds.coordinators.transactions.length > 0
+  return fc.constantFrom(...bounds.partitions).chain(focus =>
+    fc
+      .constantFrom(
+        ...REPLICA_POINTS,
+        ...(hasTransactions ? TRANSACTION_POINTS : []),
+        ...(COORDINATOR_POINTS[focus.topic] ?? []),
+      )
+      .map(point => ({
+        point,
+        focus,
+        target: roleOf(point === 'fetch-response' ? 'isr-follower' : 'leader', focus),
+      })),
+  )
+}
+
+/** One thread stalls while its broker loses the partition, or another replica restarts. */
+export function drawLongStall(bounds: AdditionBounds, random: Random): Addition {
+  const { firstId, partitions } = bounds
+  if (partitions.length === 0) return {}
+  const drawn = fc.record({
+    spot: spots(bounds),
+    at: between(bounds, 0, 0.5),
+    durationUs: sessions(bounds, 0.3, 3),
+    awayUs: sessions(bounds, 1.1, 1.6),
+    downUs: micros(5, 300),
+    choice: fc.nat(2),
+  })
+  const faults = drawn.map(({ spot: { point, focus, target }, at, durationUs, awayUs, downUs, choice }): Fault[] => {
+    const subject = roleOf('subject', focus)
+    const around: FaultAction[] = [
+      { kind: 'partition', shape: 'controller-only', direction: 'both', target: subject, durationUs: awayUs },
+      {
+        kind: 'restart',
+        target: roleOf(point === 'fetch-response' ? 'leader' : 'isr-follower', focus),
+        durationUs: downUs,
+      },
+      { kind: 'break', target: subject },
+    ]
+    return [
+      { id: firstId, when: { at }, action: { kind: 'stall', target, point, durationUs } },
+      { id: firstId + 1, when: stalled(point, firstId), action: around[choice]! },
+    ]
+  })
+  const needs = ['crash', 'partition', 'network'] as const
+  return sometimes(bounds, random, { share: SHARES.longStall, needs, words: 'a long stall', faults: () => faults })
+}
+
+/** For much of the trial, every thread of every broker takes longer at one point than messages and replication do. */
+function slowAt(bounds: AdditionBounds, points: Arbitrary<StallPoint>): Arbitrary<readonly Fault[]> {
+  const brokers = bounds.servers.filter(({ roles }) => roles.includes('broker'))
+  return fc
+    .record({
+      point: points,
+      at: between(bounds, 0, 0.2),
+      eachUs: fc.oneof(micros(5, 40), micros(40, 200)),
+      durationUs: between(bounds, 0.4, 0.8),
+    })
+    .map(({ at, ...stall }) =>
+      brokers.map(({ host }, index) => ({
+        id: bounds.firstId + index,
+        when: { at },
+        action: { kind: 'stall', target: { host }, ...stall },
+      })),
+    )
+}
+
+export function drawSlowThreads(bounds: AdditionBounds, random: Random): Addition {
+  if (bounds.partitions.length === 0) return {}
+  const points = spots(bounds).map(({ point }) => point)
+  const faults = (): Arbitrary<readonly Fault[]> => slowAt(bounds, points)
+  return sometimes(bounds, random, { share: SHARES.slowThreads, needs: ['crash'], words: 'slow threads', faults })
+}
+
+/** Transactions begin, are replicated and end in the middle of a read_committed fetch. */
+export function drawSlowCommittedReads(bounds: AdditionBounds, random: Random): Addition {
+  if (bounds.coordinators.transactions.length === 0) return {}
+  return sometimes(bounds, random, {
+    share: SHARES.slowCommittedReads,
+    needs: ['crash'],
+    words: 'slow read_committed fetches',
+    faults: () => slowAt(bounds, fc.constant('fetch-stable-offset')),
+  })
+}
+
+/** True if the survivability budget lets one broker lose data (`lossyBudget`). */
+export const survivesLoss = ({ server, topics }: AdditionBounds): boolean =>
+  server.eligibleLeaderReplicasEnable && server.minInsyncReplicas > 1 && topics.every(t => t.replicationFactor > 1)
+
+/**
+ * A follower rejoins the ISR, and the leader's thread stalls at a step of that change. Meanwhile the follower restarts
+ * with an empty disk, fetches, and is slow to append. The thread goes on when the follower is unfenced again. If the
+ * follower then joins the ISR, `stranding` gets it elected.
+ *
+ * Most other faults would break this chain, so it follows them, and the phase with faults is longer by its length.
+ */
+export function drawRestartDuringStall(bounds: AdditionBounds, random: Random): Addition {
+  const { firstId, maxOutageUs } = bounds
+  const partitions = ownPartitions(bounds)
+  const mayLoseRecords =
+    bounds.server.uncleanLeaderElectionEnable ||
+    bounds.clients.some(client => client.kind === 'producer' && (client.config.acks ?? -1) !== -1)
+  const staysDown = bounds.others.some(({ permanent }) => permanent === true)
+  if (!survivesLoss(bounds) || mayLoseRecords || staysDown || partitions.length === 0) return {}
+  const drawn = fc.record({
+    focus: fc.constantFrom(...partitions),
+    pick: fc.nat(20),
+    point: fc.constantFrom<StallPoint>('isr-expand', 'isr-submit'),
+    at: bounds.isChaosFixed ? between(bounds, 0.05, 0.35) : between(bounds, 0.95, 1),
+    downUs: micros(5, 60),
+    lateUs: micros(10, 60),
+    within: micros(5, 60),
+    silentUs: sessions(bounds, 1.4, 3),
+  })
+  const faults = drawn.map(({ focus, pick, point, at, downUs, lateUs, within, silentUs }): Fault[] => {
+    const unfenced = { on: { kind: 'broker-unfenced' }, nth: 1 } as const
+    const follower = roleOf('struck', focus)
+    const durationUs = 2 * maxOutageUs
+    return [
+      {
+        id: firstId,
+        when: { at },
+        action: { kind: 'restart', target: roleOf('isr-follower', focus, pick), durationUs: downUs },
+      },
+      {
+        id: firstId + 1,
+        when: { ...unfenced, after: 0, since: firstId },
+        action: { kind: 'stall', target: roleOf('leader', focus), point, durationUs },
+        until: { ...unfenced, after: lateUs },
+      },
+      {
+        id: firstId + 2,
+        when: stalled(point, firstId),
+        action: { kind: 'replace-disk', target: follower, durationUs: downUs },
+      },
+      {
+        id: firstId + 3,
+        when: stalled(point, firstId),
+        action: { kind: 'stall', target: follower, point: 'fetch-response', eachUs: durationUs, durationUs },
+        until: { ...unfenced, after: silentUs },
+      },
+      ...stranding(firstId + 4, { nth: 1, within, durationUs: silentUs }),
+    ]
+  })
+  const added = sometimes(bounds, random, {
+    share: SHARES.restartDuringStall,
+    needs: ['crash', 'disk', 'partition'],
+    words: 'a restart during a stall',
+    faults: () => faults,
+  })
+  // Each of two restarts and the election waits for a session to expire.
+  const longerUs = msToUs(4 * bounds.server.brokerSessionTimeoutMs)
+  return added.faults === undefined || bounds.isChaosFixed ? added : { ...added, longerUs }
+}
+
+/**
+ * A leader has read records for its followers, but sends them only after it has lost the partition and truncated its
+ * log. One follower learns late of the new leader, and so still waits for the response.
+ */
+export function drawUnsentRecords(bounds: AdditionBounds, random: Random): Addition {
+  const { firstId, server } = bounds
+  const partitions = ownPartitions(bounds)
+  if (partitions.length === 0) return {}
+  const drawn = fc.record({
+    focus: fc.constantFrom(...partitions),
+    at: between(bounds, 0, 0.5),
+    awayUs: sessions(bounds, 1.05, 1.4),
+    lateUs: micros(0, 30),
+  })
+  const faults = drawn.map(({ focus, at, awayUs, lateUs }): Fault[] => {
+    const leader = roleOf('leader', focus)
+    const durationUs = awayUs + msToUs(server.brokerSessionTimeoutMs)
+    const until = { on: { kind: 'log-truncate', ...focus }, nth: 1, after: lateUs } as const
+    const when = stalled('fetch-send', firstId)
+    return [
+      {
+        id: firstId,
+        when: { at },
+        action: {
+          kind: 'stall',
+          target: leader,
+          point: 'fetch-send',
+          eachUs: 2 * durationUs,
+          durationUs: 2 * durationUs,
+        },
+        until,
+      },
+      {
+        id: firstId + 1,
+        when,
+        action: { kind: 'partition', shape: 'controller-only', direction: 'both', target: leader, durationUs: awayUs },
+      },
+      {
+        id: firstId + 2,
+        when,
+        action: { kind: 'stall', target: roleOf('isr-follower', focus, 1), point: 'metadata-publish', durationUs },
+        until: { ...until, after: lateUs + msToUs(20) },
+      },
+    ]
+  })
+  return sometimes(bounds, random, {
+    share: SHARES.unsentRecords,
+    needs: ['crash', 'partition'],
+    words: 'records sent after a truncation',
+    faults: () => faults,
+  })
+}

@@ -1,0 +1,43 @@
+/**
+ * A prelude is a chain of faults that needs a healthy cluster. It comes first, and the fault phase is longer by its
+ * time. Other faults are postponed instead of left out, so that a plan with a prelude finds what it finds without one.
+ */
+import type { Micros } from '../../base/time.ts'
+import type { Fault } from '../../nemesis/fault.ts'
+import type { Plan } from '../plan.ts'
+import type { Schedule } from './schedule.ts'
+
+export interface Prelude {
+  readonly us: Micros
+  /** Id of a fault without effect at the end of the prelude. Postponed faults count their events from its time. */
+  readonly endId: number
+  /** Ids of the faults that are postponed. */
+  readonly postponed: readonly number[]
+}
+
+export interface DrawnPlan {
+  readonly plan: Plan
+  readonly schedule: Schedule
+}
+
+/** Makes room for the prelude, whose own faults are in the plan already. */
+export function withPrelude({ plan, schedule }: DrawnPlan, prelude: Prelude): DrawnPlan {
+  const moved = new Map(plan.faults.map(fault => [fault, postpone(fault, prelude)]))
+  const chaosUs = plan.timing.chaosUs + prelude.us
+  return {
+    plan: { ...plan, faults: [...moved.values()], timing: { ...plan.timing, chaosUs } },
+    schedule: {
+      ...schedule,
+      faults: schedule.faults.map(fault => moved.get(fault) ?? fault),
+      bounds: { ...schedule.bounds, chaosUs },
+    },
+  }
+}
+
+/** A fault that follows another fault moves with it, and stays as it is. */
+function postpone(fault: Fault, { us, endId, postponed }: Prelude): Fault {
+  const { id, when } = fault
+  if (!postponed.includes(id)) return fault
+  if ('at' in when) return { ...fault, when: { at: when.at + us } }
+  return when.since === undefined ? { ...fault, when: { ...when, since: endId } } : fault
+}

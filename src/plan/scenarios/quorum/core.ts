@@ -1,0 +1,58 @@
+/**
+ * Cuts one controller off from the other voters for good in some plans, while brokers and clients still reach it. The
+ * remaining voters are a sufficient core: they must make progress alone, and no broker or client may keep using the
+ * isolated controller (after TigerBeetle, which heals only a core before it demands progress).
+ *
+ * These draws have their own random stream, so that the rest of the plan does not depend on them (`additions.ts`).
+ */
+import fc, { type Random } from 'fast-check'
+import { US_PER_MS } from '../../../base/time.ts'
+import type { ServerSpec } from '../../../config/cluster.ts'
+import type { Fault, FaultFamily, Role } from '../../../nemesis/fault.ts'
+import type { Addition, Place } from '../../additions.ts'
+import { drawOne } from '../../seed-random.ts'
+
+export interface CoreBounds extends Place {
+  readonly servers: readonly ServerSpec[]
+  readonly families: readonly FaultFamily[]
+  /** Length of the phase with faults, in microseconds. */
+  readonly chaosUs: number
+  /** Faults drawn so far. If voters change or are lost for good, the rest might not be a majority. */
+  readonly others: readonly Fault[]
+}
+
+/** How many plans lose a controller in this way, in percent of those in which it is possible (`isPossible`). */
+const SHARE = 12
+
+export function drawCore({ servers, families, chaosUs, firstId, others }: CoreBounds, random: Random): Addition {
+  const { share, role, atMs, pick } = drawOne(
+    fc.record({
+      share: fc.integer({ min: 0, max: 99 }),
+      role: fc.constantFrom<Role>('active-controller', 'active-controller', 'standby-controller'),
+      atMs: fc.integer({ min: 0, max: Math.floor(chaosUs / US_PER_MS) }),
+      pick: fc.integer({ min: 0, max: 1_000_000 }),
+    }),
+    random,
+  )
+  const controllers = servers.filter(({ roles }) => roles.includes('controller'))
+  const isPossible =
+    controllers.length >= 3 &&
+    controllers.every(({ roles }) => !roles.includes('broker')) &&
+    families.includes('partition') &&
+    !others.some(
+      ({ permanent, action }) =>
+        permanent === true || action.kind === 'remove-voter' || action.kind === 'replace-voter',
+    )
+  if (!isPossible || share >= SHARE) return {}
+  return {
+    faults: [
+      {
+        id: firstId,
+        when: { at: atMs * US_PER_MS },
+        action: { kind: 'partition', shape: 'voters-only', direction: 'both', target: { role, pick }, durationUs: 0 },
+        permanent: true,
+      },
+    ],
+    wordsOfFaults: ['a controller lost for good'],
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * Two faults that wait for an exposed replica: a replica that may become leader, now or soon, although it lacks
+ * committed records (see exposure.ts). The first fault cuts this replica off from the other brokers, so that it cannot
+ * fetch the missing records. The second fault follows when the controller may have added the replica to the ISR, and
+ * cuts off all other brokers, so that the controller can elect only this replica. A correct cluster hardly ever exposes
+ * a replica, so there these faults rarely strike. They are drawn from their own random stream and do not change the
+ * rest of the plan (`additions.ts`).
+ */
+import fc, { type Random } from 'fast-check'
+import type { Micros } from '../../../base/time.ts'
+import { micros } from '../../../nemesis/draw-action.ts'
+import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
+import type { Addition, Place } from '../../additions.ts'
+import { drawOne } from '../../seed-random.ts'
+
+export interface ExposureBounds extends Place {
+  readonly families: readonly FaultFamily[]
+  /**
+   * The measure for durations of faults: twice the session time-out, in microseconds (schedule.ts). The faults of
+   * this file last 0.7 to 1.5 times as long.
+   */
+  readonly maxOutageUs: number
+}
+
+export function drawExposure({ families, maxOutageUs, firstId, room }: ExposureBounds, random: Random): Addition {
+  const { nth, within, durationUs } = drawOne(
+    fc.record({
+      nth: fc.constantFrom(1, 1, 1, 2),
+      within: micros(5, 60),
+      durationUs: fc.integer({ min: Math.floor(maxOutageUs * 0.7), max: Math.floor(maxOutageUs * 1.5) }),
+    }),
+    random,
+  )
+  if (!families.includes('partition') || room < 2) return {}
+  return { faults: stranding(firstId, { nth, within, durationUs }) }
+}
+
+/**
+ * The two faults. The first waits for the `nth` exposure. The second waits for the next ISR change after the first
+ * fault, and strikes without that change after `within`.
+ */
+export function stranding(
+  firstId: number,
+  { nth, within, durationUs }: { readonly nth: number; readonly within: Micros; readonly durationUs: Micros },
+): readonly Fault[] {
+  const target = { role: 'exposed', pick: 0 } as const
+  return [
+    {
+      id: firstId,
+      when: { on: { kind: 'exposed' }, nth, after: 0 },
+      action: { kind: 'partition', shape: 'brokers-only', direction: 'both', target, durationUs },
+    },
+    {
+      id: firstId + 1,
+      when: { on: { kind: 'isr-committed' }, nth: 1, after: 0, within, since: firstId },
+      action: { kind: 'partition', shape: 'survivor', direction: 'both', target, durationUs },
+    },
+  ]
+}

@@ -1,0 +1,133 @@
+/**
+ * Faults at the steps that end a transaction: its coordinator fails over right after a change of state, or its markers
+ * are slow, late or repeated. These draws have their own random streams, see `additions.ts`.
+ */
+import fc, { type Arbitrary, type Random } from 'fast-check'
+import { type Micros, msToUs } from '../../../base/time.ts'
+import { micros } from '../../../nemesis/draw-fields.ts'
+import type { Fault, FaultAction, StallPoint, Target, TriggerEvent } from '../../../nemesis/fault.ts'
+import { ApiKey } from '../../../protocol/api-keys.ts'
+import type { Addition, AdditionBounds } from '../../additions.ts'
+import { drawOne } from '../../seed-random.ts'
+
+/** Percentages of the plans with transactions; `laggingOffsets`: of those with failing work (failing-work.ts). */
+const SHARES = { failover: 8, slowCompletion: 6, repeatedMarkers: 6, laggingOffsets: 30 }
+
+const SUBJECT: Target = { role: 'subject', pick: 0 }
+
+/** Services have faults of their own. */
+function isDrawn({ coordinators, services }: AdditionBounds, random: Random, share: number): boolean {
+  const fits = coordinators.transactions.length > 0 && services.length === 0
+  return fits && drawOne(fc.integer({ min: 0, max: 99 }), random) < share
+}
+
+const mark = (name: string): TriggerEvent => ({ kind: 'mark', name })
+const STATES = ['Empty', 'Ongoing', 'PrepareCommit', 'PrepareAbort', 'CompleteCommit', 'CompleteAbort']
+const STEPS: readonly TriggerEvent[] = [
+  ...STATES.map((state): TriggerEvent => ({ kind: 'transaction-state', state })),
+  mark('transaction-timed-out'),
+  mark('ongoing-transaction-fenced-by-new-instance'),
+]
+
+/** The coordinator crashes right after a step, and sometimes so does the next one when it has loaded the state. */
+export function drawFailoverAtStep(bounds: AdditionBounds, random: Random): Addition {
+  const { families, server, firstId } = bounds
+  if (!isDrawn(bounds, random, SHARES.failover) || !families.includes('crash')) return {}
+  const downUs = fc.oneof(micros(5, 100), micros(100, 2 * server.brokerSessionTimeoutMs))
+  const { step, nth, after, first, second } = drawOne(
+    fc.record({
+      step: fc.constantFrom(...STEPS),
+      nth: fc.constantFrom(1, 1, 2, 3),
+      after: fc.oneof({ weight: 2, arbitrary: fc.constant(0) }, { weight: 1, arbitrary: micros(0, 5) }),
+      first: downUs,
+      second: fc.oneof({ weight: 3, arbitrary: fc.constant(undefined) }, { weight: 1, arbitrary: downUs }),
+    }),
+    random,
+  )
+  const crash = (durationUs: Micros): FaultAction => ({ kind: 'crash', machine: false, target: SUBJECT, durationUs })
+  const loaded = { kind: 'coordinator-loaded', topic: '__transaction_state' } as const
+  const again: Fault[] =
+    second === undefined
+      ? []
+      : [{ id: firstId + 1, when: { on: loaded, nth: 1, after, since: firstId }, action: crash(second) }]
+  return {
+    faults: [{ id: firstId, when: { on: step, nth, after }, action: crash(first) }, ...again],
+    wordsOfFaults: ['a failover at a step of a transaction'],
+  }
+}
+
+/** From a request on and for half of the trial or more, the threads of one of its ends are slow at these points. */
+function slowFrom(
+  { firstId, chaosUs }: AdditionBounds,
+  request: { readonly apiKey: ApiKey; readonly role: 'subject' | 'other-end' },
+  points: Arbitrary<readonly StallPoint[]>,
+  each: Arbitrary<Micros>,
+): Arbitrary<readonly Fault[]> {
+  const { apiKey, role } = request
+  return fc
+    .record({
+      chosen: points.chain(all => fc.tuple(...all.map(point => each.map(eachUs => ({ point, eachUs }))))),
+      durationUs: fc.integer({ min: Math.floor(chaosUs / 2), max: chaosUs }),
+    })
+    .map(({ chosen, durationUs }) =>
+      chosen.map((stall, index) => ({
+        id: firstId + index,
+        when: { on: { kind: 'request-sent', apiKey }, nth: 1, after: 0 },
+        action: { kind: 'stall', target: { role, pick: 0 }, ...stall, durationUs },
+      })),
+    )
+}
+
+/** The coordinator is slow after the responses to its markers, so that the steps for several responses overlap. */
+export function drawSlowCompletion(bounds: AdditionBounds, random: Random): Addition {
+  if (!isDrawn(bounds, random, SHARES.slowCompletion) || !bounds.families.includes('crash')) return {}
+  const points = fc.subarray<StallPoint>(['send-markers', 'markers-counted', 'complete-transaction'], { minLength: 2 })
+  const faults = slowFrom(bounds, { apiKey: ApiKey.WriteTxnMarkers, role: 'subject' }, points, micros(2, 40))
+  return { faults: drawOne(faults, random), wordsOfFaults: ['slow completion of transactions'] }
+}
+
+/**
+ * The group coordinator takes about as long for a marker as the application takes for its next transaction, which often
+ * aborts.
+ */
+export function drawLaggingOffsets(bounds: AdditionBounds, random: Random): Addition {
+  const { families, operations, requestTimeoutMs } = bounds
+  const hasFailingWork = operations.some(operation => operation.f === 'run' && operation.failsEach !== undefined)
+  if (!isDrawn(bounds, random, SHARES.laggingOffsets) || !families.includes('crash') || !hasFailingWork) return {}
+  const points = fc
+    .constantFrom<StallPoint>('write-marker', 'apply-marker', 'apply-marker', 'markers-written')
+    .map(point => [point])
+  const each = micros(Math.ceil(requestTimeoutMs / 5), Math.ceil(1.5 * requestTimeoutMs))
+  const faults = slowFrom(bounds, { apiKey: ApiKey.TxnOffsetCommit, role: 'other-end' }, points, each)
+  return { faults: drawOne(faults, random), wordsOfFaults: ['a group coordinator that lags behind markers'] }
+}
+
+/**
+ * A marker or its response is held until about when the coordinator sends the marker again. The first copy then arrives
+ * right before the second, after it, or in a later transaction.
+ */
+export function drawRepeatedMarkers(bounds: AdditionBounds, random: Random): Addition {
+  const { families, server, firstId } = bounds
+  if (!isDrawn(bounds, random, SHARES.repeatedMarkers) || !families.includes('network')) return {}
+  const { nth, isResponse, percent } = drawOne(
+    fc.record({
+      nth: fc.integer({ min: 1, max: 6 }),
+      isResponse: fc.constantFrom(false, false, true),
+      percent: fc.integer({ min: 95, max: 150 }),
+    }),
+    random,
+  )
+  const action: FaultAction = {
+    kind: 'hold-message',
+    target: SUBJECT,
+    isSender: !isResponse,
+    peers: 'brokers',
+    apiKeys: [ApiKey.WriteTxnMarkers],
+    isResponse,
+    durationUs: Math.round((msToUs(server.replicaSocketTimeoutMs) * percent) / 100),
+  }
+  return {
+    faults: [{ id: firstId, when: { on: { kind: 'transaction-decided' }, nth, after: 0 }, action }],
+    wordsOfFaults: ['a repeated marker'],
+  }
+}

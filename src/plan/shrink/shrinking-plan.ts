@@ -1,0 +1,130 @@
+/**
+ * The plan of a failure while it shrinks: which elements (operations, faults, servers, ...) are left, what has been
+ * tried, and how much of the budget is used.
+ */
+import { type Element, elementsOf, isByItself, keepElements } from './elements.ts'
+import type { Plan } from '../plan.ts'
+
+export interface ShrinkOptions {
+  /** Limit of executions. */
+  readonly budget: number
+  /** True when this candidate still shows the same anomaly under the same guarantee. */
+  readonly fails: (candidate: Plan) => boolean | Promise<boolean>
+  /** Additional executions of the last call of `fails`; absent: none. */
+  readonly extraExecutions?: () => number
+  /** Called before each execution. True: stop with the smallest plan so far. */
+  readonly isInterrupted?: () => boolean
+  /** True for elements that must stay; absent: none. */
+  readonly keeps?: (element: Element) => boolean
+  /** Called after each removal, with the number of elements left and of executions so far. */
+  readonly progress?: (kept: number, executions: number) => void
+}
+
+export class ShrinkingPlan {
+  readonly original: Plan
+  readonly elements: readonly Element[]
+  readonly options: ShrinkOptions
+  /** For each element, whether it is left. */
+  kept: readonly boolean[]
+  executions = 0
+  /** True if the budget ended, or shrinking was interrupted, while more elements might have been removable. */
+  isCutShort = false
+  /** The next draw of latencies to try. */
+  nextDraw: number
+  /** The draw of latencies under which the plan fails. */
+  private draw: number
+  /** Number of elements of the smallest failing plan. */
+  private size: number
+  private readonly isRemovable: readonly boolean[]
+  /** Elements without which the current plan passes. */
+  private readonly needed = new Set<number>()
+
+  constructor(plan: Plan, options: ShrinkOptions) {
+    this.original = plan
+    this.options = options
+    this.elements = elementsOf(plan)
+    // A whole fault begins without its half and its moment (elements.ts). Either may replace the whole fault later.
+    this.kept = this.elements.map(element => isByItself(plan, element))
+    this.isRemovable = this.elements.map(element => options.keeps?.(element) !== true)
+    this.size = this.elements.length
+    this.draw = plan.redraw ?? 0
+    this.nextDraw = this.draw + 1
+  }
+
+  /** The smallest failing plan so far. */
+  get plan(): Plan {
+    return withDraw(keepElements(this.original, this.elements, this.kept) ?? this.original, this.draw)
+  }
+
+  get isInterrupted(): boolean {
+    return this.options.isInterrupted?.() === true
+  }
+
+  isNeeded(index: number): boolean {
+    return this.needed.has(index)
+  }
+
+  /** Indices of the elements of these kinds that are left. */
+  left(...kinds: readonly Element['kind'][]): number[] {
+    return this.elements.flatMap(({ kind }, index) => (this.kept[index] && kinds.includes(kind) ? [index] : []))
+  }
+
+  /** Indices of the elements of these kinds that are left and may be removed. */
+  removable(kinds: readonly Element['kind'][]): number[] {
+    return this.left(...kinds).filter(index => this.isRemovable[index])
+  }
+
+  /** Runs the current plan with other latencies. */
+  failsUnder(draw: number): Promise<boolean> {
+    return this.fails(withDraw(keepElements(this.original, this.elements, this.kept)!, draw))
+  }
+
+  /**
+   * Removes elements if the plan fails without them. `restored`: elements to bring back in exchange; `draw`: the draw
+   * of latencies to use from then on.
+   * @returns true when they were removed
+   */
+  async remove(
+    indices: readonly number[],
+    { restored = [], draw = this.draw }: { readonly restored?: readonly number[]; readonly draw?: number } = {},
+  ): Promise<boolean> {
+    const removed = indices.filter(index => this.kept[index] && this.isRemovable[index])
+    if (removed.length === 0) return false
+    if (this.executions >= this.options.budget || this.isInterrupted) {
+      this.isCutShort = true
+      return false
+    }
+    const kept = this.kept.slice()
+    for (const index of removed) kept[index] = false
+    for (const index of restored) kept[index] = true
+    const smaller = keepElements(this.original, this.elements, kept)
+    if (smaller === undefined) return false
+    const size = elementsOf(smaller).length
+    // A topic keeps all partitions below the highest that is left. If only such a partition was removed, the plan is
+    // unchanged and need not run.
+    const isUnchanged = restored.length === 0 && size === this.size
+    if (!isUnchanged) {
+      if (!(await this.fails(withDraw(smaller, draw)))) {
+        if (removed.length === 1 && draw === this.draw) this.needed.add(removed[0]!)
+        return false
+      }
+      this.draw = draw
+      this.size = size
+      this.needed.clear()
+    }
+    this.kept = kept
+    this.options.progress?.(kept.filter(Boolean).length, this.executions)
+    return true
+  }
+
+  private async fails(candidate: Plan): Promise<boolean> {
+    this.executions++
+    const isFailing = await this.options.fails(candidate)
+    this.executions += this.options.extraExecutions?.() ?? 0
+    return isFailing
+  }
+}
+
+function withDraw(plan: Plan, redraw: number): Plan {
+  return redraw === (plan.redraw ?? 0) ? plan : { ...plan, redraw }
+}

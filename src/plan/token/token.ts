@@ -1,0 +1,114 @@
+/**
+ * Tokens of format t5: one word of letters and digits that holds a whole plan and the digests of its run. A double
+ * click selects it, and neither generator nor defaults of a later version change what it means.
+ */
+import { mix, mixString } from '../../base/random.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { packPlan, unpackPlan } from './pack-plan.ts'
+import type { Plan } from '../plan.ts'
+
+const PREFIX = 't5'
+const LETTERS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
+const BASE = BigInt(LETTERS.length)
+const CHECK_LETTERS = 4
+/** Four bytes of digests, two of the build, two of the anomaly. */
+const HEAD_BYTES = 8
+/** Far more than any printed token has. A plan is up to a thousand times as long as its token. */
+const MAX_LETTERS = 50_000
+
+export interface TokenContent {
+  readonly plan: Plan
+  /** Low bits of the digests of the run (20 and 12), and of the build that made the token (16). */
+  readonly eventBits: number
+  readonly historyBits: number
+  readonly buildBits: number
+  /** 12 bits that name an allowed anomaly, for a plan that was shrunk to show it; 0: none. */
+  readonly witnessBits: number
+}
+
+/** Names an anomaly by 12 bits, the same as in tokens of format t3. Never 0, which stands for none. */
+export function witnessBitsOf(anomaly: string): number {
+  let hash = 3
+  for (let i = 0; i < anomaly.length; i++) hash = mix(hash, anomaly.charCodeAt(i))
+  return hash & 0xfff || 1
+}
+
+export function encodeToken({ plan, eventBits, historyBits, buildBits, witnessBits }: TokenContent): string {
+  if (eventBits >= 2 ** 20 || historyBits >= 2 ** 12 || buildBits >= 2 ** 16 || witnessBits >= 2 ** 16) {
+    throw new TrialError('internal', 'a digest does not fit into the token')
+  }
+  const head = new DataView(new ArrayBuffer(HEAD_BYTES))
+  head.setUint32(0, eventBits * 2 ** 12 + historyBits)
+  head.setUint16(4, buildBits)
+  head.setUint16(6, witnessBits)
+  const payload = lettersOf(Uint8Array.from([...new Uint8Array(head.buffer), ...packPlan(plan)]))
+  return PREFIX + payload + checkOf(payload)
+}
+
+/**
+ * Reads tokens of format t5 only. `resolve-token.ts` in src/trial passes those of format t3 to the released engine.
+ * @throws TrialError('token') with the problem
+ */
+export function decodeToken(text: string): TokenContent {
+  // The payload may begin with digits, so a token of format t5 may give `t512`.
+  const format = /^t\d+/.exec(text)?.[0]
+  if (format !== undefined && !format.startsWith(PREFIX)) {
+    throw new TrialError(
+      'token',
+      `token format ${format} is not understood by this version, which reads t5 and t3`,
+      'use the version of kafka-trial that printed it',
+    )
+  }
+  const payload = text.slice(PREFIX.length, -CHECK_LETTERS)
+  if (!/^\w+$/.test(payload) || checkOf(payload) !== text.slice(-CHECK_LETTERS)) {
+    throw new TrialError(
+      'token',
+      `the checksum of token '${shortened(text)}' does not match`,
+      'some letters are missing or changed; copy the whole word again',
+    )
+  }
+  try {
+    if (payload.length <= MAX_LETTERS) return contentOf(bytesOf(payload))
+  } catch {
+    // The checksum is right, so the letters were not lost in copying.
+  }
+  throw new TrialError('token', `token '${shortened(text)}' holds no plan`, 'give a token that kafka-trial has printed')
+}
+
+function contentOf(bytes: Uint8Array): TokenContent {
+  const head = new DataView(bytes.buffer, 0, HEAD_BYTES)
+  const digests = head.getUint32(0)
+  return {
+    plan: unpackPlan(bytes.subarray(HEAD_BYTES)),
+    eventBits: Math.floor(digests / 2 ** 12),
+    historyBits: digests % 2 ** 12,
+    buildBits: head.getUint16(4),
+    witnessBits: head.getUint16(6),
+  }
+}
+
+/** A token as messages print it. */
+const shortened = (token: string): string => (token.length <= 40 ? token : `${token.slice(0, 24)}...`)
+
+function checkOf(payload: string): string {
+  let rest = BigInt(mixString(5, payload) >>> 0)
+  let letters = ''
+  for (let i = 0; i < CHECK_LETTERS; i++, rest /= BASE) letters += LETTERS[Number(rest % BASE)]!
+  return letters
+}
+
+/** The bytes as one number in base 62. A first byte 1 keeps leading zeros. */
+function lettersOf(bytes: Uint8Array): string {
+  let rest = BigInt(`0x01${Buffer.from(bytes).toString('hex')}`)
+  let letters = ''
+  for (; rest > 0n; rest /= BASE) letters = LETTERS[Number(rest % BASE)]! + letters
+  return letters
+}
+
+function bytesOf(letters: string): Uint8Array {
+  let value = 0n
+  for (const letter of letters) value = value * BASE + BigInt(LETTERS.indexOf(letter))
+  const hex = value.toString(16)
+  // Without the leading 1 that `lettersOf` adds.
+  return Uint8Array.from(Buffer.from(hex.slice(1), 'hex'))
+}

@@ -1,0 +1,181 @@
+/**
+ * Attributes findings to known issues of Kafka. An issue is a suspect if its mechanism touched the subject of a finding
+ * in time (checkers/known-behaviour). It is the cause if the plan runs again with the fix switched on where that
+ * mechanism began, equals the original until then, is drained and decided, and no longer has the anomaly. What is left
+ * of the anomaly may be attributed to a second issue by the same rule.
+ */
+import type { Finding } from '../../../checkers/contract.ts'
+import { asKnown, type Excuse, excusesFor, likeliestFirst } from '../../../checkers/known-behaviour/known-behaviour.ts'
+import { MechanismRecorder } from '../../../checkers/known-behaviour/mechanism-recorder.ts'
+import type { Mechanisms } from '../../../checkers/known-behaviour/mechanisms.ts'
+import { offsetsOf } from '../../../checkers/known-behaviour/subjects.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import type { MendId } from '../../config/mends.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { furtherSubjects } from './finding-subjects.ts'
+import { type LateFix, LateFixes } from './late-fixes.ts'
+import { runMasked } from '../users/masked-run.ts'
+import { type RunOptions, runUnmasked } from '../run-plan.ts'
+import { sameAnomaly, type TrialResult } from '../trial-result.ts'
+
+export interface ExcusedRunOptions extends RunOptions {
+  /** Called after each run, including runs with fixes, with the number of its events. */
+  readonly onRun?: (eventCount: number) => void
+}
+
+interface ObservedRun {
+  readonly plan: Plan
+  readonly result: TrialResult
+  readonly seen: Mechanisms
+}
+
+interface FixedRun extends ObservedRun {
+  /** Fixes beyond those of the plan. */
+  readonly fixes: readonly LateFix[]
+}
+
+/** No finding is attributed to more known issues than this. */
+const MAX_FIXES = 2
+
+/**
+ * Runs a plan and marks bad findings that a known issue explains as `known`. Trace and observers get only the run of
+ * the original plan, not the runs with fixes.
+ */
+export async function runExcused(plan: Plan, workload: Workload, options: ExcusedRunOptions): Promise<TrialResult> {
+  const { trace: _trace, observers: _observers, ...withoutObservers } = options
+  // Secrets are masked last, so that they cannot change what a finding is attributed to.
+  return runMasked(plan, workload, options, async given =>
+    excuseRun(await runObserved(plan, workload, given), workload, withoutObservers),
+  )
+}
+
+/** Marks the findings of a run that has ended. `seen`: what a MechanismRecorder saw in it. */
+export async function excuseRun(
+  run: ObservedRun,
+  workload: Workload,
+  options: ExcusedRunOptions = {},
+): Promise<TrialResult> {
+  const { result } = run
+  if (result.verdict !== 'invalid') return result
+  const findings = await new Attribution(workload, options).attribute({ ...run, fixes: [] })
+  if (findings.some(({ status }) => status === 'bad')) return { ...result, findings }
+  // A known issue that stops the drain also explains why checkers lack the end of the history, but no other doubt.
+  const isUnknown = result.drained && result.results.some(({ reason }) => reason !== undefined)
+  return { ...result, findings, verdict: isUnknown ? 'unknown' : 'valid' }
+}
+
+async function runObserved(plan: Plan, workload: Workload, options: ExcusedRunOptions): Promise<ObservedRun> {
+  const recorder = new MechanismRecorder()
+  const result = await runUnmasked(plan, workload, { ...options, observers: [...(options.observers ?? []), recorder] })
+  options.onRun?.(result.digests.eventCount)
+  return { plan, result, seen: recorder.seen }
+}
+
+/** A known issue that is proven to cause a finding. */
+interface Proof {
+  readonly excuse: Excuse
+  /** The issues that cause what is left of the anomaly when the first one is fixed. */
+  readonly others: readonly MendId[]
+}
+
+class Attribution {
+  private readonly workload: Workload
+  private readonly options: ExcusedRunOptions
+  /** By their fixes. Undefined: the run parted from its original before the fix could act. */
+  private readonly runs = new Map<string, FixedRun | undefined>()
+
+  constructor(workload: Workload, options: ExcusedRunOptions) {
+    this.workload = workload
+    this.options = options
+  }
+
+  async attribute(run: FixedRun): Promise<readonly Finding[]> {
+    const { findings } = run.result
+    const proofs = new Map<Finding, Proof | undefined>()
+    for (const finding of findings) proofs.set(finding, await this.prove(finding, run, this.suspectsOf(finding, run)))
+    // A user's finding follows from a known issue only through a record that Kafka's own checkers saw it harm.
+    for (const finding of findings.filter(({ isUsers, status }) => isUsers === true && status === 'bad')) {
+      const suspects = findings.flatMap(other => (harmsAll(other, finding) ? (proofs.get(other)?.excuse ?? []) : []))
+      proofs.set(finding, await this.prove(finding, run, suspects))
+    }
+    return findings.map(finding => {
+      const proof = proofs.get(finding)
+      return proof === undefined ? finding : asKnown(finding, proof.excuse, proof.others)
+    })
+  }
+
+  /** One fix that suffices comes before any pair. */
+  private async prove(finding: Finding, run: FixedRun, suspects: readonly Excuse[]): Promise<Proof | undefined> {
+    const tried: (readonly [Excuse, FixedRun])[] = []
+    for (const excuse of likeliestFirst(suspects)) {
+      const fixed = await this.runWith(excuse, run)
+      if (fixed === undefined) continue
+      if (isFreeOf(finding, fixed.result)) return { excuse, others: [] }
+      tried.push([excuse, fixed])
+    }
+    if (run.fixes.length + 1 >= MAX_FIXES) return undefined
+    for (const [excuse, fixed] of tried) {
+      const others = await this.explainRest(finding, fixed)
+      if (others !== undefined) return { excuse, others: others.filter(other => other !== excuse.mend) }
+    }
+    return undefined
+  }
+
+  /** The known issues by which the run with one fix still has the anomaly, or is stuck. Undefined: there are others. */
+  private async explainRest(finding: Finding, fixed: FixedRun): Promise<readonly MendId[] | undefined> {
+    const { findings, drained } = fixed.result
+    const rest = findings.filter(
+      other => sameAnomaly(finding, other) || (!drained && other.status === 'bad' && other.anomaly === 'no-progress'),
+    )
+    const others = new Set<MendId>()
+    for (const other of rest) {
+      const proof = await this.prove(finding, fixed, this.suspectsOf(other, fixed))
+      if (proof === undefined) return undefined
+      others.add(proof.excuse.mend)
+    }
+    return rest.length === 0 ? undefined : [...others]
+  }
+
+  /** All instances of an anomaly must disappear, so each fix begins at the first mechanism behind any of them. */
+  private suspectsOf(finding: Finding, { plan, result: { findings }, seen, fixes }: FixedRun): readonly Excuse[] {
+    const { workload } = this
+    const of = (one: Finding): readonly Excuse[] =>
+      excusesFor(one, seen, {
+        after: fixes.at(-1)?.id,
+        subjects: furtherSubjects(one, { plan, workload, findings, coordinators: seen.coordinators }),
+      })
+    const own = of(finding).filter(({ mend }) => !plan.mends.includes(mend))
+    const all = own.length === 0 ? [] : findings.filter(other => sameAnomaly(finding, other)).flatMap(of)
+    return own
+      .map(excuse => {
+        const since = Math.min(...all.filter(({ mend }) => mend === excuse.mend).map(other => other.since))
+        return { ...excuse, since }
+      })
+      .filter(({ mend, since }) => !fixes.some(fix => fix.id === mend && fix.since <= since))
+  }
+
+  private async runWith({ mend, since }: Excuse, original: FixedRun): Promise<FixedRun | undefined> {
+    const fixes = [...original.fixes, { id: mend, since }]
+    const key = JSON.stringify(fixes)
+    if (!this.runs.has(key)) {
+      const lateFixes = new LateFixes(fixes)
+      const run = await runObserved(original.plan, this.workload, { ...this.options, lateFixes })
+      this.runs.set(key, lateFixes.agreesWith(original.result, run.result) ? { ...run, fixes } : undefined)
+    }
+    return this.runs.get(key)
+  }
+}
+
+/** A run proves the absence of an anomaly only if it was read back to the end, and its checkers could decide. */
+function isFreeOf(finding: Finding, { drained, results, findings }: TrialResult): boolean {
+  const isDecided = results.every(({ verdict, checker, reason }) =>
+    checker === finding.checker ? reason === undefined : verdict !== 'unknown',
+  )
+  return drained && isDecided && !findings.some(other => sameAnomaly(finding, other))
+}
+
+/** Whether a finding about Kafka names every record that a user's finding is about. */
+function harmsAll(ofKafka: Finding, { records = [] }: Finding): boolean {
+  const offsets = offsetsOf(ofKafka)
+  return records.length > 0 && records.every(({ key, offset }) => key === ofKafka.key && offsets.includes(offset))
+}

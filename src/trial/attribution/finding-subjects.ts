@@ -1,0 +1,41 @@
+/** The subjects of a finding that it does not name itself (checkers/known-behaviour/subjects.ts). */
+import type { Finding } from '../../../checkers/contract.ts'
+import type { CoordinatorMap } from '../../../checkers/known-behaviour/coordinator-map.ts'
+import { evidenceOf, joinSubjects, type Subjects, subjectsOf } from '../../../checkers/known-behaviour/subjects.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import type { ClientSpec } from '../../config/workload.ts'
+import type { Plan } from '../../plan/plan.ts'
+
+interface Run {
+  readonly plan: Plan
+  readonly workload: Workload
+  readonly findings: readonly Finding[]
+  readonly coordinators: CoordinatorMap
+}
+
+export function furtherSubjects(finding: Finding, { plan, workload, findings, coordinators }: Run): Subjects {
+  const ofWorkload = workload.subjectsOf?.(finding, plan.topics) ?? {}
+  if (finding.anomaly !== 'no-progress' || subjectsOf(finding).partitions.length > 0) return ofWorkload
+  const everyPartition = { partitions: [...coordinators.dataPartitions] }
+  const { client } = evidenceOf(finding)
+  // The drain reads every partition.
+  if (typeof client !== 'string') return joinSubjects([ofWorkload, everyPartition])
+  // A user's client may hang by its own fault: it waits for a partition only if that partition is stuck for all.
+  const stuck = findings.filter(({ anomaly }) => anomaly === 'no-progress').map(subjectsOf)
+  return joinSubjects([
+    ofWorkload,
+    coordinators.usedBy(client),
+    ...plan.clients.filter(({ host }) => host === client).map(configuredFor),
+    ...(workload.isAsync === true ? stuck : [everyPartition]),
+  ])
+}
+
+/** A client that is stuck at its start has used neither its group nor its transactional id yet. */
+function configuredFor(spec: ClientSpec): Subjects {
+  const configs: readonly object[] = spec.kind === 'app' ? [spec.producer, spec.consumer] : [spec.config]
+  const { groupId, transactionalId } = Object.assign({}, ...configs) as Record<string, unknown>
+  return {
+    groups: typeof groupId === 'string' ? [groupId] : [],
+    transactionalIds: typeof transactionalId === 'string' ? [transactionalId] : [],
+  }
+}

@@ -1,0 +1,45 @@
+/**
+ * Fixes of known issues that are switched on in the middle of a run. Until then the run equals the one without them, so
+ * an anomaly that disappears has not just been missed by another interleaving from the start.
+ */
+import type { Micros } from '../../base/time.ts'
+import { type FixSwitch, type MendId, type Mends, switchWhileRunning } from '../../config/mends.ts'
+import { CHECKPOINT_EVERY } from '../../sim/digest.ts'
+import type { Simulation } from '../../sim/simulation.ts'
+import type { TrialResult } from '../trial-result.ts'
+
+export interface LateFix {
+  readonly id: MendId
+  readonly since: Micros
+}
+
+/** Serves one trial. Further runs that its checks need get the same fixes. */
+export class LateFixes {
+  private readonly fixes: readonly LateFix[]
+  /** The number of events before the last of the fixes was first found switched on. */
+  private eventsBefore = Number.POSITIVE_INFINITY
+  private runs = 0
+
+  constructor(fixes: readonly LateFix[]) {
+    this.fixes = fixes
+  }
+
+  /** `always`: the fixes of the plan. */
+  switches(always: Mends, simulation: () => Simulation): Mends {
+    const fixes = this.fixes.map(({ id, since }) => ({ name: switchWhileRunning(id), since }))
+    const isFirst = ++this.runs === 1
+    const has = (name: FixSwitch): boolean => {
+      const index = fixes.findLastIndex(fix => fix.name === name && fix.since <= simulation().now)
+      if (isFirst && index === fixes.length - 1)
+        this.eventsBefore = Math.min(this.eventsBefore, simulation().digest.count)
+      return index >= 0 || always.has(name)
+    }
+    return { has }
+  }
+
+  /** Whether this run equals `original`, which lacks only the last fix, until that fix could act. */
+  agreesWith(original: TrialResult, own: TrialResult): boolean {
+    const shared = own.checkpoints.slice(0, Math.floor(this.eventsBefore / CHECKPOINT_EVERY))
+    return shared.every((digest, index) => digest === original.checkpoints[index])
+  }
+}

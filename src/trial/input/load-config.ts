@@ -1,0 +1,169 @@
+/**
+ * Loads `trial.config.ts` through jiti (Node 20 does not strip types): profiles of flags, and the user's own
+ * workloads.
+ */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { Workload } from '../../../workloads/contract.ts'
+import { WORKLOADS } from '../../../workloads/index.ts'
+import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
+import { shownValue as shown } from '../../base/shown-value.ts'
+import { TrialError } from '../../base/trial-error.ts'
+
+export interface TrialConfig {
+  /** Default flags of `trial run`, by their long names, and `workload`: `{ seeds: 200, workload: 'orders' }`. */
+  readonly run?: Readonly<Record<string, string | number | boolean>>
+  /** Named sets of flags, chosen by `--profile`. */
+  readonly profiles?: Readonly<Record<string, Readonly<Record<string, string | number | boolean>>>>
+  /** Your own workloads, made with `defineWorkload`. */
+  readonly workloads?: readonly Workload[]
+}
+
+/** Gives a config file its type; returns it unchanged. */
+export function defineConfig(config: TrialConfig): TrialConfig {
+  return config
+}
+
+const KNOWN = ['run', 'profiles', 'workloads']
+export const CONFIG_FILES = ['trial.config.ts', 'trial.config.mts', 'trial.config.js', 'trial.config.mjs']
+
+export function findConfigFile(directory: string): string | undefined {
+  return CONFIG_FILES.map(name => resolve(directory, name)).find(path => existsSync(path))
+}
+
+/** @throws TrialError('config') when the file cannot be loaded or has unknown keys */
+export async function loadConfig(path: string): Promise<TrialConfig> {
+  if (!existsSync(path))
+    throw new TrialError(
+      'config',
+      `config file '${path}' does not exist`,
+      'give --config the path of a trial.config.ts',
+    )
+  const loaded = await importDefault(path)
+  if (!isObject(loaded))
+    throw new TrialError(
+      'config',
+      `config file '${path}' ${loaded === undefined ? 'has no default export' : `exports ${shown(loaded)}, which is no object`}`,
+      `write \`export default defineConfig({ ... })\`${typeof loaded === 'function' ? ', or call the function' : ''}`,
+    )
+  for (const key of Object.keys(loaded)) {
+    if (!KNOWN.includes(key))
+      throw new TrialError(
+        'config',
+        `config file '${path}' has an unknown key '${key}'`,
+        `known keys: ${KNOWN.join(', ')}`,
+      )
+  }
+  const { run = {}, profiles = {}, workloads = [] } = loaded as { readonly [key: string]: unknown }
+  const refuse = (what: string, hint: string): never => {
+    throw new TrialError('config', `config file '${path}' ${what}`, hint)
+  }
+  if (!isObject(run))
+    refuse(`has run: ${shown(run)}`, '`run` holds flags of `trial run` by their long names: { seeds: 200 }')
+  if (!isObject(profiles) || !Object.values(profiles).every(isObject))
+    refuse(`has profiles: ${shown(profiles)}`, "`profiles` names sets of flags: { nightly: { time: '30m' } }")
+  if (!Array.isArray(workloads))
+    refuse(`has workloads: ${shown(workloads)}`, '`workloads` is a list of what `defineWorkload` returns')
+  checkWorkloads(workloads as readonly unknown[], refuse)
+  return loaded as TrialConfig
+}
+
+/** Evaluates a config that is not written yet, as if it were the file at `path`. */
+export async function evaluateConfig(text: string, path: string): Promise<TrialConfig> {
+  const { createJiti } = await import('jiti')
+  const filename = resolve(path)
+  const jiti = createJiti(pathToFileURL(filename).href, { interopDefault: true, fsCache: false, moduleCache: false })
+  return configIn(await jiti.evalModule(text, { filename, async: true, forceTranspile: true })) as TrialConfig
+}
+
+/** `fsCache`: jiti keeps the compiled file in the temporary folder, which fails on a full disk. */
+async function importModule(url: string, fsCache: boolean): Promise<unknown> {
+  // Loaded here, because most commands find no config file.
+  const { createJiti } = await import('jiti')
+  return createJiti(url, { interopDefault: true, fsCache }).import(url)
+}
+
+/** Longer than any module needs to load. */
+const LOADS_WITHIN_MS = 60_000
+
+/** @throws TrialError('config') */
+async function importDefault(path: string): Promise<unknown> {
+  const url = pathToFileURL(resolve(path)).href
+  const loaded = importModule(url, true)
+    .catch((error: unknown) => {
+      if (!/^(?:ENOSPC|EDQUOT|EFBIG)$/.test(String((error as NodeJS.ErrnoException).code))) throw error
+      return importModule(url, false)
+    })
+    // If the file exports a promise, `then` also waits for that promise.
+    .then(configIn)
+  try {
+    return await finished(loaded)
+  } catch (error) {
+    // Check the name, not the class: the file may have loaded this package a second time.
+    const own = error instanceof Error && error.name === 'TrialError' ? (error as TrialError) : undefined
+    const place = thrownAt(error)
+    const what = error instanceof Error ? error.message : String(error)
+    throw new TrialError(
+      'config',
+      `config file '${path}' failed to load: ${what}${place === undefined ? '' : ` (${place})`}`,
+      own?.hint ?? 'it must `export default defineConfig({ ... })`',
+    )
+  }
+}
+
+/** The default export, or the module when it exports the parts of a config by their names. */
+function configIn(module: unknown): unknown {
+  if (!isObject(module) || 'default' in module) return isObject(module) ? module['default'] : module
+  return KNOWN.some(key => key in module) ? module : undefined
+}
+
+/** @throws Error when the promise never settles: nothing is left that could settle it, or it takes too long */
+async function finished<T>(promise: Promise<T>): Promise<T> {
+  let timer: NodeJS.Timeout | undefined
+  let giveUp = (): void => {}
+  const stuck = new Promise<never>((_, reject) => {
+    const refuse = (what: string) => (): void =>
+      reject(new TrialError('config', what, 'look for an `await` of something that does not happen'))
+    const seconds = LOADS_WITHIN_MS / 1000
+    timer = setTimeout(refuse(`it has not finished after ${seconds} s`), LOADS_WITHIN_MS).unref()
+    // Without the immediate, Node would exit before the error is reported.
+    giveUp = () => void setImmediate(refuse('it never finishes'))
+    process.once('beforeExit', giveUp)
+  })
+  try {
+    return await Promise.race([promise, stuck])
+  } finally {
+    clearTimeout(timer)
+    process.off('beforeExit', giveUp)
+  }
+}
+
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+function checkWorkloads(workloads: readonly unknown[], refuse: (what: string, hint: string) => never): void {
+  const names = new Set(WORKLOADS.map(({ name }) => name))
+  workloads.forEach((workload, index) => {
+    const isWhole =
+      isObject(workload) &&
+      typeof workload['name'] === 'string' &&
+      ['draw', 'client', 'drain'].every(part => typeof workload[part] === 'function')
+    if (!isWhole)
+      return refuse(
+        `has workloads[${index}], which is no workload`,
+        'make it with `defineWorkload({ name, clients, ... })`',
+      )
+    const name = workload['name'] as string
+    if (names.has(name))
+      refuse(
+        `has a second workload called '${name}'`,
+        'that name is taken by another one of the list, or by one that ships (`trial list workloads`)',
+      )
+    names.add(name)
+  })
+}
+
+export async function loadConfiguredWorkloads(path: string): Promise<readonly Workload[]> {
+  return (await loadConfig(path)).workloads ?? []
+}

@@ -1,0 +1,73 @@
+/** `.trial.json` files: a whole plan with the digests (hashes) of its run, for plans that do not fit into a token. */
+import { readFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { decodeFile, parseJsonFile } from '../../base/file-text.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
+import { planProblem } from './plan-problems.ts'
+import { migratedPlan, RELEASED_BUILD } from '../released/migrate-plan.ts'
+import { StoredSession } from './stored-session.ts'
+import type { Digests } from '../trial-result.ts'
+
+export interface PlanFile {
+  readonly format: number
+  readonly build: string
+  readonly plan: Plan
+  /** Absent: the plan runs without a comparison. */
+  readonly digests?: Digests
+  /** Digest after every 1 024 events, to find where a run begins to differ. */
+  readonly checkpoints?: readonly string[]
+  /** For regression plans: their purpose, and the expected result. */
+  readonly note?: string
+  readonly expect?: {
+    readonly verdict: string
+    readonly anomalies?: readonly string[]
+    readonly known?: readonly string[]
+  }
+}
+
+/** @throws TrialError('input') for anything that is not a plan file of this version */
+export function readPlanFile(path: string): PlanFile {
+  let bytes: Uint8Array
+  try {
+    bytes = readFileSync(path)
+  } catch {
+    throw new TrialError('input', `cannot read '${path}'`, 'give a token or the path of a .trial.json file')
+  }
+  return parsePlanFile(bytes, path)
+}
+
+/** `content`: text, or the bytes of a file. @throws TrialError('input') for anything that is not a plan file */
+export function parsePlanFile(content: string | Uint8Array, name: string): PlanFile {
+  const text = typeof content === 'string' ? content : decodeFile(content, name)
+  const parsed = parseJsonFile(text, name, 'the file may be cut off; write it again with `trial shrink` or `trial run`')
+  const file = withStoredSession(parsed, name) as Partial<PlanFile> | null
+  if (typeof file?.plan !== 'object' || file.plan === null) {
+    throw new TrialError(
+      'input',
+      `'${name}' contains no plan`,
+      'a plan file has the fields format, build, plan and digests',
+    )
+  }
+  const problem = planProblem(file.plan)
+  if (problem !== undefined) {
+    throw new TrialError('input', `the plan in '${name}' cannot run: ${problem}`, 'correct this value in the file')
+  }
+  if (file.format !== PLAN_FORMAT) {
+    throw new TrialError(
+      'input',
+      `'${name}' has plan format ${String(file.format)}, this version reads ${PLAN_FORMAT}`,
+      'use the version of kafka-trial that wrote it',
+    )
+  }
+  return (file.build === RELEASED_BUILD ? { ...file, plan: migratedPlan(file.plan) } : file) as PlanFile
+}
+
+/** A plan names the file with its session, which lies beside it. */
+function withStoredSession(file: unknown, path: string): unknown {
+  const { plan } = (file ?? {}) as { readonly plan?: { readonly served?: { readonly inputs?: unknown } } }
+  const inputs = plan?.served?.inputs
+  if (typeof inputs !== 'string' || inputs === '') return file
+  const session = new StoredSession(join(dirname(path), basename(inputs)))
+  return { ...(file as object), plan: { ...plan, served: { ...plan!.served, inputs: session } } }
+}

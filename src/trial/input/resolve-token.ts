@@ -1,0 +1,74 @@
+/** Makes the token of a plan and its run, and finds the plan of a token. */
+import type { Finding } from '../../../checkers/contract.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { decodeToken, encodeToken, witnessBitsOf } from '../../plan/token/token.ts'
+import { buildId } from '../build-id.ts'
+import { planProblem } from './plan-problems.ts'
+import { isReleasedToken, resolveReleasedToken } from '../released/released-engine.ts'
+import { buildBitsOf, type Release, releaseOfBuildBits } from '../released/releases.ts'
+import type { Digests } from '../trial-result.ts'
+
+/** Longest token that is still easy to copy. Plans with longer tokens are saved as plan files instead. */
+const LONGEST_TOKEN = 800
+
+const eventBitsOf = ({ events }: Digests): number => Number.parseInt(events.slice(-5), 16)
+const historyBitsOf = ({ history }: Digests): number => Number.parseInt(history.slice(-3), 16)
+
+/** The token of a plan that shows `finding` when run, or undefined when it would be too long. */
+export function tokenOf(plan: Plan, digests: Digests, finding: Finding): string | undefined {
+  const token = encodeToken({
+    plan,
+    witnessBits: finding.status === 'bad' ? 0 : witnessBitsOf(finding.anomaly),
+    eventBits: eventBitsOf(digests),
+    historyBits: historyBitsOf(digests),
+    buildBits: buildBitsOf(buildId()),
+  })
+  return token.length > LONGEST_TOKEN ? undefined : token
+}
+
+export interface ResolvedToken {
+  readonly plan: Plan
+  /** The token without white space and other traces of copying. */
+  readonly token: string
+  readonly isOfThisBuild: boolean
+  /** The release that made the token, if any did. */
+  readonly release: Release | undefined
+  /** Set for tokens that show an allowed anomaly: returns true for that anomaly. */
+  readonly isWitness?: (anomaly: string) => boolean
+  /** True if the event digest of a run ends with the digits that the token holds. */
+  readonly matchesEvents: (digests: Digests) => boolean
+  /** True if the history digest of a run ends with the digits that the token holds. */
+  readonly matchesHistory: (digests: Digests) => boolean
+  /** The end of the expected event digest, for messages; the token holds no more of it. */
+  readonly expectedEvents: string
+}
+
+/** @throws TrialError('token') */
+export async function resolveToken(text: string, workloads: readonly Workload[]): Promise<ResolvedToken> {
+  const isReleased = isReleasedToken(text)
+  const token = text.replace(/\s+/g, '')
+  // The engine of the first release reads its own tokens. They are never of this build.
+  const content = isReleased
+    ? { ...(await resolveReleasedToken(text, workloads)), buildBits: undefined }
+    : { ...decodeToken(token), token }
+  const problem = planProblem(content.plan)
+  if (problem !== undefined)
+    throw new TrialError(
+      'token',
+      `the plan in this token cannot run: ${problem}`,
+      'tokens have the limits of plan files',
+    )
+  const { witnessBits, eventBits, historyBits } = content
+  return {
+    plan: content.plan,
+    token: content.token,
+    isOfThisBuild: content.buildBits === buildBitsOf(buildId()),
+    release: content.buildBits === undefined ? '8fd9719' : releaseOfBuildBits(content.buildBits),
+    ...(witnessBits === 0 ? {} : { isWitness: (anomaly: string) => witnessBitsOf(anomaly) === witnessBits }),
+    matchesEvents: digests => eventBitsOf(digests) === eventBits,
+    matchesHistory: digests => historyBitsOf(digests) === historyBits,
+    expectedEvents: `…${eventBits.toString(16).padStart(5, '0')}`,
+  }
+}

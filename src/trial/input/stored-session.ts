@@ -1,0 +1,95 @@
+/**
+ * The inputs of a served session in a file beside the plan file: one input on each line, as JSON. They may be hundreds
+ * of megabytes, so they are read part by part, each time that the plan runs.
+ */
+import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
+import { basename } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { TrialError } from '../../base/trial-error.ts'
+import { isSessionInput, type SessionInput } from '../../plan/served-session.ts'
+
+/** In a folder of a run. */
+export const SESSION_FILE = 'session.jsonl.gz'
+const PART = 1 << 20
+const NEW_LINE = 10
+
+export class StoredSession implements Iterable<SessionInput> {
+  /** Private, so that two copies of a session count as the same plan. */
+  readonly #path: string
+
+  constructor(path: string) {
+    this.#path = path
+  }
+
+  get path(): string {
+    return this.#path
+  }
+
+  /** Plan files name the file. */
+  toJSON(): string {
+    return basename(this.#path)
+  }
+
+  /** A last line without its end is left out: the process that wrote it was killed. */
+  *[Symbol.iterator](): Generator<SessionInput> {
+    let number = 0
+    let rest: Buffer = Buffer.alloc(0)
+    for (const part of this.parts()) {
+      const bytes = rest.length === 0 ? part : Buffer.concat([rest, part])
+      let from = 0
+      for (let end = bytes.indexOf(NEW_LINE); end >= 0; end = bytes.indexOf(NEW_LINE, from)) {
+        number++
+        yield this.parse(bytes.toString('utf8', from, end), number)
+        from = end + 1
+      }
+      rest = bytes.subarray(from)
+    }
+  }
+
+  private parse(line: string, number: number): SessionInput {
+    let input: unknown
+    try {
+      input = JSON.parse(line)
+    } catch {
+      input = undefined
+    }
+    if (isSessionInput(input)) return input
+    throw new TrialError(
+      'input',
+      `line ${number} of '${this.#path}' is not ${isSessionInput.accepted}`,
+      'the file was changed or is damaged; take the copy that was written',
+    )
+  }
+
+  private *parts(): Generator<Buffer> {
+    if (this.#path.endsWith('.gz')) return yield* this.unpacked()
+    const descriptor = this.reading(() => openSync(this.#path, 'r'))
+    try {
+      for (;;) {
+        const part = Buffer.allocUnsafe(PART)
+        const length = readSync(descriptor, part)
+        if (length === 0) return
+        yield part.subarray(0, length)
+      }
+    } finally {
+      closeSync(descriptor)
+    }
+  }
+
+  private *unpacked(): Generator<Buffer> {
+    const bytes = this.reading(() => gunzipSync(readFileSync(this.#path)))
+    for (let from = 0; from < bytes.length; from += PART) yield bytes.subarray(from, from + PART)
+  }
+
+  private reading<T>(read: () => T): T {
+    try {
+      return read()
+    } catch (error) {
+      throw new TrialError(
+        'input',
+        `cannot read the session '${this.#path}': ${error instanceof Error ? error.message : String(error)}`,
+        'it belongs beside its plan file: copy both',
+      )
+    }
+  }
+}

@@ -1,0 +1,45 @@
+/** Adds to findings about users' clients the settings of these clients that are likely causes. */
+import type { CheckResult, Finding } from '../../../checkers/contract.ts'
+import { ClientSettings, type SharedInstanceId } from '../../../workloads/user/scripts/client-settings.ts'
+import type { AbandonedTransaction } from './abandoned-transactions.ts'
+import type { RunningTrial } from '../running-trial.ts'
+
+type Describe = (host: string) => string
+
+export function withClientHints(trial: RunningTrial, result: CheckResult): CheckResult {
+  const { outside, abandonedTransactions, describeClient } = trial
+  const settings = ClientSettings.in(outside)
+  const hints = [
+    ...abandonedTransactions.all.slice(0, 1).map(one => abandonedHint(one, describeClient)),
+    ...settings.sharedInstanceIds.map(one => sharedHint(one, describeClient)),
+  ]
+  const waited = `The time for recovery counts ${settings.timeouts.join(', ')}.`
+  const hinted = (finding: Finding): Finding => {
+    if (!isOfClient(finding)) return finding
+    const own = finding.anomaly === 'no-progress' && settings.timeouts.length > 0 ? [waited] : []
+    return { ...finding, contradiction: [finding.contradiction, ...own, ...hints].join(' ') }
+  }
+  return hints.length === 0 && settings.timeouts.length === 0
+    ? result
+    : { ...result, findings: result.findings.map(hinted) }
+}
+
+function isOfClient({ isUsers, anomaly, evidence }: Finding): boolean {
+  const isUnfinished = anomaly === 'no-progress' && (evidence as { readonly client?: string } | null)?.client
+  return isUsers === true || anomaly === 'client-error' || Boolean(isUnfinished)
+}
+
+function abandonedHint({ host, transactionalId, successor, timeoutMs }: AbandonedTransaction, describe: Describe) {
+  const until = timeoutMs === undefined ? '' : ` until transaction.timeout.ms=${timeoutMs} had passed`
+  return (
+    `${describe(host)} restarted with transactional.id ${successor}, so the transaction of ${transactionalId} stayed ` +
+    `open${until}, and read_committed consumers had to wait for it. A restart with the same id ends it at once.`
+  )
+}
+
+function sharedHint({ group, instanceId, hosts }: SharedInstanceId, describe: Describe): string {
+  return (
+    `${[...hosts].map(describe).join(' and ')} ran at the same time with one group.instance.id, ${instanceId}: group ` +
+    `${group} admits one of them, and fences or refuses the other. Give each running member an id of its own.`
+  )
+}

@@ -1,0 +1,45 @@
+/** The plans of control runs: runs without a verdict, with which a workload compares a trial (`Workload.compare`). */
+import type { ControlRuns, FinishedRun, Workload } from '../../../workloads/contract.ts'
+import { DEFAULT_SERVER_CONFIG } from '../../config/cluster.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
+import { generatePlan } from '../../plan/generate-plan.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { FEW_EMPTY_RECORDS } from '../../plan/savings.ts'
+
+/** Long enough that records still arrive after a slow service has joined its group. */
+const BASELINE_MS = 15_000
+
+/** Plans shorten Kafka's intervals so that faults have effects soon. Without faults that only costs processor time. */
+const KAFKAS_PACE = Object.fromEntries(
+  Object.entries(DEFAULT_SERVER_CONFIG).filter(([name]) =>
+    /^(?:quorum|broker|replica|leader|log|metadata|transactionAbort).*Ms$|^metadata.*(?:Bytes|Snapshots)$/.test(name),
+  ),
+)
+
+/** @param run `given` is in `outside` from the start */
+export function controlRuns(
+  plan: Plan,
+  workload: Workload,
+  run: (plan: Plan, given?: ReadonlyMap<string, unknown>) => Promise<FinishedRun>,
+): ControlRuns {
+  return {
+    baseline: operations => run(baselinePlan(workload, operations)),
+    withoutFaults: () => run(withoutFaults(plan)),
+    again: given => run(plan, given),
+  }
+}
+
+/** Depends on the workload alone, so every worker and every replay gets the same run. */
+export function baselinePlan(workload: Workload, operations: number): Plan {
+  const fixed = { workload: workload.name, profile: 'safe', brokers: 3, chaosMs: BASELINE_MS, operations } as const
+  return withoutFaults(generatePlan('baseline', { ...DEFAULT_GENERATE_OPTIONS, ...fixed, families: [] }, workload))
+}
+
+const withoutFaults = (plan: Plan): Plan => ({
+  ...plan,
+  cluster: { ...plan.cluster, server: { ...plan.cluster.server, ...KAFKAS_PACE, ...FEW_EMPTY_RECORDS } },
+  interleaving: { ...plan.interleaving, kind: 'off' },
+  faults: [],
+  buggify: [],
+  choices: { mode: 'explicit', fired: [] },
+})

@@ -1,0 +1,35 @@
+/** Keeps the secrets of a service out of all that a run hands to its caller: result, observations and errors. */
+import type { Workload } from '../../../workloads/contract.ts'
+import { keepVisible, masked } from '../../base/secrets.ts'
+import type { Observer } from '../../env/observation.ts'
+import type { Plan } from '../../plan/plan.ts'
+import type { RunOptions } from '../running-trial.ts'
+import type { TrialResult } from '../trial-result.ts'
+
+export async function runMasked<Options extends RunOptions>(
+  plan: Plan,
+  workload: Workload,
+  options: Options,
+  run: (options: Options) => Promise<TrialResult>,
+): Promise<TrialResult> {
+  // Only users' code reads files.
+  if (workload.isAsync !== true) return run(options)
+  const hosts = [...plan.cluster.servers, ...plan.clients].map(({ host }) => host)
+  keepVisible([workload.name, ...hosts, ...plan.topics.map(({ name }) => name)])
+  try {
+    const result = await run({ ...options, observers: (options.observers ?? []).map(maskedObserver) })
+    // The other fields hold only what the simulator has named, and runs are compared and repeated by them.
+    const { results, findings, history } = result
+    return { ...result, ...masked({ results, findings, history }) }
+  } catch (error) {
+    if (!(error instanceof Error)) throw masked(error)
+    for (const field of ['stack', 'message', 'hint'])
+      if (field in error) Reflect.set(error, field, masked(Reflect.get(error, field)))
+    throw error
+  }
+}
+
+const maskedObserver = (observer: Observer): Observer => ({
+  wants: kind => observer.wants?.(kind) ?? true,
+  observe: (event, ...rest) => observer.observe(masked(event), ...rest),
+})

@@ -1,0 +1,26 @@
+/** Adds up, and puts into words, how many records of a service have reached each table, topic and called host. */
+import type { CheckResult, PlaceCounts } from '../../../checkers/contract.ts'
+
+/** Undefined for a trial of anything but a service, or one that could not be checked. */
+export const placeCountsOf = (results: readonly CheckResult[]): PlaceCounts | undefined =>
+  results.find(({ sideEffects }) => sideEffects !== undefined)?.sideEffects
+
+export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts): PlaceCounts {
+  const all = [...(sum?.places ?? []), ...more.places]
+  return {
+    records: (sum?.records ?? 0) + more.records,
+    places: [...new Set(all.map(({ place }) => place))].sort().map(place => {
+      const same = all.filter(one => one.place === place)
+      const reached = same.reduce((count, one) => count + one.reached, 0)
+      return { place, reached, isRequired: same.some(({ isRequired }) => isRequired) }
+    }),
+  }
+}
+
+/** A line for each place: `table bills: 20 of 30 records, required`. */
+export function placeLines({ records, places }: PlaceCounts): readonly string[] {
+  return places.map(({ place, reached, isRequired }) => {
+    const remark = isRequired ? ', required' : reached === 0 ? ', so nothing was checked there' : ''
+    return `${place}: ${reached} of ${records} records${remark}`
+  })
+}

@@ -1,0 +1,133 @@
+/** Tests that a finding is attributed to a known issue of Kafka only on evidence. */
+import { describe, expect, it } from 'vitest'
+import type { CheckResult, Finding } from '../../../checkers/contract.ts'
+import { runExcused } from '../../../src/trial/attribution/attribute-findings.ts'
+import { LateFixes } from '../../../src/trial/attribution/late-fixes.ts'
+import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import type { TrialResult } from '../../../src/trial/trial-result.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { defineWorkload } from '../../../workloads/user/define-workload.ts'
+import { findWorkload } from '../../../workloads/index.ts'
+import { served } from '../../../workloads/served.ts'
+
+const statuses = ({ findings }: TrialResult, anomaly: string): readonly string[] => [
+  ...new Set(findings.filter(one => one.anomaly === anomaly).map(({ status, known }) => known?.mend ?? status)),
+]
+
+/** Commits before it works, so a crash loses records. */
+const billing = (anomaly: string): Workload =>
+  defineWorkload({
+    name: 'billing',
+    topics: [{ name: 'orders', partitions: 2 }],
+    clients: {
+      async billing(context) {
+        const consumer = context.consumer({ groupId: 'billing', enableAutoCommit: false })
+        consumer.subscribe(['orders'])
+        while (!context.isStopping) {
+          const records = await consumer.poll(100)
+          if (records.length === 0) continue
+          await consumer.commit()
+          await context.sleep(50)
+          await context.transaction(tx => {
+            for (const { topic, partition, offset } of records) tx.put(`${topic}-${partition}/${offset}`, 'billed')
+          })
+        }
+        await consumer.shutDown()
+      },
+    },
+    *check({ log, database }) {
+      for (const [partition, records] of Object.entries(log))
+        for (const { offset } of records)
+          if (!database.has(`${partition}/${offset}`)) yield { anomaly, title: `${partition}/${offset} is not billed.` }
+    },
+  })
+
+it.each(['never-billed', 'missing-output'])("a user's loss beside a late commit fails, named %s", async anomaly => {
+  const { plan } = readPlanFile('test/trial/plans/crash-after-late-commit.trial.json')
+  const result = await runExcused(plan, billing(anomaly), {})
+  expect([result.verdict, statuses(result, anomaly)]).toEqual(['invalid', ['bad']])
+})
+
+it('attributes a stale offset in a served session to the coordinator that read it', async () => {
+  const { plan } = readPlanFile('test/trial/plans/stale-offset/repro.trial.json')
+  const result = await runExcused(plan, served, {})
+  expect([result.verdict, statuses(result, 'commit-regression')]).toEqual([
+    'valid',
+    ['coordinator-reads-stale-watermark'],
+  ])
+})
+
+describe('a duplicate by KAFKA-14359', () => {
+  const { plan } = readPlanFile('test/corpus/known-first-sequence.trial.json')
+  const plain = findWorkload(plan.workload)!
+  const FIX = 'KAFKA-14359'
+  const result = (change: Partial<CheckResult>): CheckResult => {
+    return { checker: 'own', verdict: 'valid', findings: [], counts: {}, ...change }
+  }
+  /** The check says `first` of the original run, and `later` of the runs with a fix. */
+  function checked(first: Partial<CheckResult>, later: Partial<CheckResult>): Workload {
+    let runs = 0
+    return { ...plain, check: () => result(++runs === 1 ? first : later) }
+  }
+
+  it('is known if the run with the fix is decided, and a failure if it is not', async () => {
+    const unknown = { verdict: 'unknown', reason: 'out of time' } as const
+    expect(statuses(await runExcused(plan, checked({}, {}), {}), 'duplicate')).toEqual([FIX])
+    expect(statuses(await runExcused(plan, checked({}, unknown), {}), 'duplicate')).toEqual(['bad'])
+  })
+
+  it('leaves a trial unknown that another check could not decide', async () => {
+    const result = await runExcused(plan, checked({ verdict: 'unknown', reason: 'out of time' }, {}), {})
+    expect([result.verdict, statuses(result, 'duplicate')]).toEqual(['unknown', [FIX]])
+  })
+
+  it('is a failure if the run with the fix is not read back to its end', async () => {
+    let runs = 0
+    const workload: Workload = {
+      ...plain,
+      *drain(context) {
+        return { ...(yield* plain.drain(context)), complete: ++runs === 1 }
+      },
+    }
+    expect(statuses(await runExcused(plan, workload, {}), 'duplicate')).toEqual(['bad'])
+  })
+
+  it('is a failure if the run with the fix parts from the original before the fix acts', async () => {
+    const processes = new Set<unknown>()
+    const workload: Workload = {
+      ...plain,
+      *client(context) {
+        if (processes.add(context.outside).size > 1) yield* context.env.sleep(1).wait()
+        yield* plain.client(context)
+      },
+    }
+    expect(statuses(await runExcused(plan, workload, {}), 'duplicate')).toEqual(['bad'])
+  })
+
+  it("explains a user's finding about that very record, and no other", async () => {
+    const duplicate = (await runTrial(plan, plain)).findings.find(({ anomaly }) => anomaly === 'duplicate')!
+    const { key, offset } = duplicate
+    const statusOf = async (records: Finding['records']): Promise<readonly string[]> => {
+      const finding: Finding = { ...duplicate, anomaly: 'billed-twice', isUsers: true, ...(records && { records }) }
+      const workload = checked({ verdict: 'invalid', findings: [finding] }, {})
+      return statuses(await runExcused(plan, workload, {}), 'billed-twice')
+    }
+    expect(await statusOf([{ key: key!, offset: offset! }])).toEqual([FIX])
+    expect(await statusOf([{ key: key!, offset: offset! + 100 }])).toEqual(['bad'])
+    expect(await statusOf(undefined)).toEqual(['bad'])
+  })
+})
+
+it('a late fix leaves the run as it was until its time', async () => {
+  const { plan } = readPlanFile('test/corpus/known-deposed-coordinator-keeps-members.trial.json')
+  const workload = findWorkload(plan.workload)!
+  const original = await runTrial(plan, workload)
+  const id = 'deposed-coordinator-keeps-members'
+  const shared = async (since: number): Promise<number> => {
+    const { checkpoints } = await runTrial(plan, workload, { lateFixes: new LateFixes([{ id, since }]) })
+    return checkpoints.filter((digest, index) => digest === original.checkpoints[index]).length
+  }
+  expect(await shared(original.virtualUs / 2)).toBeGreaterThan(await shared(0))
+  expect(await shared(original.virtualUs + 1)).toBe(original.checkpoints.length)
+})

@@ -1,0 +1,198 @@
+/**
+ * Workloads defined by users. Reference producers write to the topics. The user's `async` scripts consume them on
+ * machines that crash and restart, and the user's check judges the result. The final drain, which reads all records
+ * back after the faults, and the checkers of the history do not depend on the scripts, so that a failure of the cluster
+ * is not reported as a failure of a script.
+ */
+import type { Arbitrary } from 'fast-check'
+import type { CheckContext, CheckResult } from '../../checkers/contract.ts'
+import type { GuaranteeId } from '../../checkers/guarantees.ts'
+import type { Task } from '../../src/base/task.ts'
+import { shownValue } from '../../src/base/shown-value.ts'
+import { TrialError } from '../../src/base/trial-error.ts'
+import type { ProducerConfig } from '../../src/config/client.ts'
+import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../src/config/workload.ts'
+import type { History } from '../../src/history/operation.ts'
+import { runClient } from '../clients/client-script.ts'
+import { SqlDatabase } from '../clients/sql-database.ts'
+import type { ClientContext, Workload } from '../contract.ts'
+import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
+import { checkDefinition } from './scripts/definition-problems.ts'
+import { DrainedLog, judgeByUser, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
+import type { PayloadOf } from '../clients/records.ts'
+import { drainForUser, drawSends, feederHosts, feederSpec, type UserTopic, userTopicSpec } from './fed-topics.ts'
+import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
+import { ScriptActivity } from './scripts/script-activity.ts'
+import { thrownAt } from './scripts/thrown-at.ts'
+import { callingFolder } from './scripts/user-place.ts'
+import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
+
+export interface WorkloadDefinition {
+  readonly name: string
+  readonly describes?: string
+  /** The topics that reference producers fill. Default: one topic `events` with 3 partitions. */
+  readonly topics?: readonly UserTopic[]
+  /** Topics that only your clients write. */
+  readonly writes?: readonly UserTopic[]
+  /**
+   * Settings of all brokers, as in `server.properties`: `{ 'offsets.retention.minutes': '0.05' }`. Trials last only a
+   * few virtual seconds, so minutes and hours may be fractions.
+   */
+  readonly brokerConfig?: BrokerConfig
+  /** Number of reference producers that write to the topics, by default 2, and their configuration. */
+  readonly producers?: number
+  readonly producerConfig?: Partial<ProducerConfig>
+  /** Smallest and largest number of records that the reference producers send in a trial; default: 20 and 120. */
+  readonly records?: readonly [number, number]
+  /** The value of the record of send `id`; must depend on the arguments only. Default: JSON with both arguments. */
+  readonly value?: (id: number, key: string | null) => string
+  /** Your clients: each runs as a process on a machine of its own. */
+  readonly clients: Readonly<Record<string, Script>>
+  /** SQL statements that create the tables of `context.sql`, an SQLite database that outlives the clients. */
+  readonly schema?: string
+  /** Judges the finished trial, in addition to `checkers`. */
+  readonly check?: UserCheck
+  /**
+   * Guarantees of the cluster that `check` relies on. Where the settings of a trial lack one, and Kafka is seen to break
+   * it, a finding about those `records` is no failure, and others make the verdict unknown.
+   * Default: records that were read stay in the log.
+   */
+  readonly requires?: readonly GuaranteeId[]
+  /** Checkers of the history; default: `kafka-log`, which checks Kafka's guarantees for records. */
+  readonly checkers?: readonly string[]
+  /** Anomalies that this workload accepts. */
+  readonly allowed?: readonly string[]
+}
+
+/** Defines a workload of your own, for `workloads` in `trial.config.ts` or `runTrials`. @throws TrialError('config') */
+export function defineWorkload(definition: WorkloadDefinition): Workload {
+  checkDefinition(definition)
+  const { name } = definition
+  const payload = payloadOf(definition)
+  const surroundings = { feeders: feedersOf(definition), folder: callingFolder() }
+  return {
+    name,
+    definition,
+    describes: definition.describes ?? 'a workload of your own',
+    draw: shape => draw(definition, shape),
+    client: context =>
+      context.operations.some(({ f }) => f === 'run')
+        ? runOwnScript(definition, context, surroundings)
+        : runClient(context, payload),
+    drain: context => drainForUser(context, payload, ScriptActivity.of(context.outside).transactionalIds),
+    checkers: definition.checkers ?? ['kafka-log'],
+    allowed: definition.allowed ?? [],
+    isAsync: true,
+    check: (history, context, outside) => judge(definition, history, context, outside),
+  }
+}
+
+/** @throws TrialError('config') when the user's `value` throws, or does not give the same text again */
+function payloadOf({ name, value }: WorkloadDefinition): PayloadOf {
+  if (value === undefined) return (id, key) => JSON.stringify({ id, key })
+  const refuse = (what: string): never => {
+    throw new TrialError(
+      'config',
+      `the value of workload '${name}' ${what}`,
+      '`value` returns a text that depends on its arguments only, the number of a send and its key',
+    )
+  }
+  return (id, key) => {
+    let texts: readonly unknown[] = []
+    try {
+      texts = [value(id, key), value(id, key)]
+    } catch (error) {
+      const place = thrownAt(error)
+      refuse(
+        `threw ${error instanceof Error ? `${error.name}: ${error.message}` : shownValue(error)}${place === undefined ? '' : ` at ${place}`}`,
+      )
+    }
+    const [text, again] = texts
+    if (typeof text !== 'string') return refuse(`returned ${shownValue(text)} for send ${id}, which is no text`)
+    if (text !== again) refuse(`returned two texts for send ${id}: ${shownValue(text)} and ${shownValue(again)}`)
+    return text
+  }
+}
+
+const feedersOf = (definition: WorkloadDefinition): string[] => feederHosts(definition.producers ?? 2)
+
+function draw(definition: WorkloadDefinition, shape: WorkloadShape): Arbitrary<WorkloadDraft> {
+  const fed = definition.topics ?? [{ name: 'events' }]
+  const { writes = [], brokerConfig } = definition
+  const feeders = feedersOf(definition)
+  const scripts = Object.keys(definition.clients).map((script, index) => ({
+    script,
+    spec: consumerSpec(shape, clientHost(feeders.length + index)),
+  }))
+  const starts = scripts.map(({ script, spec }): OperationDraft => ({ at: 0, client: spec.host, f: 'run', script }))
+  return drawSends(shape, feeders, fed, definition.records ?? [20, 120]).map(sends => ({
+    topics: [...fed, ...writes].map(topic => userTopicSpec(shape, topic)),
+    clients: [
+      ...feeders.map(host => feederSpec(shape, host, definition.producerConfig)),
+      ...scripts.map(({ spec }) => spec),
+    ],
+    operations: inTimeOrder([...starts, ...sends]),
+    ...(brokerConfig === undefined ? {} : { server: serverConfigOf(brokerConfig, shape.server) }),
+  }))
+}
+
+function* runOwnScript(
+  definition: WorkloadDefinition,
+  context: ClientContext,
+  surroundings: ScriptSurroundings,
+): Task<void> {
+  const run = context.operations.find(operation => operation.f === 'run')!
+  const script = definition.clients[run.script]
+  if (script === undefined)
+    throw new TrialError(
+      'config',
+      `workload '${definition.name}' has no client '${run.script}'`,
+      'the plan was made with another version of the workload',
+    )
+  openSql(definition, context.outside)
+  yield* runScript(run.script, script, context, surroundings)
+}
+
+/** Creates the SQL database when the first client starts. @throws TrialError('config') when the schema has an error */
+function openSql({ name, schema }: WorkloadDefinition, outside: Map<string, unknown>): void {
+  if (schema === undefined || outside.has(SQL_DATABASE)) return
+  try {
+    outside.set(SQL_DATABASE, new SqlDatabase(schema))
+  } catch (error) {
+    const what = error instanceof Error ? error.message : String(error)
+    throw new TrialError('config', `the schema of workload '${name}' has an error: ${what}`, 'it is SQL of SQLite')
+  }
+}
+
+function judge(
+  definition: WorkloadDefinition,
+  history: History,
+  context: CheckContext,
+  outside: ReadonlyMap<string, unknown>,
+): CheckResult {
+  const { name: checker, check, requires = ['read-stays'], allowed = [] } = definition
+  const undecided = (reason: string): CheckResult => ({ checker, verdict: 'unknown', findings: [], counts: {}, reason })
+  if (!context.drained) return undecided('the final drain did not reach the end, so the log is not known')
+  const activity = ScriptActivity.of(outside)
+  const [endless] = activity.endless
+  if (endless !== undefined) {
+    const [client, isIdle] = endless
+    if (isIdle) return undecided(`client '${client}' waits for something outside the simulation, such as a real timer`)
+    return undecided(`client '${client}' never returned: end its loop when \`context.isStopping\` is true`)
+  }
+  const judging = { name: checker, check, requires, allowed, written: activity.writtenTopics }
+  const { result, isOfLog } = judgeByUser(judging, history, context, outside)
+  const { topics, hasRecords } = DrainedLog.of(outside)
+  const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
+  if (emptiness === undefined) return result
+  return Object.keys(result.counts).length === 0 ? undecided(emptiness) : becauseOf(emptiness, result)
+}
+
+/** Adds to the findings of the check why the clients did nothing, which is the likely cause. */
+function becauseOf(emptiness: string, result: CheckResult): CheckResult {
+  const sentence = `${emptiness[0]!.toUpperCase()}${emptiness.slice(1)}${emptiness.endsWith('?') ? '' : '.'}`
+  return {
+    ...result,
+    findings: result.findings.map(finding => ({ ...finding, contradiction: `${sentence} ${finding.contradiction}` })),
+  }
+}

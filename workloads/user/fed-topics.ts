@@ -1,0 +1,145 @@
+/**
+ * Topics that reference producers fill, for workloads with users' clients. The final drain, which reads all records
+ * back after the faults, does not depend on users' code, so that a failure of the cluster is not reported as one of
+ * that code.
+ */
+import fc, { type Arbitrary } from 'fast-check'
+import type { Task } from '../../src/base/task.ts'
+import type { ConsumerRecord } from '../../src/client/completed-fetch.ts'
+import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../../src/config/client.ts'
+import { givenOnly, isIdempotent, producerConfigOf } from '../../src/config/client-problems.ts'
+import type { ClientSpec, OperationDraft, TopicSpec, WorkloadShape } from '../../src/config/workload.ts'
+import type { DrainContext, DrainResult } from '../contract.ts'
+import { drainTopics, type IsolationLevel } from '../clients/drain.ts'
+import { endTransactions } from '../clients/end-transactions.ts'
+import { isOfPlan, type PayloadOf, type ReadRecord, valueOf } from '../clients/records.ts'
+import { requestedChanges, withCreated } from '../clients/requested-changes.ts'
+import { recreatedTopics } from '../clients/topic-incarnations.ts'
+import { clientHost, KEEPS_RECORDS, operationCount } from '../draft-parts.ts'
+import { DrainedLog } from './scripts/finished-trial.ts'
+
+export interface UserTopic {
+  readonly name: string
+  readonly partitions?: number
+  readonly configs?: Readonly<Record<string, string>>
+}
+
+const KEYS = 20
+
+/** Hosts of the reference producers. */
+export const feederHosts = (count: number): string[] => Array.from({ length: count }, (_, index) => clientHost(index))
+
+export function userTopicSpec(shape: WorkloadShape, { name, partitions = 3, configs }: UserTopic): TopicSpec {
+  // With more required in-sync replicas than replicas, every write to the topic would fail.
+  const minInsyncReplicas = Math.min(
+    shape.brokers.length,
+    Number(configs?.['min.insync.replicas'] ?? shape.minInsyncReplicas),
+  )
+  return {
+    name,
+    partitions,
+    replicationFactor: Math.max(shape.replicationFactor, minInsyncReplicas),
+    configs: {
+      'unclean.leader.election.enable': String(shape.uncleanLeaderElection),
+      // By default no record expires before a script has read it.
+      ...KEEPS_RECORDS,
+      ...configs,
+      'min.insync.replicas': String(minInsyncReplicas),
+    },
+  }
+}
+
+export function feederSpec(shape: WorkloadShape, host: string, given: Partial<ProducerConfig> = {}): ClientSpec {
+  const config = givenOnly(given)
+  const { deliveryTimeoutMs } = producerConfigOf({ ...DEFAULT_PRODUCER_CONFIG, ...shape.clientTimeouts }, config)
+  return {
+    host,
+    kind: 'producer',
+    config: {
+      ...shape.clientTimeouts,
+      deliveryTimeoutMs,
+      maxBlockMs: shape.clientTimeouts.deliveryTimeoutMs,
+      acks: shape.pinned.acks ?? -1,
+      enableIdempotence: (shape.pinned.idempotence ?? true) && isIdempotent(config),
+      ...config,
+    },
+  }
+}
+
+/** A topic to fill. `size`: passed to the function that makes the values, which gets no name of a topic. */
+export interface FedTopic {
+  readonly name: string
+  readonly size?: number
+}
+
+/** @param range least and largest number of records */
+export function drawSends(
+  shape: WorkloadShape,
+  feeders: readonly string[],
+  topics: readonly FedTopic[],
+  range: readonly [number, number],
+): Arbitrary<readonly OperationDraft[]> {
+  if (feeders.length === 0) return fc.constant([])
+  const send = fc
+    .record({
+      at: fc.integer({ min: 0, max: shape.chaosUs }),
+      client: fc.constantFrom(...feeders),
+      f: fc.constant('send' as const),
+      topic: fc.constantFrom(...topics.map(({ name }) => name)),
+      partition: fc.constant(null),
+      key: fc.option(
+        fc.integer({ min: 0, max: KEYS }).map(n => `k${n}`),
+        { nil: null, freq: 4 },
+      ),
+    })
+    .map(drawn => ({ ...drawn, size: topics.find(({ name }) => name === drawn.topic)?.size ?? 0 }))
+  return fc.array(send, operationCount(shape, { closeUp: range, full: range }))
+}
+
+export interface UserDrainOptions {
+  /** False for records of clients, which may be copies of the producers' records with all headers. */
+  isFed?(record: ReadRecord): boolean
+  /** Default: read_committed if there are transactional ids. */
+  readonly isolationLevel?: IsolationLevel
+  /** Called with each record of all topics. */
+  onRecord?(record: ConsumerRecord): void
+}
+
+/**
+ * Reads all records back for the user's check. The history gets only records of the reference producers, because only
+ * the user knows which records the user's clients should have sent.
+ */
+export function* drainForUser(
+  context: DrainContext,
+  payload: PayloadOf,
+  transactionalIds: ReadonlySet<string>,
+  { isFed = () => true, onRecord, isolationLevel }: UserDrainOptions = {},
+): Task<DrainResult> {
+  const { outside, clients } = context
+  const changes = requestedChanges(outside)
+  const operations = [...context.operations, ...changes]
+  const topics = withCreated(context.topics, changes)
+  // The drain takes its time-outs from the first client. Those of consumers fit the cluster, but `producerConfig` may
+  // have changed those of the producers.
+  const own = {
+    ...context,
+    topics,
+    operations,
+    clients: [...clients.filter(({ kind }) => kind === 'consumer'), ...clients],
+  }
+  yield* endTransactions(own, transactionalIds)
+  const log = DrainedLog.begin(outside, [
+    ...topics.map(({ name }) => name),
+    ...operations.flatMap(operation => (operation.f === 'create-topic' ? [operation.spec.name] : [])),
+  ])
+  const recreated = recreatedTopics(operations)
+  return yield* drainTopics(
+    own,
+    record => (isOfPlan(record) && isFed(record) ? valueOf(record, payload) : undefined),
+    isolationLevel ?? (transactionalIds.size > 0 ? 'read_committed' : 'read_uncommitted'),
+    record => {
+      log.take(record, payload, recreated)
+      onRecord?.(record)
+    },
+  )
+}

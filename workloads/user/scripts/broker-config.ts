@@ -1,0 +1,31 @@
+/** The settings of brokers that a user's workload gives under Kafka's names. */
+import { shownValue } from '../../../src/base/shown-value.ts'
+import { TrialError } from '../../../src/base/trial-error.ts'
+import type { ServerConfig } from '../../../src/config/cluster.ts'
+import { withSetting } from '../../../src/config/server-settings.ts'
+
+export type BrokerConfig = Readonly<Record<string, string>>
+
+/** Why no broker takes these settings; undefined: they are right. */
+export function brokerConfigProblem(given: unknown): string | undefined {
+  if (typeof given !== 'object' || given === null) return `it is ${shownValue(given)}`
+  const strange = Object.entries(given).find(([, value]) => typeof value !== 'string')
+  if (strange !== undefined) return `${strange[0]} is ${shownValue(strange[1])}, not a text`
+  try {
+    serverConfigOf(given as BrokerConfig)
+  } catch (error) {
+    if (error instanceof TrialError) return [error.message, error.hint].filter(Boolean).join('; ')
+    throw error
+  }
+  return undefined
+}
+
+/**
+ * @param drawn settings of the plan, which stay where the user gives none
+ * @throws TrialError('usage') for a setting that no broker takes
+ */
+export function serverConfigOf(given: BrokerConfig = {}, drawn?: Pick<ServerConfig, 'share'>): Partial<ServerConfig> {
+  let server: Partial<ServerConfig> = drawn?.share === undefined ? {} : { share: drawn.share }
+  for (const [name, text] of Object.entries(given)) server = withSetting(server, name, text)
+  return server
+}

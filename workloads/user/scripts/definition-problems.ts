@@ -1,0 +1,154 @@
+/**
+ * Rejects a user's workload that no cluster could run, before the trial begins, and names the wrong field. Names and
+ * configurations of topics must follow Kafka's rules; other names and numbers have limits of their own.
+ */
+import { GUARANTEES } from '../../../checkers/guarantees.ts'
+import { HISTORY_CHECKERS } from '../../../checkers/index.ts'
+import { shownValue as shown } from '../../../src/base/shown-value.ts'
+import { clientConfigProblem } from '../../../src/config/client-problems.ts'
+import { topicConfigProblem, topicNameProblem, topicNamesCollide } from '../../../src/config/topic.ts'
+import { TrialError } from '../../../src/base/trial-error.ts'
+import { brokerConfigProblem } from './broker-config.ts'
+import type { WorkloadDefinition } from '../define-workload.ts'
+
+const NAME = /^[a-z][a-z0-9-]*$/
+/** More machines or partitions than any trial needs; they would take minutes to start. */
+const MOST_PRODUCERS = 1_000
+const MOST_PARTITIONS = 10_000
+const INTERNAL_TOPICS = ['__cluster_metadata', '__consumer_offsets', '__transaction_state', '__share_group_state']
+
+export const isCount = (value: unknown, least: number, most: number): boolean =>
+  Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most
+
+/** @throws TrialError('config') */
+export function checkDefinition(definition: WorkloadDefinition): void {
+  const { name, clients, records = [20, 120], producers = 2, topics = [], writes = [], value, check } = definition
+  checkName(name)
+  const refuse = (what: string, hint: string): never => {
+    throw new TrialError('config', `workload '${name}' ${what}`, hint)
+  }
+  if (typeof clients !== 'object' || clients === null || Object.keys(clients).length === 0)
+    refuse('has no clients', 'give at least one async function in `clients`')
+  for (const [client, script] of Object.entries(clients)) {
+    if (typeof script !== 'function')
+      refuse(
+        `has a client '${client}' that is ${shown(script)}`,
+        'each of `clients` is an async function, which is given the context',
+      )
+  }
+  checkRecordCount(records, refuse)
+  if (!isCount(producers, 0, MOST_PRODUCERS))
+    refuse(`has producers: ${shown(producers)}`, `a whole number from 0 to ${MOST_PRODUCERS}`)
+  if (value !== undefined && typeof value !== 'function')
+    refuse(`has a value that is ${shown(value)}`, '`value` is a function of the number of a send and its key')
+  if (check !== undefined && typeof check !== 'function')
+    refuse(`has a check that is ${shown(check)}`, '`check` is a function that yields findings')
+  const problem = clientConfigProblem(definition.producerConfig ?? {})
+  if (problem !== undefined)
+    refuse(
+      `has a producerConfig that cannot be used: ${problem}`,
+      "names are Kafka's, camel-cased; ranges are those of its producer",
+    )
+  if (!Array.isArray(topics))
+    refuse(`has topics: ${shown(topics)}`, "give a list such as [{ name: 'orders', partitions: 2 }]")
+  if (definition.topics?.length === 0)
+    refuse(
+      'has no topics',
+      "leave `topics` out for one topic `events`, or give a list such as [{ name: 'orders', partitions: 2 }]",
+    )
+  if (!Array.isArray(writes))
+    refuse(`has writes: ${shown(writes)}`, "give a list of topics such as [{ name: 'bills', partitions: 2 }]")
+  checkTopics([...topics, ...writes], refuse, index =>
+    index < topics.length ? `topics[${index}]` : `writes[${index - topics.length}]`,
+  )
+  checkBrokers(definition, refuse)
+  checkNames(definition, refuse)
+}
+
+/** Ends with an error: `what` follows the name of the workload. */
+export type Refuse = (what: string, hint: string) => never
+
+/** @throws TrialError('config') */
+export function checkName(name: unknown): void {
+  if (typeof name !== 'string' || !NAME.test(name))
+    throw new TrialError(
+      'config',
+      `workload name ${shown(name)} is not usable`,
+      'use lower-case letters, digits and dashes',
+    )
+}
+
+export function checkRecordCount(records: unknown, refuse: Refuse): void {
+  const [least, most]: readonly unknown[] = Array.isArray(records) ? records : []
+  if (!isCount(least, 0, 1e6) || !isCount(most, 0, 1e6) || (least as number) > (most as number))
+    refuse(
+      `has records ${Array.isArray(records) ? `[${records.join(', ')}]` : shown(records)}`,
+      'give the least and the most number of records, such as [20, 120]',
+    )
+}
+
+function checkBrokers({ brokerConfig = {} }: WorkloadDefinition, refuse: Refuse): void {
+  const problem = brokerConfigProblem(brokerConfig)
+  if (problem !== undefined)
+    refuse(
+      `has a brokerConfig that cannot be used: ${problem}`,
+      "names and values are those of Kafka's server.properties, as texts: { 'offsets.retention.minutes': '0.05' }",
+    )
+}
+
+/** Rejects unknown guarantees and checkers, with which nothing would be judged and every trial would be valid. */
+function checkNames({ requires = [], checkers = [] }: WorkloadDefinition, refuse: Refuse): void {
+  const known = {
+    requires: GUARANTEES.map(({ id }) => id),
+    checkers: HISTORY_CHECKERS.map(({ name }) => name),
+  }
+  for (const [field, names] of Object.entries({ requires, checkers })) {
+    const possible = known[field as keyof typeof known]
+    const wrong = Array.isArray(names) ? names.find(name => !possible.includes(name)) : names
+    if (wrong !== undefined) refuse(`has ${field} with ${shown(wrong)}`, `a list of: ${possible.join(', ')}`)
+  }
+}
+
+/**
+ * Replication factors belong to the plan and are checked with it.
+ * @param placeOf where the definition lists a topic, such as `topics[0]`
+ */
+export function checkTopics(
+  topics: NonNullable<WorkloadDefinition['topics']>,
+  refuse: Refuse,
+  placeOf = (index: number): string => `topics[${index}]`,
+): void {
+  topics.forEach((topic, index) => {
+    const { name, partitions = 1, configs = {} } = topic ?? {}
+    const place = placeOf(index)
+    const problem = typeof name === 'string' ? topicNameProblem(name) : 'is no text'
+    if (problem !== undefined)
+      refuse(
+        `has a topic that cannot exist: the name ${shown(name)} of ${place} ${problem}`,
+        'Kafka takes 1 to 249 letters, digits, dots, dashes and underscores',
+      )
+    if (INTERNAL_TOPICS.includes(name))
+      refuse(`names the topic '${name}' in ${place}, which is internal to Kafka`, 'take another name')
+    const other = topics.slice(0, index).find(one => one.name === name || topicNamesCollide(one.name, name))
+    if (other?.name === name) refuse(`names the topic '${name}' twice`, 'each topic is listed once')
+    if (other !== undefined)
+      refuse(
+        `names both '${other.name}' and '${name}'`,
+        "names that differ only in dots and underscores collide in Kafka's metrics, and are refused",
+      )
+    if (!isCount(partitions, 1, MOST_PARTITIONS))
+      refuse(
+        `has partitions: ${shown(partitions)} in ${place}, '${name}'`,
+        `a whole number from 1 to ${MOST_PARTITIONS}`,
+      )
+    for (const [config, value] of Object.entries(configs)) {
+      const wrong =
+        typeof value === 'string' ? topicConfigProblem(config, value) : `${config} is ${shown(value)}, not a text`
+      if (wrong !== undefined)
+        refuse(
+          `has a configuration of topic '${name}' that cannot be used: ${wrong}`,
+          "names and values are those of Kafka's topic configuration, as texts: { 'retention.ms': '60000' }",
+        )
+    }
+  })
+}

@@ -1,0 +1,336 @@
+/** Runs a user's check after the trial, and turns its findings into a result. */
+import { runInNewContext } from 'node:vm'
+import type { Breach, CheckContext, CheckResult, Finding, RecordPlace } from '../../../checkers/contract.ts'
+import { KEPT_INSTANCES } from '../../../checkers/finding-collector.ts'
+import type { GuaranteeId } from '../../../checkers/guarantees.ts'
+import { partitionName } from '../../../src/base/partition-name.ts'
+import { decodeUtf8 } from '../../../src/base/utf8.ts'
+import { shownValue } from '../../../src/base/shown-value.ts'
+import { TrialError } from '../../../src/base/trial-error.ts'
+import type { ConsumerRecord } from '../../../src/client/completed-fetch.ts'
+import type { History, Json } from '../../../src/history/operation.ts'
+import { ExternalDatabase } from '../../clients/external-database.ts'
+import { SqlDatabase, type SqlRow, type SqlValue } from '../../clients/sql-database.ts'
+import { type PayloadOf, valueOf } from '../../clients/records.ts'
+import { breachAt, type Cause, causeOf, permittedBreaches } from './cause-of-finding.ts'
+import { consumed, type ConsumedRecord } from './consumed-record.ts'
+import { postgresIn } from '../../services/postgres-host.ts'
+import { type SqliteDatabase, SqliteDatabases } from '../../services/sqlite-databases.ts'
+import { thrownAt } from './thrown-at.ts'
+import { logName } from '../../clients/topic-incarnations.ts'
+
+/** A record as read by the final drain, which reads all records back after the faults. */
+export interface LoggedRecord {
+  readonly offset: number
+  /** For records of reference producers the id of the send, for others a description with the whole value. */
+  readonly id: Json
+  /**
+   * Key, value and headers as text. A trial sets these fields and `record`; only records that users write to test their
+   * check may lack them.
+   */
+  readonly key?: string | null
+  readonly value?: string | null
+  readonly headers?: Readonly<Record<string, string | null>>
+  /** The record as consumers get it, with its bytes and its timestamp. */
+  readonly record?: ConsumedRecord
+}
+
+export interface FinishedTrial {
+  readonly history: History
+  /** For each `topic-partition` the records of the final drain, by offset. */
+  readonly log: { readonly [key: string]: readonly LoggedRecord[] }
+  /** The rows of the database that `context.transaction` changes. */
+  readonly database: ReadonlyMap<string, unknown>
+}
+
+/** What a check gets. It extends `FinishedTrial`, so users' functions that take a `FinishedTrial` accept it, too. */
+export interface JudgedTrial extends FinishedTrial {
+  /** Queries the database of `context.sql`, or the PostgreSQL of a service, or else its only SQLite file. */
+  sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]
+  /** The SQLite files that services have opened: one for each machine and path. */
+  readonly sqlite: readonly SqliteDatabase[]
+}
+
+export interface UserFinding {
+  /** A name of your own, such as `lost-order`; may be listed in `allowed`. */
+  readonly anomaly: string
+  /** One sentence. */
+  readonly title: string
+  /** Why the result is wrong. */
+  readonly because?: string
+  readonly evidence?: Json
+  /**
+   * The records that the finding is about, such as `record` of an entry of `log`. With them the trial can tell whether
+   * Kafka or your code is the cause.
+   */
+  readonly records?: readonly (NamedRecord | undefined)[]
+}
+
+export interface NamedRecord {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  /** The group that should have processed the record. */
+  readonly group?: string
+}
+
+export type UserCheck = (trial: JudgedTrial) => Iterable<UserFinding>
+
+const LOG = 'drained-log'
+export const DATABASE = 'database'
+export const SQL_DATABASE = 'sql-database'
+
+/** @throws TrialError('config') when the workload has no `schema` */
+export function sqlDatabaseIn(outside: ReadonlyMap<string, unknown>): SqlDatabase {
+  const database = outside.get(SQL_DATABASE)
+  if (database instanceof SqlDatabase) return database
+  throw new TrialError(
+    'config',
+    'the workload has no SQL database',
+    "give it tables: schema: 'CREATE TABLE bills (id TEXT PRIMARY KEY)'",
+  )
+}
+
+/** All records that the drain has read. They are kept outside the history, which holds only data for the checkers. */
+export class DrainedLog {
+  /** Names of the topics that existed. */
+  readonly topics: readonly string[]
+  private readonly partitions = new Map<string, Map<number, LoggedRecord>>()
+
+  constructor(topics: readonly string[]) {
+    this.topics = topics
+  }
+
+  /** Stores a new log in `outside` (see `ClientContext`), where the check finds it. */
+  static begin(outside: Map<string, unknown>, topics: readonly string[]): DrainedLog {
+    const log = new DrainedLog(topics)
+    outside.set(LOG, log)
+    return log
+  }
+
+  static of(outside: ReadonlyMap<string, unknown>): DrainedLog {
+    const log = outside.get(LOG)
+    return log instanceof DrainedLog ? log : new DrainedLog([])
+  }
+
+  get hasRecords(): boolean {
+    return this.partitions.size > 0
+  }
+
+  /** `recreated`: topics that the plan deletes and creates again. Each of their incarnations has a log of its own. */
+  take(record: ConsumerRecord, payload: PayloadOf, recreated: ReadonlySet<string>): void {
+    const name = logName(recreated, record)
+    let partition = this.partitions.get(name)
+    if (partition === undefined) this.partitions.set(name, (partition = new Map()))
+    const text = (data: Uint8Array | null): string | null => (data === null ? null : decodeUtf8(data))
+    partition.set(record.offset, {
+      offset: record.offset,
+      id: valueOf(record, payload),
+      key: text(record.key),
+      value: text(record.value),
+      headers: Object.fromEntries(record.headers.map(({ key, value }) => [key, text(value)])),
+      record: consumed(record),
+    })
+  }
+
+  get records(): FinishedTrial['log'] {
+    return Object.fromEntries(
+      [...this.partitions].map(([name, records]) => [name, [...records.values()].sort((a, b) => a.offset - b.offset)]),
+    )
+  }
+}
+
+export interface Judging {
+  /** Name of the workload. */
+  readonly name: string
+  readonly check: UserCheck | undefined
+  readonly requires: readonly GuaranteeId[]
+  /** Anomalies that the workload accepts, whatever their cause. */
+  readonly allowed: readonly string[]
+  /** Topics that the user's clients have written. */
+  readonly written: ReadonlySet<string>
+  /** For findings of which more is known than the offsets of their records: the breach that harmed each record. */
+  readonly breachesOf?: (
+    found: UserFinding,
+    breaches: readonly Breach[],
+    log: FinishedTrial['log'],
+  ) => readonly (Breach | undefined)[] | undefined
+  /** Attributes a bad finding to a bug of a client library, or returns it as it is. */
+  readonly attribute?: (finding: Finding, found: UserFinding) => Finding
+}
+
+export interface UserJudgement {
+  readonly result: CheckResult
+  /**
+   * The check has read `log`, but no database. The result of such a check counts even if the user's own clients did
+   * nothing, because the reference producers may have written the records in the log.
+   */
+  readonly isOfLog: boolean
+}
+
+/**
+ * Runs the user's check. A finding is `allowed` only if Kafka was seen to break a guarantee of `requires` that the
+ * configuration lacks, and for the records of that finding.
+ * @throws TrialError('config') with the place in the user's code when the check itself throws, or yields an invalid
+ * finding
+ */
+export function judgeByUser(
+  judging: Judging,
+  history: History,
+  context: CheckContext,
+  outside: ReadonlyMap<string, unknown>,
+): UserJudgement {
+  const { name, check, requires, allowed, written, breachesOf, attribute } = judging
+  const database = outside.get(DATABASE)
+  const log = DrainedLog.of(outside).records
+  let hasSeenLog = false
+  let hasSeenDatabase = false
+  const trial: JudgedTrial = {
+    // A copy: the check may sort or change it, and the report is made from the history.
+    get history() {
+      return structuredClone(history)
+    },
+    get log() {
+      hasSeenLog = true
+      return log
+    },
+    get database() {
+      hasSeenDatabase = true
+      return database instanceof ExternalDatabase ? database.rows : new Map()
+    },
+    sql(statement, values) {
+      hasSeenDatabase = true
+      const postgres = postgresIn(outside)
+      if (postgres !== undefined) return postgres.query(statement, values) as readonly SqlRow[]
+      return SqliteDatabases.in(outside).only?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
+    },
+    get sqlite() {
+      hasSeenDatabase = true
+      return SqliteDatabases.in(outside).all
+    },
+  }
+  const breaches = permittedBreaches(requires, context, log)
+  const judged = (check === undefined ? [] : findingsOf(name, check, trial)).map((found): JudgedFinding => {
+    const finding = findingOf(name, found)
+    if (allowed.includes(found.anomaly)) return { finding, cause: { by: 'user' } }
+    const { records = [] } = finding
+    const direct = breachesOf?.(found, breaches, log) ?? records.map(record => breachAt(breaches, record))
+    const cause = causeOf(records, direct, { breaches, written })
+    if (cause.by === 'user') return { finding: attribute?.(finding, found) ?? finding, cause }
+    const { guarantee, text } = cause.breach
+    const contradiction = `${finding.contradiction} The cause is not in your code: ${text}, which these settings permit.`
+    return { finding: { ...finding, status: 'allowed', guarantee, contradiction }, cause }
+  })
+  return { result: resultOf(name, judged), isOfLog: hasSeenLog && !hasSeenDatabase }
+}
+
+interface JudgedFinding {
+  readonly finding: Finding
+  readonly cause: Cause
+}
+
+function findingOf(checker: string, { anomaly, title, because, evidence, records }: UserFinding): Finding {
+  return {
+    anomaly,
+    checker,
+    status: 'bad',
+    title,
+    guarantee: null,
+    evidence: evidence ?? null,
+    steps: [],
+    contradiction: because ?? `Your \`check\` reported this; add \`because\` to say why.`,
+    isUsers: true,
+    ...placesOf(records),
+  }
+}
+
+/** Keeps some findings of each anomaly and status, so that many harmless ones cannot hide a bad one. */
+function resultOf(checker: string, judged: readonly JudgedFinding[]): CheckResult {
+  const counts: { [anomaly: string]: number } = {}
+  const bad: { [anomaly: string]: number } = {}
+  const kept = new Map<string, number>()
+  const findings: Finding[] = []
+  let reason: string | undefined
+  for (const { finding, cause } of judged) {
+    const { anomaly, status } = finding
+    counts[anomaly] = (counts[anomaly] ?? 0) + 1
+    if (cause.by === 'unknown') {
+      reason ??= whyUnknown(finding, cause.breach)
+      continue
+    }
+    if (status === 'bad') bad[anomaly] = (bad[anomaly] ?? 0) + 1
+    const kind = `${status} ${anomaly}`
+    kept.set(kind, (kept.get(kind) ?? 0) + 1)
+    if (kept.get(kind)! <= KEPT_INSTANCES) findings.push(finding)
+  }
+  const verdict = Object.keys(bad).length > 0 ? 'invalid' : reason === undefined ? 'valid' : 'unknown'
+  return { checker, verdict, findings, counts, bad, ...(reason === undefined ? {} : { reason }) }
+}
+
+function whyUnknown({ anomaly, title, records }: Finding, { text }: Breach): string {
+  const doubt = records === undefined ? 'the finding names no `records`' : 'these are not the records of the finding'
+  return `${anomaly} may be caused by Kafka or by your code (${title}): ${text}, which these settings permit, but ${doubt}`
+}
+
+/** Checks are not always typed, and may use the name `records` for something else: that names no record. */
+function placesOf(records: UserFinding['records']): Pick<Finding, 'records'> {
+  const isNamed = (one: NamedRecord | undefined): boolean =>
+    typeof one?.topic === 'string' && Number.isInteger(one.partition) && Number.isInteger(one.offset)
+  if (!Array.isArray(records) || records.length === 0 || !records.every(isNamed)) return {}
+  const placeOf = ({ topic, partition, offset, group }: NamedRecord): RecordPlace => ({
+    key: partitionName(topic, partition),
+    offset,
+    ...(typeof group === 'string' ? { group } : {}),
+  })
+  return { records: records.map(placeOf) }
+}
+
+/** Longer than any check needs, even on a busy machine. */
+const CHECKED_WITHIN_MS = 60_000
+const MOST_FINDINGS = 100_000
+
+function findingsOf(name: string, check: UserCheck, trial: JudgedTrial): readonly UserFinding[] {
+  const refuse = (what: string): never => {
+    throw new TrialError(
+      'config',
+      `the check of workload '${name}' ${what}`,
+      "it yields findings, or returns a list of them: { anomaly: 'lost-order', title: '...' }",
+    )
+  }
+  let returned: unknown
+  const findings: UserFinding[] = []
+  try {
+    // Only the time-out of `vm` can end synchronous code that never returns.
+    runInNewContext(
+      'run()',
+      {
+        run: () => {
+          returned = check(trial)
+          if (!isIterable(returned)) return
+          for (const finding of returned) if (findings.push(finding as UserFinding) > MOST_FINDINGS) break
+        },
+      },
+      { timeout: CHECKED_WITHIN_MS },
+    )
+  } catch (error) {
+    if ((error as { readonly code?: unknown } | undefined)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT')
+      refuse(`has not returned after ${CHECKED_WITHIN_MS / 1_000} s`)
+    const place = thrownAt(error)
+    const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error)
+    throw new TrialError(
+      'config',
+      `the check of workload '${name}' threw ${what}${place === undefined ? '' : ` at ${place}`}`,
+      "it gets `history`, `log` and `database`, and must yield findings: { anomaly: 'lost-order', title: '...' }",
+    )
+  }
+  if (returned instanceof Promise) refuse('is async, but it must be a plain function: it needs no `await`')
+  if (returned !== undefined && returned !== null && !isIterable(returned))
+    refuse(`returned ${shownValue(returned)}, which is not a list of findings`)
+  if (findings.length > MOST_FINDINGS) refuse(`yields more than ${MOST_FINDINGS} findings`)
+  const strange = findings.findIndex(one => typeof one?.anomaly !== 'string' || typeof one.title !== 'string')
+  if (strange >= 0) refuse(`yielded ${shownValue(findings[strange])}, which is not a finding`)
+  return findings
+}
+
+const isIterable = (value: unknown): value is Iterable<unknown> =>
+  typeof value === 'object' && value !== null && Symbol.iterator in value

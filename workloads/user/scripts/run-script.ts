@@ -1,0 +1,239 @@
+/**
+ * Runs a user's script as the process of its machine, and decides how it ends:
+ *
+ *   the script returns                              the process is done
+ *   it goes on polling after the stop signal        the process is done when no poll returns a record for `QUIET_MS`
+ *   it has read everything and does something else  the process is stopped, and the trial is undecided
+ *   records are unread, or a call has no result     the process stays unfinished: a client without progress
+ */
+import { Future, type Task } from '../../../src/base/task.ts'
+import { type Micros, msToUs } from '../../../src/base/time.ts'
+import { DEFAULT_ADMIN_CONFIG } from '../../../src/config/client.ts'
+import type { Env } from '../../../src/env/env.ts'
+import type { ClientContext, Edge } from '../../contract.ts'
+import type { ConsumerWatch } from './async-consumer.ts'
+import { ClientSettings } from './client-settings.ts'
+import { type ReaderActivity, ScriptActivity } from './script-activity.ts'
+import { type ScriptContext, scriptContext, type ScriptSupervisor } from './script-context.ts'
+
+/** Longer than scripts wait for more records before they finish by themselves. */
+const QUIET_MS = 5_000
+/**
+ * After this many request time-outs without a record, a share group has none left. The lock on a record lasts at most
+ * two of them, and a record may lose its lock more than once while brokers recover.
+ */
+const QUIET_SHARES = 8
+/** A call without a result for this long is stuck, not part of a loop. */
+const STUCK_MS = 5_000
+
+export type Script = (context: ScriptContext) => Promise<void>
+
+export interface ScriptSurroundings {
+  /** Machines with producers that must finish before the script gets the stop signal. */
+  readonly feeders: readonly string[]
+  /** Folder of the workload's definition. */
+  readonly folder: string
+}
+
+export function* runScript(
+  name: string,
+  script: Script,
+  context: ClientContext,
+  { feeders, folder }: ScriptSurroundings,
+): Task<void> {
+  const { env, stop, settleUs } = context
+  const supervisor = new Supervisor(context, feeders)
+  const ended = context.edge.wrap(() => script(scriptContext(context, supervisor, folder)))
+  context.edge.watch(() => !ended.isSettled && supervisor.isIdle)
+  // Completes at the first of three events: the script ends, it only polls without result, or the time is nearly over.
+  const first = new Future<void>()
+  ended.onSettled(() => first.complete())
+  supervisor.rested.onSettled(() => first.complete())
+  // Decide before the settling time is over: then the trial reports an unfinished client as one without progress.
+  const decideAfter = (us: Micros, waitedUs: Micros): void => {
+    env.timer(us, () => {
+      // Clients may set their timeouts at any time. A script that has nothing left to do waits for none of them.
+      const { waitedUs: neededUs } = supervisor.settings
+      if (neededUs > waitedUs && !supervisor.goesOnForNothing) decideAfter(neededUs - waitedUs, neededUs)
+      else first.complete()
+    })
+  }
+  stop.onSettled(() => decideAfter(Math.round(0.8 * settleUs), 0))
+  yield* first.wait()
+  if (!ended.isSettled && !supervisor.rested.isSettled) {
+    // Goes on waiting if records are unread or a call has no result, so that the trial reports an unfinished client.
+    if (!supervisor.goesOnForNothing) yield* ended.wait()
+    else {
+      // `isIdle`: the script awaits nothing of its context. The reason of the undecided trial depends on it.
+      supervisor.activity.endless.set(name, supervisor.isIdle)
+      env.halt('shutdown')
+    }
+  }
+  // Throws the error of the script, if it ended with one.
+  if (ended.isSettled) ended.result()
+}
+
+/** Tracks the unfinished calls of a script. */
+class WatchedEdge implements Edge {
+  private readonly edge: Edge
+  private readonly open = new Map<Future<unknown>, Micros>()
+  private sleeping = 0
+
+  constructor(edge: Edge) {
+    this.edge = edge
+  }
+
+  toPromise<T>(future: Future<T>, env: Env): Promise<T> {
+    if (!future.isSettled) {
+      this.open.set(future, env.now())
+      future.onSettled(() => this.open.delete(future))
+    }
+    return this.edge.toPromise(future, env)
+  }
+
+  wrap<T>(code: () => Promise<T>): Future<T> {
+    return this.edge.wrap(code)
+  }
+
+  watch(isIdle: () => boolean): void {
+    this.edge.watch(isIdle)
+  }
+
+  touched(): void {
+    this.edge.touched()
+  }
+
+  hold<T>(work: Promise<T>): Promise<T> {
+    return this.edge.hold(work)
+  }
+
+  sleep(future: Future<void>, env: Env): Promise<void> {
+    this.sleeping++
+    future.onSettled(() => this.sleeping--)
+    return this.edge.toPromise(future, env)
+  }
+
+  get isIdle(): boolean {
+    return this.open.size === 0 && this.sleeping === 0
+  }
+
+  /** True when a call has been unfinished since that time. */
+  hasWaitedSince(time: Micros): boolean {
+    return [...this.open.values()].some(since => since <= time)
+  }
+}
+
+class Supervisor implements ScriptSupervisor {
+  readonly edge: WatchedEdge
+  readonly activity: ScriptActivity
+  readonly settings: ClientSettings
+  /** Completes when the script has polled for `QUIET_MS` after the stop signal, without reading or sending a record. */
+  readonly rested = new Future<void>()
+  private readonly context: ClientContext
+  private readonly processNumber: number
+  private readonly feeders: readonly string[]
+  private stoppedAt: Micros | undefined = undefined
+  private hasToStop = false
+  /** Since when polls after the stop signal have returned no records, and the script has sent none. */
+  private quietSince: Micros | undefined = undefined
+
+  constructor(context: ClientContext, feeders: readonly string[]) {
+    const { env, spec, stop, outside } = context
+    this.context = context
+    this.feeders = feeders
+    this.edge = new WatchedEdge(context.edge)
+    this.activity = ScriptActivity.begin(outside)
+    this.settings = ClientSettings.of(outside)
+    this.processNumber = this.activity.starts(spec.host)
+    stop.onSettled(() => void (this.stoppedAt = env.now()))
+  }
+
+  get isStopping(): boolean {
+    const {
+      context: { env, isBusy, settleUs },
+      stoppedAt,
+    } = this
+    // Read the clock in any case: it detects loops that check `isStopping` without waiting.
+    const now = env.now()
+    if (stoppedAt === undefined || this.feeders.some(isBusy)) return false
+    // The limit ends scripts with records that are never read, for instance because a partition is paused.
+    this.hasToStop ||= this.hasReadAll || now - stoppedAt >= settleUs / 2 + this.settings.waitedUs
+    return this.hasToStop
+  }
+
+  /** True when the process runs and awaits nothing of its context. */
+  get isIdle(): boolean {
+    const {
+      activity,
+      context: { spec, isBusy },
+      edge,
+      processNumber,
+    } = this
+    return edge.isIdle && isBusy(spec.host) && activity.latestProcessOn(spec.host) === processNumber
+  }
+
+  /** True when everything is read and no call is stuck: the script runs in a loop of its own. */
+  get goesOnForNothing(): boolean {
+    return this.isStopping && this.hasReadAll && !this.edge.hasWaitedSince(this.context.env.now() - msToUs(STUCK_MS))
+  }
+
+  acts(): void {
+    this.activity.acts(this.context.spec.host)
+  }
+
+  writes(topic: string): void {
+    this.quietSince = undefined
+    this.activity.writes(this.context.spec.host, topic)
+  }
+
+  watch(
+    config: Parameters<ScriptSupervisor['watch']>[0],
+    consumer: Parameters<ScriptSupervisor['watch']>[1],
+  ): ReturnType<ScriptSupervisor['watch']> {
+    const { env, spec, isBusy } = this.context
+    const reader = this.activity.reader(spec.host, config, consumer)
+    const isOpen = (): boolean => env.isAlive && isBusy(spec.host) && reader.isOpen
+    if (config.groupId !== null && config.groupInstanceId !== null)
+      this.settings.joins(config.groupId, config.groupInstanceId, { host: spec.host, isOpen })
+    return this.watchReader(reader)
+  }
+
+  watchShared(groupId: string): ConsumerWatch {
+    return this.watchReader(this.activity.sharer(this.context.spec.host, groupId))
+  }
+
+  private watchReader(reader: ReaderActivity): ConsumerWatch {
+    const isStopping = (): boolean => this.isStopping
+    return {
+      get isStopping() {
+        return isStopping()
+      },
+      subscribes: topics => reader.subscribes(topics),
+      polls: () => {
+        reader.polls()
+        return !this.hasRested()
+      },
+      closes: () => reader.closes(),
+      returns: records => {
+        reader.returns(records, this.context.env.now())
+        if (records > 0) this.quietSince = undefined
+      },
+    }
+  }
+
+  private get hasReadAll(): boolean {
+    const {
+      context: { env, spec, logEnds, isBusy },
+    } = this
+    const quietMs = QUIET_SHARES * (spec.config.requestTimeoutMs ?? DEFAULT_ADMIN_CONFIG.requestTimeoutMs)
+    return this.activity.hasReadAll(spec.host, logEnds(), isBusy, env.now() - msToUs(quietMs))
+  }
+
+  private hasRested(): boolean {
+    const { env, settleUs } = this.context
+    if (!this.isStopping) return false
+    this.quietSince ??= env.now()
+    if (env.now() - this.quietSince >= Math.min(msToUs(QUIET_MS), settleUs / 2)) this.rested.complete()
+    return this.rested.isSettled
+  }
+}

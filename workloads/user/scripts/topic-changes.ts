@@ -1,0 +1,82 @@
+/**
+ * Changes of topics by users' `async` code. The history records them, so that the checkers know which topics were
+ * deleted, and which changes the cluster must not lose.
+ */
+import { shownValue } from '../../../src/base/shown-value.ts'
+import { TrialError } from '../../../src/base/trial-error.ts'
+import { topicConfigProblem } from '../../../src/config/topic.ts'
+import type { PlanOperation, TopicSpec } from '../../../src/config/workload.ts'
+import { requestChange, type TopicChange } from '../../clients/requested-changes.ts'
+import type { ClientContext, OpenOperation } from '../../contract.ts'
+import { KEEPS_RECORDS } from '../../draft-parts.ts'
+import type { UserTopic } from '../fed-topics.ts'
+
+type Change = TopicChange extends infer T ? (T extends PlanOperation ? Omit<T, 'id' | 'at' | 'client'> : never) : never
+
+/** What the cluster guarantees depends on these settings, so they must be known before the trial begins. */
+const FIXED = ['min.insync.replicas', 'unclean.leader.election.enable', 'cleanup.policy']
+
+export class TopicChanges {
+  private readonly context: Pick<ClientContext, 'topics' | 'outside' | 'recorder' | 'spec'>
+
+  constructor(context: Pick<ClientContext, 'topics' | 'outside' | 'recorder' | 'spec'>) {
+    this.context = context
+  }
+
+  /** A topic with the replicas and the durability that the plan gives to its own topics. */
+  specOf({ name, partitions, configs = {} }: UserTopic): TopicSpec {
+    const { topics } = this.context
+    checkConfigs('createTopics', configs)
+    const known = topics.find(topic => topic.name === name)
+    const like = known ?? topics[0]!
+    const own = known?.configs ?? KEEPS_RECORDS
+    const fixed = Object.fromEntries(
+      FIXED.flatMap(key => (like.configs[key] === undefined ? [] : [[key, like.configs[key]]])),
+    )
+    return {
+      name,
+      partitions: partitions ?? known?.partitions ?? 3,
+      replicationFactor: like.replicationFactor,
+      configs: { ...fixed, ...own, ...configs },
+    }
+  }
+
+  /** Call before the request is sent, because it may have an effect without an answer. */
+  begin(change: Change): OpenOperation | undefined {
+    const { outside, recorder, spec } = this.context
+    requestChange(outside, { id: -1, at: 0, client: spec.host, ...change } as TopicChange)
+    switch (change.f) {
+      case 'create-topic':
+        return recorder.invoke(change.f, { topic: change.spec.name, partitions: change.spec.partitions })
+      case 'create-partitions':
+        return recorder.invoke(change.f, { topic: change.topic, partitions: change.count })
+      case 'delete-topic':
+        return recorder.invoke(change.f, { topic: change.topic })
+      case 'delete-records': {
+        const { topic, partition, before } = change
+        return recorder.invoke(change.f, { topic, partition, before })
+      }
+      case 'alter-config':
+        // Faults of the plan change configurations, too, so the final one need not be that of the client.
+        return undefined
+    }
+  }
+}
+
+/** @throws TrialError('config') */
+export function checkConfigs(call: string, configs: Readonly<Record<string, string | null>>): void {
+  for (const [name, value] of Object.entries(configs)) {
+    if (FIXED.includes(name))
+      throw new TrialError(
+        'config',
+        `${call} was given ${name}, on which the guarantees of the cluster depend`,
+        'set it in `topics` or `writes` of the workload',
+      )
+    const problem =
+      value === null || typeof value === 'string'
+        ? topicConfigProblem(name, value)
+        : `${name} is ${shownValue(value)}, not a text`
+    if (problem !== undefined)
+      throw new TrialError('config', `${call} cannot set this: ${problem}`, 'see Kafka’s topic configuration')
+  }
+}

@@ -1,0 +1,58 @@
+/** Finds places of users' code on a stack: the first one that is neither in this package nor in Node or a library. */
+import { basename, dirname, isAbsolute, relative, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { PACKAGE } from '../../../src/base/package-folder.ts'
+
+/** With source maps switched on, Node names the sources also for compiled code. */
+const OWN_FOLDERS = ['src', 'checkers', 'workloads', 'reports', 'dist'].map(folder => `${PACKAGE}${folder}${sep}`)
+/**
+ * How many frames of a stack are recorded. Node records 10 by default, too few if users' code calls through a library.
+ */
+const DEEPEST = 50
+
+export interface UserPlace {
+  readonly path: string
+  readonly line: string
+  readonly column: string
+}
+
+export function userPlace(stack: string): UserPlace | undefined {
+  for (const frame of stack.split('\n')) {
+    const [, file, line, column] = /(?:^|[\s(])((?:file:\/\/|\/|[A-Za-z]:\\).*?):(\d+):(\d+)\)?$/.exec(frame) ?? []
+    if (file === undefined) continue
+    const path = file.startsWith('file://') ? fileURLToPath(file) : file
+    if (isUserPath(path)) return { path, line: line!, column: column! }
+  }
+  return undefined
+}
+
+/** Whether an absolute path is that of users' code. */
+export const isUserPath = (path: string): boolean =>
+  isAbsolute(path) && !path.includes(`${sep}node_modules${sep}`) && !OWN_FOLDERS.some(folder => path.startsWith(folder))
+
+/** The path below the folder, or only the file's name if it is elsewhere: reports hold no path of the machine. */
+export function pathBelow(folder: string, path: string): string {
+  const below = relative(folder, path)
+  return below.startsWith('..') ? basename(path) : below.split(sep).join('/')
+}
+
+/** The place from which users' code has made the current call. */
+function callingPlace(): UserPlace | undefined {
+  const { stackTraceLimit } = Error
+  Error.stackTraceLimit = DEEPEST
+  const { stack } = new Error('the current call')
+  Error.stackTraceLimit = stackTraceLimit
+  return userPlace(String(stack))
+}
+
+/** Folder of the file that has made the current call; '' if it is not known. */
+export function callingFolder(): string {
+  const place = callingPlace()
+  return place === undefined ? '' : dirname(place.path)
+}
+
+/** Line of the current call in users' code, `billing.ts:48`. The path begins at `folder`. */
+export function callingLine(folder: string): string | null {
+  const place = callingPlace()
+  return place === undefined ? null : `${pathBelow(folder, place.path)}:${place.line}`
+}
