@@ -204,8 +204,14 @@ const union = [
 for (const message of metadata)
   union.push(`  | { readonly type: '${message.name}'; readonly version: number; readonly data: ${message.name} }`)
 union.push('')
+const apis = messages
+  .filter(message => message.kind === 'request')
+  .sort((a, b) => a.apiKey - b.apiKey)
+  .map(({ apiKey, name }) => `  ${apiKey}: { request: T.${name}; response: T.${name.replace(/Request$/, 'Response')} }`)
+const apiTypes = [banner, "import type * as T from './types.ts'\n", 'export interface ApiTypes {', ...apis, '}\n']
 mkdirSync(target, { recursive: true })
 writeFileSync(join(target, 'types.ts'), types.join('\n'))
 writeFileSync(join(target, 'tables.ts'), tables.join('\n'))
 writeFileSync(join(target, 'metadata-record.ts'), union.join('\n'))
+writeFileSync(join(target, 'api-types.ts'), apiTypes.join('\n'))
 console.log(`${messages.length} messages`)

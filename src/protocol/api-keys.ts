@@ -3,6 +3,7 @@
  * newest version if it is unstable (ApiKeys).
  */
 import { CHUNK } from '../env/network.ts'
+import type { ApiTypes } from './generated/api-types.ts'
 import { MESSAGE_TABLES } from './generated/tables.ts'
 
 export const ApiKey = {
@@ -97,6 +98,8 @@ export const ApiKey = {
   DeleteShareGroupOffsets: 92,
 } as const
 export type ApiKey = (typeof ApiKey)[keyof typeof ApiKey]
+export type RequestOf<K extends ApiKey> = ApiTypes[K]['request']
+export type ResponseOf<K extends ApiKey> = ApiTypes[K]['response']
 
 export interface ApiDescription {
   readonly key: number
