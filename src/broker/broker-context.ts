@@ -2,7 +2,7 @@
 import type { ClusterConfig } from '../config/cluster.ts'
 import type { TopicConfig } from '../config/topic.ts'
 import type { ControllerChannel } from '../controller/controller-channel.ts'
-import type { MetadataImage, TopicImage } from '../controller/metadata-image.ts'
+import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { ShareCoordinator } from '../coordinator/share/share-coordinator.ts'
 import type { SharePersister } from '../coordinator/share/share-persister.ts'

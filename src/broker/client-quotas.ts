@@ -7,11 +7,11 @@
  * expire after an hour.
  */
 import type { Millis } from '../base/time.ts'
-import { ANONYMOUS, quotaFor, unlimitedKeyFor } from '../controller/client-quota-image.ts'
-import type { AppliedQuota, ClientQuotas as QuotaImage } from '../controller/client-quota-image.ts'
-import type { MetadataImage } from '../controller/metadata-image.ts'
-import { Rate } from '../controller/rate.ts'
-import type { RateWindows } from '../controller/rate.ts'
+import { ANONYMOUS, quotaFor, unlimitedKeyFor } from '../metadata/client-quota-image.ts'
+import type { AppliedQuota, ClientQuotas as QuotaImage } from '../metadata/client-quota-image.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
+import { Rate } from '../quota/rate.ts'
+import type { RateWindows } from '../quota/rate.ts'
 import type { Env } from '../env/env.ts'
 
 /** Unit: bytes per second, or percent of a request thread. */

@@ -6,7 +6,7 @@
  * start offset becomes durable only with the next checkpoint, so a broker that crashes before may restart with an older
  * offset.
  */
-import type { MetadataImage } from '../controller/metadata-image.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { Partition } from './replication/partition.ts'

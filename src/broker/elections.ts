@@ -3,8 +3,8 @@
  * (BrokerMetadataPublisher#updateCoordinator): which partitions of their internal topic this broker now leads, and
  * which it no longer leads.
  */
-import type { MetadataDelta } from '../controller/metadata-delta.ts'
-import type { MetadataImage } from '../controller/metadata-image.ts'
+import type { MetadataDelta } from '../metadata/metadata-delta.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { ElectedCoordinator } from '../coordinator/elected-coordinator.ts'
 
 export function tellCoordinator(

@@ -18,10 +18,10 @@ import { Future, Signal } from '../base/task.ts'
 import type { Task } from '../base/task.ts'
 import type { Micros } from '../base/time.ts'
 import type { Env } from '../env/env.ts'
-import { MetadataDelta } from '../controller/metadata-delta.ts'
-import { MetadataImage } from '../controller/metadata-image.ts'
+import { MetadataDelta } from '../metadata/metadata-delta.ts'
+import { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataBatch, MetadataSnapshot } from '../raft/raft-client.ts'
-import type { SnapshotGenerator } from '../controller/snapshot-generator.ts'
+import type { SnapshotGenerator } from '../raft/snapshot-generator.ts'
 
 const LONGEST_LINGER_US: Micros = 200_000
 

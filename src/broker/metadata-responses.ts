@@ -3,7 +3,7 @@
  * response until this broker's metadata image changes. Without the cache, a group of a thousand members would build the
  * same response with thousands of partitions a thousand times.
  */
-import type { MetadataImage } from '../controller/metadata-image.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { shareDraft } from '../protocol/frame-codec.ts'
 
 export class MetadataResponses {

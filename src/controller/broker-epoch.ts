@@ -2,7 +2,7 @@
 import type { Defects } from '../config/defects.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type { BrokerRegistration } from './broker-registration.ts'
+import type { BrokerRegistration } from '../metadata/broker-registration.ts'
 import type { ControllerState } from './controller-state.ts'
 
 /** @throws ApiError STALE_BROKER_EPOCH */

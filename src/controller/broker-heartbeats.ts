@@ -16,7 +16,7 @@
 import { defined, invariant } from '../base/assert.ts'
 import type { Micros } from '../base/time.ts'
 import type { BrokerHeartbeatRequest } from '../protocol/generated/types.ts'
-import type { MetadataImage } from './metadata-image.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 
 export type BrokerState = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now'
 

@@ -31,9 +31,9 @@ import { checkBrokerEpoch } from './broker-epoch.ts'
 import type { ControllerState } from './controller-state.ts'
 import { DecisionDraft } from './decision.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { checkBrokerFeatures } from './features.ts'
+import { checkBrokerFeatures } from '../metadata/features.ts'
 import { cordonDirectories, removeReplicasIn, unregisterDirectories } from './log-directories.ts'
-import type { BrokerRegistration } from './metadata-image.ts'
+import type { BrokerRegistration } from '../metadata/metadata-image.ts'
 import {
   partitionsWithInElr,
   partitionsWithInIsr,

@@ -10,7 +10,7 @@ import type {
 } from '../protocol/generated/types.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
-import { CLIENT_ID, IP, quotaEntityKey, USER } from './client-quota-image.ts'
+import { CLIENT_ID, IP, quotaEntityKey, USER } from '../metadata/client-quota-image.ts'
 import type { ConfigError } from './configs.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'

@@ -23,19 +23,19 @@ import type {
   IncrementalAlterConfigsRequestAlterConfigsResource,
   IncrementalAlterConfigsResponse,
 } from '../protocol/generated/types.ts'
-import { changedValue, ConfigOperation } from './config-operations.ts'
+import { changedValue, ConfigOperation } from '../metadata/config-operations.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from './effective-config.ts'
+import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from '../metadata/effective-config.ts'
 import {
   BROKER_RESOURCE,
   CLIENT_METRICS_RESOURCE,
   GROUP_RESOURCE,
   resourceKey,
   TOPIC_RESOURCE,
-} from './metadata-image.ts'
-import { NO_LEADER, withoutElr } from './partition-image.ts'
-import type { PartitionImage } from './partition-image.ts'
+} from '../metadata/metadata-image.ts'
+import { NO_LEADER, withoutElr } from '../metadata/partition-image.ts'
+import type { PartitionImage } from '../metadata/partition-image.ts'
 
 const MAX_VALUE_LENGTH = 32_767
 /** Kafka's lowest value for segment.bytes. */

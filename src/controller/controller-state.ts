@@ -3,10 +3,10 @@
  * broker must have read that record before it is unfenced. Only `apply` changes this state.
  */
 import type { ServerConfig } from '../config/cluster.ts'
-import { effectiveTopicConfig } from './effective-config.ts'
-import { MetadataDelta } from './metadata-delta.ts'
-import { MetadataImage } from './metadata-image.ts'
-import type { MetadataBatch, MetadataSnapshot, PartitionImage, TopicImage } from './metadata-image.ts'
+import { effectiveTopicConfig } from '../metadata/effective-config.ts'
+import { MetadataDelta } from '../metadata/metadata-delta.ts'
+import { MetadataImage } from '../metadata/metadata-image.ts'
+import type { MetadataBatch, MetadataSnapshot, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
 
 export const ELR_FEATURE = 'eligible.leader.replicas.version'
 

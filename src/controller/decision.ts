@@ -12,7 +12,7 @@ import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import type { BrokerHeartbeats } from './broker-heartbeats.ts'
 import type { LocatedPartition } from './controller-state.ts'
 import type { PartitionChange } from './partition-change-builder.ts'
-import { NO_LEADER_CHANGE } from './partition-image.ts'
+import { NO_LEADER_CHANGE } from '../metadata/partition-image.ts'
 
 export interface ControllerContext {
   /** Id of this controller. */

@@ -7,7 +7,7 @@
  */
 import type { ServerConfig } from '../config/cluster.ts'
 import { DirectoryId } from '../protocol/directory-id.ts'
-import type { MetadataImage } from './metadata-image.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 
 export function defaultDirectory(image: MetadataImage, server: ServerConfig, brokerId: number): string {
   if ((server.logDirs ?? 1) === 1) return DirectoryId.MIGRATING

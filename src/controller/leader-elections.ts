@@ -9,7 +9,7 @@ import type { ElectLeadersRequest, ElectLeadersResponse } from '../protocol/gene
 import type { ControllerState, LocatedPartition } from './controller-state.ts'
 import { DecisionDraft } from './decision.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { hasPreferredLeader, NO_LEADER } from './partition-image.ts'
+import { hasPreferredLeader, NO_LEADER } from '../metadata/partition-image.ts'
 import { changePartition, isUncleanEnabled, partitionsWithoutLeader } from './partition-updates.ts'
 
 /** Maximum number of elections in one periodic run (MAX_ELECTIONS_PER_IMBALANCE). */

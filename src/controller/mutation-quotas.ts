@@ -12,8 +12,8 @@ import type { Env } from '../env/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import { ANONYMOUS, quotaFor } from './client-quota-image.ts'
-import type { MetadataImage } from './metadata-image.ts'
+import { ANONYMOUS, quotaFor } from '../metadata/client-quota-image.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 
 /** First version of each request that supports THROTTLING_QUOTA_EXCEEDED. */
 const STRICT_SINCE: ReadonlyMap<number, number> = new Map([

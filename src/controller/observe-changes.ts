@@ -1,9 +1,9 @@
 /** Publishes changes of the active controller's uncommitted state to observers. */
 import type { Env } from '../env/env.ts'
-import { CLUSTER_DEFAULT } from './effective-config.ts'
-import type { MetadataDelta } from './metadata-delta.ts'
-import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from './metadata-image.ts'
-import { BROKER_RESOURCE, resourceKey, TOPIC_RESOURCE } from './metadata-image.ts'
+import { CLUSTER_DEFAULT } from '../metadata/effective-config.ts'
+import type { MetadataDelta } from '../metadata/metadata-delta.ts'
+import type { BrokerRegistration, MetadataImage, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
+import { BROKER_RESOURCE, resourceKey, TOPIC_RESOURCE } from '../metadata/metadata-image.ts'
 
 /**
  * Call after each batch. Publishes created and deleted topics, fenced and unfenced brokers, and changed partitions.

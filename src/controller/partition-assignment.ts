@@ -13,7 +13,7 @@ import type {
   CreatePartitionsRequestCreatePartitionsTopic,
   CreatePartitionsResponse,
 } from '../protocol/generated/types.ts'
-import { takesNewReplicas } from './broker-registration.ts'
+import { takesNewReplicas } from '../metadata/broker-registration.ts'
 import { defaultDirectory } from './default-directory.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'

@@ -20,8 +20,14 @@
  */
 import { metadataRecord } from '../protocol/metadata-records.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
-import { directoryOf, NO_LEADER, NO_LEADER_CHANGE, NO_RECOVERY_CHANGE, recoveryStateValue } from './partition-image.ts'
-import type { LeaderRecoveryState, PartitionImage } from './partition-image.ts'
+import {
+  directoryOf,
+  NO_LEADER,
+  NO_LEADER_CHANGE,
+  NO_RECOVERY_CHANGE,
+  recoveryStateValue,
+} from '../metadata/partition-image.ts'
+import type { LeaderRecoveryState, PartitionImage } from '../metadata/partition-image.ts'
 import { completeReassignment } from './partition-reassignment.ts'
 import type { ReassignmentState } from './partition-reassignment.ts'
 

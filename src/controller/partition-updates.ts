@@ -3,12 +3,12 @@
  * enabled (Kafka: ReplicationControlManager#generateLeaderAndIsrUpdates and related methods).
  */
 import { defaultDirectory } from './default-directory.ts'
-import { effectiveTopicConfig } from './effective-config.ts'
+import { effectiveTopicConfig } from '../metadata/effective-config.ts'
 import type { ControllerContext, DecisionDraft } from './decision.ts'
 import type { ControllerState, LocatedPartition } from './controller-state.ts'
 import { buildPartitionChange } from './partition-change-builder.ts'
 import type { PartitionChange, PartitionTarget } from './partition-change-builder.ts'
-import { directoryOf, NO_LEADER } from './partition-image.ts'
+import { directoryOf, NO_LEADER } from '../metadata/partition-image.ts'
 import { UnassignedReplica } from './unassigned-replica.ts'
 
 /** A change of a broker's status. At most one field is set. The state does not include the change yet. */

@@ -19,7 +19,7 @@ import type {
 import type { ControllerState, LocatedPartition } from './controller-state.ts'
 import { DecisionDraft } from './decision.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import type { PartitionImage } from './metadata-image.ts'
+import type { PartitionImage } from '../metadata/metadata-image.ts'
 import { checkManualAssignment } from './partition-assignment.ts'
 import type { PartitionTarget } from './partition-change-builder.ts'
 import { planReassignment } from './partition-reassignment.ts'

@@ -9,8 +9,8 @@ import type { ControllerRegistrationRequest, ControllerRegistrationResponse } fr
 import { metadataRecord } from '../protocol/metadata-records.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { Decision } from './decision.ts'
-import { METADATA_VERSION_FEATURE } from './features.ts'
-import type { MetadataImage } from './metadata-image.ts'
+import { METADATA_VERSION_FEATURE } from '../metadata/features.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { checkListeners } from './unexpected-error.ts'
 
 /** 3.7-IV0, the first metadata.version with registrations of controllers. */

@@ -18,9 +18,9 @@ import type { ControllerRegistrationResponse } from '../protocol/generated/types
 import { uuidFromDraws } from '../protocol/uuid.ts'
 import { LISTENER_NAME } from '../raft/voter-set.ts'
 import type { ControllerChannel } from './controller-channel.ts'
-import type { ControllerRegistration } from './controller-registration.ts'
-import { featuresOfController, METADATA_VERSION_FEATURE, supportedFeatures } from './features.ts'
-import type { MetadataImage } from './metadata-image.ts'
+import type { ControllerRegistration } from '../metadata/controller-registration.ts'
+import { featuresOfController, METADATA_VERSION_FEATURE, supportedFeatures } from '../metadata/features.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { controllersRegister } from './register-controller.ts'
 
 /** Kafka's ExponentialBackoff(100, 2, 120000, 0.02). */

@@ -15,15 +15,15 @@ import type { RaftClient } from '../raft/raft-client.ts'
 import { RpcServer } from '../rpc/rpc-server.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import { CONTROLLER_APIS, controllerApiVersions, saysNotController } from './controller-apis.ts'
-import { ConnectionQuotas } from './connection-quotas.ts'
+import { ConnectionQuotas } from '../quota/connection-quotas.ts'
 import { ControllerChannel } from './controller-channel.ts'
-import { describeControllers } from './describe-cluster.ts'
+import { describeControllers } from '../metadata/describe-cluster.ts'
 import { decodeEnvelope, encodeEnvelopeResponse } from './envelope.ts'
 import type { EnvelopedRequest } from './envelope.ts'
 import { MutationQuotas } from './mutation-quotas.ts'
 import { QuorumController } from './quorum-controller.ts'
 import { RegistrationSender } from './registration-sender.ts'
-import { SnapshotGenerator } from './snapshot-generator.ts'
+import { SnapshotGenerator } from '../raft/snapshot-generator.ts'
 
 /** How long a registration request looks for the active controller before it fails. */
 const REGISTRATION_TIMEOUT_MS = 5_000

@@ -18,14 +18,14 @@ import type {
   DeleteTopicsResponseDeletableTopicResult,
 } from '../protocol/generated/types.ts'
 import { uuidFromDraws, ZERO_UUID } from '../protocol/uuid.ts'
-import { effectiveTopicConfig } from './effective-config.ts'
+import { effectiveTopicConfig } from '../metadata/effective-config.ts'
 import { clearElr, configRecordsOfNewTopic } from './configs.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
 import { checkManualAssignment, newPartitionRecord, placeOnBrokers } from './partition-assignment.ts'
 import { changedSettings } from '../config/server-properties.ts'
 import { topicNameProblem, topicNamesCollide } from '../config/topic.ts'
-import { ConfigSource, ServerConfigs, simulatedTopicConfigs } from './config-entries.ts'
+import { ConfigSource, ServerConfigs, simulatedTopicConfigs } from '../metadata/config-entries.ts'
 
 const METADATA_TOPIC = '__cluster_metadata'
 

@@ -3,7 +3,7 @@
  * expect (PartitionRegistration#directory). A reassignment returns the error for its partition. Any other event fails
  * completely, and the controller gives up leadership.
  */
-import type { TopicImage } from './metadata-image.ts'
+import type { TopicImage } from '../metadata/metadata-image.ts'
 import { UnexpectedError } from './unexpected-error.ts'
 
 export class UnassignedReplica extends UnexpectedError {

@@ -15,9 +15,9 @@ import type {
 import { metadataRecord, type MetadataRecord } from '../protocol/metadata-records.ts'
 import { type ControllerState, ELR_FEATURE } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from './effective-config.ts'
-import { type FeatureRange, METADATA_VERSION_FEATURE, supportedFeatures } from './features.ts'
-import { BROKER_RESOURCE, resourceKey } from './metadata-image.ts'
+import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from '../metadata/effective-config.ts'
+import { type FeatureRange, METADATA_VERSION_FEATURE, supportedFeatures } from '../metadata/features.ts'
+import { BROKER_RESOURCE, resourceKey } from '../metadata/metadata-image.ts'
 import { controllersRegister } from './register-controller.ts'
 
 const UPGRADE = 1

@@ -2,8 +2,8 @@
  * Through this interface a broker informs a coordinator about leadership and metadata. A coordinator serves those
  * partitions of its internal topic that its broker leads.
  */
-import type { MetadataDelta } from '../controller/metadata-delta.ts'
-import type { MetadataImage } from '../controller/metadata-image.ts'
+import type { MetadataDelta } from '../metadata/metadata-delta.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 
 export interface ElectedCoordinator {
   /** Name of the coordinator's internal topic. */

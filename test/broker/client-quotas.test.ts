@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { ClientQuotas as QuotaManager } from '../../src/broker/client-quotas.ts'
-import type { MetadataImage } from '../../src/controller/metadata-image.ts'
-import { Rate } from '../../src/controller/rate.ts'
-import { quotaFor, withQuotaRecord } from '../../src/controller/client-quota-image.ts'
-import type { ClientQuotas } from '../../src/controller/client-quota-image.ts'
+import type { MetadataImage } from '../../src/metadata/metadata-image.ts'
+import { Rate } from '../../src/quota/rate.ts'
+import { quotaFor, withQuotaRecord } from '../../src/metadata/client-quota-image.ts'
+import type { ClientQuotas } from '../../src/metadata/client-quota-image.ts'
 import { FakeEnv } from '../storage/fake-env.ts'
 
 describe('which quota applies', () => {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { buildPartitionChange } from '../../src/controller/partition-change-builder.ts'
 import type { PartitionTarget } from '../../src/controller/partition-change-builder.ts'
-import { mergePartition } from '../../src/controller/partition-image.ts'
-import type { PartitionImage } from '../../src/controller/partition-image.ts'
+import { mergePartition } from '../../src/metadata/partition-image.ts'
+import type { PartitionImage } from '../../src/metadata/partition-image.ts'
 import { ZERO_UUID } from '../../src/protocol/uuid.ts'
 
 const TOPIC = 'AAAAAAAAAAAAAAAAAAAAAg'

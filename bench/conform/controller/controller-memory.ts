@@ -1,5 +1,5 @@
 /** What a conversation knows of the lone controller. Like a broker, it learns this from the metadata log. */
-import { MetadataImage } from '../../../src/controller/metadata-image.ts'
+import { MetadataImage } from '../../../src/metadata/metadata-image.ts'
 import type { ApiKey } from '../../../src/protocol/api-keys.ts'
 import type { Address } from '../../../src/wire/addresses.ts'
 import { Memory } from '../memory.ts'

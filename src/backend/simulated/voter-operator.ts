@@ -7,7 +7,7 @@
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import { CONTROLLER_PORT } from '../../config/cluster.ts'
-import { METADATA_VERSION_FEATURE } from '../../controller/features.ts'
+import { METADATA_VERSION_FEATURE } from '../../metadata/features.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

@@ -5,8 +5,8 @@
 import type { Task } from '../../base/task.ts'
 import { brokerConfigsProblem } from '../../config/broker-config-checks.ts'
 import { BROKER_CONFIGS } from '../../config/broker-configs.ts'
-import { changedValue, ConfigOperation } from '../../controller/config-operations.ts'
-import { CLUSTER_DEFAULT } from '../../controller/effective-config.ts'
+import { changedValue, ConfigOperation } from '../../metadata/config-operations.ts'
+import { CLUSTER_DEFAULT } from '../../metadata/effective-config.ts'
 import {
   BROKER_RESOURCE,
   CLIENT_METRICS_RESOURCE,
@@ -14,7 +14,7 @@ import {
   RESOURCE_TYPES,
   resourceKey,
   TOPIC_RESOURCE,
-} from '../../controller/metadata-image.ts'
+} from '../../metadata/metadata-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

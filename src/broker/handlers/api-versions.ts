@@ -2,7 +2,7 @@
  * ApiVersions (KafkaApis#handleApiVersionsRequest): returns the versions of each API that this broker supports, and the
  * features of the cluster (KIP-584).
  */
-import { supportedFeatures, TRANSACTION_VERSION_FEATURE } from '../../controller/features.ts'
+import { supportedFeatures, TRANSACTION_VERSION_FEATURE } from '../../metadata/features.ts'
 import { advertisedVersions, ALL_API_KEYS, ApiKey, apiVersions } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { ApiVersionsRequest } from '../../protocol/generated/types.ts'

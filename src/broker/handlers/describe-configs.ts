@@ -6,7 +6,7 @@ import {
   ConfigSource,
   ServerConfigs,
   simulatedTopicConfigs,
-} from '../../controller/config-entries.ts'
+} from '../../metadata/config-entries.ts'
 import {
   BROKER_LOGGER_RESOURCE,
   BROKER_RESOURCE,
@@ -15,7 +15,7 @@ import {
   RESOURCE_TYPES,
   resourceKey,
   TOPIC_RESOURCE,
-} from '../../controller/metadata-image.ts'
+} from '../../metadata/metadata-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {

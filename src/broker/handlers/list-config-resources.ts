@@ -9,7 +9,7 @@ import {
   GROUP_RESOURCE,
   resourceKey,
   TOPIC_RESOURCE,
-} from '../../controller/metadata-image.ts'
+} from '../../metadata/metadata-image.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { ListConfigResourcesRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'

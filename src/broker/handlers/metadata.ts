@@ -4,8 +4,8 @@
  */
 import { below } from '../../base/random.ts'
 import { topicNameProblem } from '../../config/topic.ts'
-import { describeBrokers } from '../../controller/describe-cluster.ts'
-import type { PartitionImage, TopicImage } from '../../controller/metadata-image.ts'
+import { describeBrokers } from '../../metadata/describe-cluster.ts'
+import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../coordinator/internal-topics.ts'
 import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'

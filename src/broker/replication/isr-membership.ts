@@ -3,7 +3,7 @@
  * Partition#needsExpandIsr, #needsShrinkIsr). No I/O.
  */
 import type { Defects } from '../../config/defects.ts'
-import { mayJoinIsr } from '../../controller/broker-registration.ts'
+import { mayJoinIsr } from '../../metadata/broker-registration.ts'
 import type { Partition } from './partition.ts'
 import { isCaughtUp } from './remote-replica.ts'
 import type { RemoteReplica } from './remote-replica.ts'

@@ -14,7 +14,7 @@
  */
 import type { Task } from '../../base/task.ts'
 import type { Millis } from '../../base/time.ts'
-import type { PartitionImage } from '../../controller/metadata-image.ts'
+import type { PartitionImage } from '../../metadata/metadata-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { AppendInfo } from '../../storage/append-info.ts'

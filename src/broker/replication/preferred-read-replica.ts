@@ -3,7 +3,7 @@
  * RackAwareReplicaSelector). Candidates are the leader and the ISR members that have the offset, as far as the leader
  * knows.
  */
-import type { MetadataImage } from '../../controller/metadata-image.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Partition } from './partition.ts'
 
 interface Candidate {

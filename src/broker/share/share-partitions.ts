@@ -5,7 +5,7 @@
 import { partitionName } from '../../base/partition-name.ts'
 import { withGroupConfigs } from '../../config/group-configs.ts'
 import type { ShareSettings } from '../../config/share.ts'
-import type { MetadataImage } from '../../controller/metadata-image.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { SharePersister } from '../../coordinator/share/share-persister.ts'
 import { sharePartitionKey } from '../../coordinator/share/share-partition-key.ts'
 import type { Env } from '../../env/env.ts'

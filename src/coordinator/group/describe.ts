@@ -3,7 +3,7 @@
  * #consumerGroupDescribe, #shareGroupDescribe, #listGroups). Committed records determine which groups exist. Other
  * details of classic groups come from their live state.
  */
-import type { MetadataImage } from '../../controller/metadata-image.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import { Replicas } from '../../../src/broker/replication/replicas.ts'
-import { MetadataDelta } from '../../../src/controller/metadata-delta.ts'
+import { MetadataDelta } from '../../../src/metadata/metadata-delta.ts'
 import { ApiError } from '../../../src/protocol/api-error.ts'
 import { ErrorCode } from '../../../src/protocol/errors.ts'
 import { metadataRecord } from '../../../src/protocol/metadata-records.ts'

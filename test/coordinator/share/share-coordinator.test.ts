@@ -4,8 +4,8 @@
  */
 import { expect, it } from 'vitest'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
-import { MetadataDelta } from '../../../src/controller/metadata-delta.ts'
-import { MetadataImage } from '../../../src/controller/metadata-image.ts'
+import { MetadataDelta } from '../../../src/metadata/metadata-delta.ts'
+import { MetadataImage } from '../../../src/metadata/metadata-image.ts'
 import { SHARE_GROUP_TOPIC } from '../../../src/coordinator/internal-topics.ts'
 import { ShareCoordinator } from '../../../src/coordinator/share/share-coordinator.ts'
 import type { StateToWrite } from '../../../src/coordinator/share/share-operations.ts'

@@ -5,7 +5,7 @@
  * Unlike Kafka's hash, this hash consists of two CRCs. It is only ever compared for equality.
  */
 import { crc32c } from '../../../base/crc32c.ts'
-import type { MetadataImage, TopicImage } from '../../../controller/metadata-image.ts'
+import type { MetadataImage, TopicImage } from '../../../metadata/metadata-image.ts'
 
 const encoder = new TextEncoder()
 

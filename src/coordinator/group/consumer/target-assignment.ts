@@ -5,7 +5,7 @@
  * As in Kafka, heartbeats call this at most once per group.consumer.assignment.interval.ms. Unlike Kafka, which can use
  * a background thread (KIP-1263), the heartbeat waits for the result.
  */
-import type { MetadataImage } from '../../../controller/metadata-image.ts'
+import type { MetadataImage } from '../../../metadata/metadata-image.ts'
 import type { CoordinatorRecord } from '../../coordinator-record.ts'
 import { sameAssignment } from './assignment.ts'
 import type { Assignment } from './assignment.ts'

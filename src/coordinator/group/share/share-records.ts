@@ -3,7 +3,7 @@
  * group.
  */
 import { invariant } from '../../../base/assert.ts'
-import type { MetadataImage } from '../../../controller/metadata-image.ts'
+import type { MetadataImage } from '../../../metadata/metadata-image.ts'
 import { coordinatorRecord } from '../../coordinator-record.ts'
 import type { CoordinatorRecord } from '../../coordinator-record.ts'
 import { assignmentOf, NO_PARTITIONS, topicPartitionsOf } from '../consumer/assignment.ts'

@@ -13,7 +13,7 @@ import { metadataRecord } from '../protocol/metadata-records.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import { KRAFT_VERSION_FEATURE } from '../raft/voter-changes.ts'
 import { SUPPORTED_KRAFT_VERSIONS } from '../raft/voter-set.ts'
-import { ELR_FEATURE } from './controller-state.ts'
+import { ELR_FEATURE } from '../controller/controller-state.ts'
 import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from './effective-config.ts'
 import { BROKER_RESOURCE } from './metadata-image.ts'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { MetadataDelta } from '../../src/controller/metadata-delta.ts'
-import { MetadataImage } from '../../src/controller/metadata-image.ts'
+import { MetadataDelta } from '../../src/metadata/metadata-delta.ts'
+import { MetadataImage } from '../../src/metadata/metadata-image.ts'
 import { metadataRecord } from '../../src/protocol/metadata-records.ts'
 import type { MetadataRecord } from '../../src/protocol/metadata-records.ts'
 import { uuidFromDraws } from '../../src/protocol/uuid.ts'

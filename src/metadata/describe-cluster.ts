@@ -11,7 +11,7 @@ import type {
 import { LISTENER_NAME } from '../raft/voter-set.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import type { MetadataImage } from './metadata-image.ts'
-import { controllersRegister } from './register-controller.ts'
+import { controllersRegister } from '../controller/register-controller.ts'
 
 const BROKERS = 1
 const CONTROLLERS = 2

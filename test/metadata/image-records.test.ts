@@ -3,9 +3,9 @@
  * also when they are loaded over a different image; the delta then lists the differences.
  */
 import { describe, expect, it } from 'vitest'
-import { crcOfRecords, imageRecords } from '../../src/controller/image-records.ts'
-import { MetadataDelta } from '../../src/controller/metadata-delta.ts'
-import { MetadataImage } from '../../src/controller/metadata-image.ts'
+import { crcOfRecords, imageRecords } from '../../src/metadata/image-records.ts'
+import { MetadataDelta } from '../../src/metadata/metadata-delta.ts'
+import { MetadataImage } from '../../src/metadata/metadata-image.ts'
 import { metadataRecord, type MetadataRecord } from '../../src/protocol/metadata-records.ts'
 
 const TOPICS = [
