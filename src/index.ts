@@ -2,14 +2,14 @@
 /// <reference types="node" preserve="true" />
 import './base/require-node.ts'
 
-export { defineService } from '../workloads/define-service.ts'
+export { defineService } from './service/define-service.ts'
 export type {
   FedTopicDefinition,
   PostgresDefinition,
   ProgramDefinition,
   ServiceDefinition,
   SqliteDefinition,
-} from '../workloads/services/definition.ts'
+} from './service/definition.ts'
 export { defineWorkload } from '../workloads/user/define-workload.ts'
 export type { WorkloadDefinition } from '../workloads/user/define-workload.ts'
 export type { FinishedTrial, JudgedTrial, LoggedRecord, UserFinding } from '../workloads/user/scripts/finished-trial.ts'
@@ -21,7 +21,7 @@ export type { ConsumedRecord } from '../workloads/user/scripts/consumed-record.t
 export type { AsyncShareConsumer, SharedRecord } from '../workloads/user/scripts/async-share-consumer.ts'
 export type { AsyncProducer, RecordToSend } from '../workloads/user/scripts/async-producer.ts'
 export type { DatabaseTransaction } from '../workloads/clients/external-database.ts'
-export type { SqliteDatabase } from '../workloads/services/sqlite-databases.ts'
+export type { SqliteDatabase } from './service/databases/sqlite/sqlite-databases.ts'
 export type { SqlRow, SqlTransaction, SqlValue } from '../workloads/clients/sql-database.ts'
 export type { Workload } from '../workloads/contract.ts'
 export { defineConfig } from './trial/input/load-config.ts'

@@ -86,7 +86,7 @@ describe('the default check of services', () => {
   const copier = (moods: string): Workload =>
     defineService({
       name: 'copier',
-      entry: '../workloads/services/programs/copier.cjs',
+      entry: '../service/programs/copier.cjs',
       instances: 1,
       env: { KAFKA_BROKERS: '{kafka}', MOODS: moods },
       feeds: [{ name: 'orders', partitions: 1 }],

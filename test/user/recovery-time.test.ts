@@ -81,7 +81,7 @@ it("waits for the timeout of a transaction that a restart has left open, and giv
 it('waits for the session of a crashed service, as long as its JoinGroup has said', async () => {
   const service = defineService({
     name: 'copier',
-    entry: '../workloads/services/programs/copier.cjs',
+    entry: '../service/programs/copier.cjs',
     instances: 1,
     env: { KAFKA_BROKERS: '{kafka}', SESSION_MS: '240000' },
     feeds: [{ name: 'orders', partitions: 1 }],

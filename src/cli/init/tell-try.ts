@@ -3,7 +3,7 @@ import { masked } from '../../base/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { placeLines } from '../../trial/users/place-counts.ts'
 import type { Output } from '../output.ts'
-import { tryService } from './try-service.ts'
+import { tryService } from '../../service/init/try-service.ts'
 
 /** @returns false if the service does not work with this file */
 export async function tellTry(file: string, output: Output): Promise<boolean> {

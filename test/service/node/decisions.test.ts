@@ -4,7 +4,7 @@ import { builtinModules } from 'node:module'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
-import { PURE_GLOBALS } from '../../../src/service/node/scope.ts'
+import { PURE_GLOBALS } from '../../../src/service/node/builtins/scope.ts'
 import { folder, output } from './programs.ts'
 
 /** Those of Node 20; what 22 and 24 add. */

@@ -2,7 +2,7 @@
  * Tests the handler interface of `fetch` in Node 26 on any Node. `npm run check:nodes` runs a service on that version.
  */
 import { expect, it } from 'vitest'
-import { type ControlledHandler, withCallbacks } from '../../../src/service/node/http/fetch-handler.ts'
+import { type ControlledHandler, withCallbacks } from '../../../src/service/node/builtins/http/fetch-handler.ts'
 
 function controlled() {
   const seen: unknown[][] = []

@@ -9,5 +9,5 @@ vi.mock('node:os', async original => {
 })
 
 it('files of services need no home folder', async () => {
-  await expect(import('../../../src/service/node/fs/overlay.ts')).resolves.toBeDefined()
+  await expect(import('../../../src/service/node/builtins/fs/overlay.ts')).resolves.toBeDefined()
 })

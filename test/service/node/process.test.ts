@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { forgetProcesses, runningProcess } from '../../../src/service/thread.ts'
+import { forgetProcesses, runningProcess } from '../../../src/service/node/thread.ts'
 import { folder, output, trial } from './programs.ts'
 
 const ENDS: readonly (readonly [name: string, source: string, lines: readonly string[], end: string])[] = [

@@ -14,8 +14,8 @@ import { SqlDatabase, type SqlRow, type SqlValue } from '../../clients/sql-datab
 import { type PayloadOf, valueOf } from '../../clients/records.ts'
 import { breachAt, type Cause, causeOf, permittedBreaches } from './cause-of-finding.ts'
 import { consumed, type ConsumedRecord } from './consumed-record.ts'
-import { postgresIn } from '../../services/postgres-host.ts'
-import { type SqliteDatabase, SqliteDatabases } from '../../services/sqlite-databases.ts'
+import { postgresIn } from '../../../src/service/databases/postgres/postgres-host.ts'
+import { type SqliteDatabase, SqliteDatabases } from '../../../src/service/databases/sqlite/sqlite-databases.ts'
 import { thrownAt } from './thrown-at.ts'
 import { logName } from '../../clients/topic-incarnations.ts'
 

@@ -1,0 +1,74 @@
+/** Runs a program that migrates the database, in a small simulation with the two machines that it needs. */
+import { TrialError } from '../../base/trial-error.ts'
+import { objectFrameCodec } from '../../protocol/frame-codec.ts'
+import type { PostgresDatabase } from './postgres/database.ts'
+import { PostgresServer } from './postgres/server.ts'
+import type { Life } from '../node/life.ts'
+import { startService } from '../node/service-process.ts'
+import { Simulation } from '../../sim/simulation.ts'
+import type { StartOptions } from '../programs.ts'
+import { POSTGRES } from '../routes.ts'
+
+const DATABASE = 'postgres'
+const PROGRAM = 'migrations'
+const LONGEST_US = 600_000_000
+const SHOWN_LINES = 8
+
+/** The calls of a stack would push out the line that says what happened. */
+const isNoCall = (line: string): boolean => !/^\s+at /.test(line)
+
+/**
+ * @param database undefined: the program migrates a file, which `starts` puts on its machine
+ * @throws TrialError('config') when the program fails
+ */
+export async function runMigrationProgram(
+  database: PostgresDatabase | undefined,
+  name: string,
+  options: StartOptions,
+  starts?: (life: Life) => void,
+): Promise<void> {
+  const lines: string[] = []
+  let end: string | undefined
+  const simulation = new Simulation({
+    rootKey: 1,
+    codec: objectFrameCodec,
+    network: { kind: 'constant', minUs: 100, maxUs: 100 },
+    disk: { fsyncMinUs: 100, fsyncMaxUs: 100 },
+    interleaving: { kind: 'off', probability: 0, depth: 0 },
+    choices: { mode: 'explicit', fired: [] },
+    defects: new Set(),
+    mends: new Set(),
+    buggify: new Set(),
+    observers: [],
+    epochMs: START_MS,
+    connectionsTimeOut: false,
+  })
+  for (const host of [DATABASE, PROGRAM]) simulation.addMachine(host)
+  if (database !== undefined) simulation.machine(DATABASE).start(env => void new PostgresServer(env, database, false))
+  simulation.machine(PROGRAM).start(env => {
+    const life = startService(
+      {
+        env,
+        trial: simulation,
+        touched: drained => simulation.edge.touched(drained),
+        hold: work => simulation.edge.hold(work),
+        route: () => POSTGRES,
+        followBroker: () => undefined,
+        wrote: text => void lines.push(...text.split('\n')),
+        ended: reason => void (end = reason),
+      },
+      options,
+    )
+    starts?.(life)
+  })
+  await simulation.runAsync(LONGEST_US, () => end !== undefined)
+  if (end === 'exit code 0') return
+  throw new TrialError(
+    'config',
+    `the migration ${name} failed: ${end ?? `it has not ended after ${LONGEST_US / 60_000_000} minutes`}`,
+    lines.length === 0 ? 'it wrote nothing' : `it wrote: ${lines.filter(isNoCall).slice(-SHOWN_LINES).join('\n')}`,
+  )
+}
+
+/** 2026-01-01 */
+const START_MS = 1_767_225_600_000

@@ -1,0 +1,87 @@
+/** Finds the migrations of a service: SQL as text, in files, or in folders of files; and programs for Node. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join, relative, resolve } from 'node:path'
+import { decodeLeniently } from '../../base/file-text.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import type { MigrationCommand, PostgresDefinition } from '../definition.ts'
+import { compareNames, inFlywayOrder } from './migration-order.ts'
+
+/** `name`: for error messages. */
+export type Migration =
+  | { readonly name: string; readonly sql: string }
+  /** A file that Node runs. */
+  | { readonly name: string; readonly program: string; readonly args?: readonly string[] }
+
+export { EXTENSIONS } from './postgres/extensions.ts'
+
+/** The extensions that SQL creates, also within the text of a program; with those that a trial does not have. */
+export const extensionsIn = (text: string): readonly string[] =>
+  [...text.matchAll(/create\s+extension\s+(?:if\s+not\s+exists\s+)?\\?"?(\w[\w-]*)/gi)].map(([, name]) =>
+    name!.toLowerCase(),
+  )
+
+const PROGRAM = /\.[cm]?[jt]s$/
+
+/**
+ * @param folder paths are relative to it
+ * @param cwd from where packages are looked for
+ * @throws TrialError('config') for a file that is not there
+ */
+export function readMigrations(folder: string, given: PostgresDefinition['migrations'], cwd = folder): Migration[] {
+  return [given ?? []].flat().flatMap((one, index) => {
+    if (typeof one !== 'string') return commandOf(one, folder, cwd)
+    const path = resolve(folder, one)
+    if (!/[\0\n]/.test(one) && existsSync(path)) return migrationsAt(folder, path)
+    if (/\s/.test(one.trim())) return [{ name: `migration ${index + 1}`, sql: one }]
+    throw new TrialError(
+      'config',
+      `there is no migration at ${one}`,
+      '`migrations` takes SQL, or paths relative to the file of the definition',
+    )
+  })
+}
+
+function commandOf({ entry, args = [] }: MigrationCommand, folder: string, cwd: string): Migration {
+  // Not by `require.resolve`: `exports` of a package often hide its command.
+  const packages = createRequire(join(cwd, 'package.json')).resolve.paths('package') ?? []
+  const program = [folder, ...packages].map(place => resolve(place, entry)).find(path => existsSync(path))
+  if (program !== undefined) return { name: [entry, ...args].join(' '), program, args }
+  throw new TrialError(
+    'config',
+    `there is no program at ${entry} to run the migrations`,
+    'install its package, or give a path relative to the file of the definition',
+  )
+}
+
+function migrationsAt(folder: string, path: string): Migration[] {
+  const name = relative(folder, path)
+  if (!statSync(path).isDirectory())
+    return [PROGRAM.test(path) ? { name, program: path } : { name, sql: upwards(path) }]
+  const files = inFlywayOrder(sqlFilesIn(path))
+  if (files.length > 0) return files.map(file => ({ name: relative(folder, file), sql: upwards(file) }))
+  throw new TrialError(
+    'config',
+    `there are no files with SQL in ${name}`,
+    'when a program runs your migrations, name its file in `migrations`, such as migrate.js, or ' +
+      "its command: { entry: 'knex/bin/cli.js', args: ['migrate:latest'] }",
+  )
+}
+
+/** Several tools keep both directions in one file: what follows such a line undoes the migration. */
+const UNDOES = /^--\s*(?:migrate:down|down migration|\+goose down|\+migrate down)\b[\s\S]*/im
+
+const upwards = (file: string): string => decodeLeniently(readFileSync(file)).replace(UNDOES, '')
+
+/** Without those that undo a migration. */
+function sqlFilesIn(folder: string): string[] {
+  return readdirSync(folder, { withFileTypes: true })
+    .sort((a, b) => compareNames(a.name, b.name))
+    .flatMap(entry => {
+      const path = join(folder, entry.name)
+      if (entry.isDirectory()) return sqlFilesIn(path)
+      return entry.name.endsWith('.sql') && !/(?:^|[._-])(?:down|undo|rollback|revert)\.sql$/i.test(entry.name)
+        ? [path]
+        : []
+    })
+}

@@ -1,0 +1,157 @@
+/** Observes the statements that a service sends over one connection to PostgreSQL, and their results. */
+import type { Env } from '../../../env/env.ts'
+import { errorFields, type Message, splitMessages, textsOf } from './protocol.ts'
+import { rowsOf } from './rows.ts'
+import type { ByteTap } from '../../node/life.ts'
+
+/** Codes in the place of a protocol version: the client asks whether it may encrypt, and gets one byte. */
+const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])
+const MOST_ROWS = 3
+const LONGEST = 400
+
+interface Statement {
+  readonly id: number
+  readonly source: string | null
+  /** A query of the simple protocol may hold several statements. */
+  readonly isSimple: boolean
+  result: string
+  error: string | null
+}
+
+export class ObservedStatements implements ByteTap {
+  private readonly env: Env
+  private readonly connection: number
+  private readonly line: () => string | null
+  private readonly number: () => number
+  private sent: Uint8Array = new Uint8Array()
+  private answers: Uint8Array = new Uint8Array()
+  private hasStarted = false
+  /** Answers of one byte that are still to come. */
+  private asked = 0
+  /** SQL by the names of prepared statements, and of portals with the values. */
+  private readonly prepared = new Map<string, string>()
+  private readonly portals = new Map<string, string>()
+  private readonly running: Statement[] = []
+  private readonly ended: Statement[] = []
+  /** What has come of the current result. */
+  private result: Message[] = []
+
+  /** @param number numbers the statements of the process */
+  constructor(env: Env, line: () => string | null, number: () => number) {
+    this.env = env
+    this.connection = number()
+    this.line = line
+    this.number = number
+  }
+
+  sends(bytes: Uint8Array, send: () => void): void {
+    const { env } = this
+    const { cause } = env
+    this.sent = Buffer.concat([this.sent, bytes])
+    while (!this.hasStarted && this.start());
+    if (this.hasStarted) {
+      const { messages, rest } = splitMessages(this.sent)
+      this.sent = rest
+      for (const one of messages) this.take(one)
+    }
+    send()
+    env.cause = cause
+  }
+
+  received(bytes: Uint8Array): void {
+    const skipped = Math.min(this.asked, bytes.length)
+    this.asked -= skipped
+    const { messages, rest } = splitMessages(Buffer.concat([this.answers, bytes.subarray(skipped)]))
+    this.answers = rest
+    for (const one of messages) this.takeAnswer(one)
+  }
+
+  /** Reads one of the first messages, which have no letter. @returns false when there is no further one */
+  private start(): boolean {
+    const view = Buffer.from(this.sent)
+    if (view.length < 8 || view.length < view.readInt32BE(0)) return false
+    this.hasStarted = !ASKS.has(view.readInt32BE(4))
+    if (!this.hasStarted) this.asked++
+    this.sent = view.subarray(view.readInt32BE(0))
+    return !this.hasStarted
+  }
+
+  private take({ type, bytes }: Message): void {
+    const [first = '', second = ''] = textsOf(bytes, 5)
+    if (type === 'Q') this.begin(first, true)
+    else if (type === 'P') this.prepared.set(first, second)
+    else if (type === 'B') this.portals.set(first, withValues(this.prepared.get(second) ?? '', valuesOf(bytes)))
+    else if (type === 'E') this.begin(this.portals.get(first) ?? '', false)
+  }
+
+  private begin(text: string, isSimple: boolean): void {
+    const { env, connection } = this
+    const sql = text.replace(/\s+/g, ' ').trim().slice(0, LONGEST)
+    const statement = { id: this.number(), source: this.line(), isSimple, result: '', error: null }
+    this.running.push(statement)
+    env.cause = env.observe({ kind: 'service-queried', id: statement.id, connection, sql, source: statement.source })
+  }
+
+  private takeAnswer(one: Message): void {
+    const { type } = one
+    this.result.push(one)
+    if (type === 'C' || type === 'I' || type === 's' || type === 'E') this.endStatement(one)
+    if (type !== 'Z') return
+    // After an error, the server skips what came before the next Sync.
+    for (const statement of [...this.ended, ...this.running.splice(0)]) {
+      const { id, result, error, source } = statement
+      const isOpen = one.bytes[5] !== 'I'.charCodeAt(0)
+      this.env.observe({ kind: 'service-query-ended', id, result, error, isOpen, source })
+    }
+    this.ended.length = 0
+    this.result = []
+  }
+
+  private endStatement({ type, bytes }: Message): void {
+    const [statement] = this.running
+    if (statement === undefined) return
+    if (type === 'E') statement.error = errorText(bytes)
+    else if (type === 'C') statement.result = [textsOf(bytes, 5)[0]!, ...rowTexts(this.result)].join(' ')
+    this.result = []
+    if (!statement.isSimple) this.ended.push(this.running.shift()!)
+  }
+}
+
+function errorText(bytes: Uint8Array): string {
+  const fields = errorFields({ type: 'E', bytes })
+  return `${fields.get('C') ?? ''} ${fields.get('M') ?? ''}`.trim()
+}
+
+/** The first rows as JSON. Empty if the columns are not known, since a client asks for their names only once. */
+function rowTexts(result: readonly Message[]): string[] {
+  const described = result.findIndex(({ type }) => type === 'T')
+  if (described < 0) return []
+  const rows = result.slice(described).filter(({ type }) => type === 'T' || type === 'D')
+  return rowsOf(Buffer.concat(rows.slice(0, MOST_ROWS + 1).map(({ bytes }) => bytes))).map(row => JSON.stringify(row))
+}
+
+/** The parameters of a Bind message, as text. */
+function valuesOf(bytes: Uint8Array): (string | null)[] {
+  const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  let at = view.indexOf(0, view.indexOf(0, 5) + 1) + 1
+  at += 2 + 2 * view.readInt16BE(at)
+  const values: (string | null)[] = []
+  const length = view.readInt16BE(at)
+  at += 2
+  for (let index = 0; index < length; index++) {
+    const size = view.readInt32BE(at)
+    at += 4
+    values.push(size < 0 ? null : view.toString('utf8', at, at + size))
+    at += Math.max(0, size)
+  }
+  return values
+}
+
+function withValues(sql: string, values: readonly (string | null)[]): string {
+  return sql.replace(/'[^']*'|\$(\d+)/g, (part, number: string | undefined) => {
+    const value = number === undefined ? undefined : values[Number(number) - 1]
+    if (value === undefined) return part
+    if (value === null) return 'NULL'
+    return /^-?\d+(?:\.\d+)?$/.test(value) ? value : `'${value.replaceAll("'", "''")}'`
+  })
+}

@@ -1,0 +1,107 @@
+/** The PostgreSQL database of a service: a machine of the plan, which faults can strike like any client. */
+import type { ClientSpec, OperationDraft, WorkloadShape } from '../../../config/workload.ts'
+import { TrialError } from '../../../base/trial-error.ts'
+import { PostgresDatabase } from './database.ts'
+import { loadPglite } from './pglite-package.ts'
+import { PostgresError } from './rows.ts'
+import { PostgresServer } from './server.ts'
+import type { ClientContext } from '../../../../workloads/contract.ts'
+import { consumerSpec } from '../../../../workloads/draft-parts.ts'
+import type { PostgresDefinition, ProgramDefinition } from '../../definition.ts'
+import { EXTENSIONS, extensionsIn, readMigrations } from '../migrations.ts'
+import { runMigrationProgram } from '../migration-program.ts'
+import { startOptions } from '../../programs.ts'
+import { ServiceTraffic } from '../../traffic/service-traffic.ts'
+import { Traces } from '../../verdict/traces.ts'
+
+export const POSTGRES_HOST = 'postgres'
+
+const DATABASE = 'postgres'
+
+export class PostgresHost {
+  private readonly definition: PostgresDefinition
+  private readonly service: ProgramDefinition
+  private readonly folder: string
+  private database: Promise<PostgresDatabase> | undefined = undefined
+  private loaded: PostgresDatabase | undefined = undefined
+
+  /** `folder`: that of the file with the definition. */
+  constructor(definition: PostgresDefinition | true, service: ProgramDefinition, folder: string) {
+    this.service = service
+    this.definition = definition === true ? {} : definition
+    this.folder = folder
+  }
+
+  /** Starts the database and creates its tables, once for all trials. */
+  async prepare(): Promise<void> {
+    this.loaded = await (this.database ??= this.create())
+  }
+
+  /** The database's part of a plan. */
+  draft(shape: WorkloadShape): { readonly client: ClientSpec; readonly start: OperationDraft } {
+    return {
+      client: consumerSpec(shape, POSTGRES_HOST),
+      start: { at: 0, client: POSTGRES_HOST, f: 'run', script: POSTGRES_HOST },
+    }
+  }
+
+  /** Starts the server process. It has no end of its own. */
+  run({ env, outside }: Pick<ClientContext, 'env' | 'outside'>): void {
+    const database = this.loaded!
+    const isFirst = !outside.has(DATABASE)
+    if (isFirst) database.reset()
+    outside.set(DATABASE, database)
+    void new PostgresServer(env, database, isFirst, () => ServiceTraffic.in(outside)?.works())
+  }
+
+  /** Leaves each row as a trace for the default check. */
+  leaveTraces(outside: Map<string, unknown>): void {
+    const traces = Traces.of(outside)
+    for (const { name, primaryKey, rows } of postgresIn(outside)?.tables() ?? []) {
+      for (const row of rows) {
+        const key = primaryKey.map(column => `${column} ${row[column]}`).join(', ')
+        traces.add({
+          place: `table ${name}`,
+          text: JSON.stringify(row),
+          ...(key === '' ? {} : { name: `row of ${name} with ${key}` }),
+        })
+      }
+    }
+  }
+
+  private async create(): Promise<PostgresDatabase> {
+    const { folder, definition } = this
+    // Programs may check all variables of the service, also those that name brokers.
+    const options = startOptions(this.service, folder, ['broker-1'], true)
+    const migrations = readMigrations(folder, definition.migrations, options.folder)
+    const inSql = migrations.flatMap(migration => ('sql' in migration ? extensionsIn(migration.sql) : []))
+    const migrate = async (database: PostgresDatabase): Promise<void> => {
+      for (const migration of migrations) {
+        if ('sql' in migration) apply(database, migration)
+        else {
+          const { name, program, args = [] } = migration
+          await runMigrationProgram(database, name, { ...options, entry: program, args })
+        }
+      }
+    }
+    return PostgresDatabase.create(await loadPglite(folder), migrate, [...(definition.extensions ?? []), ...inSql])
+  }
+}
+
+function apply(database: PostgresDatabase, { name, sql }: { readonly name: string; readonly sql: string }): void {
+  try {
+    database.execute(sql)
+  } catch (error) {
+    if (!(error instanceof PostgresError)) throw error
+    const hint = /^extension .* is not available/.test(error.message)
+      ? `a trial has these extensions: ${EXTENSIONS.join(', ')}`
+      : 'see `migrations` of `postgres`'
+    throw new TrialError('config', `PostgreSQL refused ${name}: ${error.message}`, hint)
+  }
+}
+
+/** The database of the trial, for checks: `query` and `tables` show what is committed. */
+export function postgresIn(outside: ReadonlyMap<string, unknown>): PostgresDatabase | undefined {
+  const database = outside.get(DATABASE)
+  return database instanceof PostgresDatabase ? database : undefined
+}

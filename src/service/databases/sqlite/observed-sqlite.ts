@@ -1,0 +1,52 @@
+/** Observes the statements of one connection of a service to SQLite, and their results. */
+import { isUtf8 } from 'node:buffer'
+import type { Env } from '../../../env/env.ts'
+import type { Connection, StatementEnd } from './connection.ts'
+import { nameOf, SqliteFailure } from './result-codes.ts'
+import type { Statement } from './statement.ts'
+import { literalOf, rowOf, type Value } from './values.ts'
+import { shownValue } from './sqlite-databases.ts'
+
+const LONGEST = 400
+
+/** @param number numbers the connections and statements of the process */
+export function observeSqlite(env: Env, line: () => string | null, number: () => number) {
+  const connection = number()
+  return (statement: Statement): ((end: StatementEnd) => void) => {
+    const [id, source] = [number(), line()]
+    const text = statement.expanded(parameterText)
+    const sql = text.replace(/\s+/g, ' ').trim().slice(0, LONGEST)
+    env.observe({ kind: 'service-queried', id, connection, sql, source })
+    return end => {
+      const error = end.error === undefined ? null : errorText(end.error.thrown)
+      const isOpen = statement.connection.isInTransaction
+      const result = error === null ? resultText(statement, end) : ''
+      env.observe({ kind: 'service-query-ended', id, result, error, isOpen, source, ...writesOf(statement.connection) })
+    }
+  }
+}
+
+/** Stories look for the id of a record in the statement, so a blob with text shows this text. */
+function parameterText(value: Value): string {
+  if (value instanceof Uint8Array && isUtf8(value) && value.every(byte => byte >= 9))
+    return `CAST(${literalOf(Buffer.from(value).toString())} AS BLOB)`
+  return typeof value === 'number' ? String(value) : literalOf(value)
+}
+
+function writesOf({ engine, path }: Connection) {
+  if (path === undefined) return {}
+  const file = engine.hasLog(path) ? `${path}-wal` : path
+  // Paths on simulated disks have no slash in front.
+  return { writes: { path: file.replace(/^\/+/, ''), count: engine.takeWrites(file) } }
+}
+
+const errorText = (thrown: unknown): string =>
+  thrown instanceof SqliteFailure ? `${nameOf(thrown.code)} ${thrown.message}` : String(thrown)
+
+function resultText({ verb, names, connection }: Statement, { rows, changes }: StatementEnd): string {
+  const shown = rows.map(row => JSON.stringify(rowOf(names, row.map(shownValue))).slice(0, LONGEST))
+  if (changes !== undefined) return [`${changes} ${changes === 1 ? 'row' : 'rows'} changed`, ...shown].join(' ')
+  if (names.length > 0) return shown.join(' ') || 'no row'
+  // Releasing the outermost savepoint commits.
+  return verb === 'END' || (verb === 'RELEASE' && !connection.isInTransaction) ? 'COMMIT' : verb
+}

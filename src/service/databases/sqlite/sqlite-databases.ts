@@ -1,0 +1,134 @@
+/** The SQLite files that the services of a trial have opened: their rows are traces, and checks can query them. */
+import { TrialError } from '../../../base/trial-error.ts'
+import { type Connection, quotedName } from './connection.ts'
+import { DatabaseCopy, filesIn } from './database-copy.ts'
+import { SqliteFailure, translating } from './result-codes.ts'
+import type { Storage } from './storage.ts'
+import { rowOf, type Value } from './values.ts'
+import type { SqlRow, SqlValue } from '../../../../workloads/clients/sql-database.ts'
+import { type Trace, Traces } from '../../verdict/traces.ts'
+
+/** One SQLite file on one machine, with what was committed at the end of the trial. */
+export interface SqliteDatabase {
+  /** The name of the service, or its key in `services`. */
+  readonly program: string
+  /** The machine, such as `client-3`. */
+  readonly host: string
+  /** Relative to the folder in which the process starts; of a file elsewhere, only the name. */
+  readonly file: string
+  /** Blobs come as text, and so do integers that are too large for a number. */
+  sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]
+}
+
+interface OpenedFile extends Omit<SqliteDatabase, 'sql'> {
+  readonly path: string
+  readonly storage: Storage
+}
+
+const SQLITE = 'sqlite-databases'
+const TABLES = `SELECT name FROM pragma_table_list
+  WHERE schema = 'main' AND type IN ('table', 'virtual') AND name NOT GLOB 'sqlite_*' ORDER BY name`
+/** Without those that are computed when they are read: they may need functions of the service. */
+const STORED_COLUMNS = 'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden IN (0, 3)'
+
+export class SqliteDatabases {
+  private readonly opened = new Map<string, OpenedFile>()
+  private readonly copies = new Map<OpenedFile, Connection>()
+
+  /** @param outside see `ClientContext.outside` */
+  static of(outside: Map<string, unknown>): SqliteDatabases {
+    const databases = SqliteDatabases.in(outside)
+    outside.set(SQLITE, databases)
+    return databases
+  }
+
+  /** For readers of the finished trial. */
+  static in(outside: ReadonlyMap<string, unknown>): SqliteDatabases {
+    const known = outside.get(SQLITE)
+    return known instanceof SqliteDatabases ? known : new SqliteDatabases()
+  }
+
+  add(file: OpenedFile): void {
+    this.opened.set(`${file.host} ${file.path}`, file)
+  }
+
+  /** By machine and file. */
+  get all(): readonly SqliteDatabase[] {
+    return this.files.map(opened => {
+      const { program, host, file } = opened
+      return { program, host, file, sql: (statement, values) => this.query(opened, statement, values) }
+    })
+  }
+
+  /** Undefined: there is none. @throws TrialError('config') when there are several */
+  get only(): SqliteDatabase | undefined {
+    const { all } = this
+    if (all.length < 2) return all[0]
+    throw new TrialError(
+      'config',
+      `\`sql\` cannot choose among the SQLite files ${all.map(({ file, host }) => `${file} on ${host}`).join(', ')}`,
+      '`sqlite` of the trial lists them, each with its own `sql`',
+    )
+  }
+
+  /** Leaves each row as a trace. The same table on all machines of a program is one place. */
+  leaveTraces(outside: Map<string, unknown>): void {
+    const { files } = this
+    const hasSeveralPrograms = new Set(files.map(({ program }) => program)).size > 1
+    for (const opened of files) {
+      const database = hasSeveralPrograms ? `${opened.file} of ${opened.program}` : opened.file
+      for (const { name } of this.readable(opened, TABLES))
+        for (const trace of this.tracesOf(opened, String(name), database)) Traces.of(outside).add(trace)
+    }
+  }
+
+  private get files(): readonly OpenedFile[] {
+    return [...this.opened].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, file]) => file)
+  }
+
+  private tracesOf(opened: OpenedFile, table: string, database: string): readonly Trace[] {
+    const columns = this.readable(opened, STORED_COLUMNS, [table])
+    const keys = columns.filter(({ pk }) => pk !== 0).sort((a, b) => Number(a['pk']) - Number(b['pk']))
+    const names = columns.map(({ name }) => quotedName(String(name))).join(', ')
+    return this.readable(opened, `SELECT ${names} FROM ${quotedName(table)}`).map(row => {
+      const key = keys.map(({ name }) => `${name} ${row[name!]}`).join(', ')
+      return {
+        place: `table ${table} in ${database}`,
+        text: JSON.stringify(row),
+        name: `row of ${table} on ${opened.host}${key === '' ? `: ${JSON.stringify(row)}` : ` with ${key}`}`,
+      }
+    })
+  }
+
+  /** What cannot be read is lost: without syncs (`synchronous = OFF`), a power failure may corrupt a file. */
+  private readable(opened: OpenedFile, sql: string, values: readonly Value[] = []): readonly SqlRow[] {
+    try {
+      return this.copyOf(opened).all(sql, values).map(shownRow)
+    } catch (error) {
+      if (error instanceof SqliteFailure) return []
+      throw error
+    }
+  }
+
+  private query(opened: OpenedFile, sql: string, values: readonly SqlValue[] = []): readonly SqlRow[] {
+    const given = values.map(value => (Number.isSafeInteger(value) ? BigInt(value!) : value))
+    return translating(
+      ({ message }) => new Error(`SQLite refused a statement for ${opened.file} on ${opened.host}: ${message}`),
+      () => this.copyOf(opened).all(sql, given).map(shownRow),
+    )
+  }
+
+  private copyOf(opened: OpenedFile): Connection {
+    if (!this.copies.has(opened))
+      this.copies.set(opened, new DatabaseCopy(filesIn(opened.storage, opened.path)).connection)
+    return this.copies.get(opened)!
+  }
+}
+
+export function shownValue(value: Value): SqlValue {
+  if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : String(value)
+  return value instanceof Uint8Array ? Buffer.from(value).toString() : value
+}
+
+const shownRow = (row: Readonly<Record<string, Value>>): SqlRow =>
+  rowOf(Object.keys(row), Object.values(row).map(shownValue))

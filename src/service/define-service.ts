@@ -1,0 +1,167 @@
+/**
+ * Workloads around a user's own service, which runs as it is (src/service). Reference producers fill the topics that it
+ * reads, and a check judges what it left behind.
+ */
+import { resolve } from 'node:path'
+import type { Arbitrary } from 'fast-check'
+import { OUTSIDE_CLIENT_SETTINGS } from '../config/cluster.ts'
+import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../config/workload.ts'
+import type { Task } from '../base/task.ts'
+import { TrialError } from '../base/trial-error.ts'
+import { forgetProcesses } from './node/thread.ts'
+import { runClient } from '../../workloads/clients/client-script.ts'
+import type { PayloadOf } from '../../workloads/clients/records.ts'
+import type { ClientContext, Workload } from '../../workloads/contract.ts'
+import { consumerSpec, inTimeOrder } from '../../workloads/draft-parts.ts'
+import { drawSends, feederHosts, feederSpec, type UserTopic, userTopicSpec } from '../../workloads/user/fed-topics.ts'
+import { callingFolder } from '../../workloads/user/scripts/user-place.ts'
+import { readableCodecs } from './traffic/client-libraries.ts'
+import { checkServiceDefinition } from './definition-problems.ts'
+import type { ServiceDefinition } from './definition.ts'
+import { drainServices } from './drain-services.ts'
+import { judgeService } from './verdict/judge-service.ts'
+import { LostResults } from './verdict/lost-results.ts'
+import { POSTGRES_HOST, PostgresHost } from './databases/postgres/postgres-host.ts'
+import { HostNames, type Program, programsOf, startOptions } from './programs.ts'
+import { runService } from './run-service.ts'
+import { SqliteDatabases } from './databases/sqlite/sqlite-databases.ts'
+import { SqliteStart } from './databases/sqlite/sqlite-start.ts'
+import { FIRST_ID } from './verdict/traces.ts'
+import { ServiceActivity } from './service-activity.ts'
+import { unwatchLines } from './node/user-lines.ts'
+
+const FEEDERS = 2
+const OTHER_VERSION = 'the plan was made with another version of the definition'
+
+/** Defines a trial of your own service, for `workloads` in `trial.config.ts`. @throws TrialError('config') */
+export function defineService(definition: ServiceDefinition): Workload {
+  const folder = callingFolder()
+  checkServiceDefinition(definition, folder)
+  const { name, feeds } = definition
+  const programs = programsOf(definition, FEEDERS)
+  const postgres =
+    definition.postgres === undefined ? undefined : new PostgresHost(definition.postgres, definition, folder)
+  const sqlite = SqliteStart.of(definition, folder)
+  const entries = new Map(programs.map(program => [program.name, resolve(folder, program.definition.entry)]))
+  const codecs = readableCodecs([...entries.values()])
+  const lostResults = new LostResults(definition)
+  const payload: PayloadOf = (id, key, size) => {
+    // A service may have written a record with a header that looks like one of the reference producers.
+    const value = feeds[size]?.value ?? defaultValue
+    return value(FIRST_ID + id, key)
+  }
+  return {
+    name,
+    describes: definition.describes ?? 'a service of your own',
+    draw: shape => draw(definition, programs, postgres, shape).map(drawn => ({ ...drawn, codecs })),
+    async prepare() {
+      await postgres?.prepare()
+      await sqlite?.prepare()
+    },
+    ended() {
+      unwatchLines()
+      forgetProcesses()
+    },
+    *client(context) {
+      if (!context.operations.some(({ f }) => f === 'run')) {
+        checkSends(definition, context)
+        yield* runClient(context, payload)
+      } else if (context.env.node === POSTGRES_HOST) postgres?.run(context)
+      else yield* runProgram(definition, programs, folder, context, sqlite)
+    },
+    drain(context) {
+      postgres?.leaveTraces(context.outside)
+      SqliteDatabases.in(context.outside).leaveTraces(context.outside)
+      return drainServices(context, payload, definition)
+    },
+    checkers: ['kafka-log'],
+    allowed: definition.allowed ?? [],
+    isAsync: true,
+    ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
+    restartsAfter({ host, reason, time, outside }) {
+      const { restart = 'always' } = programs.find(({ hosts }) => hosts.includes(host))?.definition ?? {}
+      ServiceActivity.of(outside).ends(host, { reason, time, isMissed: restart !== 'never' })
+      return restart === 'always' || (restart === 'on-failure' && reason !== 'exit code 0')
+    },
+    ...(definition.check === undefined ? { compare: (trial, runs) => lostResults.compare(trial, runs) } : {}),
+    check: (history, context, outside) => judgeService(definition, history, context, outside, entries),
+  }
+}
+
+const defaultValue = (id: number, key: string | null): string => JSON.stringify({ id, key })
+
+/** Sends find the `value` of their topic by its position in `feeds`. @throws TrialError('config') */
+function checkSends({ name, feeds }: ServiceDefinition, { operations }: ClientContext): void {
+  for (const operation of operations)
+    if (operation.f === 'send' && feeds[operation.size]?.name !== operation.topic)
+      throw new TrialError(
+        'config',
+        `service '${name}' has no topic '${operation.topic}' at feeds[${operation.size}]`,
+        OTHER_VERSION,
+      )
+}
+
+function runProgram(
+  definition: ServiceDefinition,
+  programs: readonly Program[],
+  folder: string,
+  context: ClientContext,
+  sqlite: SqliteStart | undefined,
+): Task<void> {
+  const { spec, operations } = context
+  const run = operations.find(operation => operation.f === 'run')!
+  const program = programs.find(({ name }) => name === run.script)
+  if (program === undefined)
+    throw new TrialError('config', `service '${definition.name}' has no program '${run.script}'`, OTHER_VERSION)
+  const brokers = spec.config.bootstrapServers ?? []
+  return runService(context, {
+    name: program.name,
+    ...startOptions(program.definition, folder, brokers, definition.postgres !== undefined),
+    root: folder,
+    hosts: new HostNames(programs),
+    feeders: feederHosts(FEEDERS),
+    standIns: new Map(Object.entries(definition.standIns ?? {}).map(([id, path]) => [id, resolve(folder, path)])),
+    sqlite,
+    reads: new Set(definition.feeds.map(topic => topic.name)),
+  })
+}
+
+/** Topics that only the services write. */
+export function writtenTopics({ feeds, writes = [] }: ServiceDefinition): readonly UserTopic[] {
+  return writes.filter(({ name }) => !feeds.some(fed => fed.name === name))
+}
+
+/** Plans may have segments of a few hundred bytes. A leader would refuse a larger batch of a service for ever. */
+function withUsualSegments(topic: UserTopic): UserTopic {
+  return { ...topic, configs: { 'segment.bytes': '1048576', ...topic.configs } }
+}
+
+function draw(
+  definition: ServiceDefinition,
+  programs: readonly Program[],
+  postgres: PostgresHost | undefined,
+  shape: WorkloadShape,
+): Arbitrary<WorkloadDraft> {
+  const { feeds, records = [20, 60] } = definition
+  const feeders = feederHosts(FEEDERS)
+  const starts = programs.flatMap(({ name, hosts }) =>
+    hosts.map((client): OperationDraft => ({ at: 0, client, f: 'run', script: name })),
+  )
+  const database = postgres === undefined ? [] : [postgres.draft(shape)]
+  const fed = feeds.map((topic, size) => ({ name: topic.name, size }))
+  return drawSends(shape, feeders, fed, records).map(sends => ({
+    topics: [...feeds, ...writtenTopics(definition)].map(topic => userTopicSpec(shape, withUsualSegments(topic))),
+    clients: [
+      ...feeders.map(host => feederSpec(shape, host)),
+      ...starts.map(({ client }) => consumerSpec(shape, client)),
+      ...database.map(({ client }) => client),
+    ],
+    operations: inTimeOrder([...database.map(({ start }) => start), ...starts, ...sends]),
+    server: OUTSIDE_CLIENT_SETTINGS,
+    services: starts.map(({ client }) => client),
+    ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
+    ...(definition.sqlite === undefined ? {} : { hasSqlite: true }),
+    // A rebalance may wait for one dead member to join, and then for another to assign the partitions.
+    settleMs: 200_000,
+  }))
+}

@@ -1,0 +1,212 @@
+/** Rejects a definition of services that cannot run, before any trial begins, and names the wrong field. */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { GUARANTEES } from '../../checkers/guarantees.ts'
+import { closest } from '../base/closest.ts'
+import { shownValue as shown } from '../base/shown-value.ts'
+import { TrialError } from '../base/trial-error.ts'
+import { EXTENSIONS } from './databases/postgres/extensions.ts'
+import {
+  checkName,
+  checkRecordCount,
+  checkTopics,
+  isCount,
+  type Refuse,
+} from '../../workloads/user/scripts/definition-problems.ts'
+import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
+import type { FedTopicDefinition, PostgresDefinition, ProgramDefinition, ServiceDefinition } from './definition.ts'
+import { FIRST_ID, idsIn } from './verdict/traces.ts'
+
+const PROGRAM_FIELDS = ['entry', 'args', 'preload', 'cwd', 'env', 'instances', 'restart']
+const FIELDS = [
+  'name',
+  'describes',
+  'services',
+  'feeds',
+  'writes',
+  'records',
+  'postgres',
+  'sqlite',
+  'standIns',
+  'check',
+  'requires',
+  'allowed',
+  ...PROGRAM_FIELDS,
+]
+const TOPIC_FIELDS = ['name', 'partitions', 'configs']
+const RESTARTS = ['always', 'on-failure', 'never']
+const MOST_INSTANCES = 100
+/** Names that other machines of a trial have. */
+const TAKEN = /^(?:localhost|postgres|drain|(?:broker|controller|client)-\d+)$/
+
+/**
+ * @param folder of the file with the definition
+ * @throws TrialError('config')
+ */
+export function checkServiceDefinition(definition: ServiceDefinition, folder: string): void {
+  const {
+    name,
+    services = {},
+    feeds,
+    writes = [],
+    records,
+    standIns = {},
+    check,
+    requires = [],
+    allowed = [],
+  } = definition
+  checkName(name)
+  const refuse: Refuse = (what, hint) => {
+    throw new TrialError('config', `service '${name}' ${what}`, hint)
+  }
+  checkFields(definition, FIELDS, '', refuse)
+  checkProgram(definition, folder, '', refuse)
+  if (typeof services !== 'object' || services === null || Array.isArray(services))
+    refuse(`has services: ${shown(services)}`, "give programs by their host names: { prices: { entry: 'prices.js' } }")
+  for (const [host, program] of Object.entries(services)) checkOther(host, program, { name, folder, refuse })
+  if (!Array.isArray(feeds) || feeds.length === 0)
+    refuse(
+      'has no feeds',
+      "name the topics that it reads, which the trial fills: feeds: [{ name: 'orders', partitions: 3 }]",
+    )
+  if (!Array.isArray(writes)) refuse(`has writes: ${shown(writes)}`, "give a list such as [{ name: 'bills' }]")
+  for (const topic of feeds) checkFields(topic, [...TOPIC_FIELDS, 'value'], ' in `feeds`', refuse)
+  for (const topic of writes) checkFields(topic, TOPIC_FIELDS, ' in `writes`', refuse)
+  // A topic may be fed and written.
+  const topics = [...feeds, ...writes.filter(({ name: one }) => !feeds.some(fed => fed.name === one))]
+  checkTopics(topics, refuse, index => {
+    const topic = topics[index]!
+    const position = feeds.indexOf(topic)
+    return position < 0 ? `writes[${writes.indexOf(topic)}]` : `feeds[${position}]`
+  })
+  for (const topic of feeds) checkValue(topic, refuse)
+  if (records !== undefined) checkRecordCount(records, refuse)
+  checkStandIns(standIns, folder, refuse)
+  if (definition.postgres !== undefined && definition.postgres !== true) checkPostgres(definition.postgres, refuse)
+  checkSqlite(definition, refuse)
+  if (check !== undefined && typeof check !== 'function')
+    refuse(`has a check that is ${shown(check)}`, '`check` is a function that yields findings')
+  const guarantees = GUARANTEES.map(({ id }) => id as string)
+  const wrong = Array.isArray(requires) ? requires.find(one => !guarantees.includes(one)) : requires
+  if (wrong !== undefined) refuse(`has requires with ${shown(wrong)}`, `a list of: ${guarantees.join(', ')}`)
+  if (!Array.isArray(allowed) || !allowed.every(one => typeof one === 'string'))
+    refuse(`has allowed: ${shown(allowed)}`, "a list of anomalies, such as ['handled-twice']")
+}
+
+function checkSqlite({ sqlite }: ServiceDefinition, refuse: Refuse): void {
+  if (sqlite === undefined || sqlite === true) return
+  if (typeof sqlite?.file !== 'string' || sqlite.file === '' || sqlite.file === ':memory:')
+    refuse('has `sqlite` without a file', "give `true`, or { file: './data/app.db', migrations: './migrations' }")
+  checkFields(sqlite, ['file', 'migrations'], ' in `sqlite`', refuse)
+  checkMigrations(sqlite.migrations, refuse)
+}
+
+function checkOther(
+  host: string,
+  program: ProgramDefinition,
+  { name, folder, refuse }: { readonly name: string; readonly folder: string; readonly refuse: Refuse },
+): void {
+  if (!/^[a-z][a-z0-9.-]*$/.test(host) || TAKEN.test(host) || host === name)
+    refuse(
+      `has another service with the host name ${shown(host)}, ${host === name ? 'which is its own' : 'which cannot be used'}`,
+      'use lower-case letters, digits, dots and dashes; localhost, postgres and broker-1 are taken',
+    )
+  const place = ` in services.${host}`
+  checkFields(program, PROGRAM_FIELDS, place, refuse)
+  checkProgram(program, folder, place, refuse)
+}
+
+function checkFields(value: unknown, known: readonly string[], place: string, refuse: Refuse): void {
+  if (typeof value !== 'object' || value === null) return refuse(`has ${shown(value)}${place}`, 'it must be an object')
+  const unknown = Object.keys(value).find(field => !known.includes(field))
+  if (unknown === undefined) return
+  const near = closest(unknown, known)
+  refuse(
+    `has an unknown field '${unknown}'${place}`,
+    near === undefined ? `known are ${known.join(', ')}` : `did you mean '${near}'?`,
+  )
+}
+
+function checkProgram(program: ProgramDefinition, folder: string, place: string, refuse: Refuse): void {
+  const { entry, args = [], preload = [], cwd = '.', env = {}, instances = 1, restart = 'always' } = program
+  if (typeof entry !== 'string' || entry === '')
+    refuse(`has no entry${place}`, "name the file that `node` starts: entry: './src/main.js'")
+  if (!existsSync(resolve(folder, entry)))
+    refuse(
+      `has an entry that does not exist${place}: ${entry}`,
+      'the path begins at the folder of the config file; a program that must be built needs its build first',
+    )
+  if (!Array.isArray(args) || !args.every(arg => typeof arg === 'string'))
+    refuse(`has args: ${shown(args)}${place}`, "a list of texts, such as ['--verbose']")
+  if (!Array.isArray(preload) || !preload.every(id => typeof id === 'string'))
+    refuse(`has preload: ${shown(preload)}${place}`, "a list of modules, such as ['dotenv/config']")
+  if (typeof cwd !== 'string' || !existsSync(resolve(folder, cwd)))
+    refuse(`has cwd: ${shown(cwd)}${place}`, 'a folder that exists; the path begins at the folder of the config file')
+  const wrong = Object.entries(env ?? {}).find(([, value]) => typeof value !== 'string')
+  if (typeof env !== 'object' || env === null || wrong !== undefined)
+    refuse(
+      `has env ${wrong === undefined ? shown(env) : `with ${wrong[0]}: ${shown(wrong[1])}`}${place}`,
+      "environment variables are texts: { PORT: '3000', BROKERS: '{kafka}' }",
+    )
+  if (!isCount(instances, 1, MOST_INSTANCES))
+    refuse(`has instances: ${shown(instances)}${place}`, `a whole number from 1 to ${MOST_INSTANCES}`)
+  if (!RESTARTS.includes(restart)) refuse(`has restart: ${shown(restart)}${place}`, `one of: ${RESTARTS.join(', ')}`)
+}
+
+function checkPostgres(postgres: PostgresDefinition, refuse: Refuse): void {
+  checkFields(postgres, ['migrations', 'extensions'], ' in `postgres`', refuse)
+  const { migrations, extensions = [] } = postgres
+  checkMigrations(migrations, refuse)
+  const wrong = Array.isArray(extensions) ? extensions.find(name => !EXTENSIONS.includes(name)) : extensions
+  if (wrong !== undefined) refuse(`has extensions with ${shown(wrong)}`, `a list of: ${EXTENSIONS.join(', ')}`)
+}
+
+function checkMigrations(migrations: PostgresDefinition['migrations'], refuse: Refuse): void {
+  for (const one of [migrations ?? []].flat()) {
+    if (typeof one === 'string') continue
+    checkFields(one, ['entry', 'args'], ' in `migrations`', refuse)
+    const { entry, args = [] } = one
+    if (!Array.isArray(args) || [entry, ...args].some(word => typeof word !== 'string'))
+      refuse(`has the migration ${shown(one)}`, "a command is { entry: 'knex/bin/cli.js', args: ['migrate:latest'] }")
+  }
+}
+
+function checkStandIns(standIns: unknown, folder: string, refuse: Refuse): void {
+  const hint = "give files by the names of the modules that they replace: { ioredis: './test/redis.js' }"
+  if (typeof standIns !== 'object' || standIns === null || Array.isArray(standIns))
+    return refuse(`has standIns: ${shown(standIns)}`, hint)
+  for (const [module, path] of Object.entries(standIns)) {
+    if (typeof path !== 'string' || path === '') refuse(`has standIns with ${module}: ${shown(path)}`, hint)
+    if (!existsSync(resolve(folder, path as string)))
+      refuse(
+        `has a stand-in for ${module} that does not exist: ${path}`,
+        'the path begins at the folder of the config file',
+      )
+  }
+}
+
+/** Without its id in the value, the default check would miss every record. */
+function checkValue({ name, value }: FedTopicDefinition, refuse: Refuse): void {
+  if (value === undefined) return
+  const hint = 'it is called with the id of a record and its key, and returns a text that contains the id'
+  if (typeof value !== 'function') refuse(`has a value of topic '${name}' that is ${shown(value)}`, hint)
+  for (const key of ['k1', null]) {
+    let texts: readonly unknown[] = []
+    try {
+      texts = [value(FIRST_ID, key), value(FIRST_ID, key)]
+    } catch (error) {
+      const place = thrownAt(error)
+      const what = error instanceof Error ? `${error.name}: ${error.message}` : shown(error)
+      refuse(`has a value of topic '${name}' that threw ${what}${place === undefined ? '' : ` at ${place}`}`, hint)
+    }
+    const [text, again] = texts
+    if (typeof text !== 'string') refuse(`has a value of topic '${name}' that returned ${shown(text)}`, hint)
+    if (text !== again)
+      refuse(
+        `has a value of topic '${name}' that returns another text each time: ${shown(text)} and ${shown(again)}`,
+        'it must depend on its arguments only: no clock and no chance',
+      )
+    if (!idsIn(text as string).has(FIRST_ID))
+      refuse(`has a value of topic '${name}' without the id: ${shown(text)} for id ${FIRST_ID}`, hint)
+  }
+}

@@ -1,0 +1,83 @@
+/** What a user writes for `defineService`. */
+import type { GuaranteeId } from '../../checkers/guarantees.ts'
+import type { UserTopic } from '../../workloads/user/fed-topics.ts'
+import type { UserCheck } from '../../workloads/user/scripts/finished-trial.ts'
+
+/** A program for Node, as a user would start it. */
+export interface ProgramDefinition {
+  /** The file that `node` starts, relative to the file of the definition: JavaScript or TypeScript. */
+  readonly entry: string
+  readonly args?: readonly string[]
+  /** Modules that run before the entry, as with `node --require` or `--import` in `cwd`: `dotenv/config`. */
+  readonly preload?: readonly string[]
+  /** The folder in which the process starts; default: that of the file of the definition. */
+  readonly cwd?: string
+  /**
+   * Environment variables. `{kafka}` stands for the addresses of the brokers, and `{postgres}` for the URL of the
+   * database. Default: KAFKA_BROKERS and DATABASE_URL with these.
+   */
+  readonly env?: Readonly<Record<string, string>>
+  /** How many processes run, each on a machine of its own; default: 2. */
+  readonly instances?: number
+  /** When a process that has ended is started again; default: always, as most supervisors do. */
+  readonly restart?: 'always' | 'on-failure' | 'never'
+}
+
+/** A topic that the service reads, and that the trial fills. */
+export interface FedTopicDefinition extends UserTopic {
+  /**
+   * The value of a record. It must contain `id`, a number of seven digits that is unique in a trial. Default: JSON with
+   * both arguments.
+   */
+  readonly value?: (id: number, key: string | null) => string
+}
+
+/** A program with arguments that migrates the database, such as the command of knex. */
+export interface MigrationCommand {
+  /** A file relative to the file of the definition, or one of a package: `knex/bin/cli.js`. */
+  readonly entry: string
+  readonly args?: readonly string[]
+}
+
+export interface PostgresDefinition {
+  /**
+   * Creates the tables, once for all trials: SQL, or files with SQL or programs for Node, relative to the file of the
+   * definition. A folder stands for its files, by name. Programs get `env`, `cwd` and `preload` of the service.
+   */
+  readonly migrations?: string | MigrationCommand | readonly (string | MigrationCommand)[]
+  /** Extensions that programs create, such as `uuid-ossp`. Those in files with SQL need not be named. */
+  readonly extensions?: readonly string[]
+}
+
+export interface SqliteDefinition {
+  /** The database that the service opens, relative to the file of the definition. */
+  readonly file: string
+  /** As those of `postgres`. They begin with an empty file; every machine of every trial gets a copy of the result. */
+  readonly migrations?: PostgresDefinition['migrations']
+}
+
+export interface ServiceDefinition extends ProgramDefinition {
+  readonly name: string
+  readonly describes?: string
+  /** Other programs that run beside it. The name of each is its host name. */
+  readonly services?: Readonly<Record<string, ProgramDefinition>>
+  readonly feeds: readonly FedTopicDefinition[]
+  /** Topics that the services write. */
+  readonly writes?: readonly UserTopic[]
+  /** Smallest and largest number of records that the trial sends; default: 20 and 60. */
+  readonly records?: readonly [number, number]
+  /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`. */
+  readonly postgres?: PostgresDefinition | true
+  /** The service uses SQLite: faults also aim at its transactions. */
+  readonly sqlite?: SqliteDefinition | true
+  /**
+   * Modules that replace others, by the names under which the programs load them. Paths are relative to the file of the
+   * definition.
+   */
+  readonly standIns?: Readonly<Record<string, string>>
+  /** Judges the finished trial. Default: each record has left exactly one row, record or call that carries its id. */
+  readonly check?: UserCheck
+  /** See `defineWorkload`. */
+  readonly requires?: readonly GuaranteeId[]
+  readonly allowed?: readonly string[]
+}

@@ -1,0 +1,41 @@
+/**
+ * The final drain of trials with services. Records that services have written are traces of their work. They are left
+ * out of the history, which is about the records of the reference producers.
+ */
+import type { Task } from '../base/task.ts'
+import { openTransactions } from '../../workloads/clients/end-transactions.ts'
+import type { PayloadOf, ReadRecord } from '../../workloads/clients/records.ts'
+import type { DrainContext, DrainResult } from '../../workloads/contract.ts'
+import { drainForUser } from '../../workloads/user/fed-topics.ts'
+import type { ServiceDefinition } from './definition.ts'
+import { ServiceActivity } from './service-activity.ts'
+import { ServiceTraffic } from './traffic/service-traffic.ts'
+import { traceOf, Traces } from './verdict/traces.ts'
+
+export function* drainServices(
+  context: DrainContext,
+  payload: PayloadOf,
+  { feeds, writes = [] }: ServiceDefinition,
+): Task<DrainResult> {
+  const { outside, clients } = context
+  const fed = new Set(feeds.map(({ name }) => name))
+  const written = new Set(writes.map(({ name }) => name))
+  const traffic = ServiceTraffic.in(outside)
+  traffic?.concludes(fed)
+  ServiceActivity.of(outside).concludes(context.env.now())
+  const producerIds = traffic?.producerIds ?? new Set()
+  const areFeedersIdempotent = clients.every(
+    ({ kind, config }) => kind !== 'producer' || !('enableIdempotence' in config) || config.enableIdempotence !== false,
+  )
+  /** Services may copy a record with its headers to a topic that is fed, so only its producer tells them apart. */
+  const isOfService = ({ producerId = -1 }: ReadRecord): boolean =>
+    producerIds.has(producerId) && (producerId >= 0 || areFeedersIdempotent)
+  const traces = Traces.of(outside)
+  return yield* drainForUser(context, payload, yield* openTransactions(context), {
+    isFed: record => fed.has(record.topic!) && !isOfService(record),
+    isolationLevel: 'read_committed',
+    onRecord: record => {
+      if (written.has(record.topic) && (!fed.has(record.topic) || isOfService(record))) traces.add(traceOf(record))
+    },
+  })
+}

@@ -1,0 +1,204 @@
+/** Modules of Node that reach time, chance or the outside, made of the replaced parts. */
+import * as realAsyncHooks from 'node:async_hooks'
+import * as realChannels from 'node:diagnostics_channel'
+import { builtinModules, createRequire, isBuiltin } from 'node:module'
+import * as realPerfHooks from 'node:perf_hooks'
+import * as realUtil from 'node:util'
+import * as realWorkers from 'node:worker_threads'
+import { sep } from 'node:path'
+import type { Life } from '../life.ts'
+import { type ModuleLoader, modulePaths } from '../modules/module-loader.ts'
+import { callable } from './callable.ts'
+import { monitorEventLoopDelay, SilentObserver } from './clock.ts'
+import { cryptoOf } from './crypto.ts'
+import { dnsOf } from './net/dns.ts'
+import { lazy, type Parts } from './parts.ts'
+import { refusedModule } from './refused-module.ts'
+import { osOf } from './os.ts'
+
+export type Modules = Readonly<Record<string, () => object>>
+
+export function replacedModules(life: Life, parts: Parts): Modules {
+  return { ...networkModules(life, parts), ...timeModules(life, parts), ...threadModules(life, parts) }
+}
+
+function networkModules(life: Life, { net, tls, http, files }: Parts): Modules {
+  const dns = lazy(() => dnsOf(life))
+  const client = () => {
+    const { Agent, ClientRequest, globalAgent } = http().http
+    return { Agent, ClientRequest, globalAgent }
+  }
+  return {
+    _http_agent: client,
+    _http_client: client,
+    _http_server: () => http().http,
+    _tls_common: tls,
+    _tls_wrap: tls,
+    dns,
+    'dns/promises': () => dns().promises,
+    fs: () => files().fs,
+    'fs/promises': () => files().promises,
+    http: () => http().http,
+    https: () => http().https,
+    net,
+    tls,
+  }
+}
+
+function timeModules(life: Life, { clocks, timers, chance, webcrypto, output, process, zlib }: Parts): Modules {
+  const { performance } = clocks
+  const util = () => ({
+    ...realUtil,
+    // Node would warn on the output of the harness.
+    deprecate: (code: object, text: string) => {
+      let hasWarned = false
+      const warn = (): void => {
+        if (!hasWarned) process.emitWarning(text, 'DeprecationWarning')
+        hasWarned = true
+      }
+      const called = {
+        apply: (of: Function, self: unknown, given: unknown[]) => (warn(), Reflect.apply(of, self, given)),
+      }
+      return new Proxy(code as Function, called)
+    },
+    debuglog: () => Object.assign(() => {}, { enabled: false }),
+    debug: () => Object.assign(() => {}, { enabled: false }),
+  })
+  return {
+    console: () => output.console,
+    crypto: () => cryptoOf(life, chance, webcrypto),
+    os: () => osOf(life),
+    perf_hooks: () => ({
+      ...realPerfHooks,
+      performance,
+      PerformanceObserver: SilentObserver,
+      monitorEventLoopDelay,
+      eventLoopUtilization: performance.eventLoopUtilization,
+      timerify: performance.timerify,
+    }),
+    process: () => process,
+    sys: util,
+    timers: () => ({ ...timers.globals, promises: timers.promises }),
+    'timers/promises': () => timers.promises,
+    util,
+    zlib,
+  }
+}
+
+function threadModules(life: Life, { loader, globals, process }: Parts): Modules {
+  return {
+    async_hooks: () => hooksOf(life),
+    diagnostics_channel: () => channelsOf(life),
+    module: () => moduleOf(loader()),
+    tty: () =>
+      refusedModule(life, 'tty', createRequire(import.meta.url)('node:tty') as Record<string, unknown>, {
+        isatty: () => false,
+      }),
+    worker_threads: () => workersOf(life, globals, process),
+  }
+}
+
+/** Libraries that observe others replace methods here. Only a new `_resolveFilename` has an effect. */
+function moduleOf(loader: ModuleLoader): object {
+  const createRequire = (from: string | URL) => loader.createRequire(from)
+  const near = (parent?: { readonly filename?: string }) => createRequire(parent?.filename ?? process.cwd() + sep)
+  class Module {
+    readonly exports = {}
+    readonly id: string
+    filename: string | undefined = undefined
+
+    constructor(id = '') {
+      this.id = id
+    }
+
+    require(id: string): unknown {
+      return near(this as { readonly filename?: string })(id)
+    }
+  }
+  const resolveFilename = (id: string, parent?: object): string => near(parent).resolve(id)
+  Object.defineProperty(Module, '_resolveFilename', {
+    enumerable: true,
+    configurable: true,
+    get: () => loader.resolveFilename ?? resolveFilename,
+    set(own: typeof resolveFilename) {
+      loader.resolveFilename = own
+    },
+  })
+  const VisibleModule = callable(Module)
+  return Object.assign(VisibleModule, {
+    Module: VisibleModule,
+    builtinModules,
+    createRequire,
+    isBuiltin,
+    _cache: loader.cache,
+    _extensions: loader.extensions,
+    _load: (id: string, parent?: object) => near(parent)(id),
+    _nodeModulePaths: (folder: string) => modulePaths(folder),
+    enableCompileCache: () => ({ status: 3 }),
+    findSourceMap: () => undefined,
+    register() {},
+    registerHooks: () => ({ deregister() {} }),
+    setSourceMapsSupport() {},
+    syncBuiltinESMExports() {},
+  })
+}
+
+/** Hooks of a process that has ended would go on for the whole thread, and slow it down. */
+function hooksOf(life: Life) {
+  life.keepsContext = true
+  class AsyncLocalStorage<T> extends realAsyncHooks.AsyncLocalStorage<T> {
+    constructor(...given: readonly unknown[]) {
+      super(...(given as []))
+      life.cleanups.push(() => this.disable())
+    }
+  }
+  const createHook = (callbacks: realAsyncHooks.HookCallbacks): realAsyncHooks.AsyncHook => {
+    const hook = realAsyncHooks.createHook(callbacks)
+    life.cleanups.push(() => void hook.disable())
+    return hook
+  }
+  return { ...realAsyncHooks, AsyncLocalStorage, createHook }
+}
+
+let processes = 0
+
+/** Node has one set of channels for the thread; each process gets names of its own. */
+function channelsOf(life: Life) {
+  const prefix = `${life.env.node}/${++processes}/`
+  const own = (name: string | symbol) => (typeof name === 'string' ? prefix + name : name)
+  const { Channel, channel, hasSubscribers, subscribe, unsubscribe } = realChannels
+  const tracing = Reflect.get(realChannels, 'tracingChannel') as ((name: unknown) => unknown) | undefined
+  return {
+    ...realChannels,
+    Channel,
+    channel: (name: string | symbol) => channel(own(name)),
+    hasSubscribers: (name: string | symbol) => hasSubscribers(own(name)),
+    subscribe: (name: string | symbol, listener: realChannels.ChannelListener) => subscribe(own(name), listener),
+    unsubscribe: (name: string | symbol, listener: realChannels.ChannelListener) => unsubscribe(own(name), listener),
+    tracingChannel: (name: unknown) => tracing?.(typeof name === 'string' ? own(name) : name),
+  }
+}
+
+function workersOf(life: Life, globals: Parts['globals'], process: NodeJS.Process) {
+  const { BroadcastChannel, MessageChannel, MessagePort } = globals
+  const shared = new Map<unknown, unknown>()
+  const own = {
+    BroadcastChannel,
+    MessageChannel,
+    MessagePort,
+    SHARE_ENV: realWorkers.SHARE_ENV,
+    isMainThread: true,
+    parentPort: null,
+    threadId: 0,
+    workerData: null,
+    resourceLimits: {},
+    getEnvironmentData: (key: unknown) => shared.get(key),
+    setEnvironmentData: (key: unknown, value: unknown) => void shared.set(key, value),
+    markAsUntransferable() {},
+    isMarkedAsUntransferable: () => false,
+    receiveMessageOnPort: (port: { receive(): unknown }) => port.receive(),
+    threadName: process.title,
+  }
+  const instead = 'let the service do that work in its own thread, or give a stand-in for the module'
+  return refusedModule(life, 'worker_threads', realWorkers as unknown as Record<string, unknown>, own, instead)
+}

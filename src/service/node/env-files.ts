@@ -1,0 +1,78 @@
+/** Finds the confidential values that a service gets from `.env` files, so that output can mask them. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import util from 'node:util'
+import { isEnvFile, isExampleFile, isHarmless } from '../../base/env-file.ts'
+import { decodeLeniently } from '../../base/file-text.ts'
+import { addSecret } from '../../base/secrets.ts'
+
+type Variables = Readonly<Record<string, string>>
+
+/** Larger files are data. */
+const MAX_BYTES = 262_144
+
+/** What the files that services have read would set if they were `.env` files, by their paths. */
+const read = new Map<string, Variables>()
+
+function variablesIn(bytes: Uint8Array): Variables {
+  const text = decodeLeniently(bytes).replace(/\r\n?/g, '\n')
+  // dotenv also takes `NAME: value`, and the parser of Node gives up at some lines.
+  const lines = [...text.matchAll(/^[ \t]*(?:export[ \t]+)?([A-Za-z_][\w.-]*)[ \t]*(?:=|: )(.*)$/gm)]
+  const single = lines.map(([, name, value]) => ({ [name!]: '', ...util.parseEnv(`${name}=${value}`) }))
+  return Object.assign({}, ...single, util.parseEnv(text)) as Variables
+}
+
+function addSecrets(variables: Variables): void {
+  for (const [name, value] of Object.entries(variables)) if (!isHarmless(name, value)) addSecret(name, value)
+}
+
+/** Reads a real file for a service. @param setsVariables it is a `.env` file, whatever its name */
+export function readForService(path: string, setsVariables = isEnvFile(path)): Buffer {
+  const bytes = readFileSync(path)
+  const maySet =
+    setsVariables || (bytes.length <= MAX_BYTES && !/[/\\]node_modules[/\\]|\.[cm]?[jt]s(?:on)?$/.test(path))
+  if (!maySet || isExampleFile(path) || (read.has(path) && !setsVariables)) return bytes
+  const variables = variablesIn(bytes)
+  read.set(path, variables)
+  if (setsVariables) addSecrets(variables)
+  return bytes
+}
+
+/**
+ * The service has assigned to `process.env`. That shows a `.env` file with an unusual name, and values that a library
+ * has expanded or decrypted.
+ */
+export function noteVariable(name: string, value: string): void {
+  for (const variables of read.values())
+    if (Object.hasOwn(variables, name)) for (const secrets of [variables, { [name]: value }]) addSecrets(secrets)
+}
+
+/** A definition may pass on what the harness has read from such a file: `env: { KEY: process.env.KEY }`. */
+export function noteGiven(values: readonly string[], folder: string): void {
+  for (const variables of filesFor(folder).flatMap(variablesAt))
+    for (const [name, value] of Object.entries(variables))
+      if (values.some(given => given.includes(value))) addSecrets({ [name]: value })
+}
+
+function filesFor(folder: string): readonly string[] {
+  const flagged = process.execArgv.join('\0').matchAll(/--env-file(?:-if-exists)?[=\0]([^\0]+)/g)
+  const near = [folder, process.cwd()].flatMap(place => namesIn(place).map(name => join(place, name)))
+  return [...near.filter(isEnvFile), ...[...flagged].map(([, path]) => path!)].filter(path => !isExampleFile(path))
+}
+
+function namesIn(folder: string): readonly string[] {
+  try {
+    return readdirSync(folder, { withFileTypes: true }).flatMap(entry => (entry.isFIFO() ? [] : entry.name))
+  } catch {
+    return []
+  }
+}
+
+function variablesAt(path: string): readonly Variables[] {
+  try {
+    return [variablesIn(readFileSync(path))]
+  } catch {
+    // Python's environments are folders with such names.
+    return []
+  }
+}

@@ -1,0 +1,42 @@
+/** What the modules for SQLite need of the process in which they run, and what a trial learns from them. */
+import type { Life } from '../life.ts'
+import { Overlay } from '../builtins/fs/overlay.ts'
+import { Connection, type ConnectionObserver, type ConnectionOptions } from '../../databases/sqlite/connection.ts'
+import { Engine } from '../../databases/sqlite/engine.ts'
+import { machineStorage, type Storage } from '../../databases/sqlite/storage.ts'
+
+export interface OpenedDatabase {
+  /** Undefined: it is in memory. */
+  readonly path: string | undefined
+  /** Of the machine. It can be read after the end of the process. */
+  readonly storage: Storage
+}
+
+export class SqliteHost {
+  readonly life: Life
+  private readonly folder: () => string
+  /** Each life has its own, and its memory is freed with the life. */
+  private engine: Engine | undefined = undefined
+
+  /** @param folder the working directory */
+  constructor(life: Life, folder: () => string) {
+    this.life = life
+    this.folder = folder
+  }
+
+  /** @throws SqliteFailure */
+  connect(source: string | Uint8Array, options: ConnectionOptions): Connection {
+    const { life } = this
+    const engine = (this.engine ??= new Engine({
+      storage: machineStorage(new Overlay(life, this.folder)),
+      now: () => life.env.wallClock(),
+      // The thread has the time zone of the process that runs.
+      zoneOffsetMs: timeMs => -60_000 * new Date(timeMs).getTimezoneOffset(),
+      draw: () => life.draw(),
+      requireAlive: () => life.requireAlive(),
+    }))
+    const observe = (path: string | undefined): ConnectionObserver | undefined =>
+      life.surroundings.followSqlite?.({ path, storage: engine.machine.storage })
+    return new Connection(engine, source, { ...options, observe })
+  }
+}

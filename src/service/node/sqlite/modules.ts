@@ -1,0 +1,34 @@
+/**
+ * SQLite for services. The JavaScript of `better-sqlite3` and `sqlite3` runs as the project has installed it; only
+ * their native add-ons are replaced. `node:sqlite` is replaced whole.
+ */
+import type { Life } from '../life.ts'
+import { lazy } from '../builtins/parts.ts'
+import { betterSqlite3AddOn } from './better-sqlite3.ts'
+import { SqliteHost } from './host.ts'
+import { nodeSqlite } from './node-sqlite.ts'
+import { sqlite3AddOn } from './sqlite3.ts'
+
+const IN_BETTER_SQLITE3 = /[/\\]better-sqlite3[/\\]lib[/\\]/
+const IN_SQLITE3 = /[/\\]sqlite3[/\\]lib[/\\]/
+
+export interface SqliteModules {
+  readonly builtin: () => unknown
+  /** What a file gets in the place of the module that it asks for; undefined: that module. */
+  readonly addOn: (id: string, from: string) => (() => unknown) | undefined
+}
+
+export function sqliteOf(life: Life, folder: () => string): SqliteModules {
+  const host = new SqliteHost(life, folder)
+  const better = lazy(() => betterSqlite3AddOn(host))
+  const sqlite3 = lazy(() => sqlite3AddOn(host))
+  return {
+    builtin: lazy(() => nodeSqlite(host)),
+    addOn(id, from) {
+      // Up to version 12, better-sqlite3 lets the package `bindings` look for its add-on.
+      if (id === 'bindings' && IN_BETTER_SQLITE3.test(from)) return () => better
+      if (id.endsWith('.node') && IN_BETTER_SQLITE3.test(from)) return better
+      return id.startsWith('./sqlite3-binding') && IN_SQLITE3.test(from) ? sqlite3 : undefined
+    },
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * Observes one process of a user's service: what it logs, and what it exchanges with brokers, with the line of its
+ * code.
+ */
+import type { Frame } from '../env/network.ts'
+import { POSTGRES_PORT } from './databases/postgres/server.ts'
+import type { Address, ByteTap, OutsideCall } from './node/life.ts'
+import { ObservedService } from '../wire/tap/service/observed-service.ts'
+import type { ConnectionTap } from '../wire/tap/tap.ts'
+import type { ClientContext } from '../../workloads/contract.ts'
+import { pathBelow } from '../../workloads/user/scripts/user-place.ts'
+import { observeSqlite } from './databases/sqlite/observed-sqlite.ts'
+import { ObservedStatements } from './databases/postgres/observed-statements.ts'
+import { noteTopics, REQUESTED_TOPICS, type RequestedTopics } from './traffic/requested-topics.ts'
+import { type CodeLine, lineOfOperation, lineOnStack, watchLines } from './node/user-lines.ts'
+
+/** Characters of a body that traces keep. */
+const LONGEST = 1_000
+
+/** @param folder paths of files begin here */
+export function observeService(
+  { env, logEnds, outside }: Pick<ClientContext, 'env' | 'logEnds' | 'outside'>,
+  folder: string,
+) {
+  const topics = new Map<string, string>()
+  const topicOf = (id: string): string | undefined => {
+    if (!topics.has(id)) for (const { topicId, topic } of logEnds()) topics.set(topicId, topic)
+    return topics.get(id)
+  }
+  const shown = (line: CodeLine | undefined): string | null =>
+    line === undefined ? null : `${pathBelow(folder, line.path)}:${line.line}`
+  const line = (call?: RegExp): string | null => shown(lineOnStack() ?? lineOfOperation(call))
+  if (env.isTraced) watchLines()
+  const service = new ObservedService({ env, topicOf, line })
+  const requested = outside.get(REQUESTED_TOPICS) as RequestedTopics | undefined
+  let statements = 0
+  return {
+    /** Follows a connection beside another tap. */
+    follow(broker: string, other: ConnectionTap): ConnectionTap {
+      const both = bothTaps(other, service.follow(broker))
+      return requested === undefined ? both : bothTaps(both, noteTopics(requested, topicOf))
+    },
+    called({ method, url, body }: OutsideCall): void {
+      if (env.isTraced) env.observe({ kind: 'service-called', method, url, body: body.slice(0, LONGEST), source: null })
+    },
+    followBytes: ({ port }: Address): ByteTap | undefined =>
+      env.isTraced && port === POSTGRES_PORT
+        ? new ObservedStatements(
+            env,
+            () => line(),
+            () => ++statements,
+          )
+        : undefined,
+    followSqlite: () => observeSqlite(env, line, () => ++statements),
+    wrote(text: string): void {
+      env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line() : null })
+    },
+  }
+}
+
+function bothTaps(first: ConnectionTap, second: ConnectionTap): ConnectionTap {
+  return {
+    request(frame: Frame) {
+      first.request(frame)
+      second.request(frame)
+    },
+    sent() {
+      first.sent?.()
+      second.sent?.()
+    },
+    response(frame: Frame) {
+      first.response(frame)
+      second.response(frame)
+    },
+    closed() {
+      first.closed()
+      second.closed()
+    },
+  }
+}

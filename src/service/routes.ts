@@ -1,0 +1,37 @@
+/** Where a connection of a service leads. */
+import { BROKER_PORT } from '../config/cluster.ts'
+import type { Address } from './node/life.ts'
+import type { HostNames } from './programs.ts'
+
+const LOCAL: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1', '0.0.0.0'])
+const HOSTS = /^(?:broker|controller|client)-\d+$|^postgres$/
+/** On which developers have Kafka, by its own documentation and the images of containers. */
+export const isKafkaPort = (port: number): boolean => /^[1-4]?909[2-4]$/.test(String(port))
+/** Also those of a second server on one machine, of PgBouncer, and of Supabase. */
+export const isPostgresPort = (port: number): boolean => /^(?:[12]?543[2-9]|5432\d|6432|6543)$/.test(String(port))
+export const POSTGRES: Address = { host: 'postgres', port: 5432 }
+
+/**
+ * Where a connection to this host name and port leads; undefined: to the world outside. An address in the code of a
+ * service, such as `kafka:9092` or `localhost:5432`, stands for the cluster and the database of the trial.
+ */
+export function routeOf(
+  name: string,
+  port: number,
+  {
+    node,
+    programs,
+    brokers,
+  }: { readonly node: string; readonly programs: HostNames; readonly brokers: readonly string[] },
+): Address | undefined {
+  // Compose files often give their containers these names, too, but other ports.
+  if (name === POSTGRES.host && isPostgresPort(port)) return POSTGRES
+  if (brokers.includes(name) && isKafkaPort(port)) return { host: name, port: BROKER_PORT }
+  if (HOSTS.test(name)) return { host: name, port }
+  const program = programs.find(name)
+  if (program !== undefined) return { host: program, port }
+  const [broker] = brokers
+  if (isKafkaPort(port) && broker !== undefined) return { host: broker, port: BROKER_PORT }
+  if (isPostgresPort(port)) return POSTGRES
+  return LOCAL.has(name) ? { host: node, port } : undefined
+}

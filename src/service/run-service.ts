@@ -1,0 +1,103 @@
+/**
+ * Runs one process of a user's service. When the faults have healed and the services have nothing left to do, it gets
+ * SIGTERM, as from an orchestrator, and is killed after a grace period.
+ */
+import type { Task } from '../base/task.ts'
+import { msToUs } from '../base/time.ts'
+import { BROKER_PORT } from '../config/cluster.ts'
+import { startService } from './node/service-process.ts'
+import type { ClientContext } from '../../workloads/contract.ts'
+import { pathBelow } from '../../workloads/user/scripts/user-place.ts'
+import { showsAbortMarker, showsTimeout } from './traffic/client-libraries.ts'
+import { observeService } from './observe-service.ts'
+import type { HostNames, StartOptions } from './programs.ts'
+import { routeOf } from './routes.ts'
+import { ServiceActivity } from './service-activity.ts'
+import { ServiceTraffic } from './traffic/service-traffic.ts'
+import { SqliteDatabases } from './databases/sqlite/sqlite-databases.ts'
+import type { SqliteStart } from './databases/sqlite/sqlite-start.ts'
+import { traceOfCall, Traces } from './verdict/traces.ts'
+
+const GRACE_MS = 10_000
+const LOOK_EVERY_MS = 500
+/** Calls that change nothing, so they show no work. */
+const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
+
+export interface ServiceProgram extends StartOptions {
+  readonly name: string
+  /** Folder of the definition: reports name files relative to it. */
+  readonly root: string
+  readonly hosts: HostNames
+  /** Machines with the reference producers. */
+  readonly feeders: readonly string[]
+  /** Topics that the trial fills. */
+  readonly reads: ReadonlySet<string>
+  /** Files of modules that replace others, by the names of these. */
+  readonly standIns: ReadonlyMap<string, string>
+  readonly sqlite: SqliteStart | undefined
+}
+
+export function* runService(context: ClientContext, program: ServiceProgram): Task<void> {
+  const { env, edge, spec, stop, settleUs, outside, logEnds, isBusy } = context
+  const traffic = ServiceTraffic.of(outside, logEnds, () => env.now())
+  const activity = ServiceActivity.of(outside)
+  activity.starts(env.node, program.name, env.now())
+  const observed = observeService(context, program.root)
+  const brokers = spec.config.bootstrapServers ?? []
+  const life = startService(
+    {
+      env,
+      trial: outside,
+      touched: drained => edge.touched(drained),
+      hold: work => edge.hold(work),
+      route: (name, port) => routeOf(name, port, { node: env.node, programs: program.hosts, brokers }),
+      followBroker: (host, port) =>
+        port === BROKER_PORT && brokers.includes(host)
+          ? observed.follow(host, traffic.follow(program.name, env, host))
+          : undefined,
+      followBytes: address => observed.followBytes(address),
+      followSqlite({ path, storage }) {
+        const { name, folder } = program
+        const opened = (file: string): void =>
+          SqliteDatabases.of(outside).add({
+            program: name,
+            host: env.node,
+            file: pathBelow(folder, file),
+            path: file,
+            storage,
+          })
+        if (path !== undefined) opened(path)
+        return {
+          attached: opened,
+          ...(env.isTraced ? { runs: observed.followSqlite() } : {}),
+          wrote(phase) {
+            traffic.works()
+            env.observe({ kind: 'database-commit', phase, client: env.node })
+          },
+        }
+      },
+      wrote: line => {
+        activity.writes(env.node, line)
+        if (showsAbortMarker(line)) traffic.failsAtAbortMarker(program.name)
+        if (showsTimeout(line) && traffic.isJoining(env)) traffic.saw(program.name, 'join timed out')
+        observed.wrote(line)
+      },
+      called(call) {
+        traffic.works()
+        observed.called(call)
+        if (!READS.has(call.method.toUpperCase())) Traces.of(outside).add(traceOfCall(call))
+        return undefined
+      },
+    },
+    program,
+  )
+  program.sqlite?.provide(life)
+  yield* stop.wait()
+  while (program.feeders.some(isBusy) || !traffic.isDone(program.reads, settleUs, activity.isRecovering(env.now())))
+    yield* env.sleep(msToUs(LOOK_EVERY_MS)).wait()
+  activity.concludes(env.now())
+  life.isStopping = true
+  life.kill('SIGTERM')
+  yield* env.sleep(msToUs(GRACE_MS)).wait()
+  env.halt('shutdown')
+}

@@ -1,0 +1,129 @@
+/** What the processes of services logged last, and why they ended: the likely cause when a trial finds nothing done. */
+
+import { type Micros, msToUs } from '../base/time.ts'
+
+const ACTIVITY = 'service-activity'
+/** After a life of this length a process has recovered from its last failure. */
+const RECOVERED_US = msToUs(10_000)
+/** Longer than a supervisor waits before it starts a process again: after this time it has given up. */
+const GIVEN_UP_US = msToUs(5_000)
+/** Lines of a stack or of a printed object, which follow the line that says what happened; not JSON or `[Nest]`. */
+const CONTINUES = /^(?:\s|[{}[\]](?![\w"])|$)/
+const LONGEST_LINE = 300
+
+interface Process {
+  readonly program: string
+  latestLine: string | undefined
+  /** How often it has ended by itself. */
+  ends: number
+  /** Why it ended the last time, and what it had logged last. */
+  end: string | undefined
+  startedAt: Micros
+  /** When it last ended with an error, although it should run. */
+  failedAt: Micros | undefined
+  isDown: boolean
+}
+
+interface EndOfProcess {
+  /** Such as `exit code 1`. */
+  readonly reason: string
+  readonly time: Micros
+  /** False: it may stay down. */
+  readonly isMissed: boolean
+}
+
+export class ServiceActivity {
+  /** By machine. */
+  private readonly processes = new Map<string, Process>()
+  /** Programs that did not run when the services had to stop, because each of their processes had failed. */
+  private failed: readonly string[] | undefined = undefined
+
+  /** The activity of all services of a trial. @param outside see `ClientContext.outside` */
+  static of(outside: Map<string, unknown>): ServiceActivity {
+    const known = outside.get(ACTIVITY)
+    if (known instanceof ServiceActivity) return known
+    const activity = new ServiceActivity()
+    outside.set(ACTIVITY, activity)
+    return activity
+  }
+
+  /** For readers of the finished trial. */
+  static in(outside: ReadonlyMap<string, unknown>): ServiceActivity {
+    const known = outside.get(ACTIVITY)
+    return known instanceof ServiceActivity ? known : new ServiceActivity()
+  }
+
+  starts(host: string, program: string, time: Micros): void {
+    this.processes.set(host, {
+      ends: 0,
+      end: undefined,
+      failedAt: undefined,
+      ...this.processes.get(host),
+      program,
+      latestLine: undefined,
+      startedAt: time,
+      isDown: false,
+    })
+  }
+
+  writes(host: string, text: string): void {
+    const process = this.processes.get(host)
+    const line = text.split('\n').find(one => !CONTINUES.test(one))
+    if (process !== undefined && line !== undefined) process.latestLine = line.trim().slice(0, LONGEST_LINE)
+  }
+
+  ends(host: string, { reason, time, isMissed }: EndOfProcess): void {
+    const process = this.processes.get(host)
+    if (process === undefined) return
+    process.ends++
+    process.isDown = true
+    process.failedAt = isMissed && reason !== 'exit code 0' ? time : undefined
+    // An uncaught error is a part of the reason.
+    const [what, error = process.latestLine ?? 'it logged nothing'] = reason.split(/, (.*)/s)
+    process.end = `${what}: ${error}`
+  }
+
+  /** True while a program that has failed is started again, or has not run for long since. */
+  isRecovering(now: Micros): boolean {
+    return this.failing(now).some(processes =>
+      processes.some(({ isDown, failedAt }) => !isDown || now - failedAt! < GIVEN_UP_US),
+    )
+  }
+
+  /** Notes which programs have failed. Later all of them end, because they are told to. */
+  concludes(now: Micros): void {
+    this.failed ??= this.failing(now).map(([process]) => process!.program)
+  }
+
+  get failedPrograms(): readonly string[] {
+    return this.failed ?? []
+  }
+
+  /** The processes of each program that has no other ones than those that have failed lately. */
+  private failing(now: Micros): readonly (readonly Process[])[] {
+    const hasFailed = ({ isDown, failedAt, startedAt }: Process): boolean =>
+      failedAt !== undefined && (isDown || now - startedAt < RECOVERED_US)
+    const all = [...this.processes.values()]
+    return [...new Set(all.map(({ program }) => program))]
+      .map(name => all.filter(({ program }) => program === name))
+      .filter(processes => processes.every(hasFailed))
+  }
+
+  /** What the services did last, in one sentence for each program. */
+  get lastWords(): string {
+    const byProgram = new Map<string, Process>()
+    for (const process of this.processes.values())
+      if (process.ends >= (byProgram.get(process.program)?.ends ?? 0)) byProgram.set(process.program, process)
+    return [...byProgram.values()].map(wordsOf).join('; ')
+  }
+}
+
+function wordsOf({ program, latestLine, ends, end, isDown }: Process): string {
+  if (end !== undefined) {
+    const since = isDown || latestLine === undefined ? '' : `; started again, it logged last: ${latestLine}`
+    return `${program} ended ${ends === 1 ? '' : `${ends} times, at last `}with ${end}${since}`
+  }
+  return latestLine === undefined
+    ? `${program} ran, and logged nothing`
+    : `${program} ran, and logged last: ${latestLine}`
+}

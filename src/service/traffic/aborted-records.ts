@@ -1,0 +1,32 @@
+/** Finds the records of aborted transactions in the answer to a fetch, as a consumer with read_committed must. */
+import { decodeUtf8 } from '../../base/utf8.ts'
+import {
+  baseOffsetOf,
+  batchPositions,
+  isControlOf,
+  producerIdOf,
+  readRecords,
+} from '../../protocol/records/record-batch.ts'
+import { idsIn } from '../verdict/traces.ts'
+
+export interface AbortedTransaction {
+  readonly producerId: number
+  readonly firstOffset: number
+}
+
+/** The ids of fed records that stand in aborted records. */
+export function abortedIds(records: Uint8Array, aborted: readonly AbortedTransaction[]): readonly number[] {
+  let ahead = aborted
+  /** Producers whose transaction at the present offset is aborted. */
+  const aborting = new Set<number>()
+  return batchPositions(records).flatMap(at => {
+    const offset = baseOffsetOf(records, at)
+    for (const { producerId, firstOffset } of ahead) if (firstOffset <= offset) aborting.add(producerId)
+    ahead = ahead.filter(({ firstOffset }) => firstOffset > offset)
+    if (isControlOf(records, at)) aborting.delete(producerIdOf(records, at))
+    if (!aborting.has(producerIdOf(records, at))) return []
+    return readRecords(records, at).flatMap(({ key, value }) =>
+      [key, value].flatMap(bytes => (bytes === null ? [] : [...idsIn(decodeUtf8(bytes))])),
+    )
+  })
+}

@@ -1,0 +1,44 @@
+/**
+ * Notices when an idempotent producer repeats a record without a key, and sends it to another partition than before.
+ * Brokers recognize repetitions only within one partition, so both copies may stay.
+ */
+import { batchPositions, producerIdOf, readRecords } from '../../protocol/records/record-batch.ts'
+import { DecodeError } from '../../protocol/wire.ts'
+
+export class KeylessRetries {
+  /** The partitions of records that no broker has confirmed, by producer, topic and value. */
+  private readonly unconfirmed = new Map<string, number>()
+  private readonly onMoved: (program: string) => void
+
+  constructor(onMoved: (program: string) => void) {
+    this.onMoved = onMoved
+  }
+
+  /** @returns the names of the records without a key, for `stored` */
+  sent(program: string, topic: string, partition: number, records: Uint8Array): readonly string[] {
+    const producerId = producerIdOf(records, 0)
+    if (producerId < 0) return []
+    const names = keylessValues(records).map(value => `${producerId} ${topic} ${value}`)
+    for (const name of names) {
+      if ((this.unconfirmed.get(name) ?? partition) !== partition) this.onMoved(program)
+      this.unconfirmed.set(name, partition)
+    }
+    return names
+  }
+
+  stored(names: readonly string[]): void {
+    for (const name of names) this.unconfirmed.delete(name)
+  }
+}
+
+/** Empty for bytes that are no records: the broker refuses them. */
+function keylessValues(records: Uint8Array): readonly string[] {
+  try {
+    return batchPositions(records)
+      .flatMap(at => readRecords(records, at))
+      .flatMap(({ key, value }) => (key === null && value !== null ? [value.join()] : []))
+  } catch (error) {
+    if (error instanceof DecodeError) return []
+    throw error
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * Remembers at which offsets services have fetched and stored the ids of fed records. After Kafka has lost records, the
+ * final log no longer shows this.
+ */
+import type { Breach, RecordPlace } from '../../../checkers/contract.ts'
+import { decodeUtf8 } from '../../base/utf8.ts'
+import {
+  baseOffsetOf,
+  batchPositions,
+  isControlOf,
+  type LogRecord,
+  readRecords,
+} from '../../protocol/records/record-batch.ts'
+import { DecodeError } from '../../protocol/wire.ts'
+import { breachAt } from '../../../workloads/user/scripts/cause-of-finding.ts'
+import type { FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
+import { idsIn } from '../verdict/traces.ts'
+
+/** By id its places, each under its name. */
+type Places = Map<number, Map<string, RecordPlace>>
+
+const nameOf = ({ key, offset }: RecordPlace): string => `${key}/${offset}`
+
+export class SeenRecords {
+  private readonly fetches: Places = new Map()
+  private readonly writes: Places = new Map()
+
+  /** @param from the fetched offset: clients drop the earlier records of its batch */
+  fetched(key: string, from: number, records: Uint8Array): void {
+    for (const record of dataIn(records)) if (record.offset >= from) add(this.fetches, record, key, record.offset)
+  }
+
+  /** @param baseOffset from the broker's response */
+  stored(key: string, baseOffset: number, records: Uint8Array): void {
+    for (const record of dataIn(records))
+      add(this.writes, record, key, baseOffset + record.offset - baseOffsetOf(records, 0))
+  }
+
+  /** The breach by which a service got this id more often than the final log has it, or the log has it twice. */
+  causeOfSurplus(id: number, breaches: readonly Breach[], log: FinishedTrial['log']): Breach | undefined {
+    const fetched = [...(this.fetches.get(id)?.values() ?? [])]
+    const duplicates = breaches.filter(({ guarantee }) => guarantee === 'no-duplicate')
+    return firstAt(breaches, gone(fetched, id, log)) ?? firstAt(duplicates, fetched)
+  }
+
+  /**
+   * The breach by which the work for this id is missing: Kafka lost what a service had written for it, or gave it an
+   * offset that the service had already passed with a record that was lost.
+   */
+  causeOfLack(id: number, breaches: readonly Breach[], log: FinishedTrial['log']): Breach | undefined {
+    const losses = breaches.filter(({ guarantee }) => guarantee === 'read-stays' || guarantee === 'no-loss')
+    const skipped = placesIn(log, id).filter(place => this.fetches.get(id)?.has(nameOf(place)) !== true)
+    return firstAt(losses, [...gone([...(this.writes.get(id)?.values() ?? [])], id, log), ...skipped])
+  }
+}
+
+const firstAt = (breaches: readonly Breach[], places: readonly RecordPlace[]): Breach | undefined =>
+  places.map(place => breachAt(breaches, place)).find(breach => breach !== undefined)
+
+function gone(places: readonly RecordPlace[], id: number, log: FinishedTrial['log']): readonly RecordPlace[] {
+  const kept = new Set(placesIn(log, id).map(nameOf))
+  return places.filter(place => !kept.has(nameOf(place)))
+}
+
+function placesIn(log: FinishedTrial['log'], id: number): readonly RecordPlace[] {
+  return Object.entries(log).flatMap(([partition, records]) =>
+    records
+      .filter(({ key, value, headers = {} }) => idsIn([key, value, ...Object.values(headers)].join(' ')).has(id))
+      .map(({ offset }) => ({ key: partition, offset })),
+  )
+}
+
+function add(places: Places, { key, value, headers }: LogRecord, partition: string, offset: number): void {
+  const texts = [key, value, ...headers.map(header => header.value)].map(bytes => (bytes ? decodeUtf8(bytes) : ''))
+  const place = { key: partition, offset }
+  for (const id of idsIn(texts.join(' '))) places.set(id, (places.get(id) ?? new Map()).set(nameOf(place), place))
+}
+
+/** A response may end with a part of a batch, and a damaged disk may have changed one. */
+function dataIn(records: Uint8Array): readonly LogRecord[] {
+  return batchPositions(records).flatMap(at => {
+    try {
+      return isControlOf(records, at) ? [] : readRecords(records, at)
+    } catch (error) {
+      if (error instanceof DecodeError) return []
+      throw error
+    }
+  })
+}

@@ -1,0 +1,335 @@
+/**
+ * Follows what services exchange with brokers, to know when they have nothing left to do: some consumer waits at the
+ * end of each partition that they read, no group rebalances, and for a while no service has got or changed anything.
+ *
+ * Committed offsets alone do not tell this, because clients do not repeat a commit that failed. They only tell how long
+ * a silence must be: a handler that still works on a record has not committed it yet.
+ */
+import { partitionName } from '../../base/partition-name.ts'
+import type { Env } from '../../env/env.ts'
+import { type Micros, msToUs } from '../../base/time.ts'
+import type { FetchOffsets } from '../../wire/tap/fetch-sessions.ts'
+import { LogNames } from '../../wire/tap/log-names.ts'
+import type { ConnectionTap } from '../../wire/tap/tap.ts'
+import type { LogEnd } from '../../../workloads/contract.ts'
+import { ClientSettings } from '../../../workloads/user/scripts/client-settings.ts'
+import { BrokerConnection } from './broker-connection.ts'
+import type { Sight } from './client-libraries.ts'
+import { Blockages, type UnreadPartition } from './client-stalls.ts'
+import { KeylessRetries } from './keyless-retries.ts'
+import { SeenRecords } from './seen-records.ts'
+
+/** Longer than clients wait between two attempts. */
+const QUIET_US = msToUs(8_000)
+/** The same while something that was read is not committed: its handler may wait for a time-out of 30 s. */
+const UNCOMMITTED_QUIET_US = msToUs(32_000)
+/** Brokers answer a request within the 30 s that clients allow by default. */
+const SILENT_US = msToUs(35_000)
+/** A service that goes on writing for so long after the last record does so by itself. */
+const OWN_WORK_US = msToUs(45_000)
+
+/** A key of `outside`: the services get `LONG_QUIET_US` for work that comes late. */
+export const WAITS_LONG = 'service-waits-long'
+/** Longer than the period of a job that runs every minute. */
+const LONG_QUIET_US = msToUs(65_000)
+
+const TRAFFIC = 'service-traffic'
+
+/** All connections of the services of one trial. */
+export class ServiceTraffic {
+  /** Number of fetches that returned records. */
+  reads = 0
+  /** Producers of the services; -1: one without idempotence. */
+  readonly producerIds = new Set<number>()
+  readonly names: LogNames
+  /** When a service last got a record. */
+  private latestRead: Micros = 0
+  /** When a service last got a record, or changed something. */
+  private latestWork: Micros = 0
+  private readonly ends: () => Iterable<LogEnd>
+  readonly now: () => Micros
+  /** What points to known faults of the clients, by program. */
+  readonly sights = new Map<string, Set<Sight>>()
+  /** By program, ids in aborted records of the fetches that held two aborted transactions of one producer. */
+  readonly abortedIds = new Map<string, Set<number>>()
+  readonly blockages = new Blockages()
+  readonly records = new SeenRecords()
+  readonly settings: ClientSettings
+  readonly retries = new KeylessRetries(program => this.saw(program, 'retry to another partition'))
+  private readonly connections = new Set<BrokerConnection>()
+  /** By program and log, the largest offset from which it has fetched. */
+  private readonly reached = new Map<string, Map<string, number>>()
+  /** By program and log, the smallest offset from which it has fetched. */
+  private readonly firstFetched = new Map<string, Map<string, number>>()
+  /** Until when late work is awaited, counted from the moment at which the services seemed done. */
+  private lateWorkUntil: Micros | undefined = undefined
+  private waitsLong = false
+  /** Logs to which services have sent records. */
+  private readonly written = new Set<string>()
+  /** The services were told to stop, because they had nothing left to do. */
+  private hasFinished = false
+  /** What no consumer has read. Undefined: the services still run. */
+  neverRead: readonly UnreadPartition[] | undefined = undefined
+  /** A group was in a rebalance when the services had to stop. */
+  wasRebalancing = false
+  /** When they must stop, unless their clients have longer timeouts than usual. */
+  private deadline: Micros | undefined = undefined
+  /** By group and log. */
+  private readonly committed = new Map<string, Map<string, number>>()
+
+  constructor(ends: () => Iterable<LogEnd>, now: () => Micros, settings: ClientSettings) {
+    this.settings = settings
+    this.ends = ends
+    this.now = now
+    const ids = new Map<string, string>()
+    const topics = new Map<string, string>()
+    const find = (known: ReadonlyMap<string, string>, name: string): string | undefined => {
+      if (!known.has(name)) {
+        for (const { topic, topicId } of ends()) {
+          ids.set(topic, topicId)
+          topics.set(topicId, topic)
+        }
+      }
+      return known.get(name)
+    }
+    this.names = new LogNames({
+      nameOf: id => find(topics, id),
+      idOf: name => find(ids, name),
+      isRecreated: () => false,
+    })
+  }
+
+  /** The traffic that all services of a trial share. It outlives their processes in `outside`. */
+  static of(outside: Map<string, unknown>, ends: () => Iterable<LogEnd>, now: () => Micros): ServiceTraffic {
+    const known = ServiceTraffic.in(outside)
+    if (known !== undefined) return known
+    const traffic = new ServiceTraffic(ends, now, ClientSettings.of(outside))
+    traffic.waitsLong = outside.has(WAITS_LONG)
+    outside.set(TRAFFIC, traffic)
+    return traffic
+  }
+
+  /** Undefined when no service has started. */
+  static in(outside: ReadonlyMap<string, unknown>): ServiceTraffic | undefined {
+    const known = outside.get(TRAFFIC)
+    return known instanceof ServiceTraffic ? known : undefined
+  }
+
+  /** Follows a connection from this program to a broker. `env` belongs to the program's process. */
+  follow(program: string, env: Env, broker: string): ConnectionTap {
+    const connection = new BrokerConnection(this, program, env, broker)
+    this.connections.add(connection)
+    return connection
+  }
+
+  closed(connection: BrokerConnection): void {
+    this.connections.delete(connection)
+  }
+
+  saw(program: string, sight: Sight): void {
+    const known = this.sights.get(program)
+    if (known === undefined) this.sights.set(program, new Set([sight]))
+    else known.add(sight)
+  }
+
+  gotAborted(program: string, id: number): void {
+    this.abortedIds.set(program, (this.abortedIds.get(program) ?? new Set<number>()).add(id))
+  }
+
+  failsAtAbortMarker(program: string): void {
+    this.saw(program, 'abort marker')
+    this.blockages.failsAtAbortMarker(program, this.now())
+  }
+
+  /** A service has changed something, such as a row, a record or a system outside. */
+  works(): void {
+    this.latestWork = this.now()
+  }
+
+  gotRecords(): void {
+    this.reads++
+    this.latestRead = this.latestWork = this.now()
+  }
+
+  fetches(program: string, offsets: FetchOffsets): void {
+    let reached = this.reached.get(program)
+    if (reached === undefined) this.reached.set(program, (reached = new Map()))
+    let first = this.firstFetched.get(program)
+    if (first === undefined) this.firstFetched.set(program, (first = new Map()))
+    const now = this.now()
+    for (const [log, offset] of offsets) {
+      this.blockages.fetches(program, log, offset, now)
+      if (offset >= 0 && offset < (first.get(log) ?? Infinity)) first.set(log, offset)
+      if (offset > (reached.get(log) ?? -1)) reached.set(log, offset)
+    }
+  }
+
+  /** @param log undefined: of a topic that does not exist */
+  writes(log: string | undefined): void {
+    if (log !== undefined) this.written.add(log)
+  }
+
+  commits(group: string, log: string, offset: number): void {
+    let offsets = this.committed.get(group)
+    if (offsets === undefined) this.committed.set(group, (offsets = new Map()))
+    if (offsets.get(log) === offset) return
+    offsets.set(log, offset)
+    this.works()
+  }
+
+  /**
+   * True when the services have nothing left to do, for good: all must stop together, because the one that goes on
+   * would take over the partitions of the others.
+   *
+   * @param topics those that the trial fills
+   * @param settleUs the services have most of this time to finish, from the first call on
+   * @param isRecovering a program that has failed may still come back
+   */
+  isDone(topics: ReadonlySet<string>, settleUs: Micros, isRecovering: boolean): boolean {
+    // Before the settling time is over, so that a service that never gets ready still ends in order.
+    this.deadline ??= this.now() + 0.8 * settleUs
+    if (!this.hasFinished && this.now() >= this.deadline + this.settings.waitedUs) {
+      this.wasRebalancing ||= this.isRebalancing
+      this.concludes(topics)
+      return true
+    }
+    this.hasFinished ||=
+      !isRecovering && this.isQuiet && !this.isRebalancing && this.unread(topics, this.positions).length === 0
+    if (!this.hasFinished || !this.waitsLong) return this.hasFinished
+    this.lateWorkUntil ??= Math.min(this.now() + LONG_QUIET_US, this.deadline + this.settings.waitedUs)
+    return this.now() >= this.lateWorkUntil
+  }
+
+  private get isRebalancing(): boolean {
+    return this.open.some(({ rebalances }) => rebalances > 0)
+  }
+
+  /** Notes what the services have left unread. Later the logs get longer, because the drain ends open transactions. */
+  concludes(topics: ReadonlySet<string>): void {
+    if (this.neverRead !== undefined) return
+    this.neverRead = this.hasFinished ? [] : this.unread(topics, this.reached)
+    for (const { program, silentSince, rebalances, waitingLogs, asSilent } of this.open) {
+      // A broker answers the requests of a connection in order, so all wait behind a JoinGroup.
+      if (silentSince === undefined || rebalances > 0 || this.now() - silentSince < SILENT_US) continue
+      this.saw(program, 'silent connection')
+      this.blockages.isSilent(program, waitingLogs, asSilent)
+    }
+  }
+
+  /** The topics that services have read. */
+  get readTopics(): ReadonlySet<string> {
+    const programs = [...this.reached.values()]
+    return new Set(this.logs().flatMap(({ log, topic }) => (programs.some(logs => logs.has(log)) ? [topic] : [])))
+  }
+
+  /** The topics that services have written. */
+  get writtenTopics(): ReadonlySet<string> {
+    return new Set(this.logs().flatMap(({ log, topic }) => (this.written.has(log) ? [topic] : [])))
+  }
+
+  /**
+   * For each `topic-partition` the first offset that a service has asked for. By default many clients begin at the end
+   * of a log when their group is new: a service need not handle the records before that offset.
+   */
+  get beginnings(): ReadonlyMap<string, number> {
+    return this.firstOffsets(Math.min)
+  }
+
+  /** The same for the program that began last. */
+  get latestBeginnings(): ReadonlyMap<string, number> {
+    return this.firstOffsets(Math.max)
+  }
+
+  private firstOffsets(choose: (...offsets: number[]) => number): ReadonlyMap<string, number> {
+    return new Map(
+      this.logs().flatMap(({ log, topic, partition }) => {
+        const offsets = this.firstOffsetsIn(log)
+        return offsets.length === 0 ? [] : [[partitionName(topic, partition), choose(...offsets)] as const]
+      }),
+    )
+  }
+
+  private firstOffsetsIn(log: string): readonly number[] {
+    return [...this.firstFetched.values()].flatMap(offsets => offsets.get(log) ?? [])
+  }
+
+  /** For each `topic-partition` the smallest offset that a group of the services has committed. */
+  get committedOffsets(): ReadonlyMap<string, number> {
+    const groups = [...this.committed.values()]
+    return new Map(
+      this.logs().flatMap(({ log, topic, partition }) => {
+        const offsets = groups.flatMap(committed => committed.get(log) ?? [])
+        return offsets.length === 0 ? [] : [[partitionName(topic, partition), Math.min(...offsets)] as const]
+      }),
+    )
+  }
+
+  /** Whether this process waits for the end of a rebalance. */
+  isJoining(process: Env): boolean {
+    return this.open.some(({ env, rebalances }) => env === process && rebalances > 0)
+  }
+
+  /** Connections of processes that run. Those of a process that has died do not tell that they are closed. */
+  private get open(): readonly BrokerConnection[] {
+    return [...this.connections].filter(({ env }) => env.isAlive)
+  }
+
+  private get isQuiet(): boolean {
+    if (this.open.some(({ waitsSince }) => waitsSince !== undefined)) return false
+    const quiet = this.now() - this.latestWork
+    const unread = this.now() - this.latestRead
+    return quiet >= UNCOMMITTED_QUIET_US || unread >= OWN_WORK_US || (quiet >= QUIET_US && this.isCommitted)
+  }
+
+  /** A topic may have several programs as readers: each must have passed its records. */
+  private unread(
+    topics: ReadonlySet<string>,
+    positions: ReadonlyMap<string, ReadonlyMap<string, number>>,
+  ): readonly UnreadPartition[] {
+    return this.logs().flatMap(({ log, topic, partition, offset }) => {
+      const readers = [...this.reached].filter(([, logs]) => logs.has(log))
+      if (readers.length === 0 && !topics.has(topic)) return []
+      const passed = readers.map(([program]) => positions.get(program)?.get(log) ?? 0)
+      const least = Math.min(...passed, offset)
+      if (least >= offset && readers.length > 0) return []
+      const programs = readers.flatMap(([program], index) => (passed[index]! < offset ? [program] : []))
+      return [{ log, programs, text: `${partitionName(topic, partition)} (${least} of ${offset} records)` }]
+    })
+  }
+
+  /** True when groups have committed all that was read. */
+  private get isCommitted(): boolean {
+    const programs = [...this.reached.values()]
+    const groups = [...this.committed.values()]
+    return this.logs().every(({ log, offset }) => {
+      // Without new records a group that began at the end has nothing to commit.
+      if (!programs.some(logs => logs.has(log)) || this.begunAtEnd(log, offset)) return true
+      const committed = groups.flatMap(offsets => offsets.get(log) ?? [])
+      return committed.length > 0 && committed.every(one => one >= offset)
+    })
+  }
+
+  private begunAtEnd(log: string, end: number): boolean {
+    const offsets = this.firstOffsetsIn(log)
+    return offsets.length > 0 && offsets.every(offset => offset >= end)
+  }
+
+  /** All logs that have records. */
+  private logs(): (LogEnd & { readonly log: string })[] {
+    return [...this.ends()].flatMap(end => {
+      const log = this.names.partition({ name: end.topic, topicId: end.topicId }, end.partition)
+      return end.offset === 0 || log === undefined ? [] : [{ ...end, log }]
+    })
+  }
+
+  /** By program and log, from where its running consumers fetch. */
+  private get positions(): ReadonlyMap<string, ReadonlyMap<string, number>> {
+    const positions = new Map<string, Map<string, number>>()
+    for (const { program, offsets } of this.open) {
+      let own = positions.get(program)
+      if (own === undefined) positions.set(program, (own = new Map()))
+      for (const [log, offset] of offsets) own.set(log, Math.max(own.get(log) ?? 0, offset))
+    }
+    return positions
+  }
+}

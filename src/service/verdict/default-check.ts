@@ -1,0 +1,223 @@
+/**
+ * Judges services without a check of their own: each record that was fed must have left a row, a record or a call that
+ * carries its id, once, and in each place that is required (required-places.ts).
+ */
+import type { History } from '../../history/operation.ts'
+import type { FinishedTrial, NamedRecord, UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import type { ProcessedRecord } from './required-places.ts'
+import { FIRST_ID, idsIn, type Trace } from './traces.ts'
+
+const OWN_CHECK = 'If that is right for your service, write a `check` of your own.'
+const MAX_NAMED = 4
+
+/** A record of the reference producers, as the final drain found it. */
+interface FedRecord {
+  readonly topic: string
+  readonly partition: string
+  readonly offset: number
+  /** Such as `orders-0 at offset 3`. */
+  readonly name: string
+  readonly value: string | null
+}
+
+export interface LeftTraces {
+  readonly log: FinishedTrial['log']
+  readonly history: History
+  readonly traces: readonly Trace[]
+  /** Topics that the reference producers fill. */
+  readonly fed: ReadonlySet<string>
+  /** No record of the fed topics expires. */
+  readonly isKept: boolean
+  /** For each `topic-partition` the first offset that a service has asked for; see `ServiceTraffic.beginnings`. */
+  readonly beginnings: ReadonlyMap<string, number>
+  /** Topics that the services have written, although `writes` does not name them, so the drain has not read them. */
+  readonly undeclared: readonly string[]
+  /**
+   * Only of services that got stuck: for each `topic-partition` the offset that they have committed. Records from there
+   * on still wait in the topic, and are not lost.
+   */
+  readonly stuckAt?: ReadonlyMap<string, number>
+  /** By the id of a record that has left something, the required places that it has not reached. */
+  readonly missed?: ReadonlyMap<number, readonly string[]>
+}
+
+/** The ids of all records that the reference producers have sent. Other numbers of seven digits are no ids. */
+export function sentIds(history: History): ReadonlySet<number> {
+  const ids = new Set<number>()
+  for (const { type, f, value } of history) {
+    if (type !== 'invoke' || f !== 'send') continue
+    for (const [, , sent] of value as readonly (readonly [string, string, number])[]) ids.add(FIRST_ID + sent)
+  }
+  return ids
+}
+
+/** For each id its traces, by place. */
+function tracesById(
+  traces: readonly Trace[],
+  sent: ReadonlySet<number>,
+): ReadonlyMap<number, ReadonlyMap<string, readonly Trace[]>> {
+  const byId = new Map<number, Map<string, Trace[]>>()
+  for (const trace of traces) {
+    for (const id of idsIn(trace.text)) {
+      if (!sent.has(id)) continue
+      let places = byId.get(id)
+      if (places === undefined) byId.set(id, (places = new Map()))
+      const known = places.get(trace.place)
+      if (known === undefined) places.set(trace.place, [trace])
+      else known.push(trace)
+    }
+  }
+  return byId
+}
+
+/** The records that the services had to process: acknowledged, not before their beginning, and not still waiting. */
+function owedRecords({
+  log,
+  history,
+  fed,
+  beginnings,
+  stuckAt,
+}: LeftTraces): readonly (readonly [number, FedRecord])[] {
+  const acknowledged = acknowledgedIds(history)
+  const skipped = idsBefore(beginnings, log)
+  return [...fedRecords(log, fed)].filter(([id, { partition, offset }]) => {
+    const isWaiting = stuckAt !== undefined && offset >= (stuckAt.get(partition) ?? 0)
+    return acknowledged.has(id) && !skipped.has(id) && !isWaiting
+  })
+}
+
+/** The records that the services had to process, with the places that have their ids. */
+export function processedRecords(left: LeftTraces): readonly ProcessedRecord[] {
+  const found = tracesById(left.traces, sentIds(left.history))
+  return owedRecords(left).map(([id, { topic }]) => ({ id, topic, places: new Set(found.get(id)?.keys()) }))
+}
+
+export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
+  const { log, history, traces, fed, isKept, undeclared, missed } = left
+  const records = fedRecords(log, fed)
+  const acknowledged = acknowledgedIds(history)
+  const sent = sentIds(history)
+  const places = tracesById(traces, sent)
+  const handled = [...records.keys()].filter(id => places.has(id)).length
+  const where = [...new Set(traces.map(({ place }) => place))]
+  for (const [id, record] of owedRecords(left)) {
+    const { topic, name, value } = record
+    const lacking = missed?.get(id)
+    if (lacking !== undefined) yield lostResult(id, record, [...(places.get(id)?.keys() ?? [])], lacking)
+    if (places.has(id)) continue
+    yield {
+      anomaly: 'never-handled',
+      title: `Record ${id} of topic ${topic} was never handled: nothing that the service left carries its id.`,
+      because:
+        `It is ${name}, and its producer got an acknowledgement. The service left something for ${handled} of ` +
+        `${records.size} records (${listed(where)}), but nothing for this one. ${undeclaredNote(undeclared)}${OWN_CHECK}`,
+      evidence: { id, record: name, ...namedRecord(record), value },
+      records: [namedRecord(record)],
+    }
+  }
+  for (const [id, found] of places) {
+    const record = records.get(id)
+    for (const [place, same] of found) {
+      if (same.length < 2) continue
+      yield {
+        anomaly: 'handled-twice',
+        title: `Record ${id} was handled ${times(same.length)}: ${place} has it ${times(same.length)}.`,
+        because:
+          `${record === undefined ? 'It' : `It is ${record.name}, and it`} must be there once. If your service may ` +
+          `repeat work after a failure (at least once), accept it with \`allowed: ['handled-twice']\`.`,
+        evidence: {
+          id,
+          record: record?.name ?? null,
+          ...(record && namedRecord(record)),
+          place,
+          copies: same.map(({ name, text }) => name ?? text),
+        },
+        records: record === undefined ? [] : [namedRecord(record)],
+      }
+    }
+    if (isKept && record === undefined && !acknowledged.has(id)) yield handledWithoutRecord(id, [...found.keys()])
+  }
+}
+
+function namedRecord({ topic, partition, offset }: FedRecord) {
+  return { topic, partition: Number(partition.slice(topic.length + 1)), offset } satisfies NamedRecord
+}
+
+function lostResult(id: number, record: FedRecord, reached: readonly string[], missed: readonly string[]): UserFinding {
+  const { topic, name, value } = record
+  return {
+    anomaly: 'never-handled',
+    title: `Record ${id} of topic ${topic} was handled only in part: it is in ${listed(reached)}, but not in ${listed(missed, ' or ')}.`,
+    because:
+      `It is ${name}, and its producer got an acknowledgement. Without faults, every record of ${topic} reaches ` +
+      `${missed.length === 1 ? missed[0] : 'these places, or one of them if they exclude each other'}. ${OWN_CHECK}`,
+    evidence: { id, record: name, ...namedRecord(record), value, reached, missed },
+    records: [namedRecord(record)],
+  }
+}
+
+/** Kafka may lose records that it has not acknowledged, but no reader must have got them. */
+function handledWithoutRecord(id: number, places: readonly string[]): UserFinding {
+  return {
+    anomaly: 'handled-uncommitted',
+    title: `Record ${id} was handled, but it is in no topic.`,
+    because:
+      `${listed(places)} ${places.length === 1 ? 'has' : 'have'} its id, so the service got a record that was never ` +
+      'committed.',
+    evidence: { id, places },
+  }
+}
+
+function fedRecords(log: FinishedTrial['log'], fed: ReadonlySet<string>): ReadonlyMap<number, FedRecord> {
+  const records = new Map<number, FedRecord>()
+  for (const [partition, content] of Object.entries(log)) {
+    const topic = partition.slice(0, partition.lastIndexOf('-'))
+    if (!fed.has(topic)) continue
+    for (const { id, offset, value } of content)
+      if (typeof id === 'number' && !records.has(FIRST_ID + id))
+        records.set(FIRST_ID + id, {
+          topic,
+          partition,
+          offset,
+          name: `${partition} at offset ${offset}`,
+          value: value ?? null,
+        })
+  }
+  return records
+}
+
+function acknowledgedIds(history: History): ReadonlySet<number> {
+  const ids = new Set<number>()
+  for (const { type, f, value } of history) {
+    if (type !== 'ok' || f !== 'send') continue
+    for (const [, , written] of value as readonly (readonly [string, string, readonly [number, number]])[])
+      ids.add(FIRST_ID + written[1])
+  }
+  return ids
+}
+
+/**
+ * The ids in records that lie before the first one that any service has asked for. Such a record may also be one that a
+ * service has written for another.
+ */
+function idsBefore(beginnings: ReadonlyMap<string, number>, log: FinishedTrial['log']): ReadonlySet<number> {
+  const ids = new Set<number>()
+  for (const [partition, beginning] of beginnings)
+    for (const { offset, key, value, headers = {} } of log[partition] ?? [])
+      if (offset < beginning) for (const id of idsIn([key, value, ...Object.values(headers)].join(' '))) ids.add(id)
+  return ids
+}
+
+/** Names topics whose records would be traces; ends with a blank. */
+export const undeclaredNote = (topics: readonly string[]): string =>
+  topics.length === 0
+    ? ''
+    : `The services also wrote to ${listed(topics)}, which the trial does not read: add ` +
+      `${topics.length === 1 ? 'this topic' : 'these topics'} to \`writes\`. `
+
+const times = (count: number): string => (count === 2 ? 'twice' : `${count} times`)
+
+function listed(names: readonly string[], between = ', '): string {
+  const named = names.slice(0, MAX_NAMED).join(between)
+  return names.length > MAX_NAMED ? `${named} and ${names.length - MAX_NAMED} more` : named
+}

@@ -1,0 +1,125 @@
+/** Judges a finished trial of services: by the user's check, or by the default check. */
+import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
+import type { History } from '../../history/operation.ts'
+import { judgeByUser, type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import { ClientBugs } from '../traffic/client-libraries.ts'
+import { findUnhandled, processedRecords, undeclaredNote } from './default-check.ts'
+import type { ServiceDefinition } from '../definition.ts'
+import { isStuck, leftTraces } from './left-traces.ts'
+import { comparisonIn } from './lost-results.ts'
+import { countPlaces } from './required-places.ts'
+import { ServiceActivity } from '../service-activity.ts'
+import { ServiceTraffic } from '../traffic/service-traffic.ts'
+import { Traces } from './traces.ts'
+
+/** @param entries the files that the programs start with, by their names */
+export function judgeService(
+  definition: ServiceDefinition,
+  history: History,
+  context: CheckContext,
+  outside: ReadonlyMap<string, unknown>,
+  entries: ReadonlyMap<string, string>,
+): CheckResult {
+  const { name, requires = ['read-stays'], allowed = [] } = definition
+  const undecided = (reason: string): CheckResult => {
+    return { checker: name, verdict: 'unknown', findings: [], counts: {}, reason }
+  }
+  if (!context.drained) return undecided('the final drain did not reach the end, so the log is not known')
+  const traffic = ServiceTraffic.in(outside)
+  const activity = ServiceActivity.in(outside)
+  const { lastWords } = activity
+  if (traffic === undefined || traffic.reads === 0)
+    return undecided(`no service ever got a record: ${beganLate(traffic)}${lastWords}`)
+  const left = leftTraces(definition, history, outside, traffic)
+  const { required, missed } = comparisonIn(outside)
+  const sideEffects = countPlaces(
+    processedRecords({ ...left, traces: Traces.in(outside) }),
+    required,
+    (definition.writes ?? []).map(topic => `topic ${topic.name}`),
+  )
+  if (definition.check === undefined && left.traces.length === 0) {
+    const note = undeclaredNote(left.undeclared)
+    const reason = `the services left nothing that carries the id of a record. ${note}At the end, ${lastWords}`
+    return { ...undecided(reason), sideEffects }
+  }
+  const stalls = [...withoutProgress(traffic, activity)]
+  const check = definition.check ?? (() => findUnhandled({ ...left, missed }))
+  const tooEarly = stalls.length === 0 ? undefined : traffic.settings.whyTooEarly
+  const { result } = judgeByUser(
+    {
+      name,
+      check: function* (trial) {
+        if (tooEarly === undefined) yield* stalls
+        yield* check(trial)
+      },
+      requires,
+      allowed,
+      written: traffic.writtenTopics,
+      attribute: attribution(definition, stalls, { traffic, activity, entries }),
+      ...(definition.check === undefined ? { breachesOf: breachesById(traffic) } : {}),
+    },
+    history,
+    context,
+    outside,
+  )
+  if (tooEarly === undefined) return { ...result, sideEffects }
+  const reason = `${stalls[0]!.title} They may still recover: ${tooEarly}`
+  return { ...result, verdict: result.verdict === 'invalid' ? 'invalid' : 'unknown', reason, sideEffects }
+}
+
+/** Only for findings of the default check. */
+const idOf = ({ evidence }: UserFinding): number | undefined => (evidence as { readonly id?: number } | undefined)?.id
+
+/** The default check follows ids, and the traffic shows at which offsets an id has been. */
+function breachesById({ records }: ServiceTraffic): NonNullable<Judging['breachesOf']> {
+  return (found, breaches, log) => {
+    const id = idOf(found)
+    if (id === undefined || breaches.length === 0) return undefined
+    const isLack = found.anomaly === 'never-handled'
+    return [isLack ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
+  }
+}
+
+interface Observed {
+  readonly traffic: ServiceTraffic
+  readonly activity: ServiceActivity
+  readonly entries: ReadonlyMap<string, string>
+}
+
+/** @param stalls our own findings: a user's check may yield others with the same name */
+function attribution(
+  { check }: ServiceDefinition,
+  stalls: readonly UserFinding[],
+  { traffic, activity: { failedPrograms }, entries }: Observed,
+): NonNullable<Judging['attribute']> {
+  const { sights, blockages, abortedIds, neverRead: unread = [], wasRebalancing } = traffic
+  const bugs = new ClientBugs({ entries, sights, blockages: blockages.all, abortedIds })
+  return (finding, found) => {
+    if (stalls.includes(found)) return bugs.ofStall(finding, { unread, failedPrograms, wasRebalancing })
+    if (check !== undefined) return bugs.ofOwnCheck(finding)
+    return found.anomaly === 'handled-twice' ? bugs.ofRepetition(finding, idOf(found)!) : bugs.mention(finding)
+  }
+}
+
+function* withoutProgress(traffic: ServiceTraffic, activity: ServiceActivity): Iterable<UserFinding> {
+  if (!isStuck(traffic, activity)) return
+  const neverRead = (traffic.neverRead ?? []).map(({ text }) => text)
+  const { failedPrograms, lastWords } = activity
+  yield {
+    anomaly: 'no-progress',
+    title:
+      neverRead.length > 0
+        ? `The services never read all records of ${neverRead.join(', ')}.`
+        : failedPrograms.length > 0
+          ? `The services did not stay up: all processes of ${failedPrograms.join(' and ')} ended with an error.`
+          : 'The group of the services was still in a rebalance when their time was over.',
+    because: `All faults had ended, and the cluster worked; however, ${lastWords}.`,
+    evidence: { neverRead },
+  }
+}
+
+/** Many clients begin at the end of a topic by default. Ends with a blank. */
+const beganLate = (traffic: ServiceTraffic | undefined): string =>
+  [...(traffic?.beginnings.values() ?? [])].some(offset => offset > 0)
+    ? 'they began to read at the end of the topics, after all records (kafkajs: set `fromBeginning: true`); '
+    : ''

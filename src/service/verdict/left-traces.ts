@@ -1,0 +1,47 @@
+/** Collects what the services of a finished run have left, as the default check takes it. */
+import type { History } from '../../history/operation.ts'
+import { DrainedLog } from '../../../workloads/user/scripts/finished-trial.ts'
+import { type LeftTraces, sentIds } from './default-check.ts'
+import type { ServiceDefinition } from '../definition.ts'
+import { ServiceActivity } from '../service-activity.ts'
+import type { ServiceTraffic } from '../traffic/service-traffic.ts'
+import { idsIn, type Trace, Traces } from './traces.ts'
+
+/** Configurations with which Kafka removes records by itself. */
+const REMOVES = /^(?:retention\.|cleanup\.policy$)/
+
+export function leftTraces(
+  { feeds, writes = [] }: ServiceDefinition,
+  history: History,
+  outside: ReadonlyMap<string, unknown>,
+  traffic: ServiceTraffic,
+): LeftTraces {
+  const declared = new Set([...feeds, ...writes].map(({ name }) => name))
+  return {
+    log: DrainedLog.of(outside).records,
+    history,
+    traces: finalTraces(Traces.in(outside), traffic.readTopics, sentIds(history)),
+    fed: new Set(feeds.map(({ name }) => name)),
+    isKept: !feeds.some(({ configs = {} }) => Object.keys(configs).some(config => REMOVES.test(config))),
+    beginnings: traffic.beginnings,
+    undeclared: [...traffic.writtenTopics].filter(topic => !declared.has(topic)),
+    ...(isStuck(traffic, ServiceActivity.in(outside)) ? { stuckAt: traffic.committedOffsets } : {}),
+  }
+}
+
+/** The services had not finished their work when their time was over. */
+export const isStuck = ({ neverRead = [], wasRebalancing }: ServiceTraffic, activity: ServiceActivity): boolean =>
+  neverRead.length > 0 || activity.failedPrograms.length > 0 || wasRebalancing
+
+/**
+ * Traces with an id. What one service writes for another to read is no result yet, unless nothing else carries an id.
+ */
+function finalTraces(
+  traces: readonly Trace[],
+  readTopics: ReadonlySet<string>,
+  sent: ReadonlySet<number>,
+): readonly Trace[] {
+  const named = traces.filter(({ text }) => [...idsIn(text)].some(id => sent.has(id)))
+  const final = named.filter(({ place }) => ![...readTopics].some(topic => place === `topic ${topic}`))
+  return final.length > 0 ? final : named
+}

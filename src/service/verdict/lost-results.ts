@@ -1,0 +1,84 @@
+/**
+ * Finds records that lack one of their side effects, by comparing a trial with control runs. One baseline without faults
+ * serves all trials of a definition. Only a trial in which a record misses a place needs more runs.
+ */
+import type { ControlRuns, FinishedRun } from '../../../workloads/contract.ts'
+import { processedRecords } from './default-check.ts'
+import type { ServiceDefinition } from '../definition.ts'
+import { leftTraces } from './left-traces.ts'
+import { missedPlaces, type ProcessedRecord, type RequiredPlace, requiredPlaces } from './required-places.ts'
+import { ServiceTraffic, WAITS_LONG } from '../traffic/service-traffic.ts'
+
+const COMPARISON = 'service-comparison'
+const MIN_BASELINE_RECORDS = 60
+const BASELINE_RECORDS_PER_FEED = 10
+
+export interface Comparison {
+  readonly required: readonly RequiredPlace[]
+  /** By the id of a record, the required places that it has not reached. */
+  readonly missed: ReadonlyMap<number, readonly string[]>
+}
+
+export const comparisonIn = (outside: ReadonlyMap<string, unknown>): Comparison =>
+  (outside.get(COMPARISON) as Comparison | undefined) ?? { required: [], missed: new Map() }
+
+export class LostResults {
+  private readonly definition: ServiceDefinition
+  private baseline: readonly ProcessedRecord[] | undefined = undefined
+
+  constructor(definition: ServiceDefinition) {
+    this.definition = definition
+  }
+
+  /** Leaves the result in `outside` of the trial, for `comparisonIn`. */
+  async compare(trial: FinishedRun, runs: ControlRuns): Promise<void> {
+    const records = this.recordsOf(trial)
+    if (records.length === 0) return
+    let calm: readonly ProcessedRecord[] | undefined
+    const withoutFaults = async () => (calm ??= this.recordsOf(await runs.withoutFaults()))
+    const baseline = (this.baseline ??= this.recordsOf(await runs.baseline(this.baselineRecords)))
+    // The baseline may have shown nothing of a feed, for example of one that has few records.
+    const isUnseen = ({ topic }: ProcessedRecord): boolean => !baseline.some(record => record.topic === topic)
+    const required = requiredPlaces([
+      ...baseline,
+      ...(records.some(isUnseen) ? await withoutFaults() : []).filter(isUnseen),
+    ])
+
+    const missedBy = (run: readonly ProcessedRecord[]): ReadonlyMap<number, readonly string[]> =>
+      new Map(run.map(record => [record.id, missedPlaces(required, record)]))
+    let missed = narrowed(missedBy(records), () => true)
+    if (missed.size > 0) {
+      // A filter that no record of the baseline met drops the record without faults, too.
+      const filtered = missedBy(await withoutFaults())
+      missed = narrowed(missed, (id, place) => filtered.get(id)?.includes(place) !== true)
+    }
+    if (missed.size > 0) {
+      // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
+      const later = missedBy(this.recordsOf(await runs.again(new Map([[WAITS_LONG, true]]))))
+      missed = narrowed(missed, (id, place) => later.get(id)?.includes(place) !== false)
+    }
+    trial.outside.set(COMPARISON, { required, missed } satisfies Comparison)
+  }
+
+  private get baselineRecords(): number {
+    const { records, feeds } = this.definition
+    return records?.[1] ?? Math.max(MIN_BASELINE_RECORDS, BASELINE_RECORDS_PER_FEED * feeds.length)
+  }
+
+  /** Without records that have no side effect at all: that is a finding of its own. */
+  private recordsOf(run: FinishedRun): readonly ProcessedRecord[] {
+    const traffic = ServiceTraffic.in(run.outside)
+    if (!run.isDrained || traffic === undefined) return []
+    // Each program may begin at the end of a topic, and then owes its places nothing for earlier records.
+    const left = {
+      ...leftTraces(this.definition, run.history, run.outside, traffic),
+      beginnings: traffic.latestBeginnings,
+    }
+    return processedRecords(left).filter(({ places }) => places.size > 0)
+  }
+}
+
+function narrowed(missed: Comparison['missed'], stays: (id: number, place: string) => boolean): Comparison['missed'] {
+  const kept = [...missed].map(([id, places]) => [id, places.filter(place => stays(id, place))] as const)
+  return new Map(kept.filter(([, places]) => places.length > 0))
+}

@@ -1,0 +1,69 @@
+/**
+ * What services leave outside themselves: records, rows of databases and calls to other systems. The default check
+ * looks for the ids of the fed records in it.
+ */
+import { partitionName } from '../../base/partition-name.ts'
+import { decodeUtf8 } from '../../base/utf8.ts'
+import type { ConsumerRecord } from '../../client/completed-fetch.ts'
+import type { OutsideCall } from '../node/life.ts'
+
+/**
+ * The id in the value of a record is this plus the id of its send: seven digits, which rarely stand there by chance.
+ */
+export const FIRST_ID = 1_000_000
+const IDS = /(?<!\d)1\d{6}(?!\d)/g
+
+/** The ids that a text carries, each once. */
+export const idsIn = (text: string): ReadonlySet<number> => new Set((text.match(IDS) ?? []).map(Number))
+
+export interface Trace {
+  /** Where it is: `topic copies`, `table bills` or `POST https://example.com/bills`. */
+  readonly place: string
+  /** All that it holds, as text: a record's key, value and headers, a row's columns, or a call's address and body. */
+  readonly text: string
+  /** Which one of its place it is, such as `copies-0 at offset 3`. */
+  readonly name?: string
+}
+
+const TRACES = 'service-traces'
+
+/**
+ * All that the services of one trial have left. Every part that can keep something adds it, at the latest in the drain.
+ */
+export class Traces {
+  private readonly found: Trace[] = []
+
+  /** @param outside see `ClientContext.outside` */
+  static of(outside: Map<string, unknown>): Traces {
+    const known = outside.get(TRACES)
+    if (known instanceof Traces) return known
+    const traces = new Traces()
+    outside.set(TRACES, traces)
+    return traces
+  }
+
+  /** For readers of the finished trial. */
+  static in(outside: ReadonlyMap<string, unknown>): readonly Trace[] {
+    const known = outside.get(TRACES)
+    return known instanceof Traces ? known.found : []
+  }
+
+  add(trace: Trace): void {
+    this.found.push(trace)
+  }
+}
+
+export function traceOf({ topic, partition, offset, key, value, headers }: ConsumerRecord): Trace {
+  const texts = [key, value, ...headers.map(header => header.value)]
+  return {
+    place: `topic ${topic}`,
+    text: texts.map(bytes => (bytes === null ? '' : decodeUtf8(bytes))).join(' '),
+    name: `${partitionName(topic, partition)} at offset ${offset}`,
+  }
+}
+
+/** The path without its ids and the query, so that calls for several records have the same place. */
+export function traceOfCall({ method, url, headers, body }: OutsideCall): Trace {
+  const path = url.replace(/\?.*/s, '').replaceAll(IDS, '{id}')
+  return { place: `${method} ${path}`, text: `${url} ${JSON.stringify(headers)} ${body}`, name: `${method} ${url}` }
+}

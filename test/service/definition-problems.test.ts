@@ -1,0 +1,60 @@
+import { describe, expect, it } from 'vitest'
+import { defineService } from '../../src/service/define-service.ts'
+import type { ServiceDefinition } from '../../src/service/definition.ts'
+
+const GOOD: ServiceDefinition = {
+  name: 'billing',
+  // Any file that exists.
+  entry: './definition-problems.test.ts',
+  feeds: [{ name: 'orders' }],
+}
+
+function problemOf(given: object): string {
+  try {
+    defineService({ ...GOOD, ...given })
+  } catch (error) {
+    return (error as Error).message
+  }
+  return 'none'
+}
+
+describe('a definition of services', () => {
+  it('is accepted with what it needs', () => {
+    expect(problemOf({})).toBe('none')
+    expect(problemOf({ writes: [{ name: 'orders' }, { name: 'bills' }] })).toBe('none')
+    expect(problemOf({ services: { prices: { entry: GOOD.entry, instances: 1 } } })).toBe('none')
+    expect(problemOf({ feeds: [{ name: 'orders', value: (id: number) => `order ${id}` }] })).toBe('none')
+    expect(problemOf({ standIns: { ioredis: GOOD.entry } })).toBe('none')
+  })
+
+  it.each([
+    [{ entry: undefined }, "service 'billing' has no entry"],
+    [{ entry: 'dist/main.js' }, "service 'billing' has an entry that does not exist: dist/main.js"],
+    [{ feeds: [] }, "service 'billing' has no feeds"],
+    [{ feed: [] }, "service 'billing' has an unknown field 'feed'"],
+    [{ feeds: [{ name: 'orders/new' }] }, "the name 'orders/new' of feeds[0]"],
+    [{ writes: [{ name: 'bills' }, { name: 'bills' }] }, "names the topic 'bills' twice"],
+    [{ env: { PORT: 3000 } }, "service 'billing' has env with PORT: 3000"],
+    [{ cwd: './apps/billing' }, "has cwd: './apps/billing'"],
+    [{ postgres: { migration: './sql' } }, "has an unknown field 'migration' in `postgres`"],
+    [{ postgres: { migrations: { entry: 'knex/bin/cli.js', args: 'up' } } }, 'has the migration '],
+    [{ postgres: { extensions: ['postgis'] } }, "has extensions with 'postgis'"],
+    [{ instances: 0 }, 'has instances: 0'],
+    [{ restart: 'sometimes' }, "has restart: 'sometimes'"],
+    [{ services: { postgres: { entry: GOOD.entry } } }, "the host name 'postgres', which cannot be used"],
+    [{ services: { prices: {} } }, 'has no entry in services.prices'],
+    [{ standIns: ['ioredis'] }, 'has standIns: ["ioredis"]'],
+    [{ standIns: { ioredis: {} } }, 'has standIns with ioredis: {}'],
+    [{ standIns: { ioredis: './redis.js' } }, 'has a stand-in for ioredis that does not exist: ./redis.js'],
+    [{ requires: ['luck'] }, "has requires with 'luck'"],
+  ])('is refused: %j', (given, problem) => {
+    expect(problemOf(given)).toContain(problem)
+  })
+
+  it('is refused when records would not carry their ids', () => {
+    const fed = (value: unknown): string => problemOf({ feeds: [{ name: 'orders', value }] })
+    expect(fed(() => 'an order')).toContain("has a value of topic 'orders' without the id: 'an order'")
+    expect(fed((id: number) => `${id} ${Math.random()}`)).toContain('returns another text each time')
+    expect(fed((id: number, key: string) => `${id} ${key.length}`)).toContain('that threw TypeError')
+  })
+})

@@ -1,0 +1,76 @@
+/** Tests that `trial init` copies no confidential value of a `.env`, and keeps the harmless ones. */
+import { expect, it } from 'vitest'
+import { draftConfig } from '../../../src/service/init/draft-config.ts'
+import { projectOf } from '../../../src/service/init/project.ts'
+import { environmentOf } from '../../../src/service/init/service-environment.ts'
+import { findServices } from '../../../src/service/init/survey.ts'
+import { assumptionsOf } from '../../../src/cli/init/tell-assumptions.ts'
+
+type Texts = Readonly<Record<string, string>>
+
+function initWith(values: Texts, file = '.env', more: Texts = {}) {
+  const reads = Object.keys(values).map(name => `use(process.env.${name})`)
+  const [service] = findServices(
+    projectOf({
+      'index.js': `const { Kafka } = require('kafkajs')
+        consumer.subscribe({ topic: process.env.INPUT ?? 'orders' })
+        ${reads.join('\n')}`,
+      [file]: Object.entries(values)
+        .map(([name, value]) => `${name}="${value}"`)
+        .join('\n'),
+      ...more,
+    }),
+  )
+  const environment = environmentOf(service!)
+  const told = assumptionsOf(service!, environment)
+  return {
+    env: Object.fromEntries(environment.map(({ name, value }) => [name, value])),
+    told,
+    written: [draftConfig(service!, environment, { name: 'service', root: './' }), ...told].join('\n'),
+  }
+}
+
+const CONFIDENTIAL: readonly (readonly [name: string, value: string, placeholder: string])[] = [
+  ['STRIPE_SK', 'DUMMY', 'secret'],
+  ['DB_PWD', 'DUMMY', 'secret'],
+  ['HASH_SALT', 'DUMMY', 'secret'],
+  ['apiKey', 'DUMMY', 'secret'],
+  ['ANYTHING', 'DUMMY', 'secret'],
+  ['SLACK_URL', 'https://hooks.example.test/services/DUMMY', 'https://slack-url.example/slack-url'],
+  ['WEBHOOK', 'https://DUMMY.example.test/', 'https://webhook.example/'],
+  ['MAPS_URL', 'http://localhost:81?key=DUMMY', 'http://localhost:81?key=secret'],
+  ['MAIL_URL', 'smtp://me:DUMMY@mail.test:25', 'smtp://mail-url.example:25'],
+  ['AUTH_HEADER', 'Bearer DUMMY', 'Bearer secret'],
+  ['SENDER', 'DUMMY@shop.test', 'sender@example.com'],
+  ['DOOR_PIN', '4711', '9999'],
+  ['ACCOUNT', '471147114711', '999999999999'],
+  ['CIPHER', '4711'.repeat(7) + 'beef', 'a'.repeat(32)],
+  ['GROUP_TOKEN', 'DUMMY', 'secret'],
+]
+
+it.each(['.env', '.env.local', 'production.env', '.env.district'])('replaces and names the values of %s', file => {
+  const { env, told, written } = initWith(Object.fromEntries(CONFIDENTIAL), file)
+  expect(env).toEqual(Object.fromEntries(CONFIDENTIAL.map(([name, , placeholder]) => [name, placeholder])))
+  expect(written).not.toMatch(/DUMMY|4711/)
+  for (const [name] of CONFIDENTIAL) expect(told.at(-1)).toContain(`${name} (${file}:`)
+})
+
+it('keeps what is plainly harmless', () => {
+  const values = {
+    TOKEN_TTL_SECONDS: '3600',
+    PARTITION_KEY: 'customerId',
+    BYPASS_CACHE: 'true',
+    RETENTION_MS: '604800000',
+    DEAD_LETTER_TOPIC: 'orders.dead',
+    INPUT: 'payments',
+    LOG_LEVEL: 'info',
+    STOCK_URL: 'http://stock:8080',
+    STORE: 'file:./data/a.db',
+  }
+  expect(initWith(values).env).toEqual(values)
+})
+
+it('takes the value of an example in place of a confidential one', () => {
+  const { env } = initWith({ REGION: 'DUMMY' }, '.env', { '.env.example': 'REGION=eu' })
+  expect(env).toEqual({ REGION: 'eu' })
+})

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest'
+import { ServiceActivity } from '../../src/service/service-activity.ts'
+
+it.each(['{"level":"ERROR","message":"no table"}', '[Nest] 4242 ERROR no table'])(
+  'takes %s for what a service logged last, and not the end of a printed object',
+  line => {
+    const activity = new ServiceActivity()
+    activity.starts('client-3', 'billing', 0)
+    for (const text of [line, '  code: 42', '}']) activity.writes('client-3', text)
+    expect(activity.lastWords).toBe(`billing ran, and logged last: ${line}`)
+  },
+)
+
+it('tells what a service logged after its latest restart, beside the error that had ended it', () => {
+  const activity = new ServiceActivity()
+  activity.starts('client-3', 'billing', 0)
+  activity.ends('client-3', { reason: 'exit code 1, Error: reset', time: 1, isMissed: true })
+  activity.starts('client-3', 'billing', 2)
+  activity.writes('client-3', 'no table')
+  expect(activity.lastWords).toBe(
+    'billing ended with exit code 1: Error: reset; started again, it logged last: no table',
+  )
+})

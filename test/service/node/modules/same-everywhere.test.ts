@@ -1,0 +1,37 @@
+/** What services can send to others must be the same on all versions of Node, and in all builds of the harness. */
+import { expect, it } from 'vitest'
+import { folder, output, trial } from '../programs.ts'
+
+it('stacks contain the code of the service, without the harness and lines of Node', async () => {
+  const lines = await output(`
+const { EventEmitter } = require('events')
+new EventEmitter().on('x', () => print(new Error('event').stack)).emit('x')
+setTimeout(() => print(new Error('timer').stack), 1)
+require('net').connect(1, 'alone').on('error', ({ stack }) => print(stack))
+try { JSON.parse('{"a":1 x') } catch ({ message }) { print(message) }
+try { Buffer.alloc('x') } catch ({ stack }) { print(stack.split('\\n')[0]) }
+`)
+  const text = lines.join('\n').replaceAll(folder, '')
+  expect(text).toMatch(/^Error: event\n    at EventEmitter\.<anonymous> \(\/alone-\d+\.cjs:4:\d+\)\n/)
+  expect(text).toContain('    at EventEmitter.emit (node:events)\n')
+  expect(text).toMatch(
+    /Error: timer\n    at \S*Timeout\S* \(?\/alone-\d+\.cjs:5:\d+\)?|Error: timer\n    at \/alone-\d+\.cjs:5:\d+/,
+  )
+  expect(text).toContain('Error: connect ECONNREFUSED')
+  expect(text).not.toMatch(/src\/|\.ts:|node:internal|line 1 column/)
+  expect(text).toContain(`Expected ',' or '}' after property value in JSON at position 7\n`)
+  expect(text).toContain('TypeError [ERR_INVALID_ARG_TYPE]: The "size" argument')
+})
+
+it('a loop of short timers, or of immediates, takes virtual time but few events', async () => {
+  const { lines, run, simulation } = trial({
+    timers: `let polls = 0; const poll = () => { polls++; setTimeout(poll, -1) }; poll()
+      setTimeout(() => { print(polls); process.exit() }, 5000)`,
+    immediates: `const from = Date.now(); const poll = () => Date.now() - from < 20 ? setImmediate(poll) : print('done'); poll()`,
+  })
+  await run()
+  expect(Number(lines['timers']![0])).toBeGreaterThan(50)
+  expect(Number(lines['timers']![0])).toBeLessThan(150)
+  expect(lines['immediates']).toEqual(['done'])
+  expect(simulation.now).toBeGreaterThan(5_000_000)
+})

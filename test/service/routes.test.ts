@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest'
+import { HostNames } from '../../src/service/programs.ts'
+import { routeOf } from '../../src/service/routes.ts'
+
+it('leads the usual ports of PostgreSQL to the database, and leaves other ports to the machine', () => {
+  const places = { node: 'client-3', programs: new HostNames([]), brokers: ['broker-1'] }
+  for (const port of [5432, 5433, 6432, 54_322])
+    expect(routeOf('localhost', port, places)).toEqual({ host: 'postgres', port: 5432 })
+  expect(routeOf('localhost', 3000, places)).toEqual({ host: 'client-3', port: 3000 })
+})
+
+it('takes the usual ports also at hosts that have the names of those of the trial', () => {
+  const places = { node: 'client-3', programs: new HostNames([]), brokers: ['broker-1', 'broker-2'] }
+  expect(routeOf('postgres', 6432, places)).toEqual({ host: 'postgres', port: 5432 })
+  expect(routeOf('broker-2', 29_092, places)).toEqual({ host: 'broker-2', port: 9092 })
+  expect(routeOf('client-4', 5433, places)).toEqual({ host: 'client-4', port: 5433 })
+})

@@ -1,0 +1,122 @@
+/** Services with kafkajs as they are, in calm trials: what is judged, when they have finished, and how they restart. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import type { ServiceDefinition } from '../../src/service/definition.ts'
+import { defineService } from '../../src/index.ts'
+import { runTrials } from '../../src/vitest/index.ts'
+
+const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
+afterAll(() => rmSync(out, { recursive: true, force: true }))
+
+/** Runs one trial without faults. @returns `valid`, with the virtual seconds; or what was found */
+async function outcome(moods: string, given: Partial<ServiceDefinition> = {}): Promise<string> {
+  const workload = defineService({
+    name: 'copier',
+    entry: './programs/copier.cjs',
+    instances: 1,
+    feeds: [{ name: 'orders', partitions: 1 }],
+    writes: [{ name: 'bills', partitions: 1 }],
+    records: [8, 8],
+    ...given,
+    env: { MOODS: moods, ...given.env },
+  })
+  try {
+    const totals = await runTrials({ workload, seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out })
+    return totals.valid === 1 ? 'valid' : JSON.stringify(totals)
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
+describe('a service without a check', () => {
+  it('is valid when each record leaves one trace', async () => {
+    expect(await outcome('')).toBe('valid')
+  })
+
+  it('is told which record it has never handled', async () => {
+    expect(await outcome('drops')).toMatch(/never-handled +Record 100000\d of topic orders was never handled/)
+  })
+
+  it('is told which record it has handled twice, unless that is allowed', async () => {
+    expect(await outcome('doubles')).toContain("accept it with `allowed: ['handled-twice']`")
+    expect(await outcome('doubles', { allowed: ['handled-twice'] })).toBe('valid')
+  })
+
+  it('may write a record back to its own topic, with all headers, to try again later', async () => {
+    expect(await outcome('tries-again')).toBe('valid')
+  })
+
+  it('proves nothing when it never got a record, and the reason is what it logged last', async () => {
+    const text = await outcome('', { env: { KAFKA_BROKERS: '' } })
+    expect(text).toContain('1 of 1 trials are undecided')
+    expect(text).toMatch(/no service ever got a record: copier ended .*exit code 1: .*KAFKA_BROKERS is missing/)
+  })
+})
+
+describe('a service with TLS and SASL', () => {
+  const login = (mechanism: string, password: string): Promise<string> =>
+    outcome('', { env: { SASL: JSON.stringify({ mechanism, username: 'copier', password }) } })
+
+  it('logs in with any password for PLAIN, and with the one of trials for SCRAM', async () => {
+    expect(await login('plain', 'mine')).toBe('valid')
+    expect(await login('scram-sha-512', 'secret')).toBe('valid')
+  })
+
+  it('is told which password SCRAM takes', async () => {
+    expect(await login('scram-sha-256', 'mine')).toContain("SCRAM with the password 'secret'")
+  })
+})
+
+describe('what counts as handled', () => {
+  it('is not owed from before the group began, which is the default of kafkajs', async () => {
+    expect(await outcome('begins-at-the-end', { records: [60, 60] })).toBe('valid')
+  })
+
+  it('is no question to another system, which changes nothing there', async () => {
+    expect(await outcome('only-asks')).toContain('the services left nothing that carries the id of a record')
+  })
+
+  it('may be in a topic that `writes` does not name: the message says so', async () => {
+    expect(await outcome('', { writes: [] })).toContain(
+      'The services also wrote to bills, which the trial does not read: add this topic to `writes`.',
+    )
+  })
+})
+
+describe('the end of a trial', () => {
+  it('waits for a handler that sleeps', async () => {
+    expect(await outcome('sleeps')).toBe('valid')
+  })
+
+  it('kills a service that ignores SIGTERM', async () => {
+    expect(await outcome('ignores-sigterm')).toBe('valid')
+  })
+
+  it('waits until a service that has exited is started again', async () => {
+    expect(await outcome('exits', { allowed: ['handled-twice'] })).toBe('valid')
+    expect(await outcome('exits', { restart: 'on-failure', allowed: ['handled-twice'] })).toBe('valid')
+  })
+
+  it('reports a service that is not started again, or that exits for ever, as one without progress', async () => {
+    for (const text of [await outcome('exits', { restart: 'never' }), await outcome('is-poisoned')]) {
+      expect(text).toMatch(/no-progress +The services never read all records of orders-0/)
+      expect(text).toMatch(/copier ended .*exit code/)
+    }
+  })
+
+  it('reports another program that dies at every start, unless it is never started again', async () => {
+    const dies = { entry: './programs/copier.cjs', env: { KAFKA_BROKERS: '' } }
+    const text = await outcome('', { services: { prices: dies } })
+    expect(text).toMatch(/no-progress +The services did not stay up: all processes of prices ended with an error/)
+    expect(text).toMatch(/prices ended \d+ times, at last with exit code 1: .*KAFKA_BROKERS is missing/)
+    expect(await outcome('', { services: { prices: { ...dies, restart: 'never' } } })).toBe('valid')
+  })
+})
+
+it('runs the modules of `preload` before the entry', async () => {
+  const first = join(out, 'first.cjs')
+  writeFileSync(first, "process.env.KAFKA_BROKERS = 'broker-1:9092'")
+  expect(await outcome('', { env: { KAFKA_BROKERS: '' }, preload: [first] })).toBe('valid')
+})

@@ -1,0 +1,135 @@
+/** Tests that a marker row does not hide a lost result, and that filters, branches and late work raise no alarm. */
+import { describe, expect, it, vi } from 'vitest'
+import type { Plan } from '../../../src/plan/plan.ts'
+import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
+import { addPlaceCounts, placeCountsOf } from '../../../src/trial/users/place-counts.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { defineService } from '../../../src/service/define-service.ts'
+import { countPlaces, missedPlaces, requiredPlaces } from '../../../src/service/verdict/required-places.ts'
+
+const [SEEN, OK, NO, MAIL] = ['table seen', 'topic confirmed', 'topic failed', 'POST https://mail.example/send']
+const record = (places: readonly string[], topic = 'orders') => ({ id: 0, topic, places: new Set(places) })
+
+describe('a place', () => {
+  const branches = [
+    [SEEN, OK, 'table accepted'],
+    [SEEN, NO, 'table refused'],
+  ]
+
+  it.each<[string, string[][], string[], string[]]>([
+    ['is required if all records reach it', [[SEEN, OK, MAIL]], [SEEN], [MAIL, OK]],
+    ['is not required behind a filter', [[SEEN, OK], [SEEN]], [SEEN], []],
+    ['counts as one with those that it excludes', branches, [SEEN, NO, 'table refused'], []],
+    ['is required of its branch', branches, [SEEN, 'table refused'], [NO]],
+    ['is not replaced by one that it does not exclude', [[OK, MAIL], [OK], [NO]], [MAIL], [OK]],
+    ['may be replaced by a dead-letter topic', [[SEEN, OK]], [SEEN, 'topic dlq'], []],
+    ['may be replaced by a dead-letter table', [[SEEN, OK]], [SEEN, 'table failed_events'], []],
+    ['is not replaced by a claim that stayed', [[SEEN, OK]], [SEEN, 'table claims'], [OK]],
+    ['is not replaced by the report of an error', [[SEEN, OK]], [SEEN, 'POST https://errors.example/'], [OK]],
+    [
+      'may have another path for each record',
+      [
+        [SEEN, `${MAIL}/a`],
+        [SEEN, `${MAIL}/b`],
+      ],
+      [SEEN, `${MAIL}/c`],
+      [],
+    ],
+  ])('%s', (_, baseline, reached, missed) => {
+    expect(missedPlaces(requiredPlaces(baseline.map(places => record(places))), record(reached))).toEqual(missed)
+  })
+
+  it('is required only of the feed whose records reach it', () => {
+    const required = requiredPlaces([record([SEEN, OK]), record([SEEN], 'returns')])
+    expect(missedPlaces(required, record([SEEN]))).toEqual([OK])
+    expect(missedPlaces(required, record([SEEN], 'returns'))).toEqual([])
+  })
+
+  it('is counted by its host, and over trials', () => {
+    const first = countPlaces([record([`${MAIL}/a`, `${MAIL}/b`]), record([])], [], [])
+    const second = countPlaces([record([SEEN])], requiredPlaces([record([SEEN])]), [])
+    expect(addPlaceCounts(first, second)).toEqual({
+      records: 3,
+      places: [
+        { place: 'host mail.example', reached: 1, isRequired: false },
+        { place: SEEN, reached: 1, isRequired: true },
+      ],
+    })
+  })
+})
+
+const service = (moods: string): Workload =>
+  defineService({
+    name: 'permits',
+    entry: '../programs/permits.cjs',
+    env: { MOODS: moods },
+    instances: 1,
+    feeds: [{ name: 'requests', partitions: 1 }],
+    writes: [
+      { name: 'permits', partitions: 1 },
+      { name: 'refusals', partitions: 1 },
+    ],
+    records: [3, 3],
+  })
+
+/** The service is killed while it works on the first of three records, whose key no baseline has. */
+function crashPlan(workload: Workload): Plan {
+  const plan = baselinePlan(workload, 3)
+  const first = plan.operations.find(({ f }) => f === 'send')
+  const host = plan.operations.find(({ f }) => f === 'run')!.client
+  return {
+    ...plan,
+    operations: plan.operations.map(operation => {
+      if (operation.f !== 'send') return operation
+      return operation === first ? { ...operation, at: 2_000_000, key: 'slow' } : { ...operation, at: 3_000_000 }
+    }),
+    faults: [
+      {
+        id: 0,
+        when: { at: 4_000_000 },
+        action: { kind: 'crash', machine: false, target: { host }, durationUs: 1_000 },
+      },
+    ],
+    timing: { ...plan.timing, chaosUs: 5_000_000 },
+  }
+}
+
+const counts = (permits: number) => ({
+  records: 3,
+  places: [
+    { place: 'table seen in permits.db', reached: 3, isRequired: true },
+    { place: 'topic permits', reached: permits, isRequired: true },
+    { place: 'topic refusals', reached: 0, isRequired: false },
+  ],
+})
+
+describe('a service with a table of processed events', () => {
+  it('fails when a crash loses a result, and needs no further run for a trial that loses none', async () => {
+    const workload = service('')
+    const plan = crashPlan(workload)
+    const { verdict, findings, results } = await runTrial(plan, workload)
+    expect(verdict).toBe('invalid')
+    expect(findings).toMatchObject([
+      {
+        anomaly: 'never-handled',
+        evidence: { id: 1_000_001, topic: 'requests', partition: 0, offset: 0, missed: ['topic permits'] },
+        records: [{ key: 'requests-0', offset: 0 }],
+      },
+    ])
+    expect(placeCountsOf(results)).toEqual(counts(2))
+
+    const runs = vi.spyOn(workload, 'prepare')
+    const early = await runTrial({ ...plan, faults: [{ ...plan.faults[0]!, when: { at: 1_000_000 } }] }, workload)
+    expect(early.verdict).toBe('valid')
+    expect(placeCountsOf(early.results)).toEqual(counts(3))
+    expect(runs).toHaveBeenCalledTimes(1)
+  })
+
+  it.each(['filters', 'sweeps'])('is valid if it %s the record that lacks its result', async moods => {
+    const workload = service(moods)
+    const { verdict, results } = await runTrial(crashPlan(workload), workload)
+    expect(placeCountsOf(results)).toEqual(counts(2))
+    expect(verdict).toBe('valid')
+  })
+})
