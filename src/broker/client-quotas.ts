@@ -7,12 +7,12 @@
  * expire after an hour.
  */
 import type { Millis } from '../base/time.ts'
+import type { Env } from '../env/env.ts'
 import { ANONYMOUS, quotaFor, unlimitedKeyFor } from '../metadata/client-quota-image.ts'
 import type { AppliedQuota, ClientQuotas as QuotaImage } from '../metadata/client-quota-image.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { Rate } from '../quota/rate.ts'
 import type { RateWindows } from '../quota/rate.ts'
-import type { Env } from '../env/env.ts'
 
 /** Unit: bytes per second, or percent of a request thread. */
 export type RateQuota = 'producer_byte_rate' | 'consumer_byte_rate' | 'request_percentage'

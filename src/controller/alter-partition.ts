@@ -19,6 +19,9 @@
  * the records are written.
  */
 import type { Defects } from '../config/defects.ts'
+import { mayJoinIsr } from '../metadata/broker-registration.ts'
+import type { PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
+import { mergePartition, NO_LEADER_CHANGE, recoveryStateOf, recoveryStateValue } from '../metadata/partition-image.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type {
   AlterPartitionRequest,
@@ -28,12 +31,9 @@ import type {
   AlterPartitionResponsePartitionData,
 } from '../protocol/generated/types.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
-import { mayJoinIsr } from '../metadata/broker-registration.ts'
 import type { ControllerState, LocatedPartition } from './controller-state.ts'
 import { DecisionDraft } from './decision.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import type { PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
-import { mergePartition, NO_LEADER_CHANGE, recoveryStateOf, recoveryStateValue } from '../metadata/partition-image.ts'
 import { changePartition } from './partition-updates.ts'
 import { UnexpectedError } from './unexpected-error.ts'
 

@@ -1,8 +1,8 @@
 /** Rejects requests from an earlier incarnation of a broker (KIP-380; ClusterControlManager#checkBrokerEpoch). */
 import type { Defects } from '../config/defects.ts'
+import type { BrokerRegistration } from '../metadata/broker-registration.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type { BrokerRegistration } from '../metadata/broker-registration.ts'
 import type { ControllerState } from './controller-state.ts'
 
 /** @throws ApiError STALE_BROKER_EPOCH */

@@ -15,8 +15,8 @@
  */
 import { defined, invariant } from '../base/assert.ts'
 import type { Micros } from '../base/time.ts'
-import type { BrokerHeartbeatRequest } from '../protocol/generated/types.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
+import type { BrokerHeartbeatRequest } from '../protocol/generated/types.ts'
 
 export type BrokerState = 'fenced' | 'unfenced' | 'controlled-shutdown' | 'shutdown-now'
 

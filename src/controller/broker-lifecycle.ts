@@ -15,6 +15,8 @@
  * A shutdown was clean if the epoch in the broker's clean-shutdown file is the registered epoch. The new broker epoch
  * is the offset of the first record in the batch, not of the registration record.
  */
+import { checkBrokerFeatures } from '../metadata/features.ts'
+import type { BrokerRegistration } from '../metadata/metadata-image.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { isReservedDirectory } from '../protocol/directory-id.ts'
 import { ErrorCode } from '../protocol/errors.ts'
@@ -31,9 +33,7 @@ import { checkBrokerEpoch } from './broker-epoch.ts'
 import type { ControllerState } from './controller-state.ts'
 import { DecisionDraft } from './decision.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { checkBrokerFeatures } from '../metadata/features.ts'
 import { cordonDirectories, removeReplicasIn, unregisterDirectories } from './log-directories.ts'
-import type { BrokerRegistration } from '../metadata/metadata-image.ts'
 import {
   partitionsWithInElr,
   partitionsWithInIsr,

@@ -2,6 +2,7 @@
  * AlterClientQuotas (Kafka: ClientQuotaControlManager, KIP-546). Brokers enforce byte rates and request_percentage, the
  * active controller controller_mutation_rate, and all servers connection_creation_rate.
  */
+import { CLIENT_ID, IP, quotaEntityKey, USER } from '../metadata/client-quota-image.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type {
   AlterClientQuotasRequest,
@@ -10,7 +11,6 @@ import type {
 } from '../protocol/generated/types.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
-import { CLIENT_ID, IP, quotaEntityKey, USER } from '../metadata/client-quota-image.ts'
 import type { ConfigError } from './configs.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'

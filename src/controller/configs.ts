@@ -12,6 +12,17 @@ import { type ConfigKey, configValueProblem } from '../config/config-key.ts'
 import { CLIENT_METRICS_CONFIGS, GROUP_CONFIGS, groupConfigProblem } from '../config/group-configs.ts'
 import { TOPIC_CONFIGS, topicConfigProblem, topicNameProblem } from '../config/topic.ts'
 import type { Observation } from '../env/observation.ts'
+import { changedValue, ConfigOperation } from '../metadata/config-operations.ts'
+import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from '../metadata/effective-config.ts'
+import {
+  BROKER_RESOURCE,
+  CLIENT_METRICS_RESOURCE,
+  GROUP_RESOURCE,
+  resourceKey,
+  TOPIC_RESOURCE,
+} from '../metadata/metadata-image.ts'
+import { NO_LEADER, withoutElr } from '../metadata/partition-image.ts'
+import type { PartitionImage } from '../metadata/partition-image.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
@@ -23,19 +34,8 @@ import type {
   IncrementalAlterConfigsRequestAlterConfigsResource,
   IncrementalAlterConfigsResponse,
 } from '../protocol/generated/types.ts'
-import { changedValue, ConfigOperation } from '../metadata/config-operations.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from '../metadata/effective-config.ts'
-import {
-  BROKER_RESOURCE,
-  CLIENT_METRICS_RESOURCE,
-  GROUP_RESOURCE,
-  resourceKey,
-  TOPIC_RESOURCE,
-} from '../metadata/metadata-image.ts'
-import { NO_LEADER, withoutElr } from '../metadata/partition-image.ts'
-import type { PartitionImage } from '../metadata/partition-image.ts'
 
 const MAX_VALUE_LENGTH = 32_767
 /** Kafka's lowest value for segment.bytes. */

@@ -3,6 +3,8 @@
  * ControllerApis, and AbstractRequest#getErrorResponse of each request).
  */
 import type { ServerConfig } from '../config/cluster.ts'
+import { featuresOfController, KRAFT_VERSION_FEATURE } from '../metadata/features.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { ApiKey, apiVersions } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type {
@@ -26,17 +28,14 @@ import type {
   UnregisterBrokerRequest,
   UpdateFeaturesRequest,
 } from '../protocol/generated/types.ts'
-import { KRAFT_VERSION_FEATURE } from '../raft/voter-changes.ts'
 import { alterPartition } from './alter-partition.ts'
 import { processHeartbeat, registerBroker, unregisterBroker } from './broker-lifecycle.ts'
 import { alterClientQuotas } from './client-quotas.ts'
 import { incrementalAlterConfigs, legacyAlterConfigs } from './configs.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { featuresOfController } from '../metadata/features.ts'
 import { electLeaders } from './leader-elections.ts'
 import { assignReplicasToDirs } from './log-directories.ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { createPartitions } from './partition-assignment.ts'
 import { allocateProducerIds } from './producer-ids.ts'
 import { alterPartitionReassignments, listPartitionReassignments } from './reassignments.ts'

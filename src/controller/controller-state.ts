@@ -7,8 +7,7 @@ import { effectiveTopicConfig } from '../metadata/effective-config.ts'
 import { MetadataDelta } from '../metadata/metadata-delta.ts'
 import { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataBatch, MetadataSnapshot, PartitionImage, TopicImage } from '../metadata/metadata-image.ts'
-
-export const ELR_FEATURE = 'eligible.leader.replicas.version'
+import { ELR_FEATURE } from '../metadata/features.ts'
 
 /** A partition with its topic and index. */
 export interface LocatedPartition {

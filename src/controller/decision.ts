@@ -8,11 +8,11 @@ import type { ServerConfig } from '../config/cluster.ts'
 import type { Defects } from '../config/defects.ts'
 import type { Mends } from '../config/mends.ts'
 import type { Observation } from '../env/observation.ts'
+import { NO_LEADER_CHANGE } from '../metadata/partition-image.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import type { BrokerHeartbeats } from './broker-heartbeats.ts'
 import type { LocatedPartition } from './controller-state.ts'
 import type { PartitionChange } from './partition-change-builder.ts'
-import { NO_LEADER_CHANGE } from '../metadata/partition-image.ts'
 
 export interface ControllerContext {
   /** Id of this controller. */

@@ -6,8 +6,8 @@
  * Such a broker stops when its directory fails.
  */
 import type { ServerConfig } from '../config/cluster.ts'
-import { DirectoryId } from '../protocol/directory-id.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
+import { DirectoryId } from '../protocol/directory-id.ts'
 
 export function defaultDirectory(image: MetadataImage, server: ServerConfig, brokerId: number): string {
   if ((server.logDirs ?? 1) === 1) return DirectoryId.MIGRATING

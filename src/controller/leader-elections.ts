@@ -3,13 +3,13 @@
  * topic allows it, unclean leaders for partitions without a leader (Kafka: ReplicationControlManager#electLeaders,
  * #maybeBalancePartitionLeaders, #maybeElectUncleanLeaders).
  */
+import { hasPreferredLeader, NO_LEADER } from '../metadata/partition-image.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { ElectLeadersRequest, ElectLeadersResponse } from '../protocol/generated/types.ts'
 import type { ControllerState, LocatedPartition } from './controller-state.ts'
 import { DecisionDraft } from './decision.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { hasPreferredLeader, NO_LEADER } from '../metadata/partition-image.ts'
 import { changePartition, isUncleanEnabled, partitionsWithoutLeader } from './partition-updates.ts'
 
 /** Maximum number of elections in one periodic run (MAX_ELECTIONS_PER_IMBALANCE). */

@@ -12,17 +12,17 @@
  *   a heartbeat reports other cordoned         | RegistrationChange with these directories
  *   directories than before (KIP-1066)         |
  */
+import type { BrokerRegistration } from '../metadata/broker-registration.ts'
+import { METADATA_VERSION_FEATURE } from '../metadata/features.ts'
+import { directoryOf } from '../metadata/partition-image.ts'
 import { isOnlineDirectory } from '../protocol/directory-id.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
 import type { AssignReplicasToDirsRequest, AssignReplicasToDirsResponse } from '../protocol/generated/types.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
-import type { BrokerRegistration } from '../metadata/broker-registration.ts'
 import type { ControllerState, LocatedPartition } from './controller-state.ts'
 import { DecisionDraft } from './decision.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { METADATA_VERSION_FEATURE } from '../metadata/features.ts'
-import { directoryOf } from '../metadata/partition-image.ts'
 import { changePartition, updateLeadersAndIsrs } from './partition-updates.ts'
 
 /** 4.3-IV0, the first metadata.version with cordoned directories. */

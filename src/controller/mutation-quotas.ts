@@ -9,11 +9,11 @@
 import type { Millis } from '../base/time.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import type { Env } from '../env/env.ts'
+import { ANONYMOUS, quotaFor } from '../metadata/client-quota-image.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import { ANONYMOUS, quotaFor } from '../metadata/client-quota-image.ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
 
 /** First version of each request that supports THROTTLING_QUOTA_EXCEEDED. */
 const STRICT_SINCE: ReadonlyMap<number, number> = new Map([

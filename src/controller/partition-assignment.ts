@@ -4,6 +4,7 @@
  * the initial ISR, and the first of them is the leader. A partition without active replicas is rejected.
  */
 import type { ServerConfig } from '../config/cluster.ts'
+import { takesNewReplicas } from '../metadata/broker-registration.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
@@ -13,7 +14,6 @@ import type {
   CreatePartitionsRequestCreatePartitionsTopic,
   CreatePartitionsResponse,
 } from '../protocol/generated/types.ts'
-import { takesNewReplicas } from '../metadata/broker-registration.ts'
 import { defaultDirectory } from './default-directory.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'

@@ -18,8 +18,6 @@
  *
  * Unlike Kafka, metadata versions below 3.6 are not supported, where a smaller ISR also increased the leader epoch.
  */
-import { metadataRecord } from '../protocol/metadata-records.ts'
-import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import {
   directoryOf,
   NO_LEADER,
@@ -28,6 +26,8 @@ import {
   recoveryStateValue,
 } from '../metadata/partition-image.ts'
 import type { LeaderRecoveryState, PartitionImage } from '../metadata/partition-image.ts'
+import { metadataRecord } from '../protocol/metadata-records.ts'
+import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import { completeReassignment } from './partition-reassignment.ts'
 import type { ReassignmentState } from './partition-reassignment.ts'
 

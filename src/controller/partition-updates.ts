@@ -2,13 +2,13 @@
  * Applies partition changes with the rules of the cluster: active brokers, min ISR, and whether unclean election is
  * enabled (Kafka: ReplicationControlManager#generateLeaderAndIsrUpdates and related methods).
  */
-import { defaultDirectory } from './default-directory.ts'
 import { effectiveTopicConfig } from '../metadata/effective-config.ts'
+import { directoryOf, NO_LEADER } from '../metadata/partition-image.ts'
+import { defaultDirectory } from './default-directory.ts'
 import type { ControllerContext, DecisionDraft } from './decision.ts'
 import type { ControllerState, LocatedPartition } from './controller-state.ts'
 import { buildPartitionChange } from './partition-change-builder.ts'
 import type { PartitionChange, PartitionTarget } from './partition-change-builder.ts'
-import { directoryOf, NO_LEADER } from '../metadata/partition-image.ts'
 import { UnassignedReplica } from './unassigned-replica.ts'
 
 /** A change of a broker's status. At most one field is set. The state does not include the change yet. */

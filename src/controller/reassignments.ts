@@ -8,6 +8,7 @@
  * of its own. So a request for the original replicas leaves the new ones in both lists, and cannot complete
  * (KAFKA-19975).
  */
+import type { PartitionImage } from '../metadata/metadata-image.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type {
@@ -19,7 +20,6 @@ import type {
 import type { ControllerState, LocatedPartition } from './controller-state.ts'
 import { DecisionDraft } from './decision.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import type { PartitionImage } from '../metadata/metadata-image.ts'
 import { checkManualAssignment } from './partition-assignment.ts'
 import type { PartitionTarget } from './partition-change-builder.ts'
 import { planReassignment } from './partition-reassignment.ts'

@@ -3,23 +3,14 @@
  * ClusterControlManager#registerController). So a feature level can rise only when every controller supports it.
  * Requests are not verified: the newest registration of an id replaces the previous registration.
  */
+import { controllersRegister } from '../metadata/features.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { ControllerRegistrationRequest, ControllerRegistrationResponse } from '../protocol/generated/types.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { Decision } from './decision.ts'
-import { METADATA_VERSION_FEATURE } from '../metadata/features.ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { checkListeners } from './unexpected-error.ts'
-
-/** 3.7-IV0, the first metadata.version with registrations of controllers. */
-const OLDEST_METADATA_VERSION = 15
-
-/** Whether the cluster's metadata version supports registration of controllers. */
-export function controllersRegister(image: MetadataImage): boolean {
-  return (image.features.get(METADATA_VERSION_FEATURE) ?? 0) >= OLDEST_METADATA_VERSION
-}
 
 /** @throws ApiError UNSUPPORTED_VERSION while the metadata version is too old */
 export function registerController(

@@ -12,16 +12,20 @@ import { msToUs } from '../base/time.ts'
 import { CONTROLLER_PORT } from '../config/cluster.ts'
 import type { ServerConfig, ServerSpec } from '../config/cluster.ts'
 import type { Env } from '../env/env.ts'
+import type { ControllerRegistration } from '../metadata/controller-registration.ts'
+import {
+  controllersRegister,
+  featuresOfController,
+  METADATA_VERSION_FEATURE,
+  supportedFeatures,
+} from '../metadata/features.ts'
+import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { ControllerRegistrationResponse } from '../protocol/generated/types.ts'
 import { uuidFromDraws } from '../protocol/uuid.ts'
 import { LISTENER_NAME } from '../raft/voter-set.ts'
 import type { ControllerChannel } from './controller-channel.ts'
-import type { ControllerRegistration } from '../metadata/controller-registration.ts'
-import { featuresOfController, METADATA_VERSION_FEATURE, supportedFeatures } from '../metadata/features.ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
-import { controllersRegister } from './register-controller.ts'
 
 /** Kafka's ExponentialBackoff(100, 2, 120000, 0.02). */
 const FIRST_BACKOFF_MS = 100

@@ -1,42 +1,24 @@
 /**
- * Credentials of users for SCRAM (ScramControlManager, ScramImage). Administrators can store and list them. No
+ * AlterUserScramCredentials: administrators store and remove credentials of users (Kafka: ScramControlManager). No
  * broker of the simulation authenticates clients, so the keys that Kafka derives from a password are left out.
  */
+import type { ScramCredentials } from '../metadata/scram-image.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type {
   AlterUserScramCredentialsRequest,
   AlterUserScramCredentialsRequestScramCredentialUpsertion as Upsertion,
   AlterUserScramCredentialsResponse,
-  DescribeUserScramCredentialsRequest,
 } from '../protocol/generated/types.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
-import type { MetadataRecord, MetadataRecordData } from '../protocol/metadata-records.ts'
+import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { Decision } from './decision.ts'
-
-export type ScramCredential = MetadataRecordData<'UserScramCredentialRecord'>
-/** By user, then by mechanism. Replaced whenever a credential changes. */
-export type ScramCredentials = ReadonlyMap<string, ReadonlyMap<number, ScramCredential>>
 
 /** Ids of SCRAM-SHA-256 and SCRAM-SHA-512. */
 const MECHANISMS: readonly number[] = [1, 2]
 const MIN_ITERATIONS = 4_096
 const MAX_ITERATIONS = 16_384
-
-/** `credential` undefined: removes it. */
-export function withCredential(
-  credentials: ScramCredentials,
-  { name, mechanism }: Pick<ScramCredential, 'name' | 'mechanism'>,
-  credential?: ScramCredential,
-): ScramCredentials {
-  const own = new Map(credentials.get(name))
-  if (credential === undefined) own.delete(mechanism)
-  else own.set(mechanism, credential)
-  const changed = new Map(credentials).set(name, own)
-  if (own.size === 0) changed.delete(name)
-  return changed
-}
 
 export function alterScramCredentials(
   { image }: ControllerState,
@@ -82,23 +64,4 @@ function recordOf(credentials: ScramCredentials, change: Change): MetadataRecord
 
 function refuse(message: string, error: keyof typeof ErrorCode = 'UNACCEPTABLE_CREDENTIAL'): never {
   throw new ApiError(ErrorCode[error], message)
-}
-
-/** The response to DescribeUserScramCredentials. */
-export function describeScramCredentials(
-  credentials: ScramCredentials,
-  { users }: DescribeUserScramCredentialsRequest,
-): object {
-  const asked = (users ?? []).map(({ name }) => name)
-  const names = asked.length === 0 ? [...credentials.keys()] : [...new Set(asked)]
-  const results = names.map(user => {
-    if (asked.filter(name => name === user).length > 1)
-      return { user, errorCode: ErrorCode.DUPLICATE_RESOURCE, errorMessage: `User ${user} is in the request twice` }
-    const own = credentials.get(user)
-    if (own === undefined)
-      return { user, errorCode: ErrorCode.RESOURCE_NOT_FOUND, errorMessage: `User ${user} has no credential` }
-    const credentialInfos = [...own.values()].map(({ mechanism, iterations }) => ({ mechanism, iterations }))
-    return { user, errorCode: ErrorCode.NONE, errorMessage: '', credentialInfos }
-  })
-  return { errorCode: ErrorCode.NONE, errorMessage: '', results }
 }

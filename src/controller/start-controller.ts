@@ -7,23 +7,24 @@ import type { Millis } from '../base/time.ts'
 import { CONTROLLER_PORT, controllersOf } from '../config/cluster.ts'
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../config/cluster.ts'
 import type { Env } from '../env/env.ts'
+import { describeControllers } from '../metadata/describe-cluster.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { BrokerHeartbeatRequest, EnvelopeRequest } from '../protocol/generated/types.ts'
+import { ConnectionQuotas } from '../quota/connection-quotas.ts'
 import type { RaftClient } from '../raft/raft-client.ts'
+import { SnapshotGenerator } from '../raft/snapshot-generator.ts'
+import { LISTENER_NAME } from '../raft/voter-set.ts'
 import { RpcServer } from '../rpc/rpc-server.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import { CONTROLLER_APIS, controllerApiVersions, saysNotController } from './controller-apis.ts'
-import { ConnectionQuotas } from '../quota/connection-quotas.ts'
 import { ControllerChannel } from './controller-channel.ts'
-import { describeControllers } from '../metadata/describe-cluster.ts'
 import { decodeEnvelope, encodeEnvelopeResponse } from './envelope.ts'
 import type { EnvelopedRequest } from './envelope.ts'
 import { MutationQuotas } from './mutation-quotas.ts'
 import { QuorumController } from './quorum-controller.ts'
 import { RegistrationSender } from './registration-sender.ts'
-import { SnapshotGenerator } from '../raft/snapshot-generator.ts'
 
 /** How long a registration request looks for the active controller before it fails. */
 const REGISTRATION_TIMEOUT_MS = 5_000
@@ -89,10 +90,10 @@ interface ControllerApis {
 
 function serve(apis: ControllerApis, request: RpcRequest): void {
   const { controller, clusterId, server, raft } = apis
-  if (request.apiKey === ApiKey.ApiVersions)
-    request.respond(controllerApiVersions(server, controller.committedImage, raft.kraftVersion))
+  const image = controller.committedImage
+  if (request.apiKey === ApiKey.ApiVersions) request.respond(controllerApiVersions(server, image, raft.kraftVersion))
   else if (request.apiKey === ApiKey.DescribeCluster)
-    request.respond(describeControllers(request, clusterId, controller.committedImage, raft.leaderAndEpoch.leaderId))
+    request.respond(describeControllers(request, clusterId, image, raft.leaderAndEpoch.leaderId, LISTENER_NAME))
   else if (request.apiKey === ApiKey.Envelope) serveEnvelope(apis, request)
   else if (!handleRequest(apis, request, (response, throttleTimeMs) => request.respond(response, throttleTimeMs)))
     request.close()

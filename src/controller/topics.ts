@@ -4,6 +4,10 @@
  *
  * Unlike Kafka, there is no authorizer or create-topic policy, and responses keep the order of the request.
  */
+import { changedSettings } from '../config/server-properties.ts'
+import { topicNameProblem, topicNamesCollide } from '../config/topic.ts'
+import { effectiveTopicConfig } from '../metadata/effective-config.ts'
+import { ConfigSource, ServerConfigs, simulatedTopicConfigs } from '../metadata/config-entries.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
@@ -18,14 +22,10 @@ import type {
   DeleteTopicsResponseDeletableTopicResult,
 } from '../protocol/generated/types.ts'
 import { uuidFromDraws, ZERO_UUID } from '../protocol/uuid.ts'
-import { effectiveTopicConfig } from '../metadata/effective-config.ts'
 import { clearElr, configRecordsOfNewTopic } from './configs.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
 import { checkManualAssignment, newPartitionRecord, placeOnBrokers } from './partition-assignment.ts'
-import { changedSettings } from '../config/server-properties.ts'
-import { topicNameProblem, topicNamesCollide } from '../config/topic.ts'
-import { ConfigSource, ServerConfigs, simulatedTopicConfigs } from '../metadata/config-entries.ts'
 
 const METADATA_TOPIC = '__cluster_metadata'
 

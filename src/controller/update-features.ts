@@ -6,6 +6,15 @@
  *
  * metadata.version may be lowered only past levels that did not change the format of the metadata.
  */
+import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from '../metadata/effective-config.ts'
+import {
+  controllersRegister,
+  ELR_FEATURE,
+  type FeatureRange,
+  METADATA_VERSION_FEATURE,
+  supportedFeatures,
+} from '../metadata/features.ts'
+import { BROKER_RESOURCE, resourceKey } from '../metadata/metadata-image.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type {
   UpdateFeaturesRequest,
@@ -13,12 +22,8 @@ import type {
   UpdateFeaturesResponse,
 } from '../protocol/generated/types.ts'
 import { metadataRecord, type MetadataRecord } from '../protocol/metadata-records.ts'
-import { type ControllerState, ELR_FEATURE } from './controller-state.ts'
+import { type ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from '../metadata/effective-config.ts'
-import { type FeatureRange, METADATA_VERSION_FEATURE, supportedFeatures } from '../metadata/features.ts'
-import { BROKER_RESOURCE, resourceKey } from '../metadata/metadata-image.ts'
-import { controllersRegister } from './register-controller.ts'
 
 const UPGRADE = 1
 const UNSAFE_DOWNGRADE = 3

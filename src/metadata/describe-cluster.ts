@@ -8,16 +8,14 @@ import type {
   DescribeClusterRequest,
   DescribeClusterResponseDescribeClusterBroker,
 } from '../protocol/generated/types.ts'
-import { LISTENER_NAME } from '../raft/voter-set.ts'
-import type { RpcRequest } from '../rpc/rpc-server.ts'
 import type { MetadataImage } from './metadata-image.ts'
-import { controllersRegister } from '../controller/register-controller.ts'
+import { controllersRegister } from './features.ts'
 
 const BROKERS = 1
 const CONTROLLERS = 2
 const NO_CONTROLLER = -1
 
-type Question = Pick<RpcRequest, 'apiVersion' | 'body'>
+type Question = { readonly apiVersion: number; readonly body: DescribeClusterRequest }
 type Node = DescribeClusterResponseDescribeClusterBroker
 
 /** `controllerId`: a broker. Clients send it their requests for the controller, and it forwards them. */
@@ -27,22 +25,24 @@ export function describeBrokers(
   { brokers }: MetadataImage,
   controllerId: number,
 ): object {
-  const { includeFencedBrokers } = question.body as DescribeClusterRequest
+  const { includeFencedBrokers } = question.body
   const nodes = [...brokers.values()]
     .filter(({ fenced }) => includeFencedBrokers || !fenced)
     .map(({ brokerId, host, port, rack, fenced }) => ({ brokerId, host, port, rack, isFenced: fenced }))
   return refusal(question, BROKERS) ?? { endpointType: BROKERS, clusterId, controllerId, brokers: nodes }
 }
 
+/** `listener`: name of the listener whose addresses are returned. */
 export function describeControllers(
   question: Question,
   clusterId: string,
   image: MetadataImage,
   leaderId: number,
+  listener: string,
 ): object {
   if (!controllersRegister(image)) return { errorCode: ErrorCode.UNSUPPORTED_VERSION }
   const nodes = [...image.controllers.values()].flatMap(({ controllerId, endPoints }): Node[] => {
-    const endPoint = endPoints.find(({ name }) => name === LISTENER_NAME)
+    const endPoint = endPoints.find(({ name }) => name === listener)
     return endPoint === undefined
       ? []
       : [{ brokerId: controllerId, host: endPoint.host, port: endPoint.port, rack: null, isFenced: false }]
@@ -57,7 +57,7 @@ export function describeControllers(
  * specific error codes.
  */
 function refusal({ apiVersion, body }: Question, served: number): object | undefined {
-  const { endpointType } = body as DescribeClusterRequest
+  const { endpointType } = body
   if (endpointType === served) return undefined
   const errorCode =
     endpointType === BROKERS || endpointType === CONTROLLERS

@@ -11,11 +11,8 @@ import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
-import { KRAFT_VERSION_FEATURE } from '../raft/voter-changes.ts'
-import { SUPPORTED_KRAFT_VERSIONS } from '../raft/voter-set.ts'
-import { ELR_FEATURE } from '../controller/controller-state.ts'
 import { CLUSTER_DEFAULT, MIN_INSYNC_REPLICAS } from './effective-config.ts'
-import { BROKER_RESOURCE } from './metadata-image.ts'
+import { BROKER_RESOURCE, type MetadataImage } from './metadata-image.ts'
 
 export interface FeatureRange {
   readonly name: string
@@ -24,6 +21,9 @@ export interface FeatureRange {
 }
 
 export const METADATA_VERSION_FEATURE = 'metadata.version'
+export const ELR_FEATURE = 'eligible.leader.replicas.version'
+export const KRAFT_VERSION_FEATURE = 'kraft.version'
+export const SUPPORTED_KRAFT_VERSIONS = { minSupportedVersion: 0, maxSupportedVersion: 1 } as const
 /**
  * Level 2 is KIP-890 ("TV2"): the leader adds partitions to transactions, and the end of each transaction increases the
  * epoch.
@@ -45,6 +45,14 @@ export function supportedFeatures(server: ServerConfig): readonly FeatureRange[]
       ? [{ name: 'share.version', minSupportedVersion: 0, maxSupportedVersion: 1 }]
       : []),
   ]
+}
+
+/** 3.7-IV0, the first metadata.version with registrations of controllers. */
+const CONTROLLER_REGISTRATION_VERSION = 15
+
+/** Whether the cluster's metadata version supports registration of controllers. */
+export function controllersRegister(image: MetadataImage): boolean {
+  return (image.features.get(METADATA_VERSION_FEATURE) ?? 0) >= CONTROLLER_REGISTRATION_VERSION
 }
 
 /** Controllers also name kraft.version. */

@@ -17,7 +17,7 @@ import { brokerFromRecord, mergeBroker } from './broker-registration.ts'
 import type { BrokerRegistration } from './broker-registration.ts'
 import { controllerFromRecord } from './controller-registration.ts'
 import type { ControllerRegistration } from './controller-registration.ts'
-import { type ScramCredentials, withCredential } from '../controller/scram-credentials.ts'
+import { type ScramCredentials, withCredential } from './scram-image.ts'
 import { mergePartition, partitionFromRecord, withoutElr } from './partition-image.ts'
 import type { PartitionImage } from './partition-image.ts'
 

@@ -11,10 +11,10 @@ import type { Task } from '../base/task.ts'
 import { type Micros, msToUs } from '../base/time.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import type { Env } from '../env/env.ts'
-import type { MetadataRecord } from '../protocol/metadata-records.ts'
-import type { RaftClient } from './raft-client.ts'
 import { crcOfRecords, imageRecords } from '../metadata/image-records.ts'
 import { MetadataImage } from '../metadata/metadata-image.ts'
+import type { MetadataRecord } from '../protocol/metadata-records.ts'
+import type { RaftClient } from './raft-client.ts'
 
 export class SnapshotGenerator {
   private readonly env: Env

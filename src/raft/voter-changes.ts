@@ -14,6 +14,7 @@
  */
 import type { Task } from '../base/task.ts'
 import { type Micros, msToUs } from '../base/time.ts'
+import { KRAFT_VERSION_FEATURE } from '../metadata/features.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type {
@@ -32,7 +33,6 @@ import { errorForLeader, isOfOtherCluster, leaderEndpoints } from './request-che
 import type { Leader } from './roles.ts'
 import { LISTENER_NAME, type Voter, type VoterSet } from './voter-set.ts'
 
-export const KRAFT_VERSION_FEATURE = 'kraft.version'
 /** A new voter must have fetched within the last hour (LeaderState#isReplicaCaughtUp). */
 const HOUR_US = 3_600_000_000
 

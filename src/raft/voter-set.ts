@@ -7,6 +7,7 @@
  * is a new voter.
  */
 import { CONTROLLER_PORT } from '../config/cluster.ts'
+import { SUPPORTED_KRAFT_VERSIONS } from '../metadata/features.ts'
 import type { Draft } from '../protocol/codec.ts'
 import type { VotersRecord } from '../protocol/generated/types.ts'
 import { ZERO_UUID } from '../protocol/uuid.ts'
@@ -22,7 +23,6 @@ export interface Voter extends ReplicaKey {
 }
 
 export const LISTENER_NAME = 'CONTROLLER'
-export const SUPPORTED_KRAFT_VERSIONS = { minSupportedVersion: 0, maxSupportedVersion: 1 } as const
 
 export class VoterSet {
   static readonly EMPTY = new VoterSet([])

@@ -5,11 +5,12 @@
  */
 import type { Micros } from '../base/time.ts'
 import { CONTROLLER_PORT } from '../config/cluster.ts'
+import { SUPPORTED_KRAFT_VERSIONS } from '../metadata/features.ts'
 import type { Draft } from '../protocol/codec.ts'
 import type { UpdateRaftVoterRequest } from '../protocol/generated/types.ts'
 import type { Quorum } from './quorum.ts'
 import type { Follower } from './roles.ts'
-import { LISTENER_NAME, SUPPORTED_KRAFT_VERSIONS } from './voter-set.ts'
+import { LISTENER_NAME } from './voter-set.ts'
 
 /**
  * Number of fetch timeouts before the first request to a leader, and between two requests. The voter first fetches,

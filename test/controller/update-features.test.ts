@@ -4,9 +4,9 @@
  */
 import { describe, expect, it } from 'vitest'
 import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
-import { ControllerState, ELR_FEATURE } from '../../src/controller/controller-state.ts'
+import { ControllerState } from '../../src/controller/controller-state.ts'
 import type { ControllerContext } from '../../src/controller/decision.ts'
-import { bootstrapRecords } from '../../src/metadata/features.ts'
+import { bootstrapRecords, ELR_FEATURE } from '../../src/metadata/features.ts'
 import { updateFeatures } from '../../src/controller/update-features.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
 import { metadataRecord, type MetadataRecord } from '../../src/protocol/metadata-records.ts'

@@ -2,12 +2,15 @@
  * ApiVersions (KafkaApis#handleApiVersionsRequest): returns the versions of each API that this broker supports, and the
  * features of the cluster (KIP-584).
  */
-import { supportedFeatures, TRANSACTION_VERSION_FEATURE } from '../../metadata/features.ts'
+import {
+  KRAFT_VERSION_FEATURE,
+  SUPPORTED_KRAFT_VERSIONS,
+  supportedFeatures,
+  TRANSACTION_VERSION_FEATURE,
+} from '../../metadata/features.ts'
 import { advertisedVersions, ALL_API_KEYS, ApiKey, apiVersions } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { ApiVersionsRequest } from '../../protocol/generated/types.ts'
-import { KRAFT_VERSION_FEATURE } from '../../raft/voter-changes.ts'
-import { SUPPORTED_KRAFT_VERSIONS } from '../../raft/voter-set.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { type BrokerContext, isExact } from '../broker-context.ts'
 

@@ -1,7 +1,7 @@
 /** DescribeClientQuotas, from this broker's metadata image (Kafka: ClientQuotasImage#describe, KIP-546). */
-import { ApiError } from '../../protocol/api-error.ts'
 import { CLIENT_ID, IP, USER } from '../../metadata/client-quota-image.ts'
 import type { ClientQuota } from '../../metadata/client-quota-image.ts'
+import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {
   DescribeClientQuotasRequest,

@@ -4,9 +4,9 @@
  */
 import { below } from '../../base/random.ts'
 import { topicNameProblem } from '../../config/topic.ts'
+import { isInternalTopic } from '../../coordinator/internal-topics.ts'
 import { describeBrokers } from '../../metadata/describe-cluster.ts'
 import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
-import { isInternalTopic } from '../../coordinator/internal-topics.ts'
 import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {

@@ -2,7 +2,7 @@
  * The security APIs of a broker without an authorizer and without client authentication (AclApis, KafkaApis): access
  * control lists are disabled, and delegation tokens are refused.
  */
-import { describeScramCredentials } from '../../controller/scram-credentials.ts'
+import { describeScramCredentials } from '../../metadata/scram-image.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {
   CreateAclsRequest,

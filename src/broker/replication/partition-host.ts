@@ -1,11 +1,11 @@
 /** The interfaces through which a partition uses its broker and its log. */
 import type { ServerConfig } from '../../config/cluster.ts'
 import type { TopicConfig } from '../../config/topic.ts'
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Env } from '../../env/env.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Log } from '../../storage/log.ts'
-import type { IsrChange, IsrChangeReply } from './alter-partition-sender.ts'
 import type { Purgatory } from '../purgatory.ts'
+import type { IsrChange, IsrChangeReply } from './alter-partition-sender.ts'
 
 /** The parts of a broker that a partition uses. */
 export interface PartitionHost {

@@ -14,6 +14,7 @@
  */
 import type { Task } from '../../base/task.ts'
 import type { Millis } from '../../base/time.ts'
+import { partitionName } from '../../base/partition-name.ts'
 import type { PartitionImage } from '../../metadata/metadata-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -26,7 +27,6 @@ import type { IsrState } from './isr-state.ts'
 import { catchUpHighWatermark, maybeIncrementHighWatermark } from './high-watermark.ts'
 import { effectiveMinIsr } from './min-isr.ts'
 import type { PartitionHost, ReplicaLog } from './partition-host.ts'
-import { partitionName } from '../../base/partition-name.ts'
 import { RemoteReplica } from './remote-replica.ts'
 import type { FollowerFetch } from './remote-replica.ts'
 

@@ -7,9 +7,9 @@
 import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
+import type { Env } from '../../env/env.ts'
 import type { MetadataDelta } from '../../metadata/metadata-delta.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import type { Env } from '../../env/env.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {

@@ -2,12 +2,12 @@
  * What operations of the group coordinator need of one state partition: the shard, settings, metadata, and state that
  * is not in records, such as live classic groups and refresh times. Exists for one leader epoch.
  */
-import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Millis } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
 import { withGroupConfigs } from '../../config/group-configs.ts'
 import { shareSettings } from '../../config/share.ts'
 import type { ShareSettings } from '../../config/share.ts'
+import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { uuidFromDraws } from '../../protocol/uuid.ts'
 import type { Shard } from '../runtime/shard.ts'
