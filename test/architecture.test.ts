@@ -12,7 +12,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const ROOMS = ['src', 'checkers', 'workloads', 'reports', 'bench', 'examples']
 
 const GROUND = ['base', 'env', 'config', 'protocol']
-const CLUSTER = [...GROUND, 'rpc', 'storage', 'raft', 'controller', 'coordinator', 'broker', 'client']
+const CLUSTER = [...GROUND, 'rpc', 'storage', 'metadata', 'raft', 'controller', 'coordinator', 'broker', 'client']
 /** Folder -> other folders that it may import. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
@@ -24,10 +24,12 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   sim: ['base', 'env', 'config', 'trace'],
   rpc: GROUND,
   storage: GROUND,
-  raft: [...GROUND, 'rpc', 'storage'],
-  controller: [...GROUND, 'rpc', 'storage', 'raft'],
-  coordinator: [...GROUND, 'rpc', 'storage', 'raft', 'controller'],
-  broker: [...GROUND, 'rpc', 'storage', 'raft', 'controller', 'coordinator'],
+  metadata: GROUND,
+  quota: [...GROUND, 'rpc', 'metadata'],
+  raft: [...GROUND, 'rpc', 'storage', 'metadata'],
+  controller: [...GROUND, 'rpc', 'storage', 'metadata', 'quota', 'raft'],
+  coordinator: [...GROUND, 'rpc', 'storage', 'metadata'],
+  broker: [...GROUND, 'rpc', 'storage', 'metadata', 'quota', 'raft', 'controller', 'coordinator'],
   client: [...GROUND, 'rpc'],
   nemesis: ['base', 'env', 'config', 'protocol'],
   plan: ['base', 'config', 'protocol', 'trace', 'nemesis'],
