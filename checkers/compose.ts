@@ -1,5 +1,5 @@
 /** Runs several checkers over one history and merges their results: invalid wins over unknown, unknown over valid. */
-import type { History, Operation } from '../src/history/operation.ts'
+import type { Operation } from '../src/history/operation.ts'
 import type { GuaranteeId, GuaranteeSet } from './guarantees.ts'
 import type { Checker, CheckContext, CheckResult, Finding, Judgement, Verdict } from './contract.ts'
 
@@ -10,10 +10,6 @@ export function mergeVerdicts(verdicts: Iterable<Verdict>): Verdict {
   let worst: Verdict = 'valid'
   for (const verdict of verdicts) if (RANK[verdict] > RANK[worst]) worst = verdict
   return worst
-}
-
-export function runCheckers(checkers: readonly Checker[], history: History, context: CheckContext): CheckResult[] {
-  return checkers.map(checker => checker.check(history, context))
 }
 
 /**

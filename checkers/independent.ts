@@ -2,7 +2,7 @@
  * Histories of many independent objects, in which every value is a tuple `[key, value]` (Jepsen's `independent`):
  * recognises them and splits them into one history for each key.
  */
-import type { History, Json, Operation, Process } from '../src/history/operation.ts'
+import type { Json, Operation, Process } from '../src/history/operation.ts'
 import { PackedHistory } from '../src/history/packed-history.ts'
 import { mergeVerdicts } from './compose.ts'
 import type { Checker, CheckContext, CheckResult } from './contract.ts'
@@ -47,12 +47,6 @@ export class IndependenceTest {
     }
     return !this.broken
   }
-}
-
-export function isIndependent(history: History): boolean {
-  const test = new IndependenceTest()
-  for (const operation of history) if (!test.add(operation)) return false
-  return test.holds
 }
 
 /**

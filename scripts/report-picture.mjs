@@ -1,10 +1,9 @@
 /** Makes `docs/report.png`: runs the command of the README and takes a picture of its report in Chromium. */
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { smallerPng } from './smaller-png.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const command = /^trial (run .*--until-failure)$/m.exec(readFileSync(join(root, 'README.md'), 'utf8'))[1]
@@ -15,7 +14,7 @@ try {
   if (run.status !== 1) throw new Error(`the command of the README found no failure: exit code ${run.status}`)
   const page = pathToFileURL(join(out, readFileSync(join(out, 'latest'), 'utf8').trim(), 'report.html')).href
   const options = ['--headless', '--no-sandbox', '--disable-gpu', '--hide-scrollbars', '--virtual-time-budget=3000']
-  const picture = join(out, 'report.png')
+  const picture = join(root, 'docs/report.png')
   const shown = spawnSync(process.env.CHROMIUM ?? 'chromium', [
     ...options,
     '--window-size=1280,860',
@@ -23,7 +22,6 @@ try {
     page,
   ])
   if (shown.status !== 0) throw new Error(`Chromium made no picture: ${shown.error ?? shown.stderr}`)
-  writeFileSync(join(root, 'docs/report.png'), smallerPng(readFileSync(picture)))
 } finally {
   rmSync(out, { recursive: true, force: true })
 }

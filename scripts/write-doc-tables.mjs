@@ -1,8 +1,7 @@
 /**
  * `npm run docs`: writes tables printed by commands into the README and the pages below docs/. Each line `<!-- trial
- * list THINGS --markdown -->` marks the table below it for replacement. If test/exercised-by.json names THINGS, their
- * table gets a column with their tests. With `--check` the script writes nothing and fails when a table is out of date;
- * a test runs it this way.
+ * list THINGS --markdown -->` marks the table below it for replacement. With `--check` the script writes nothing and fails
+ * when a table is out of date; a test runs it this way.
  */
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -10,7 +9,6 @@ import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const isCheck = process.argv.includes('--check')
-const exercisedBy = JSON.parse(readFileSync(`${root}test/exercised-by.json`, 'utf8'))
 const pages = [
   'README.md',
   ...readdirSync(`${root}docs`)
@@ -26,7 +24,7 @@ const batch = [`${root}test/cli/batch.mjs`, `${root}dist/src/cli/main.js`]
 const printed = JSON.parse(execFileSync(process.execPath, batch, { input: JSON.stringify(lines), encoding: 'utf8' }))
 const failed = printed.find(({ code }) => code !== 0)
 if (failed !== undefined) throw new Error(failed.stderr)
-const tables = new Map(things.map((name, index) => [name, withTests(printed[index].stdout, exercisedBy[name])]))
+const tables = new Map(things.map((name, index) => [name, printed[index].stdout]))
 
 for (const [page, text] of texts) {
   const written = text.replace(MARKED, (_, name) => `<!-- trial list ${name} --markdown -->\n\n${tables.get(name)}`)
@@ -36,21 +34,4 @@ for (const [page, text] of texts) {
     isCheck ? `${page}: its tables are not what the commands print; run \`npm run docs\`` : `${page}: tables written`,
   )
   if (isCheck) process.exitCode = 1
-}
-
-/**
- * @param tests by the name in the first or second column: the test file, or the file with the text in it that uses the
- * thing; undefined: no column is added
- */
-function withTests(table, tests) {
-  if (tests === undefined) return table
-  const [head, rule, ...rows] = table.trimEnd().split('\n')
-  const testOf = row =>
-    row
-      .slice(2)
-      .split(' | ', 2)
-      .map(name => tests[name])
-      .find(test => test !== undefined) ?? '-'
-  const tested = rows.map(row => `${row} ${[testOf(row)].flat()[0]} |`)
-  return `${[`${head} exercised by |`, `${rule}---|`, ...tested].join('\n')}\n`
 }

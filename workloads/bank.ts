@@ -174,8 +174,6 @@ function* runReader(context: ClientContext): Task<void> {
   consumer.close()
 }
 
-export const BANK_TOTAL = ACCOUNTS.length * OPENING_BALANCE
-
 export const bank: Workload = {
   name: 'bank',
   describes: 'transfers between accounts on several partitions, each in a transaction: the total never changes',

@@ -36,7 +36,3 @@ export type BuggifySite = (typeof sites)[number]['id']
 export const BUGGIFY_SITES: readonly Site[] = sites
 export type Buggify = ReadonlySet<BuggifySite>
 export const NO_BUGGIFY: Buggify = new Set()
-
-export function isBuggifySite(text: string): text is BuggifySite {
-  return sites.some(({ id }) => id === text)
-}

@@ -22,7 +22,6 @@ export const HISTORICAL_DEFECTS: readonly Defect[] = DEFECTS.filter(({ isMutatio
 
 /** The enabled defects of a trial. */
 export type Defects = ReadonlySet<DefectId>
-export const NO_DEFECTS: Defects = new Set()
 
 export function isDefectId(text: string): text is DefectId {
   return DEFECT_IDS.some(id => id === text)

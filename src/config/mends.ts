@@ -383,7 +383,6 @@ export type FixSwitch = MendId | 'drop-late-transaction-requests'
 export interface Mends {
   has(name: FixSwitch): boolean
 }
-export const NO_MENDS: Mends = new Set()
 
 /**
  * The switch that fixes an issue from the middle of a run on. The fix of KAFKA-17754 is another transaction.version,

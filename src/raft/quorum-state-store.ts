@@ -8,7 +8,6 @@
 import { invariant } from '../base/assert.ts'
 import type { Task } from '../base/task.ts'
 import type { Env } from '../env/env.ts'
-import { ZERO_UUID } from '../protocol/uuid.ts'
 
 export interface ElectionState {
   readonly epoch: number
@@ -18,8 +17,6 @@ export interface ElectionState {
   readonly votedId: number
   readonly votedDirectoryId: string
 }
-
-export const NO_ELECTION: ElectionState = { epoch: 0, leaderId: -1, votedId: -1, votedDirectoryId: ZERO_UUID }
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()

@@ -3,8 +3,8 @@
  * a workload allows.
  */
 import { describe, expect, it } from 'vitest'
-import { allowAnomalies, compose, mergeVerdicts, runCheckers } from '../../checkers/compose.ts'
-import type { Checker, CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
+import { allowAnomalies, compose, mergeVerdicts } from '../../checkers/compose.ts'
+import type { CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
 import { FindingCollector, KEPT_INSTANCES, type FindingBody } from '../../checkers/finding-collector.ts'
 import { guaranteesFor, type GuaranteeConfig } from '../../checkers/guarantees.ts'
 import { STRICT } from './history-fixture.ts'
@@ -135,22 +135,6 @@ describe('merging', () => {
     expect(judgement.findings.map(({ title }) => title)).toEqual(['b', 'd', 'c', 'a'])
     expect(judgement.results).toEqual([first, second])
     expect(compose([])).toEqual({ verdict: 'valid', results: [], findings: [], counts: {}, bad: {}, reasons: [] })
-  })
-
-  it('runs every checker over the same history', () => {
-    const seen: unknown[] = []
-    const checker = (name: string): Checker => ({
-      name,
-      describes: '',
-      check: (history, context) => (seen.push(name, history, context), result('valid', { checker: name })),
-    })
-    const context = { guarantees: guaranteesFor(STRICT), drained: true, logStart: {} }
-    const history: never[] = []
-    expect(runCheckers([checker('one'), checker('two')], history, context).map(one => one.checker)).toEqual([
-      'one',
-      'two',
-    ])
-    expect(seen).toEqual(['one', history, context, 'two', history, context])
   })
 })
 

@@ -6,7 +6,7 @@
 import { describe, expect, it } from 'vitest'
 import type { CheckContext } from '../../checkers/contract.ts'
 import { guaranteesFor } from '../../checkers/guarantees.ts'
-import { IndependenceTest, isIndependent } from '../../checkers/independent.ts'
+import { IndependenceTest } from '../../checkers/independent.ts'
 import { linearizabilityChecker } from '../../checkers/linearizability/linearizability-checker.ts'
 import { MODELS } from '../../checkers/linearizability/models.ts'
 import { findChecker } from '../../checkers/index.ts'
@@ -66,6 +66,11 @@ const PLAIN = operations(
   ['write', ['x', 3], ['x', 3]],
   ['read', null, ['x', 3]],
 )
+
+function isIndependent(history: readonly Operation[]): boolean {
+  const test = new IndependenceTest()
+  return history.every(operation => test.add(operation)) && test.holds
+}
 
 describe('a register whose values may be tuples', () => {
   it('is judged key by key where all of them are', () => {

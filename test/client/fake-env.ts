@@ -3,7 +3,6 @@ import { draw32 } from '../../src/base/random.ts'
 import { Future } from '../../src/base/task.ts'
 import type { Task } from '../../src/base/task.ts'
 import { type Buggify, NO_BUGGIFY } from '../../src/config/buggify.ts'
-import { NO_DEFECTS } from '../../src/config/defects.ts'
 import type { Defects } from '../../src/config/defects.ts'
 import type { Mends } from '../../src/config/mends.ts'
 import type { Disk } from '../../src/env/disk.ts'
@@ -36,7 +35,7 @@ export class FakeEnv implements Env {
   private sequence = 0
   private events: Event[] = []
 
-  constructor(mends: Mends = new Set(), buggify: Buggify = NO_BUGGIFY, defects: Defects = NO_DEFECTS) {
+  constructor(mends: Mends = new Set(), buggify: Buggify = NO_BUGGIFY, defects: Defects = new Set()) {
     this.defects = defects
     this.buggify = buggify
     this.mends = mends

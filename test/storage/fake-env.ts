@@ -7,8 +7,6 @@ import type { Future, Task } from '../../src/base/task.ts'
 import { Future as FutureCell } from '../../src/base/task.ts'
 import type { Buggify } from '../../src/config/buggify.ts'
 import { NO_BUGGIFY } from '../../src/config/buggify.ts'
-import { NO_DEFECTS } from '../../src/config/defects.ts'
-import { NO_MENDS } from '../../src/config/mends.ts'
 import type { Defects } from '../../src/config/defects.ts'
 import type { Mends } from '../../src/config/mends.ts'
 import type { Disk, File } from '../../src/env/disk.ts'
@@ -142,8 +140,8 @@ export class FakeEnv implements Env {
   constructor(disk = new FakeDisk(), o: { defects?: Defects; mends?: Mends; buggify?: Buggify; clock?: number } = {}) {
     this.disk = disk
     this.disks = [disk]
-    this.defects = o.defects ?? NO_DEFECTS
-    this.mends = o.mends ?? NO_MENDS
+    this.defects = o.defects ?? new Set()
+    this.mends = o.mends ?? new Set()
     this.buggify = o.buggify ?? NO_BUGGIFY
     this.clock = o.clock ?? 1_000_000
     disk.delay = () => this.turn()

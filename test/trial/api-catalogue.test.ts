@@ -1,13 +1,10 @@
-/** Tests that the catalogue of APIs matches a running cluster and names existing tests. */
-import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+/** Tests that the catalogue of APIs matches a running cluster. */
 import { describe, expect, it } from 'vitest'
 import { BROKER_PORT, CONTROLLER_PORT } from '../../src/config/cluster.ts'
 import { ALL_API_KEYS, ApiKey, apiName } from '../../src/protocol/api-keys.ts'
 import { encodeEnvelope } from '../../src/controller/envelope.ts'
 import { RpcClient } from '../../src/rpc/rpc-client.ts'
 import { API_CATALOGUE } from '../../src/trial/api-catalogue.ts'
-import exercisedBy from '../exercised-by.json' with { type: 'json' }
 import { SmallCluster } from '../scenarios/small-cluster.ts'
 
 const served = API_CATALOGUE.filter(({ servedBy }) => servedBy.length > 0)
@@ -58,17 +55,5 @@ describe('the catalogue', () => {
     expect(names(answered(cluster, active, CONTROLLER_PORT))).toEqual(listed('controller'))
     for (const key of [ApiKey.ApiVersions, ApiKey.BeginQuorumEpoch, ApiKey.EndQuorumEpoch, ApiKey.UpdateRaftVoter])
       expect(listed('controller')).toContain(apiName(key))
-  })
-
-  it('has a test for every served API, which sends it', () => {
-    const tests = exercisedBy.apis as unknown as Readonly<Record<string, readonly [file: string, sends: string]>>
-    expect(Object.keys(tests).sort()).toEqual(served.map(({ name }) => name).sort())
-    for (const [name, [file, sends]] of Object.entries(tests)) {
-      expect(file, name).toMatch(/\.test\.ts$/)
-      expect(
-        readFileSync(fileURLToPath(new URL(`../../${file}`, import.meta.url)), 'utf8').includes(sends),
-        `${name}: '${sends}' in ${file}`,
-      ).toBe(true)
-    }
   })
 })

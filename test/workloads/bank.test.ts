@@ -11,7 +11,7 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { guaranteeConfigOf } from '../../src/trial/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
-import { bank, BANK_TOTAL } from '../../workloads/bank.ts'
+import { bank } from '../../workloads/bank.ts'
 
 const planOf = (index: number, families = DEFAULT_GENERATE_OPTIONS.families) =>
   generatePlan(trialSeed('bank', index), { ...DEFAULT_GENERATE_OPTIONS, workload: 'bank', families }, bank)
@@ -26,7 +26,7 @@ describe('a trial without faults', () => {
     expect(result.checkers).toContain('bank')
     expect(reads.length).toBeGreaterThan(5)
     for (const { value } of reads)
-      expect(Object.values(value as Record<string, number>).reduce((sum, one) => sum + one, 0)).toBe(BANK_TOTAL)
+      expect(Object.values(value as Record<string, number>).reduce((sum, one) => sum + one, 0)).toBe(500)
     expect(reads.at(-1)!.value).not.toEqual(reads[0]!.value)
   })
 

@@ -156,20 +156,6 @@ export function stampCreateTime(b: Uint8Array, p: number): void {
   putInt32(b, p + 17, computeCrc(b, p) | 0)
 }
 
-/** Sets producer id, epoch and base sequence (ProducerBatch#resetProducerState), and recomputes the CRC. */
-export function stampProducerState(
-  b: Uint8Array,
-  p: number,
-  producerId: number,
-  producerEpoch: number,
-  baseSequence: number,
-): void {
-  putInt64(b, p + 43, producerId)
-  putInt16(b, p + 51, producerEpoch)
-  putInt32(b, p + 53, baseSequence)
-  putInt32(b, p + 17, computeCrc(b, p) | 0)
-}
-
 interface SizedRecord {
   readonly body: number
   readonly headerKeys: readonly Uint8Array[]

@@ -1,6 +1,5 @@
 /** Tests EndTxn in every state and epoch under both transaction versions, and the resulting transitions. */
 import { describe, expect, it } from 'vitest'
-import { NO_DEFECTS } from '../../../src/config/defects.ts'
 import { prepareEnd } from '../../../src/coordinator/transaction/end-transaction.ts'
 import { newTransaction, TransactionMetadata } from '../../../src/coordinator/transaction/transaction-metadata.ts'
 import type { TransactionFields } from '../../../src/coordinator/transaction/transaction-metadata.ts'
@@ -38,7 +37,7 @@ function end(
     clientVersion: o.version ?? 1,
   }
   try {
-    const next = prepareEnd(metadata, request, { now: 10, defects: NO_DEFECTS, nextProducerId: () => 99 })
+    const next = prepareEnd(metadata, request, { now: 10, defects: new Set(), nextProducerId: () => 99 })
     return next === undefined
       ? 'done'
       : `${next.state} ${next.producerEpoch}${next.nextProducerId < 0 ? '' : ` then ${next.nextProducerId}`}`

@@ -30,7 +30,6 @@ import {
   recordSize,
   stampLogAppendTime,
   stampOffsets,
-  stampProducerState,
   timestampTypeOf,
 } from '../../../src/protocol/records/record-batch.ts'
 import { VarintReader, varintSize, writeVarint } from '../../../src/protocol/records/varint.ts'
@@ -252,7 +251,7 @@ describe('stamps', () => {
     expect(readRecords(batch, 0).map(each => each.offset)).toEqual([2 ** 41 + 1, 2 ** 41 + 2])
   })
 
-  it('of append time and producer state make it right again', () => {
+  it('of append time make it right again', () => {
     const batch = sample()
     const crc = crcOf(batch, 0)
     stampLogAppendTime(batch, 0, 7777)
@@ -262,14 +261,6 @@ describe('stamps', () => {
       'LogAppendTime',
     ])
     expect(readRecords(batch, 0).map(each => each.timestamp)).toEqual([7777, 7777])
-    stampProducerState(batch, 0, 12, 4, MAX)
-    expect([
-      producerIdOf(batch, 0),
-      producerEpochOf(batch, 0),
-      baseSequenceOf(batch, 0),
-      lastSequenceOf(batch, 0),
-      isValidBatch(batch, 0),
-    ]).toEqual([12, 4, MAX, 0, true])
   })
 })
 
