@@ -13,6 +13,7 @@ import type { ClientSpec, PlanOperation, TopicSpec, WorkloadDraft, WorkloadShape
 import type { Env } from '../src/env/env.ts'
 import type { History, Json } from '../src/history/operation.ts'
 import type { WorkloadDefinition } from './user/define-workload.ts'
+import type { Outside, ReadonlyOutside } from './outside.ts'
 
 /**
  * An invoked operation without a completion yet. Complete it exactly once: `ok` with its result, `fail` when it
@@ -81,8 +82,7 @@ export interface ClientContext {
   readonly settleUs: Micros
   /** True while the client process of that host runs and has operations left. */
   isBusy(host: string): boolean
-  /** State outside the cluster that outlives a client's process, such as a database; one map for each trial. */
-  readonly outside: Map<string, unknown>
+  readonly outside: Outside
 }
 
 /** Input of the drain, which runs on a fresh client machine after everything has healed. */
@@ -95,8 +95,7 @@ export interface DrainContext {
   readonly operations: readonly PlanOperation[]
   /** Host and configuration of the plan's clients, for time-outs. */
   readonly clients: readonly ClientSpec[]
-  /** The same map as `ClientContext.outside`. */
-  readonly outside: Map<string, unknown>
+  readonly outside: Outside
   /** Called repeatedly with the partitions that are not read to their end yet. */
   awaits(partitions: readonly string[]): void
   /** Called when the drain cannot read before it knows the committed offsets of this group. */
@@ -120,15 +119,13 @@ export interface EndOfClient {
   /** Such as `exit code 1`. */
   readonly reason: string
   readonly time: Micros
-  /** See `ClientContext.outside`. */
-  readonly outside: Map<string, unknown>
+  readonly outside: Outside
 }
 
 /** A run that has ended, and has no verdict yet. */
 export interface FinishedRun {
   readonly history: History
-  /** See `ClientContext.outside`. */
-  readonly outside: Map<string, unknown>
+  readonly outside: Outside
   /** True when the drain has read every partition to its end. */
   readonly isDrained: boolean
 }
@@ -140,7 +137,7 @@ export interface ControlRuns {
   /** The plan of the trial without its faults. */
   withoutFaults(): Promise<FinishedRun>
   /** The plan of the trial, with these entries in `outside` from the start. */
-  again(given: ReadonlyMap<string, unknown>): Promise<FinishedRun>
+  again(given: ReadonlyOutside): Promise<FinishedRun>
 }
 
 export interface Workload {
@@ -156,7 +153,7 @@ export interface Workload {
   /** Guarantees of the cluster that findings need: without them only findings of `kafka-log` count as failures. */
   readonly requires?: readonly GuaranteeId[]
   /** The workload's own check beside the checkers, run once after the trial. */
-  check?(history: History, context: CheckContext, outside: ReadonlyMap<string, unknown>): CheckResult
+  check?(history: History, context: CheckContext, outside: ReadonlyOutside): CheckResult
   /**
    * Only with `isAsync`. Called before `check` if a fault was injected; leaves what it finds in `outside`. Control runs
    * reset what trials share, such as a database, so `check` must not read that.

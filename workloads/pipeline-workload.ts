@@ -4,8 +4,8 @@
  */
 import type { Workload } from './contract.ts'
 import { CopySink } from './pipeline/copy-sink.ts'
-import { databaseOf, databaseSink, type Ordering, outputsOf } from './pipeline/database-sink.ts'
-import { deliveredTo, deliverySink } from './pipeline/delivery-sink.ts'
+import { databaseSink, type Ordering, OUTBOX, outputsOf } from './pipeline/database-sink.ts'
+import { DELIVERED, deliverySink } from './pipeline/delivery-sink.ts'
 import { idempotentCopySink } from './pipeline/idempotent-copy-sink.ts'
 import { definePipeline, type Semantics } from './pipeline/define-pipeline.ts'
 
@@ -61,7 +61,7 @@ function outbox(name: string, ordering: Ordering, semantics: Semantics, describe
     partitions: [1, 2, 3],
     mostInstances: 4,
     makeSink: instance => databaseSink(instance, ordering),
-    outputsAtLast: ({ outside }) => outputsOf(databaseOf(outside)),
+    outputsAtLast: ({ outside }) => outputsOf(OUTBOX.of(outside)),
   })
 }
 
@@ -103,5 +103,5 @@ export const rebalance = definePipeline({
   partitions: [3, 3, 4, 6],
   mostInstances: 6,
   makeSink: deliverySink,
-  outputsAtLast: ({ outside }) => deliveredTo(outside),
+  outputsAtLast: ({ outside }) => DELIVERED.of(outside),
 })

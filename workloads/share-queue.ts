@@ -20,7 +20,7 @@ import type { Json } from '../src/history/operation.ts'
 import { runClient } from './clients/client-script.ts'
 import type { ClientContext, ClientRecorder, DrainContext, DrainResult, Workload } from './contract.ts'
 import { drainTopics } from './clients/drain.ts'
-import { begunPartitions, growQueue } from './clients/grow-queue.ts'
+import { BEGUN_PARTITIONS, growQueue } from './clients/grow-queue.ts'
 import { plainName, plainPayload, valueOf } from './clients/records.ts'
 import { RecordedAcknowledgements } from './clients/recorded-acknowledgements.ts'
 import {
@@ -36,6 +36,7 @@ import {
   scaledMs,
   topicSpec,
 } from './draft-parts.ts'
+import { OutsideKey } from './outside.ts'
 
 const TOPIC = 'jobs'
 const GROUP = 'workers'
@@ -51,7 +52,6 @@ const REJECTED = 13
  */
 const DONE = { locks: 1, ms: 300 }
 const GIVEN_UP = { locks: 3, ms: 3_000 }
-const DELIVERED = 'delivered'
 
 function draw(shape: WorkloadShape): Arbitrary<WorkloadDraft> {
   const {
@@ -259,13 +259,7 @@ function byPartition(
 }
 
 /** The records delivered so far, shared by all workers. `outside` keeps them when a worker crashes. */
-function deliveredTo(outside: Map<string, unknown>): Set<string> {
-  const known = outside.get(DELIVERED) as Set<string> | undefined
-  if (known !== undefined) return known
-  const created = new Set<string>()
-  outside.set(DELIVERED, created)
-  return created
-}
+const DELIVERED = new OutsideKey('delivered', () => new Set<string>())
 
 function* runWorker({ env, spec, recorder, operations, stop, outside }: ClientContext): Task<void> {
   const run = operations.find(({ f }) => f === 'run')
@@ -282,8 +276,8 @@ function* runWorker({ env, spec, recorder, operations, stop, outside }: ClientCo
       limit: spec.deliveryLimit,
       workUs: run.workUs ?? 0,
       lockMs: spec.lockMs,
-      delivered: deliveredTo(outside),
-      begun: begunPartitions(outside),
+      delivered: DELIVERED.of(outside),
+      begun: BEGUN_PARTITIONS.of(outside),
     },
     () => stop.isSettled || env.now() >= end,
   )
@@ -295,7 +289,7 @@ function* drain(context: DrainContext): Task<DrainResult> {
   const isolation = spec?.kind === 'share' && spec.isReadCommitted ? 'read_committed' : 'read_uncommitted'
   const records: (readonly [{ readonly topic: string; readonly partition: number }, Json])[] = []
   const missing = new Set<string>()
-  const delivered = deliveredTo(outside)
+  const delivered = DELIVERED.of(outside)
   const result = yield* drainTopics(context, plainName, isolation, record => {
     records.push([record, [record.offset, valueOf(record, plainPayload)]])
     missing.add(`${record.topic}-${record.partition}@${record.offset}`)
@@ -313,7 +307,7 @@ function* drain(context: DrainContext): Task<DrainResult> {
         workUs: 0,
         lockMs: spec.lockMs,
         delivered,
-        begun: begunPartitions(outside),
+        begun: BEGUN_PARTITIONS.of(outside),
       },
       polled => {
         if (polled > 0) lastAt = env.now()

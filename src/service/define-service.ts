@@ -24,10 +24,10 @@ import { LostResults } from './verdict/lost-results.ts'
 import { POSTGRES_HOST, PostgresHost } from './databases/postgres/postgres-host.ts'
 import { HostNames, type Program, programsOf, startOptions } from './programs.ts'
 import { runService } from './run-service.ts'
-import { SqliteDatabases } from './databases/sqlite/sqlite-databases.ts'
+import { SQLITE_DATABASES } from './databases/sqlite/sqlite-databases.ts'
 import { SqliteStart } from './databases/sqlite/sqlite-start.ts'
 import { FIRST_ID } from './verdict/traces.ts'
-import { ServiceActivity } from './service-activity.ts'
+import { SERVICE_ACTIVITY } from './service-activity.ts'
 import { unwatchLines } from './node/user-lines.ts'
 
 const FEEDERS = 2
@@ -71,7 +71,7 @@ export function defineService(definition: ServiceDefinition): Workload {
     },
     drain(context) {
       postgres?.leaveTraces(context.outside)
-      SqliteDatabases.in(context.outside).leaveTraces(context.outside)
+      SQLITE_DATABASES.in(context.outside).leaveTraces(context.outside)
       return drainServices(context, payload, definition)
     },
     checkers: ['kafka-log'],
@@ -80,7 +80,7 @@ export function defineService(definition: ServiceDefinition): Workload {
     ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
     restartsAfter({ host, reason, time, outside }) {
       const { restart = 'always' } = programs.find(({ hosts }) => hosts.includes(host))?.definition ?? {}
-      ServiceActivity.of(outside).ends(host, { reason, time, isMissed: restart !== 'never' })
+      SERVICE_ACTIVITY.of(outside).ends(host, { reason, time, isMissed: restart !== 'never' })
       return restart === 'always' || (restart === 'on-failure' && reason !== 'exit code 0')
     },
     ...(definition.check === undefined ? { compare: (trial, runs) => lostResults.compare(trial, runs) } : {}),

@@ -8,9 +8,9 @@ import type { PayloadOf, ReadRecord } from '../../workloads/clients/records.ts'
 import type { DrainContext, DrainResult } from '../../workloads/contract.ts'
 import { drainForUser } from '../../workloads/user/fed-topics.ts'
 import type { ServiceDefinition } from './definition.ts'
-import { ServiceActivity } from './service-activity.ts'
-import { ServiceTraffic } from './traffic/service-traffic.ts'
-import { traceOf, Traces } from './verdict/traces.ts'
+import { SERVICE_ACTIVITY } from './service-activity.ts'
+import { TRAFFIC } from './traffic/service-traffic.ts'
+import { traceOf, TRACES } from './verdict/traces.ts'
 
 export function* drainServices(
   context: DrainContext,
@@ -20,9 +20,9 @@ export function* drainServices(
   const { outside, clients } = context
   const fed = new Set(feeds.map(({ name }) => name))
   const written = new Set(writes.map(({ name }) => name))
-  const traffic = ServiceTraffic.in(outside)
+  const traffic = TRAFFIC.in(outside)
   traffic?.concludes(fed)
-  ServiceActivity.of(outside).concludes(context.env.now())
+  SERVICE_ACTIVITY.of(outside).concludes(context.env.now())
   const producerIds = traffic?.producerIds ?? new Set()
   const areFeedersIdempotent = clients.every(
     ({ kind, config }) => kind !== 'producer' || !('enableIdempotence' in config) || config.enableIdempotence !== false,
@@ -30,12 +30,12 @@ export function* drainServices(
   /** Services may copy a record with its headers to a topic that is fed, so only its producer tells them apart. */
   const isOfService = ({ producerId = -1 }: ReadRecord): boolean =>
     producerIds.has(producerId) && (producerId >= 0 || areFeedersIdempotent)
-  const traces = Traces.of(outside)
+  const traces = TRACES.of(outside)
   return yield* drainForUser(context, payload, yield* openTransactions(context), {
     isFed: record => fed.has(record.topic!) && !isOfService(record),
     isolationLevel: 'read_committed',
     onRecord: record => {
-      if (written.has(record.topic) && (!fed.has(record.topic) || isOfService(record))) traces.add(traceOf(record))
+      if (written.has(record.topic) && (!fed.has(record.topic) || isOfService(record))) traces.push(traceOf(record))
     },
   })
 }

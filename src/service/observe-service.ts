@@ -11,7 +11,7 @@ import type { ClientContext } from '../../workloads/contract.ts'
 import { pathBelow } from '../../workloads/user/scripts/user-place.ts'
 import { observeSqlite } from './databases/sqlite/observed-sqlite.ts'
 import { ObservedStatements } from './databases/postgres/observed-statements.ts'
-import { noteTopics, REQUESTED_TOPICS, type RequestedTopics } from './traffic/requested-topics.ts'
+import { noteTopics, REQUESTED_TOPICS } from './traffic/requested-topics.ts'
 import { type CodeLine, lineOfOperation, lineOnStack, watchLines } from './node/user-lines.ts'
 
 /** Characters of a body that traces keep. */
@@ -32,7 +32,7 @@ export function observeService(
   const line = (call?: RegExp): string | null => shown(lineOnStack() ?? lineOfOperation(call))
   if (env.isTraced) watchLines()
   const service = new ObservedService({ env, topicOf, line })
-  const requested = outside.get(REQUESTED_TOPICS) as RequestedTopics | undefined
+  const requested = REQUESTED_TOPICS.in(outside)
   let statements = 0
   return {
     /** Follows a connection beside another tap. */

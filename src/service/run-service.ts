@@ -12,11 +12,11 @@ import { showsAbortMarker, showsTimeout } from './traffic/client-libraries.ts'
 import { observeService } from './observe-service.ts'
 import type { HostNames, StartOptions } from './programs.ts'
 import { routeOf } from './routes.ts'
-import { ServiceActivity } from './service-activity.ts'
+import { SERVICE_ACTIVITY } from './service-activity.ts'
 import { ServiceTraffic } from './traffic/service-traffic.ts'
-import { SqliteDatabases } from './databases/sqlite/sqlite-databases.ts'
+import { SQLITE_DATABASES } from './databases/sqlite/sqlite-databases.ts'
 import type { SqliteStart } from './databases/sqlite/sqlite-start.ts'
-import { traceOfCall, Traces } from './verdict/traces.ts'
+import { traceOfCall, TRACES } from './verdict/traces.ts'
 
 const GRACE_MS = 10_000
 const LOOK_EVERY_MS = 500
@@ -40,7 +40,7 @@ export interface ServiceProgram extends StartOptions {
 export function* runService(context: ClientContext, program: ServiceProgram): Task<void> {
   const { env, edge, spec, stop, settleUs, outside, logEnds, isBusy } = context
   const traffic = ServiceTraffic.of(outside, logEnds, () => env.now())
-  const activity = ServiceActivity.of(outside)
+  const activity = SERVICE_ACTIVITY.of(outside)
   activity.starts(env.node, program.name, env.now())
   const observed = observeService(context, program.root)
   const brokers = spec.config.bootstrapServers ?? []
@@ -59,7 +59,7 @@ export function* runService(context: ClientContext, program: ServiceProgram): Ta
       followSqlite({ path, storage }) {
         const { name, folder } = program
         const opened = (file: string): void =>
-          SqliteDatabases.of(outside).add({
+          SQLITE_DATABASES.of(outside).add({
             program: name,
             host: env.node,
             file: pathBelow(folder, file),
@@ -85,7 +85,7 @@ export function* runService(context: ClientContext, program: ServiceProgram): Ta
       called(call) {
         traffic.works()
         observed.called(call)
-        if (!READS.has(call.method.toUpperCase())) Traces.of(outside).add(traceOfCall(call))
+        if (!READS.has(call.method.toUpperCase())) TRACES.of(outside).push(traceOfCall(call))
         return undefined
       },
     },

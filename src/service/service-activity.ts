@@ -1,8 +1,9 @@
 /** What the processes of services logged last, and why they ended: the likely cause when a trial finds nothing done. */
 
 import { type Micros, msToUs } from '../base/time.ts'
+import { OutsideKey } from '../../workloads/outside.ts'
 
-const ACTIVITY = 'service-activity'
+export const SERVICE_ACTIVITY = new OutsideKey('service-activity', () => new ServiceActivity())
 /** After a life of this length a process has recovered from its last failure. */
 const RECOVERED_US = msToUs(10_000)
 /** Longer than a supervisor waits before it starts a process again: after this time it has given up. */
@@ -37,21 +38,6 @@ export class ServiceActivity {
   private readonly processes = new Map<string, Process>()
   /** Programs that did not run when the services had to stop, because each of their processes had failed. */
   private failed: readonly string[] | undefined = undefined
-
-  /** The activity of all services of a trial. @param outside see `ClientContext.outside` */
-  static of(outside: Map<string, unknown>): ServiceActivity {
-    const known = outside.get(ACTIVITY)
-    if (known instanceof ServiceActivity) return known
-    const activity = new ServiceActivity()
-    outside.set(ACTIVITY, activity)
-    return activity
-  }
-
-  /** For readers of the finished trial. */
-  static in(outside: ReadonlyMap<string, unknown>): ServiceActivity {
-    const known = outside.get(ACTIVITY)
-    return known instanceof ServiceActivity ? known : new ServiceActivity()
-  }
 
   starts(host: string, program: string, time: Micros): void {
     this.processes.set(host, {

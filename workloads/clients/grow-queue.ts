@@ -11,15 +11,12 @@ import { DEFAULT_ADMIN_CONFIG } from '../../src/config/client.ts'
 import type { ClientContext } from '../contract.ts'
 import { waitUntil } from './client-script.ts'
 import { runPartitionOperation } from './partition-operations.ts'
+import { OutsideKey } from '../outside.ts'
 
-const BEGUN = 'begun'
 const CHECK_MS = 20
 
 /** Partitions with a confirmed acknowledgement: the share coordinator has stored their start offset with it. */
-export function begunPartitions(outside: Map<string, unknown>): Set<string> {
-  if (!outside.has(BEGUN)) outside.set(BEGUN, new Set<string>())
-  return outside.get(BEGUN) as Set<string>
-}
+export const BEGUN_PARTITIONS = new OutsideKey('begun', () => new Set<string>())
 
 export function* growQueue(context: ClientContext, group: string): Task<void> {
   const { env, spec, topics, stop, outside } = context
@@ -29,7 +26,7 @@ export function* growQueue(context: ClientContext, group: string): Task<void> {
   const existing = topics.flatMap(({ name, partitions }) =>
     Array.from({ length: partitions }, (_, partition) => partitionName(name, partition)),
   )
-  while (!existing.every(key => begunPartitions(outside).has(key))) {
+  while (!existing.every(key => BEGUN_PARTITIONS.of(outside).has(key))) {
     if (stop.isSettled) return
     yield* env.sleep(msToUs(CHECK_MS)).wait()
   }

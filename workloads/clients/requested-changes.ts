@@ -3,25 +3,23 @@
  * final drain reads topics that were created, and does not wait for topics that were deleted.
  */
 import type { PlanOperation, TopicSpec } from '../../src/config/workload.ts'
+import { type Outside, OutsideKey, type ReadonlyOutside } from '../outside.ts'
 
 export type TopicChange = Extract<
   PlanOperation,
   { readonly f: 'create-topic' | 'delete-topic' | 'create-partitions' | 'delete-records' | 'alter-config' }
 >
 
-const CHANGES = 'requested-changes'
+const CHANGES = new OutsideKey<readonly TopicChange[]>('requested-changes', () => [])
 
-/** @param outside see `ClientContext.outside` */
-export function requestedChanges(outside: ReadonlyMap<string, unknown>): readonly TopicChange[] {
-  return (outside.get(CHANGES) as readonly TopicChange[] | undefined) ?? []
-}
+export const requestedChanges = (outside: ReadonlyOutside): readonly TopicChange[] => CHANGES.in(outside)
 
-export function requestChange(outside: Map<string, unknown>, change: TopicChange): void {
-  outside.set(CHANGES, [...requestedChanges(outside), change])
+export function requestChange(outside: Outside, change: TopicChange): void {
+  CHANGES.set(outside, [...requestedChanges(outside), change])
 }
 
 /** Names of topics that may not exist at the end: a client has deleted them, or perhaps failed to create them. */
-export function uncertainTopics(outside: ReadonlyMap<string, unknown>): ReadonlySet<string> {
+export function uncertainTopics(outside: ReadonlyOutside): ReadonlySet<string> {
   return new Set(
     requestedChanges(outside).flatMap(change =>
       change.f === 'delete-topic' ? [change.topic] : change.f === 'create-topic' ? [change.spec.name] : [],

@@ -15,6 +15,7 @@ import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
 import { type Instance, positionsAfter, recordOutputs, type Sink, type Step, work } from './pipeline.ts'
 import { SqlDatabase, type SqlTransaction } from '../clients/sql-database.ts'
+import { OutsideKey } from '../outside.ts'
 
 export type Ordering = 'in-database' | 'commit-after' | 'commit-before'
 
@@ -22,16 +23,7 @@ const SCHEMA = `
   CREATE TABLE outputs (id INTEGER PRIMARY KEY, source TEXT NOT NULL, source_offset INTEGER NOT NULL);
   CREATE TABLE positions (source TEXT PRIMARY KEY, next_offset INTEGER NOT NULL);
 `
-const DATABASE = 'outbox'
-
-/** The database of a trial, created on first use. */
-export function databaseOf(outside: Map<string, unknown>): SqlDatabase {
-  const existing = outside.get(DATABASE)
-  if (existing instanceof SqlDatabase) return existing
-  const created = new SqlDatabase(SCHEMA)
-  outside.set(DATABASE, created)
-  return created
-}
+export const OUTBOX = new OutsideKey('outbox', () => new SqlDatabase(SCHEMA))
 
 /** `[topic-partition, offset]` of the input of each output; an input with several outputs appears several times. */
 export function outputsOf(database: SqlDatabase): Json[] {
@@ -45,7 +37,7 @@ class Overtaken extends Error {}
 
 export function databaseSink(instance: Instance, ordering: Ordering): Sink {
   const { env, recorder, outside } = instance
-  const database = databaseOf(outside)
+  const database = OUTBOX.of(outside)
   /** Positions as this instance last saw them. A row with another position was moved by another instance. */
   const seen = new Map<string, number>()
 

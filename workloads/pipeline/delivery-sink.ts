@@ -13,22 +13,15 @@ import type { ConsumerRecord } from '../../src/client/completed-fetch.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
 import { inputKey, type Instance, positionsAfter, recordOutputs, type Sink, type Step, work } from './pipeline.ts'
-
-const DELIVERED = 'delivered'
+import { OutsideKey } from '../outside.ts'
 
 /** Processed records in order, with repetitions. They are kept in `outside`, which outlives a crash of the instance. */
-export function deliveredTo(outside: Map<string, unknown>): Json[] {
-  const known = outside.get(DELIVERED) as Json[] | undefined
-  if (known !== undefined) return known
-  const created: Json[] = []
-  outside.set(DELIVERED, created)
-  return created
-}
+export const DELIVERED = new OutsideKey<Json[]>('delivered', () => [])
 
 /** `process` always returns `on`: after a failed commit, too, the instance continues with its next poll. */
 export function deliverySink(instance: Instance): Sink {
   const { recorder, outside, consumer } = instance
-  const delivered = deliveredTo(outside)
+  const delivered = DELIVERED.of(outside)
   /** Processes records. They count as processed only after the work: a crash during the work has processed nothing. */
   function* workOn(records: readonly ConsumerRecord[]): Task<void> {
     const opened = recordOutputs(recorder, records)

@@ -13,7 +13,7 @@ import type { Json } from '../../src/history/operation.ts'
 import { settledTopics } from '../clients/settled-topics.ts'
 import { logName } from '../clients/topic-incarnations.ts'
 import type { ClientContext, DrainContext } from '../contract.ts'
-import { deliveredTo } from './delivery-sink.ts'
+import { DELIVERED } from './delivery-sink.ts'
 
 type App = Extract<ClientSpec, { readonly kind: 'app' }>
 type Run = Extract<PlanOperation, { readonly f: 'run' }>
@@ -41,7 +41,7 @@ function* poll(consumer: Consumer): Task<readonly ConsumerRecord[]> {
 function note({ recorder, outside }: Place, records: readonly ConsumerRecord[]): void {
   for (const record of records) {
     recorder.invoke('output', keyOf(record)).ok(null)
-    deliveredTo(outside).push(keyOf(record))
+    DELIVERED.of(outside).push(keyOf(record))
   }
 }
 
@@ -87,7 +87,7 @@ export function* finishImport(context: DrainContext, read: readonly ConsumerReco
   } while (consumer.currentPosition(IMPORT.topic, 0) !== last.offset + 1 && !records.some(isAfterLast))
   consumer.close()
   const inputs = read.filter(({ topicId }) => topicId === last.topicId).map(keyOf)
-  const processed = new Set(deliveredTo(outside).map(key => JSON.stringify(key)))
+  const processed = new Set(DELIVERED.of(outside).map(key => JSON.stringify(key)))
   if (inputs.some(key => !processed.has(JSON.stringify(key))))
     env.observe({ kind: 'mark', name: 'recreated-topic-records-skipped' })
   return inputs

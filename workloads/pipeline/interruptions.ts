@@ -4,15 +4,16 @@ import type { Micros } from '../../src/base/time.ts'
 import type { Period } from '../../src/config/workload.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { GroupMember } from '../clients/group-member.ts'
+import { type Outside, OutsideKey } from '../outside.ts'
 
 /** No topic has this name, so the group assigns nothing to a member that subscribes to it. */
 const OTHER_TOPIC = 'not-created-yet'
-/** Key in `outside`: how often any instance has changed its subscription. */
-const CHANGES = 'subscription changes'
+/** How often any instance has changed its subscription. */
+const CHANGES = new OutsideKey('subscription changes', () => 0)
 
 export class Interruptions {
   private readonly env: Env
-  private readonly outside: Map<string, unknown>
+  private readonly outside: Outside
   private readonly begin: Micros
   private readonly busy: Period | undefined
   private readonly elsewhere: Period | undefined
@@ -20,7 +21,7 @@ export class Interruptions {
   /** The periods count from now. */
   constructor(
     env: Env,
-    outside: Map<string, unknown>,
+    outside: Outside,
     { busy, elsewhere }: { readonly busy?: Period; readonly elsewhere?: Period },
   ) {
     this.env = env
@@ -36,12 +37,12 @@ export class Interruptions {
     if (busyUs > 0) yield* this.stayBusy(busyUs)
     const wanted = this.restOf(this.elsewhere) > 0 ? [OTHER_TOPIC] : topics
     if (member.topics.join() === wanted.join()) return
-    this.outside.set(CHANGES, this.changes + 1)
+    CHANGES.set(this.outside, this.changes + 1)
     member.subscribe(wanted)
   }
 
   private get changes(): number {
-    return (this.outside.get(CHANGES) as number | undefined) ?? 0
+    return CHANGES.in(this.outside)
   }
 
   private *stayBusy(busyUs: Micros): Task<void> {

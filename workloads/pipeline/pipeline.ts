@@ -21,6 +21,7 @@ import type { ClientRecorder, DrainContext, OpenOperation } from '../contract.ts
 import { GroupMember } from '../clients/group-member.ts'
 import type { PayloadOf } from '../clients/records.ts'
 import type { Interruptions } from './interruptions.ts'
+import type { Outside } from '../outside.ts'
 
 /** One instance of an application. */
 export interface Instance {
@@ -31,7 +32,7 @@ export interface Instance {
   readonly producer: Partial<ProducerConfig>
   readonly consumer: Partial<ConsumerConfig>
   /** What outlives a crash of the instance: the external database, and the last id of an output. */
-  readonly outside: Map<string, unknown>
+  readonly outside: Outside
   /** Transactions commit offsets with the instance's membership, not only with the group id. */
   readonly sendsGroupMetadata: boolean
   readonly input: string

@@ -18,14 +18,15 @@ import { SqlDatabase } from '../clients/sql-database.ts'
 import type { ClientContext, Workload } from '../contract.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
 import { checkDefinition } from './scripts/definition-problems.ts'
-import { DrainedLog, judgeByUser, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
+import { DRAINED_LOG, judgeByUser, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
 import type { PayloadOf } from '../clients/records.ts'
 import { drainForUser, drawSends, feederHosts, feederSpec, type UserTopic, userTopicSpec } from './fed-topics.ts'
 import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
-import { ScriptActivity } from './scripts/script-activity.ts'
+import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
 import { thrownAt } from './scripts/thrown-at.ts'
 import { callingFolder } from './scripts/user-place.ts'
 import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
+import type { Outside, ReadonlyOutside } from '../outside.ts'
 
 export interface WorkloadDefinition {
   readonly name: string
@@ -79,7 +80,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
       context.operations.some(({ f }) => f === 'run')
         ? runOwnScript(definition, context, surroundings)
         : runClient(context, payload),
-    drain: context => drainForUser(context, payload, ScriptActivity.of(context.outside).transactionalIds),
+    drain: context => drainForUser(context, payload, SCRIPT_ACTIVITY.in(context.outside).transactionalIds),
     checkers: definition.checkers ?? ['kafka-log'],
     allowed: definition.allowed ?? [],
     isAsync: true,
@@ -154,10 +155,10 @@ function* runOwnScript(
 }
 
 /** Creates the SQL database when the first client starts. @throws TrialError('config') when the schema has an error */
-function openSql({ name, schema }: WorkloadDefinition, outside: Map<string, unknown>): void {
-  if (schema === undefined || outside.has(SQL_DATABASE)) return
+function openSql({ name, schema }: WorkloadDefinition, outside: Outside): void {
+  if (schema === undefined || SQL_DATABASE.in(outside) !== undefined) return
   try {
-    outside.set(SQL_DATABASE, new SqlDatabase(schema))
+    SQL_DATABASE.set(outside, new SqlDatabase(schema))
   } catch (error) {
     const what = error instanceof Error ? error.message : String(error)
     throw new TrialError('config', `the schema of workload '${name}' has an error: ${what}`, 'it is SQL of SQLite')
@@ -168,12 +169,12 @@ function judge(
   definition: WorkloadDefinition,
   history: History,
   context: CheckContext,
-  outside: ReadonlyMap<string, unknown>,
+  outside: ReadonlyOutside,
 ): CheckResult {
   const { name: checker, check, requires = ['read-stays'], allowed = [] } = definition
   const undecided = (reason: string): CheckResult => ({ checker, verdict: 'unknown', findings: [], counts: {}, reason })
   if (!context.drained) return undecided('the final drain did not reach the end, so the log is not known')
-  const activity = ScriptActivity.of(outside)
+  const activity = SCRIPT_ACTIVITY.in(outside)
   const [endless] = activity.endless
   if (endless !== undefined) {
     const [client, isIdle] = endless
@@ -182,7 +183,7 @@ function judge(
   }
   const judging = { name: checker, check, requires, allowed, written: activity.writtenTopics }
   const { result, isOfLog } = judgeByUser(judging, history, context, outside)
-  const { topics, hasRecords } = DrainedLog.of(outside)
+  const { topics, hasRecords } = DRAINED_LOG.in(outside)
   const emptiness = activity.emptiness(topics, hasRecords, isOfLog)
   if (emptiness === undefined) return result
   return Object.keys(result.counts).length === 0 ? undecided(emptiness) : becauseOf(emptiness, result)

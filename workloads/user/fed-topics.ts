@@ -16,7 +16,7 @@ import { isOfPlan, type PayloadOf, type ReadRecord, valueOf } from '../clients/r
 import { requestedChanges, withCreated } from '../clients/requested-changes.ts'
 import { recreatedTopics } from '../clients/topic-incarnations.ts'
 import { clientHost, KEEPS_RECORDS, operationCount } from '../draft-parts.ts'
-import { DrainedLog } from './scripts/finished-trial.ts'
+import { DRAINED_LOG, DrainedLog } from './scripts/finished-trial.ts'
 
 export interface UserTopic {
   readonly name: string
@@ -128,10 +128,11 @@ export function* drainForUser(
     clients: [...clients.filter(({ kind }) => kind === 'consumer'), ...clients],
   }
   yield* endTransactions(own, transactionalIds)
-  const log = DrainedLog.begin(outside, [
+  const log = new DrainedLog([
     ...topics.map(({ name }) => name),
     ...operations.flatMap(operation => (operation.f === 'create-topic' ? [operation.spec.name] : [])),
   ])
+  DRAINED_LOG.set(outside, log)
   const recreated = recreatedTopics(operations)
   return yield* drainTopics(
     own,

@@ -60,7 +60,7 @@ async function start(text: string, file: string, feeds: number, requested: Reque
   const plan = baselinePlan(workload, RECORDS_PER_TOPIC * feeds)
   const log = new ServiceLog()
   const short = { ...plan, timing: { ...plan.timing, settleUs: SETTLE_US } }
-  await runControl(short, workload, new Map([[REQUESTED_TOPICS, requested]]), { observers: [log] })
+  await runControl(short, workload, REQUESTED_TOPICS.given(requested), { observers: [log] })
   return log.lastLines
 }
 

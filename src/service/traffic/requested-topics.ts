@@ -11,9 +11,10 @@ import type {
 } from '../../protocol/generated/types.ts'
 import { DecodeError } from '../../protocol/wire.ts'
 import type { ConnectionTap } from '../../wire/tap/tap.ts'
+import { optionalKey } from '../../../workloads/outside.ts'
 
-/** A key of `outside`: a run that has `RequestedTopics` there fills them. */
-export const REQUESTED_TOPICS = 'service-requested-topics'
+/** A run that is given these fills them. */
+export const REQUESTED_TOPICS = optionalKey<RequestedTopics>('service-requested-topics')
 
 /** Plain data, because the config file may have loaded this package a second time. */
 export interface RequestedTopics {

@@ -12,12 +12,13 @@ import type { FetchOffsets } from '../../wire/tap/fetch-sessions.ts'
 import { LogNames } from '../../wire/tap/log-names.ts'
 import type { ConnectionTap } from '../../wire/tap/tap.ts'
 import type { LogEnd } from '../../../workloads/contract.ts'
-import { ClientSettings } from '../../../workloads/user/scripts/client-settings.ts'
+import { CLIENT_SETTINGS, ClientSettings } from '../../../workloads/user/scripts/client-settings.ts'
 import { BrokerConnection } from './broker-connection.ts'
 import type { Sight } from './client-libraries.ts'
 import { Blockages, type UnreadPartition } from './client-stalls.ts'
 import { KeylessRetries } from './keyless-retries.ts'
 import { SeenRecords } from './seen-records.ts'
+import { optionalKey, type Outside, OutsideKey } from '../../../workloads/outside.ts'
 
 /** Longer than clients wait between two attempts. */
 const QUIET_US = msToUs(8_000)
@@ -28,12 +29,13 @@ const SILENT_US = msToUs(35_000)
 /** A service that goes on writing for so long after the last record does so by itself. */
 const OWN_WORK_US = msToUs(45_000)
 
-/** A key of `outside`: the services get `LONG_QUIET_US` for work that comes late. */
-export const WAITS_LONG = 'service-waits-long'
+/** Whether the services get `LONG_QUIET_US` for work that comes late. */
+export const WAITS_LONG = new OutsideKey('service-waits-long', () => false)
 /** Longer than the period of a job that runs every minute. */
 const LONG_QUIET_US = msToUs(65_000)
 
-const TRAFFIC = 'service-traffic'
+/** Undefined when no service has started. */
+export const TRAFFIC = optionalKey<ServiceTraffic>('service-traffic')
 
 /** All connections of the services of one trial. */
 export class ServiceTraffic {
@@ -100,19 +102,13 @@ export class ServiceTraffic {
   }
 
   /** The traffic that all services of a trial share. It outlives their processes in `outside`. */
-  static of(outside: Map<string, unknown>, ends: () => Iterable<LogEnd>, now: () => Micros): ServiceTraffic {
-    const known = ServiceTraffic.in(outside)
+  static of(outside: Outside, ends: () => Iterable<LogEnd>, now: () => Micros): ServiceTraffic {
+    const known = TRAFFIC.in(outside)
     if (known !== undefined) return known
-    const traffic = new ServiceTraffic(ends, now, ClientSettings.of(outside))
-    traffic.waitsLong = outside.has(WAITS_LONG)
-    outside.set(TRAFFIC, traffic)
+    const traffic = new ServiceTraffic(ends, now, CLIENT_SETTINGS.of(outside))
+    traffic.waitsLong = WAITS_LONG.in(outside)
+    TRAFFIC.set(outside, traffic)
     return traffic
-  }
-
-  /** Undefined when no service has started. */
-  static in(outside: ReadonlyMap<string, unknown>): ServiceTraffic | undefined {
-    const known = outside.get(TRAFFIC)
-    return known instanceof ServiceTraffic ? known : undefined
   }
 
   /** Follows a connection from this program to a broker. `env` belongs to the program's process. */

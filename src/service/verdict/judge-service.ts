@@ -6,18 +6,19 @@ import { ClientBugs } from '../traffic/client-libraries.ts'
 import { findUnhandled, processedRecords, undeclaredNote } from './default-check.ts'
 import type { ServiceDefinition } from '../definition.ts'
 import { isStuck, leftTraces } from './left-traces.ts'
-import { comparisonIn } from './lost-results.ts'
+import { COMPARISON } from './lost-results.ts'
 import { countPlaces } from './required-places.ts'
-import { ServiceActivity } from '../service-activity.ts'
-import { ServiceTraffic } from '../traffic/service-traffic.ts'
-import { Traces } from './traces.ts'
+import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
+import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
+import { TRACES } from './traces.ts'
+import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 
 /** @param entries the files that the programs start with, by their names */
 export function judgeService(
   definition: ServiceDefinition,
   history: History,
   context: CheckContext,
-  outside: ReadonlyMap<string, unknown>,
+  outside: ReadonlyOutside,
   entries: ReadonlyMap<string, string>,
 ): CheckResult {
   const { name, requires = ['read-stays'], allowed = [] } = definition
@@ -25,15 +26,15 @@ export function judgeService(
     return { checker: name, verdict: 'unknown', findings: [], counts: {}, reason }
   }
   if (!context.drained) return undecided('the final drain did not reach the end, so the log is not known')
-  const traffic = ServiceTraffic.in(outside)
-  const activity = ServiceActivity.in(outside)
+  const traffic = TRAFFIC.in(outside)
+  const activity = SERVICE_ACTIVITY.in(outside)
   const { lastWords } = activity
   if (traffic === undefined || traffic.reads === 0)
     return undecided(`no service ever got a record: ${beganLate(traffic)}${lastWords}`)
   const left = leftTraces(definition, history, outside, traffic)
-  const { required, missed } = comparisonIn(outside)
+  const { required, missed } = COMPARISON.in(outside)
   const sideEffects = countPlaces(
-    processedRecords({ ...left, traces: Traces.in(outside) }),
+    processedRecords({ ...left, traces: TRACES.in(outside) }),
     required,
     (definition.writes ?? []).map(topic => `topic ${topic.name}`),
   )

@@ -1,11 +1,12 @@
 /** Collects what the services of a finished run have left, as the default check takes it. */
 import type { History } from '../../history/operation.ts'
-import { DrainedLog } from '../../../workloads/user/scripts/finished-trial.ts'
+import { DRAINED_LOG } from '../../../workloads/user/scripts/finished-trial.ts'
 import { type LeftTraces, sentIds } from './default-check.ts'
 import type { ServiceDefinition } from '../definition.ts'
-import { ServiceActivity } from '../service-activity.ts'
+import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
-import { idsIn, type Trace, Traces } from './traces.ts'
+import { idsIn, type Trace, TRACES } from './traces.ts'
+import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 
 /** Configurations with which Kafka removes records by itself. */
 const REMOVES = /^(?:retention\.|cleanup\.policy$)/
@@ -13,19 +14,19 @@ const REMOVES = /^(?:retention\.|cleanup\.policy$)/
 export function leftTraces(
   { feeds, writes = [] }: ServiceDefinition,
   history: History,
-  outside: ReadonlyMap<string, unknown>,
+  outside: ReadonlyOutside,
   traffic: ServiceTraffic,
 ): LeftTraces {
   const declared = new Set([...feeds, ...writes].map(({ name }) => name))
   return {
-    log: DrainedLog.of(outside).records,
+    log: DRAINED_LOG.in(outside).records,
     history,
-    traces: finalTraces(Traces.in(outside), traffic.readTopics, sentIds(history)),
+    traces: finalTraces(TRACES.in(outside), traffic.readTopics, sentIds(history)),
     fed: new Set(feeds.map(({ name }) => name)),
     isKept: !feeds.some(({ configs = {} }) => Object.keys(configs).some(config => REMOVES.test(config))),
     beginnings: traffic.beginnings,
     undeclared: [...traffic.writtenTopics].filter(topic => !declared.has(topic)),
-    ...(isStuck(traffic, ServiceActivity.in(outside)) ? { stuckAt: traffic.committedOffsets } : {}),
+    ...(isStuck(traffic, SERVICE_ACTIVITY.in(outside)) ? { stuckAt: traffic.committedOffsets } : {}),
   }
 }
 

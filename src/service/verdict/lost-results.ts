@@ -7,9 +7,9 @@ import { processedRecords } from './default-check.ts'
 import type { ServiceDefinition } from '../definition.ts'
 import { leftTraces } from './left-traces.ts'
 import { missedPlaces, type ProcessedRecord, type RequiredPlace, requiredPlaces } from './required-places.ts'
-import { ServiceTraffic, WAITS_LONG } from '../traffic/service-traffic.ts'
+import { TRAFFIC, WAITS_LONG } from '../traffic/service-traffic.ts'
+import { OutsideKey } from '../../../workloads/outside.ts'
 
-const COMPARISON = 'service-comparison'
 const MIN_BASELINE_RECORDS = 60
 const BASELINE_RECORDS_PER_FEED = 10
 
@@ -19,8 +19,7 @@ export interface Comparison {
   readonly missed: ReadonlyMap<number, readonly string[]>
 }
 
-export const comparisonIn = (outside: ReadonlyMap<string, unknown>): Comparison =>
-  (outside.get(COMPARISON) as Comparison | undefined) ?? { required: [], missed: new Map() }
+export const COMPARISON = new OutsideKey<Comparison>('service-comparison', () => ({ required: [], missed: new Map() }))
 
 export class LostResults {
   private readonly definition: ServiceDefinition
@@ -30,7 +29,7 @@ export class LostResults {
     this.definition = definition
   }
 
-  /** Leaves the result in `outside` of the trial, for `comparisonIn`. */
+  /** Leaves the result in `COMPARISON` of the trial. */
   async compare(trial: FinishedRun, runs: ControlRuns): Promise<void> {
     const records = this.recordsOf(trial)
     if (records.length === 0) return
@@ -54,10 +53,10 @@ export class LostResults {
     }
     if (missed.size > 0) {
       // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
-      const later = missedBy(this.recordsOf(await runs.again(new Map([[WAITS_LONG, true]]))))
+      const later = missedBy(this.recordsOf(await runs.again(WAITS_LONG.given(true))))
       missed = narrowed(missed, (id, place) => later.get(id)?.includes(place) !== false)
     }
-    trial.outside.set(COMPARISON, { required, missed } satisfies Comparison)
+    COMPARISON.set(trial.outside, { required, missed })
   }
 
   private get baselineRecords(): number {
@@ -67,7 +66,7 @@ export class LostResults {
 
   /** Without records that have no side effect at all: that is a finding of its own. */
   private recordsOf(run: FinishedRun): readonly ProcessedRecord[] {
-    const traffic = ServiceTraffic.in(run.outside)
+    const traffic = TRAFFIC.in(run.outside)
     if (!run.isDrained || traffic === undefined) return []
     // Each program may begin at the end of a topic, and then owes its places nothing for earlier records.
     const left = {

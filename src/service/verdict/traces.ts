@@ -6,6 +6,7 @@ import { partitionName } from '../../base/partition-name.ts'
 import { decodeUtf8 } from '../../base/utf8.ts'
 import type { ConsumerRecord } from '../../client/completed-fetch.ts'
 import type { OutsideCall } from '../node/life.ts'
+import { OutsideKey } from '../../../workloads/outside.ts'
 
 /**
  * The id in the value of a record is this plus the id of its send: seven digits, which rarely stand there by chance.
@@ -25,33 +26,8 @@ export interface Trace {
   readonly name?: string
 }
 
-const TRACES = 'service-traces'
-
-/**
- * All that the services of one trial have left. Every part that can keep something adds it, at the latest in the drain.
- */
-export class Traces {
-  private readonly found: Trace[] = []
-
-  /** @param outside see `ClientContext.outside` */
-  static of(outside: Map<string, unknown>): Traces {
-    const known = outside.get(TRACES)
-    if (known instanceof Traces) return known
-    const traces = new Traces()
-    outside.set(TRACES, traces)
-    return traces
-  }
-
-  /** For readers of the finished trial. */
-  static in(outside: ReadonlyMap<string, unknown>): readonly Trace[] {
-    const known = outside.get(TRACES)
-    return known instanceof Traces ? known.found : []
-  }
-
-  add(trace: Trace): void {
-    this.found.push(trace)
-  }
-}
+/** All that the services of a trial have left. Each part that keeps something adds it, at the latest in the drain. */
+export const TRACES = new OutsideKey<Trace[]>('service-traces', () => [])
 
 export function traceOf({ topic, partition, offset, key, value, headers }: ConsumerRecord): Trace {
   const texts = [key, value, ...headers.map(header => header.value)]

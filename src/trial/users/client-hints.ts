@@ -1,6 +1,6 @@
 /** Adds to findings about users' clients the settings of these clients that are likely causes. */
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
-import { ClientSettings, type SharedInstanceId } from '../../../workloads/user/scripts/client-settings.ts'
+import { CLIENT_SETTINGS, type SharedInstanceId } from '../../../workloads/user/scripts/client-settings.ts'
 import type { AbandonedTransaction } from './abandoned-transactions.ts'
 import type { RunningTrial } from '../running-trial.ts'
 
@@ -8,7 +8,7 @@ type Describe = (host: string) => string
 
 export function withClientHints(trial: RunningTrial, result: CheckResult): CheckResult {
   const { outside, abandonedTransactions, describeClient } = trial
-  const settings = ClientSettings.in(outside)
+  const settings = CLIENT_SETTINGS.in(outside)
   const hints = [
     ...abandonedTransactions.all.slice(0, 1).map(one => abandonedHint(one, describeClient)),
     ...settings.sharedInstanceIds.map(one => sharedHint(one, describeClient)),

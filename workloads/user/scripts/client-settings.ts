@@ -3,8 +3,9 @@
  * its time for recovery covers only the usual timeouts: longer ones are added here, while the trial runs.
  */
 import { formatTime, type Micros, type Millis, msToUs } from '../../../src/base/time.ts'
+import { OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 
-const SETTINGS = 'client-settings'
+export const CLIENT_SETTINGS = new OutsideKey('client-settings', () => new ClientSettings())
 
 /** How often each timeout may have to expire, one after another, until a client makes progress again. */
 const EXPIRIES = {
@@ -41,17 +42,8 @@ export class ClientSettings {
   private readonly members = new Map<string, readonly StaticMember[]>()
   private readonly shared = new Map<string, SharedInstanceId>()
 
-  /** @param outside see `ClientContext.outside` */
-  static of(outside: Map<string, unknown>): ClientSettings {
-    const settings = ClientSettings.in(outside)
-    outside.set(SETTINGS, settings)
-    return settings
-  }
-
-  /** For readers: empty when no client of a user has started. */
-  static in(outside: ReadonlyMap<string, unknown>): ClientSettings {
-    const known = outside.get(SETTINGS)
-    return known instanceof ClientSettings ? known : new ClientSettings()
+  static in(outside: ReadonlyOutside): ClientSettings {
+    return CLIENT_SETTINGS.in(outside)
   }
 
   /** @param usualMs the value that the plan's time for recovery covers */

@@ -10,14 +10,15 @@ import { TrialError } from '../../../src/base/trial-error.ts'
 import type { ConsumerRecord } from '../../../src/client/completed-fetch.ts'
 import type { History, Json } from '../../../src/history/operation.ts'
 import { ExternalDatabase } from '../../clients/external-database.ts'
-import { SqlDatabase, type SqlRow, type SqlValue } from '../../clients/sql-database.ts'
+import type { SqlDatabase, SqlRow, SqlValue } from '../../clients/sql-database.ts'
 import { type PayloadOf, valueOf } from '../../clients/records.ts'
 import { breachAt, type Cause, causeOf, permittedBreaches } from './cause-of-finding.ts'
 import { consumed, type ConsumedRecord } from './consumed-record.ts'
-import { postgresIn } from '../../../src/service/databases/postgres/postgres-host.ts'
-import { type SqliteDatabase, SqliteDatabases } from '../../../src/service/databases/sqlite/sqlite-databases.ts'
+import { POSTGRES_DATABASE } from '../../../src/service/databases/postgres/postgres-host.ts'
+import { SQLITE_DATABASES, type SqliteDatabase } from '../../../src/service/databases/sqlite/sqlite-databases.ts'
 import { thrownAt } from './thrown-at.ts'
 import { logName } from '../../clients/topic-incarnations.ts'
+import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
 
 /** A record as read by the final drain, which reads all records back after the faults. */
 export interface LoggedRecord {
@@ -76,14 +77,14 @@ export interface NamedRecord {
 
 export type UserCheck = (trial: JudgedTrial) => Iterable<UserFinding>
 
-const LOG = 'drained-log'
-export const DATABASE = 'database'
-export const SQL_DATABASE = 'sql-database'
+export const DRAINED_LOG = new OutsideKey('drained-log', () => new DrainedLog([]))
+export const DATABASE = new OutsideKey('database', () => new ExternalDatabase())
+export const SQL_DATABASE = optionalKey<SqlDatabase>('sql-database')
 
 /** @throws TrialError('config') when the workload has no `schema` */
-export function sqlDatabaseIn(outside: ReadonlyMap<string, unknown>): SqlDatabase {
-  const database = outside.get(SQL_DATABASE)
-  if (database instanceof SqlDatabase) return database
+export function sqlDatabaseIn(outside: ReadonlyOutside): SqlDatabase {
+  const database = SQL_DATABASE.in(outside)
+  if (database !== undefined) return database
   throw new TrialError(
     'config',
     'the workload has no SQL database',
@@ -99,18 +100,6 @@ export class DrainedLog {
 
   constructor(topics: readonly string[]) {
     this.topics = topics
-  }
-
-  /** Stores a new log in `outside` (see `ClientContext`), where the check finds it. */
-  static begin(outside: Map<string, unknown>, topics: readonly string[]): DrainedLog {
-    const log = new DrainedLog(topics)
-    outside.set(LOG, log)
-    return log
-  }
-
-  static of(outside: ReadonlyMap<string, unknown>): DrainedLog {
-    const log = outside.get(LOG)
-    return log instanceof DrainedLog ? log : new DrainedLog([])
   }
 
   get hasRecords(): boolean {
@@ -178,11 +167,10 @@ export function judgeByUser(
   judging: Judging,
   history: History,
   context: CheckContext,
-  outside: ReadonlyMap<string, unknown>,
+  outside: ReadonlyOutside,
 ): UserJudgement {
   const { name, check, requires, allowed, written, breachesOf, attribute } = judging
-  const database = outside.get(DATABASE)
-  const log = DrainedLog.of(outside).records
+  const log = DRAINED_LOG.in(outside).records
   let hasSeenLog = false
   let hasSeenDatabase = false
   const trial: JudgedTrial = {
@@ -196,17 +184,17 @@ export function judgeByUser(
     },
     get database() {
       hasSeenDatabase = true
-      return database instanceof ExternalDatabase ? database.rows : new Map()
+      return DATABASE.in(outside).rows
     },
     sql(statement, values) {
       hasSeenDatabase = true
-      const postgres = postgresIn(outside)
+      const postgres = POSTGRES_DATABASE.in(outside)
       if (postgres !== undefined) return postgres.query(statement, values) as readonly SqlRow[]
-      return SqliteDatabases.in(outside).only?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
+      return SQLITE_DATABASES.in(outside).only?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
     },
     get sqlite() {
       hasSeenDatabase = true
-      return SqliteDatabases.in(outside).all
+      return SQLITE_DATABASES.in(outside).all
     },
   }
   const breaches = permittedBreaches(requires, context, log)

@@ -12,8 +12,8 @@ import { DEFAULT_ADMIN_CONFIG } from '../../../src/config/client.ts'
 import type { Env } from '../../../src/env/env.ts'
 import type { ClientContext, Edge } from '../../contract.ts'
 import type { ConsumerWatch } from './async-consumer.ts'
-import { ClientSettings } from './client-settings.ts'
-import { type ReaderActivity, ScriptActivity } from './script-activity.ts'
+import { CLIENT_SETTINGS, type ClientSettings } from './client-settings.ts'
+import { type ReaderActivity, SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
 import { type ScriptContext, scriptContext, type ScriptSupervisor } from './script-context.ts'
 
 /** Longer than scripts wait for more records before they finish by themselves. */
@@ -142,8 +142,8 @@ class Supervisor implements ScriptSupervisor {
     this.context = context
     this.feeders = feeders
     this.edge = new WatchedEdge(context.edge)
-    this.activity = ScriptActivity.begin(outside)
-    this.settings = ClientSettings.of(outside)
+    this.activity = SCRIPT_ACTIVITY.of(outside)
+    this.settings = CLIENT_SETTINGS.of(outside)
     this.processNumber = this.activity.starts(spec.host)
     stop.onSettled(() => void (this.stoppedAt = env.now()))
   }

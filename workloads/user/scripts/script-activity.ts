@@ -12,8 +12,10 @@ import type { TopicPartition } from '../../../src/client/topic-partition.ts'
 import type { ConsumerConfig } from '../../../src/config/client.ts'
 import type { Micros } from '../../../src/base/time.ts'
 import type { LogEnd } from '../../contract.ts'
+import { OutsideKey } from '../../outside.ts'
 
-const ACTIVITY = 'script-activity'
+/** The activity that all scripts of a trial share. */
+export const SCRIPT_ACTIVITY = new OutsideKey('script-activity', () => new ScriptActivity())
 
 /** The part of a consumer that reports its positions. */
 interface Positions {
@@ -117,19 +119,6 @@ export class ScriptActivity {
   readonly endless = new Map<string, boolean>()
   /** By machine: how many processes have started there. */
   private readonly processes = new Map<string, number>()
-
-  /** The activity that all scripts of a trial share; before `begin`, an empty activity that is not kept. */
-  static of(outside: ReadonlyMap<string, unknown>): ScriptActivity {
-    const known = outside.get(ACTIVITY)
-    return known instanceof ScriptActivity ? known : new ScriptActivity()
-  }
-
-  /** Returns the shared activity. Keeps it in `outside`, where it outlives the processes of clients. */
-  static begin(outside: Map<string, unknown>): ScriptActivity {
-    const activity = ScriptActivity.of(outside)
-    outside.set(ACTIVITY, activity)
-    return activity
-  }
 
   /** Number of the newest process on this machine. */
   latestProcessOn(host: string): number {

@@ -23,11 +23,11 @@ import { AsyncProducer } from './async-producer.ts'
 import { AsyncShareConsumer } from './async-share-consumer.ts'
 import { checkGroup, checkTime } from './check-arguments.ts'
 import type { ClientContext, OpenOperation } from '../../contract.ts'
-import { type DatabaseTransaction, ExternalDatabase } from '../../clients/external-database.ts'
+import type { DatabaseTransaction } from '../../clients/external-database.ts'
 import type { SqlTransaction } from '../../clients/sql-database.ts'
-import { ClientSettings, type TimeoutName } from './client-settings.ts'
+import { CLIENT_SETTINGS, type ClientSettings, type TimeoutName } from './client-settings.ts'
 import { DATABASE, sqlDatabaseIn } from './finished-trial.ts'
-import { ScriptActivity } from './script-activity.ts'
+import { SCRIPT_ACTIVITY } from './script-activity.ts'
 import { TopicChanges } from './topic-changes.ts'
 import { UserCalls } from './user-calls.ts'
 
@@ -94,7 +94,7 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
   const usual: Timeouts = { ...timeouts, ...membership, ...delivery }
   const own = <C extends object>(client: string, given: C | undefined): C => {
     const config = usable(supervisor, client, given)
-    noteTimeouts(ClientSettings.of(outside), config, usual)
+    noteTimeouts(CLIENT_SETTINGS.of(outside), config, usual)
     return config
   }
   return {
@@ -123,7 +123,7 @@ export function scriptContext(context: ClientContext, supervisor: ScriptSupervis
     producer(given) {
       const defaults = { ...DEFAULT_PRODUCER_CONFIG, clientId, ...timeouts, ...delivery }
       const config = producerConfigOf(defaults, own('producer', given))
-      if (config.transactionalId !== null) ScriptActivity.of(outside).transactionalIds.add(config.transactionalId)
+      if (config.transactionalId !== null) SCRIPT_ACTIVITY.in(outside).transactionalIds.add(config.transactionalId)
       return new AsyncProducer(calls, config, topic => supervisor.writes(topic))
     },
     admin(given) {
@@ -148,7 +148,7 @@ function databasesOf(
   supervisor: ScriptSupervisor,
   calls: UserCalls,
 ): Pick<ScriptContext, 'transaction' | 'sql'> {
-  const database = databaseOf(outside)
+  const database = DATABASE.of(outside)
   return {
     transaction(work) {
       supervisor.acts()
@@ -220,12 +220,4 @@ function timesFor(requestTimeoutMs: number): {
       transactionTimeoutMs: 3 * requestTimeoutMs,
     },
   }
-}
-
-function databaseOf(outside: Map<string, unknown>): ExternalDatabase {
-  const existing = outside.get(DATABASE)
-  if (existing instanceof ExternalDatabase) return existing
-  const created = new ExternalDatabase()
-  outside.set(DATABASE, created)
-  return created
 }

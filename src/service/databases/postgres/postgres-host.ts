@@ -11,12 +11,14 @@ import type { PostgresDefinition, ProgramDefinition } from '../../definition.ts'
 import { EXTENSIONS, extensionsIn, readMigrations } from '../migrations.ts'
 import { runMigrationProgram } from '../migration-program.ts'
 import { startOptions } from '../../programs.ts'
-import { ServiceTraffic } from '../../traffic/service-traffic.ts'
-import { Traces } from '../../verdict/traces.ts'
+import { TRAFFIC } from '../../traffic/service-traffic.ts'
+import { TRACES } from '../../verdict/traces.ts'
+import { optionalKey, type Outside } from '../../../../workloads/outside.ts'
 
 export const POSTGRES_HOST = 'postgres'
 
-const DATABASE = 'postgres'
+/** The database of the trial, for checks: `query` and `tables` show what is committed. */
+export const POSTGRES_DATABASE = optionalKey<PostgresDatabase>('postgres')
 
 export class PostgresHost {
   private readonly definition: PostgresDefinition
@@ -48,19 +50,19 @@ export class PostgresHost {
   /** Starts the server process. It has no end of its own. */
   run({ env, outside }: Pick<ClientContext, 'env' | 'outside'>): void {
     const database = this.loaded!
-    const isFirst = !outside.has(DATABASE)
+    const isFirst = POSTGRES_DATABASE.in(outside) === undefined
     if (isFirst) database.reset()
-    outside.set(DATABASE, database)
-    void new PostgresServer(env, database, isFirst, () => ServiceTraffic.in(outside)?.works())
+    POSTGRES_DATABASE.set(outside, database)
+    void new PostgresServer(env, database, isFirst, () => TRAFFIC.in(outside)?.works())
   }
 
   /** Leaves each row as a trace for the default check. */
-  leaveTraces(outside: Map<string, unknown>): void {
-    const traces = Traces.of(outside)
-    for (const { name, primaryKey, rows } of postgresIn(outside)?.tables() ?? []) {
+  leaveTraces(outside: Outside): void {
+    const traces = TRACES.of(outside)
+    for (const { name, primaryKey, rows } of POSTGRES_DATABASE.in(outside)?.tables() ?? []) {
       for (const row of rows) {
         const key = primaryKey.map(column => `${column} ${row[column]}`).join(', ')
-        traces.add({
+        traces.push({
           place: `table ${name}`,
           text: JSON.stringify(row),
           ...(key === '' ? {} : { name: `row of ${name} with ${key}` }),
@@ -98,10 +100,4 @@ function apply(database: PostgresDatabase, { name, sql }: { readonly name: strin
       : 'see `migrations` of `postgres`'
     throw new TrialError('config', `PostgreSQL refused ${name}: ${error.message}`, hint)
   }
-}
-
-/** The database of the trial, for checks: `query` and `tables` show what is committed. */
-export function postgresIn(outside: ReadonlyMap<string, unknown>): PostgresDatabase | undefined {
-  const database = outside.get(DATABASE)
-  return database instanceof PostgresDatabase ? database : undefined
 }

@@ -6,7 +6,8 @@ import { SqliteFailure, translating } from './result-codes.ts'
 import type { Storage } from './storage.ts'
 import { rowOf, type Value } from './values.ts'
 import type { SqlRow, SqlValue } from '../../../../workloads/clients/sql-database.ts'
-import { type Trace, Traces } from '../../verdict/traces.ts'
+import { type Trace, TRACES } from '../../verdict/traces.ts'
+import { type Outside, OutsideKey } from '../../../../workloads/outside.ts'
 
 /** One SQLite file on one machine, with what was committed at the end of the trial. */
 export interface SqliteDatabase {
@@ -25,7 +26,7 @@ interface OpenedFile extends Omit<SqliteDatabase, 'sql'> {
   readonly storage: Storage
 }
 
-const SQLITE = 'sqlite-databases'
+export const SQLITE_DATABASES = new OutsideKey('sqlite-databases', () => new SqliteDatabases())
 const TABLES = `SELECT name FROM pragma_table_list
   WHERE schema = 'main' AND type IN ('table', 'virtual') AND name NOT GLOB 'sqlite_*' ORDER BY name`
 /** Without those that are computed when they are read: they may need functions of the service. */
@@ -34,19 +35,6 @@ const STORED_COLUMNS = 'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden 
 export class SqliteDatabases {
   private readonly opened = new Map<string, OpenedFile>()
   private readonly copies = new Map<OpenedFile, Connection>()
-
-  /** @param outside see `ClientContext.outside` */
-  static of(outside: Map<string, unknown>): SqliteDatabases {
-    const databases = SqliteDatabases.in(outside)
-    outside.set(SQLITE, databases)
-    return databases
-  }
-
-  /** For readers of the finished trial. */
-  static in(outside: ReadonlyMap<string, unknown>): SqliteDatabases {
-    const known = outside.get(SQLITE)
-    return known instanceof SqliteDatabases ? known : new SqliteDatabases()
-  }
 
   add(file: OpenedFile): void {
     this.opened.set(`${file.host} ${file.path}`, file)
@@ -72,13 +60,13 @@ export class SqliteDatabases {
   }
 
   /** Leaves each row as a trace. The same table on all machines of a program is one place. */
-  leaveTraces(outside: Map<string, unknown>): void {
+  leaveTraces(outside: Outside): void {
     const { files } = this
     const hasSeveralPrograms = new Set(files.map(({ program }) => program)).size > 1
     for (const opened of files) {
       const database = hasSeveralPrograms ? `${opened.file} of ${opened.program}` : opened.file
       for (const { name } of this.readable(opened, TABLES))
-        for (const trace of this.tracesOf(opened, String(name), database)) Traces.of(outside).add(trace)
+        for (const trace of this.tracesOf(opened, String(name), database)) TRACES.of(outside).push(trace)
     }
   }
 

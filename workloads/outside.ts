@@ -1,0 +1,40 @@
+/** State outside the cluster that outlives a client's process, such as a database, and the typed keys to it. */
+
+/** One for each trial. Users' workloads get it as a plain map; this package reaches it only through `OutsideKey`. */
+export type Outside = Map<string, unknown>
+export type ReadonlyOutside = ReadonlyMap<string, unknown>
+
+/** Finds its entry by name, not by identity, because a config file may have loaded this package a second time. */
+export class OutsideKey<T> {
+  private readonly name: string
+  private readonly initial: () => T
+
+  constructor(name: string, initial: () => T) {
+    this.name = name
+    this.initial = initial
+  }
+
+  /** For readers: the entry, or an initial value that is not kept. */
+  in(outside: ReadonlyOutside): T {
+    return (outside.get(this.name) as T | undefined) ?? this.initial()
+  }
+
+  /** For writers: the entry, created on first use. */
+  of(outside: Outside): T {
+    return this.set(outside, this.in(outside))
+  }
+
+  set(outside: Outside, value: T): T {
+    outside.set(this.name, value)
+    return value
+  }
+
+  /** The state with which a control run begins: only this entry. */
+  given(value: T): ReadonlyOutside {
+    return new Map([[this.name, value]])
+  }
+}
+
+/** A key whose entry is undefined until it is set. */
+export const optionalKey = <T>(name: string): OutsideKey<T | undefined> =>
+  new OutsideKey<T | undefined>(name, () => undefined)
