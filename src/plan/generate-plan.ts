@@ -9,7 +9,7 @@ import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../base/time.ts'
 import { BUGGIFY_SITES, type BuggifySite } from '../config/buggify.ts'
 import type { ServerConfig } from '../config/cluster.ts'
-import { drawAdditions, type DrawnAdditions } from './scenarios/draw-additions.ts'
+import { generateScenarios, type AllScenarios } from './scenarios/generate-scenarios.ts'
 import { compression } from './scenarios/cluster/compression.ts'
 import { drawSchedule } from './scenarios/schedule.ts'
 import { type DrawnPlan, withPrelude } from './scenarios/prelude.ts'
@@ -34,12 +34,12 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
   const basis = drawBasis(seed, options, workload, random)
   const { features, cluster, draft } = basis
   const schedule = drawSchedule(basis, random)
-  const additions = drawAdditions(basis, schedule, clocksFail(schedule))
+  const scenarios = generateScenarios(basis, schedule, clocksFail(schedule))
   /** Faults aimed at services have taken the place of the whole schedule. */
-  const isReplaced = schedule.faults.length > 0 && !schedule.faults.some(fault => additions.faults.includes(fault))
-  const buggify = [...new Set([...drawBuggify(schedule.isAimed, random), ...additions.buggify])]
+  const isReplaced = schedule.faults.length > 0 && !schedule.faults.some(fault => scenarios.faults.includes(fault))
+  const buggify = [...new Set([...drawBuggify(schedule.isAimed, random), ...scenarios.buggify])]
   const network = drawOne(fc.constantFrom('drawn' as const, 'drawn' as const, 'per-path' as const), random)
-  const compressed = drawOne(compression(additions.clients, draft.topics, draft.codecs), random)
+  const compressed = drawOne(compression(scenarios.clients, draft.topics, draft.codecs), random)
   const plan: Plan = {
     format: PLAN_FORMAT,
     workload: workload.name,
@@ -49,19 +49,19 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
       ...cluster,
       server: {
         ...cluster.server,
-        // An addition may have replaced the faults of the schedule.
-        ...(clocksFail(additions) ? {} : draft.whereClocksAgree),
-        ...emptyRecordsOf(basis, additions),
-        ...additions.server,
+        // A scenario may have replaced the faults of the schedule.
+        ...(clocksFail(scenarios) ? {} : draft.whereClocksAgree),
+        ...emptyRecordsOf(basis, scenarios),
+        ...scenarios.server,
         ...draft.server,
       },
     },
-    topics: [...compressed.topics, ...additions.addedTopics],
-    clients: [...compressed.clients, ...additions.addedClients],
-    operations: additions.operations,
-    faults: additions.faults,
-    ...simulationOf(basis, network, additions),
-    timing: timingOf(basis, additions),
+    topics: [...compressed.topics, ...scenarios.addedTopics],
+    clients: [...compressed.clients, ...scenarios.addedClients],
+    operations: scenarios.operations,
+    faults: scenarios.faults,
+    ...simulationOf(basis, network, scenarios),
+    timing: timingOf(basis, scenarios),
     defects: options.defects,
     mends: options.mends,
     buggify,
@@ -73,10 +73,10 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
       ...(compressed.isOn ? ['compression'] : []),
       ...buggify.map(site => `forced ${site}`),
       ...(schedule.isAimed && !isReplaced ? ['aimed faults'] : []),
-      ...additions.words,
+      ...scenarios.words,
     ],
   }
-  return additions.preludes.reduce(withPrelude, { plan, schedule })
+  return scenarios.preludes.reduce(withPrelude, { plan, schedule })
 }
 
 const clocksFail = ({ faults }: Pick<Plan, 'faults'>): boolean =>
@@ -98,7 +98,7 @@ function drawBuggify(isAimed: boolean, random: Random): readonly BuggifySite[] {
 function simulationOf(
   { features, shape }: PlanBasis,
   network: LatencyModel['kind'],
-  { tearsWrites }: DrawnAdditions,
+  { tearsWrites }: AllScenarios,
 ): Pick<Plan, 'latency' | 'fsync' | 'interleaving' | 'choices'> {
   const constant: LatencyModel = { kind: 'constant', minUs: 500, maxUs: 500 }
   return {
@@ -115,18 +115,18 @@ function simulationOf(
   }
 }
 
-function emptyRecordsOf({ workload, features }: PlanBasis, { server, faults }: DrawnAdditions): Partial<ServerConfig> {
+function emptyRecordsOf({ workload, features }: PlanBasis, { server, faults }: AllScenarios): Partial<ServerConfig> {
   const isFew = savingsOf(workload).hasFewEmptyRecords && !needsEmptyRecords(features.controllers, server, faults)
   return isFew ? FEW_EMPTY_RECORDS : {}
 }
 
-function timingOf({ workload, options, cluster, shape, draft }: PlanBasis, additions: DrawnAdditions): PlanTiming {
+function timingOf({ workload, options, cluster, shape, draft }: PlanBasis, scenarios: AllScenarios): PlanTiming {
   const { deliveryTimeoutMs, requestTimeoutMs } = shape.clientTimeouts
   const settleMs = settleBoundMs(cluster.server, deliveryTimeoutMs, requestTimeoutMs)
   return {
     startUs: 0,
-    chaosUs: shape.chaosUs + additions.longerUs,
-    settleUs: (settleMs + (draft.settleMs ?? 0) + additions.settleMs) * US_PER_MS,
+    chaosUs: shape.chaosUs + scenarios.longerUs,
+    settleUs: (settleMs + (draft.settleMs ?? 0) + scenarios.settleMs) * US_PER_MS,
     // A length that the user has asked for is kept.
     ...(savingsOf(workload).endsWhenIdle && options.chaosMs === 0 ? { endsWhenIdle: true } : {}),
   }

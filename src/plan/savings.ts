@@ -28,7 +28,7 @@ export const FEW_EMPTY_RECORDS = { metadataMaxIdleIntervalMs: 5_000 } satisfies 
 
 /**
  * Empty records matter where voters can disagree about the end of the metadata log, where the log must grow for
- * snapshots, and where a fault waits for an append to it. `added`: the settings of the plan's additions.
+ * snapshots, and where a fault waits for an append to it. `added`: the settings of the plan's scenarios.
  */
 export function needsEmptyRecords(voters: number, added: Partial<ServerConfig>, faults: readonly Fault[]): boolean {
   return (

@@ -20,7 +20,7 @@ import { drawOne, rootOf } from './seed-random.ts'
 export type Variation =
   /** The same faults and operations with other latencies. */
   | { readonly kind: 'redraw'; readonly dice: number }
-  /** The same cluster, operations and special faults (additions.ts), with a new schedule and other latencies. */
+  /** The same cluster, operations and special faults (scenario.ts), with a new schedule and other latencies. */
   | { readonly kind: 'reschedule'; readonly dice: number }
   | Branch
 

@@ -1,8 +1,8 @@
-/** Additions (`additions.ts`) that bring topics, clients and operations of their own. */
+/** Scenarios (`scenario.ts`) that bring topics, clients and operations of their own. */
 import type { ClientSpec, OperationDraft, PlanOperation, TopicSpec } from '../../config/workload.ts'
-import type { Addition } from '../additions.ts'
+import type { ScenarioParts } from './scenario.ts'
 
-export interface Extension extends Addition {
+export interface Extension extends ScenarioParts {
   /** All operations of the plan. */
   readonly operations: readonly PlanOperation[]
   readonly addedTopics: readonly TopicSpec[]

@@ -3,7 +3,7 @@ import fc, { type Random } from 'fast-check'
 import type { Micros } from '../../base/time.ts'
 import { type Focus, micros } from '../../nemesis/draw-fields.ts'
 import type { Fault, FaultAction, Occurrence, Role, Target, Trigger, TriggerEvent } from '../../nemesis/fault.ts'
-import type { AdditionBounds } from '../additions.ts'
+import type { ScenarioBounds } from './scenario.ts'
 import { drawOne } from '../seed-random.ts'
 
 /** `after`: the delay after the event. `within`: the longest wait for the event; absent: without limit. */
@@ -15,10 +15,10 @@ export const QUORUM_LED: TriggerEvent = { kind: 'raft-role', role: 'leader' }
 
 export class FaultChain {
   readonly faults: Fault[] = []
-  readonly bounds: AdditionBounds
+  readonly bounds: ScenarioBounds
   private readonly random: Random
 
-  constructor(bounds: AdditionBounds, random: Random) {
+  constructor(bounds: ScenarioBounds, random: Random) {
     this.bounds = bounds
     this.random = random
   }

@@ -1,8 +1,8 @@
-/** A fault after which a partition has another leader, for additions (`additions.ts`) that need a failover. */
+/** A fault after which a partition has another leader, for scenarios (`scenario.ts`) that need a failover. */
 import fc, { type Arbitrary } from 'fast-check'
 import type { Focus } from '../../nemesis/draw-fields.ts'
 import type { FaultAction } from '../../nemesis/fault.ts'
-import type { Surroundings } from '../additions.ts'
+import type { Surroundings } from './scenario.ts'
 
 /** The leader shuts down, which hands over at once, or crashes and stays away until its session has ended. */
 export function handover({ maxOutageUs }: Pick<Surroundings, 'maxOutageUs'>, focus: Focus): Arbitrary<FaultAction> {

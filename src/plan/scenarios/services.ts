@@ -13,7 +13,7 @@
  * A service needs seconds to join its group again, so a busy schedule of faults would keep it from working at all. Most
  * plans therefore keep only a few of the other faults.
  *
- * These draws have their own random stream, so that plans without services do not depend on them (`additions.ts`).
+ * These draws have their own random stream, so that plans without services do not depend on them (`scenario.ts`).
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -23,7 +23,7 @@ import { eventDelay } from '../../nemesis/moments.ts'
 import type { Target } from '../../nemesis/target.ts'
 import type { TriggerEvent } from '../../nemesis/trigger.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
-import type { Addition, Place } from '../additions.ts'
+import type { Place, ScenarioParts } from './scenario.ts'
 import { drawOne } from '../seed-random.ts'
 
 export interface ServiceBounds extends Place {
@@ -55,16 +55,9 @@ const MOST_OTHERS = 3
 /** Percentage of the plans in which a service stands still for longer than its session lasts. */
 const OUTLASTING = 12
 
-export interface ServiceFaults extends Addition {
-  /** The faults drawn before that stay in the plan. */
-  readonly others: readonly Fault[]
-  /** By how much the phase with faults must be longer. */
-  readonly longerUs?: Micros
-}
-
-export function drawServices(bounds: ServiceBounds, random: Random): ServiceFaults {
+export function drawServices(bounds: ServiceBounds, random: Random): ScenarioParts {
   const { services, database, families, firstId, others } = bounds
-  if (services.length === 0) return { others }
+  if (services.length === 0) return {}
   const { chains, isFocused, from, count } = drawOne(
     fc.record({
       chains: fc.oneof(
@@ -97,7 +90,7 @@ export function drawServices(bounds: ServiceBounds, random: Random): ServiceFaul
         ...chain.map((step, index): Fault => ({ id: first + index, ...step, when: later(step.when, first) })),
       ]
     }, [])
-  if (faults.length === 0) return { others }
+  if (faults.length === 0) return {}
   return {
     faults,
     others: isFocused ? others.slice(from, from + count) : others,

@@ -4,7 +4,7 @@
  * successor as soon as it has loaded the state. Either no replica of the state partition is left, or a single one,
  * which mostly cannot write for lack of in-sync replicas.
  *
- * These draws have their own random stream, see `additions.ts`.
+ * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
@@ -12,7 +12,7 @@ import type { ServerConfig } from '../../../config/cluster.ts'
 import { shareSettings } from '../../../config/share.ts'
 import type { Focus } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultAction, Target } from '../../../nemesis/fault.ts'
-import type { Addition, AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 /** Of the plans in which a coordinator can be away, this percentage has one that is. */
@@ -20,7 +20,7 @@ const SHARE = 15
 
 type Stop = 'restart' | 'crash' | 'partition'
 
-export function drawAbsence(bounds: AdditionBounds, random: Random): Addition {
+export function drawAbsence(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { families, server, chaosUs, firstId, others } = bounds
   const states = statePartitions(bounds)
   const stops: Stop[] = [
@@ -60,7 +60,7 @@ export function drawAbsence(bounds: AdditionBounds, random: Random): Addition {
 const isPermanent = ({ permanent }: Fault): boolean => permanent === true
 
 /** The partition of a share-partition's state depends on the topic id, which a plan does not know: any may be it. */
-export function statePartitions({ coordinators, clients, server }: AdditionBounds): Focus[] {
+export function statePartitions({ coordinators, clients, server }: ScenarioBounds): Focus[] {
   const length = clients.some(({ kind }) => kind === 'share')
     ? shareSettings(server).shareCoordinatorStateTopicNumPartitions
     : 0

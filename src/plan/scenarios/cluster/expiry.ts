@@ -5,14 +5,14 @@
  * (checker `expiry`).
  *
  * A workload gets these settings only if its checkers know what may expire, and only while clocks agree. These draws
- * have their own random stream, see `additions.ts`.
+ * have their own random stream, see `scenario.ts`.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, type Millis, msToUs } from '../../../base/time.ts'
 import type { ClientSpec, OperationDraft, PlanOperation } from '../../../config/workload.ts'
 import type { Focus } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultAction, Target, TriggerEvent } from '../../../nemesis/fault.ts'
-import type { AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { type Extension, withDrafts } from '../extension.ts'
 
@@ -51,7 +51,7 @@ interface Drawn {
   readonly pick: number
 }
 
-export function drawExpiry(workload: string, bounds: AdditionBounds, random: Random): Extension {
+export function drawExpiry(workload: string, bounds: ScenarioBounds, random: Random): Extension {
   const unchanged = { operations: bounds.operations, addedTopics: [], addedClients: [] }
   const shares = Object.hasOwn(SHARES, workload) && bounds.services.length === 0 ? SHARES[workload]! : {}
   const kinds = Object.entries(shares).flatMap(([kind, share]) => Array.from({ length: share }, () => kind as Kind))
@@ -63,7 +63,7 @@ export function drawExpiry(workload: string, bounds: AdditionBounds, random: Ran
 /** An age at which the state must still be there. */
 const almost = (lifetimeMs: Millis): Micros => msToUs(Math.floor(lifetimeMs * 0.8))
 
-function timesAndFault({ requestTimeoutMs, chaosUs, maxOutageUs }: AdditionBounds): Arbitrary<Drawn> {
+function timesAndFault({ requestTimeoutMs, chaosUs, maxOutageUs }: ScenarioBounds): Arbitrary<Drawn> {
   return fc.integer({ min: Math.ceil(requestTimeoutMs / 2), max: 2 * requestTimeoutMs }).chain(lifetimeMs =>
     fc.constantFrom(20, 60, 200).chain(checkMs =>
       fc.record({
@@ -83,14 +83,14 @@ function timesAndFault({ requestTimeoutMs, chaosUs, maxOutageUs }: AdditionBound
   )
 }
 
-const KINDS: Record<Kind, (bounds: AdditionBounds, drawn: Drawn) => Partial<Extension>> = {
+const KINDS: Record<Kind, (bounds: ScenarioBounds, drawn: Drawn) => Partial<Extension>> = {
   offsets: expiringOffsets,
   'transactional-ids': expiringTransactionalIds,
   'producer-ids': expiringProducerIds,
   'idle-producer': idleProducer,
 }
 
-function expiringOffsets(bounds: AdditionBounds, drawn: Drawn): Partial<Extension> {
+function expiringOffsets(bounds: ScenarioBounds, drawn: Drawn): Partial<Extension> {
   const { clients, operations, coordinators } = bounds
   const members = clients.flatMap(client =>
     client.kind === 'app' && typeof client.consumer.groupId === 'string' ? [client] : [],
@@ -135,7 +135,7 @@ const changesSubscription = (operation: PlanOperation): boolean =>
   (operation.script !== 'pipeline' || operation.elsewhere !== undefined || operation.alsoSubscribes !== undefined)
 
 /** In two of three plans all members stop at once, until their sessions and then their offsets may have expired. */
-function emptyGroup(bounds: AdditionBounds, drawn: Drawn, members: readonly ClientSpec[]): Fault[] {
+function emptyGroup(bounds: ScenarioBounds, drawn: Drawn, members: readonly ClientSpec[]): Fault[] {
   const { families, firstId, server } = bounds
   if (!families.includes('crash') || drawn.pick % 3 === 0) return []
   const durationUs = msToUs(server.groupConsumerSessionTimeoutMs) + drawn.idleUs
@@ -148,7 +148,7 @@ function emptyGroup(bounds: AdditionBounds, drawn: Drawn, members: readonly Clie
   }))
 }
 
-function expiringTransactionalIds(bounds: AdditionBounds, drawn: Drawn): Partial<Extension> {
+function expiringTransactionalIds(bounds: ScenarioBounds, drawn: Drawn): Partial<Extension> {
   return {
     server: {
       transactionalIdExpirationMs: drawn.lifetimeMs,
@@ -166,7 +166,7 @@ function expiringTransactionalIds(bounds: AdditionBounds, drawn: Drawn): Partial
 const hasProducerId = (client: ClientSpec): boolean =>
   client.kind === 'app' || (client.kind === 'producer' && client.config.enableIdempotence === true)
 
-function expiringProducerIds(bounds: AdditionBounds, drawn: Drawn): Partial<Extension> {
+function expiringProducerIds(bounds: ScenarioBounds, drawn: Drawn): Partial<Extension> {
   const place = watchedPartition(bounds, drawn)
   if (place === undefined || !bounds.clients.some(hasProducerId)) return {}
   return {
@@ -185,7 +185,7 @@ function expiringProducerIds(bounds: AdditionBounds, drawn: Drawn): Partial<Exte
  * One more producer writes at the start and at the end. In between retention removes its first batch, so that only
  * producer snapshots know it, and then a broker must load or truncate its log.
  */
-function idleProducer(bounds: AdditionBounds, drawn: Drawn): Partial<Extension> {
+function idleProducer(bounds: ScenarioBounds, drawn: Drawn): Partial<Extension> {
   const { clients, operations, chaosUs, topics } = bounds
   const place = watchedPartition(bounds, drawn)
   const model = clients.find(hasProducerId)
@@ -205,7 +205,7 @@ function idleProducer(bounds: AdditionBounds, drawn: Drawn): Partial<Extension> 
 
 /** Stops the leader of the partition that holds the state, about when the state expires. */
 function faultAtExpiry(
-  { families, firstId, room, machineCrashes }: AdditionBounds,
+  { families, firstId, room, machineCrashes }: ScenarioBounds,
   { isAfter, nth, delayUs, lifetimeMs, stop, machine, stopUs: durationUs }: Drawn,
   place: Focus | undefined,
   [use, expiry]: readonly [TriggerEvent, TriggerEvent],
@@ -225,7 +225,7 @@ function faultAtExpiry(
 }
 
 /** The idle time follows an operation. Operations within it wait until its end, just before or after the expiry. */
-function withIdleTime({ operations, chaosUs }: AdditionBounds, { idleAt, idleUs }: Drawn): PlanOperation[] {
+function withIdleTime({ operations, chaosUs }: ScenarioBounds, { idleAt, idleUs }: Drawn): PlanOperation[] {
   const start = operations.findLast(({ at }) => at <= idleAt)?.at ?? idleAt
   const end = Math.min(start + idleUs, chaosUs)
   return operations.map(operation =>
@@ -236,7 +236,7 @@ function withIdleTime({ operations, chaosUs }: AdditionBounds, { idleAt, idleUs 
 const oneOf = <T>(list: readonly T[], { pick }: Drawn): T | undefined => list[pick % Math.max(1, list.length)]
 
 /** A partition with a log that lasts and keeps the last batch of each producer as it was written. */
-function watchedPartition({ topics, operations }: AdditionBounds, drawn: Drawn): Focus | undefined {
+function watchedPartition({ topics, operations }: ScenarioBounds, drawn: Drawn): Focus | undefined {
   const isDeleted = (name: string): boolean =>
     operations.some(one => (one.f === 'delete-topic' || one.f === 'recreate-topic') && one.topic === name)
   const topic = oneOf(
@@ -246,13 +246,13 @@ function watchedPartition({ topics, operations }: AdditionBounds, drawn: Drawn):
   return topic === undefined ? undefined : { topic: topic.name, partition: drawn.pick % topic.partitions }
 }
 
-const watchUs = ({ requestTimeoutMs }: AdditionBounds): Micros => msToUs(Math.ceil(requestTimeoutMs / 4))
+const watchUs = ({ requestTimeoutMs }: ScenarioBounds): Micros => msToUs(Math.ceil(requestTimeoutMs / 4))
 
-function watchProducers(bounds: AdditionBounds, place: Focus): OperationDraft {
+function watchProducers(bounds: ScenarioBounds, place: Focus): OperationDraft {
   return { at: 0, client: WATCHER, f: 'watch-producers', ...place, everyUs: watchUs(bounds) }
 }
 
-function watcher({ servers, requestTimeoutMs }: AdditionBounds): ClientSpec {
+function watcher({ servers, requestTimeoutMs }: ScenarioBounds): ClientSpec {
   return {
     host: WATCHER,
     kind: 'admin',

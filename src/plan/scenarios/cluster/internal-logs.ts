@@ -3,10 +3,10 @@
  * groups or transactions, and long before their tombstones and markers expire or the metadata log rolls by age. In some
  * plans all of this happens within seconds, so that coordinators load logs that were compacted, or are being compacted.
  *
- * These draws have their own random stream, see `additions.ts`.
+ * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
-import type { Addition, AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 /** Of the plans with groups or transactions, this percentage compacts their state. */
@@ -16,7 +16,7 @@ const WORKLOADS =
   /^(?:transactions|bank|offsets|rebalance|copy-(?:exactly-once|idempotent)|outbox-commit-(?:after|before))$/
 const SHARE_OF_METADATA = 20
 
-export function drawInternalLogs(workload: string, bounds: AdditionBounds, random: Random): Addition {
+export function drawInternalLogs(workload: string, bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { coordinators, services, requestTimeoutMs, clocksFail } = bounds
   const timeouts = (min: number, max: number) =>
     fc.integer({ min: Math.ceil(min * requestTimeoutMs), max: Math.ceil(max * requestTimeoutMs) })

@@ -3,12 +3,12 @@
  * delivery time-out, mostly until the sender has given up, and then arrive. Other outages are shorter than a delivery
  * time-out, so without this fault a request that a client has given up, aborted or repeated would never arrive late.
  * Only some plans get this fault. These draws have their own random stream, so that the rest of the plan does not
- * depend on them (`additions.ts`).
+ * depend on them (`scenario.ts`).
  */
 import fc, { type Random } from 'fast-check'
 import type { Coordinators } from '../../../nemesis/draw-action.ts'
 import type { FaultFamily } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface OverdueBounds extends Place {
@@ -32,7 +32,7 @@ const OF_TRANSACTIONS = [24, 26, 27, 28]
 export function drawOverdue(
   { families, coordinators, deliveryTimeoutUs, firstId, room }: OverdueBounds,
   random: Random,
-): Addition {
+): ScenarioParts {
   const { share, apiKey, nth, patience } = drawOne(
     fc.record({
       share: fc.integer({ min: 0, max: 99 }),

@@ -1,6 +1,6 @@
 /**
  * Draws a client quota that is set while clients work: for one client or for all, low enough to throttle. These draws
- * have their own random stream, so that the other draws of a seed stay unchanged (`additions.ts`).
+ * have their own random stream, so that the other draws of a seed stay unchanged (`scenario.ts`).
  *
  * A client may still be throttled when its quota has already been removed. The settle phase, in which clients finish
  * after the faults, must therefore be as long as a client may be throttled. For a byte rate, that is the time for all
@@ -11,7 +11,7 @@ import fc, { type Random } from 'fast-check'
 import { type Millis, US_PER_MS } from '../../../base/time.ts'
 import type { ClientSpec, PlanOperation } from '../../../config/workload.ts'
 import type { Fault, FaultFamily, QuotaName } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface QuotaBounds extends Place {
@@ -26,7 +26,7 @@ export interface QuotaBounds extends Place {
   readonly clocksFail: boolean
 }
 
-export interface QuotaPlan extends Addition {
+export interface QuotaPlan extends ScenarioParts {
   readonly settleMs: Millis
 }
 

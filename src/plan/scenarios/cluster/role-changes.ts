@@ -2,54 +2,38 @@
  * Some plans get one chain of faults in which a role changes hands faster than time-outs expire: a late answer across
  * "away and back" (late-responses.ts), or a quick succession (successions.ts). In others a confirmation is
  * outstanding (unconfirmed.ts). The chain is the prelude of its plan (prelude.ts). These draws have their own
- * random stream, see `additions.ts`.
+ * random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import { partitionForId } from '../../../base/java-hash.ts'
-import { type Millis, msToUs } from '../../../base/time.ts'
-import type { BuggifySite } from '../../../config/buggify.ts'
+import { msToUs } from '../../../base/time.ts'
 import type { ClientSpec, OperationDraft } from '../../../config/workload.ts'
 import type { Focus } from '../../../nemesis/draw-fields.ts'
 import { definitionOf, type Fault } from '../../../nemesis/fault.ts'
-import type { AdditionBounds } from '../../additions.ts'
-import type { PlanBasis } from '../../plan-basis.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { statePartitions } from './absence.ts'
 import { lateAtController, lateAtCoordinator, lateAtLeader, lateShutdownRequest } from './late-responses.ts'
 import { MAX_FAULTS, type Schedule } from '../schedule.ts'
 import { controllerSuccession, leaderSuccession } from '../replication/successions.ts'
 import { lostAcknowledgements, unconfirmedIsrChange } from './unconfirmed.ts'
-import { type Extension, nextHosts, withDrafts } from '../extension.ts'
+import { nextHosts, withDrafts } from '../extension.ts'
 import { FaultChain } from '../fault-chain.ts'
-import type { Prelude } from '../prelude.ts'
 import type { Busy, RoleChange } from './role-change.ts'
-
-interface Origin {
-  readonly basis: PlanBasis
-  readonly schedule: Schedule
-}
-
-export interface RoleChanges extends Omit<Extension, 'addedTopics'> {
-  readonly settleMs?: Millis
-  readonly buggify?: readonly BuggifySite[]
-  /** Absent: the plan has no chain. */
-  readonly prelude?: Prelude
-}
 
 /** Records that a busy partition gets. */
 const WRITES = 16
 
-export function drawRoleChanges(bounds: AdditionBounds, { basis, schedule }: Origin, random: Random): RoleChanges {
-  const { operations, clients, others, firstId } = bounds
-  const nothing = { operations, addedClients: [] }
-  if (!allowsChain(bounds, schedule)) return nothing
+export function drawRoleChanges(bounds: ScenarioBounds, random: Random): ScenarioParts {
+  const { basis, schedule, operations, clients, others, firstId } = bounds
+  if (!allowsChain(bounds, schedule)) return {}
   // Only the general workload takes any further records. Its own operations then wait for the end of the prelude.
   const takesWrites = basis.workload === 'produce-consume' && basis.options.operations === 0
   const producers = takesWrites ? twoProducers(clients) : []
   const chain = new FaultChain(bounds, random)
   const change = drawChain(chain, drawOne(fc.nat(99), random), producers)
   const isAllowed = ({ action }: Fault): boolean => bounds.families.includes(definitionOf(action.kind).family)
-  if (change === undefined || !chain.faults.every(isAllowed)) return nothing
+  if (change === undefined || !chain.faults.every(isAllowed)) return {}
   const { word, takesMs, busy, ...needs } = change
   const us = bounds.isChaosFixed ? 0 : msToUs(Math.round(takesMs))
   const end: Fault = {
@@ -58,10 +42,10 @@ export function drawRoleChanges(bounds: AdditionBounds, { basis, schedule }: Ori
     action: chain.faults[0]!.action,
     isMoment: true,
   }
-  // Faults of other additions may be timed by operations, so they are postponed only together with those.
+  // Faults of other scenarios may be timed by operations, so they are postponed only together with those.
   const prelude = { us, endId: end.id, postponed: (takesWrites ? others : schedule.faults).map(({ id }) => id) }
   const drawn = { ...needs, faults: [...chain.faults, end], wordsOfFaults: [word], prelude }
-  if (!takesWrites) return { ...drawn, ...nothing }
+  if (!takesWrites) return drawn
   // Consumers read during the prelude, too.
   const later = operations.map(one => ({ ...one, at: one.f === 'consume' ? 0 : one.at + us }))
   const writes = busy === undefined ? [] : writesOf(busy, producers).filter(({ at }) => at <= bounds.chaosUs + us)
@@ -69,7 +53,7 @@ export function drawRoleChanges(bounds: AdditionBounds, { basis, schedule }: Ori
   return { ...drawn, operations: withDrafts(later, writes), addedClients }
 }
 
-function allowsChain({ services, operations, others }: AdditionBounds, { maxFaults, faults }: Schedule): boolean {
+function allowsChain({ services, operations, others }: ScenarioBounds, { maxFaults, faults }: Schedule): boolean {
   return (
     // A chain alone has more faults than the low rate allows.
     maxFaults > MAX_FAULTS.low &&
@@ -130,7 +114,7 @@ function drawChain(chain: FaultChain, dice: number, producers: readonly ClientSp
 }
 
 /** The partitions with the state of a coordinator, that of share groups included. */
-function coordinatorStates(bounds: AdditionBounds): readonly Focus[] {
+function coordinatorStates(bounds: ScenarioBounds): readonly Focus[] {
   const { clients, server } = bounds
   const shareGroups = clients.flatMap(client => (client.kind === 'share' ? [client.config.groupId] : []))
   const groups = new Set(shareGroups.map(id => partitionForId(id, server.offsetsTopicNumPartitions)))

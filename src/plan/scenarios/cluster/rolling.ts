@@ -1,13 +1,13 @@
 /**
  * Draws a rolling change: the new configuration of the servers, and whether the cluster starts with an older metadata
  * version that is then raised. The new configuration changes only settings that no guarantee depends on. These draws
- * have a random stream of their own, so that a change here does not alter the rest of a seed's plan (`additions.ts`).
+ * have a random stream of their own, so that a change here does not alter the rest of a seed's plan (`scenario.ts`).
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 /** Level of metadata.version in Kafka 4.3. */
@@ -22,7 +22,7 @@ export function drawRolling(
     readonly server: ServerConfig
   },
   random: Random,
-): Addition {
+): ScenarioParts {
   const drawn = drawOne(
     fc.record({
       isRolling: fc.integer({ min: 0, max: 99 }).map(n => n < 20),

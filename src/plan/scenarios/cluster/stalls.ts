@@ -1,12 +1,12 @@
 /**
  * Threads that stall between two steps for much longer than interleaving delays them, while faults go on around them
- * (fault `stall`). These draws have their own random streams, see `additions.ts`.
+ * (fault `stall`). These draws have their own random streams, see `scenario.ts`.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { type Focus, micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultAction, FaultFamily, Occurrence, Role, StallPoint, Target } from '../../../nemesis/fault.ts'
-import type { Addition, AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { stranding } from '../replication/exposure.ts'
 
@@ -47,27 +47,27 @@ const stalled = (point: StallPoint, since: number, after: Micros = 0): Occurrenc
 
 /** Draws the faults of a situation for `share` percent of the plans. Services have faults of their own. */
 export function sometimes(
-  { services, families }: AdditionBounds,
+  { services, families }: ScenarioBounds,
   random: Random,
   situation: { share: number; needs: readonly FaultFamily[]; words: string; faults: () => Arbitrary<readonly Fault[]> },
-): Addition {
+): ScenarioParts {
   if (services.length > 0 || !situation.needs.every(family => families.includes(family))) return {}
   if (drawOne(fc.integer({ min: 0, max: 99 }), random) >= situation.share) return {}
   return { faults: drawOne(situation.faults(), random), wordsOfFaults: [situation.words] }
 }
 
 /** Partitions of the workload's own topics. */
-export const ownPartitions = ({ partitions }: AdditionBounds): readonly Focus[] =>
+export const ownPartitions = ({ partitions }: ScenarioBounds): readonly Focus[] =>
   partitions.filter(({ topic }) => !topic.startsWith('__'))
 
 /** A time in this part of the phase with faults. */
-const between = ({ chaosUs }: AdditionBounds, from: number, to: number): Arbitrary<Micros> =>
+const between = ({ chaosUs }: ScenarioBounds, from: number, to: number): Arbitrary<Micros> =>
   fc.integer({ min: Math.floor(chaosUs * from), max: Math.floor(chaosUs * to) })
 
-const sessions = ({ server }: AdditionBounds, from: number, to: number): Arbitrary<Micros> =>
+const sessions = ({ server }: ScenarioBounds, from: number, to: number): Arbitrary<Micros> =>
   micros(Math.floor(server.brokerSessionTimeoutMs * from), server.brokerSessionTimeoutMs * to)
 
-function spots(bounds: AdditionBounds): Arbitrary<Spot> {
+function spots(bounds: ScenarioBounds): Arbitrary<Spot> {
   const hasTransactions = bounds.coordinators.transactions.length > 0
   return fc.constantFrom(...bounds.partitions).chain(focus =>
     fc
@@ -85,7 +85,7 @@ function spots(bounds: AdditionBounds): Arbitrary<Spot> {
 }
 
 /** One thread stalls while its broker loses the partition, or another replica restarts. */
-export function drawLongStall(bounds: AdditionBounds, random: Random): Addition {
+export function drawLongStall(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { firstId, partitions } = bounds
   if (partitions.length === 0) return {}
   const drawn = fc.record({
@@ -117,7 +117,7 @@ export function drawLongStall(bounds: AdditionBounds, random: Random): Addition 
 }
 
 /** For much of the trial, every thread of every broker takes longer at one point than messages and replication do. */
-function slowAt(bounds: AdditionBounds, points: Arbitrary<StallPoint>): Arbitrary<readonly Fault[]> {
+function slowAt(bounds: ScenarioBounds, points: Arbitrary<StallPoint>): Arbitrary<readonly Fault[]> {
   const brokers = bounds.servers.filter(({ roles }) => roles.includes('broker'))
   return fc
     .record({
@@ -135,7 +135,7 @@ function slowAt(bounds: AdditionBounds, points: Arbitrary<StallPoint>): Arbitrar
     )
 }
 
-export function drawSlowThreads(bounds: AdditionBounds, random: Random): Addition {
+export function drawSlowThreads(bounds: ScenarioBounds, random: Random): ScenarioParts {
   if (bounds.partitions.length === 0) return {}
   const points = spots(bounds).map(({ point }) => point)
   const faults = (): Arbitrary<readonly Fault[]> => slowAt(bounds, points)
@@ -143,7 +143,7 @@ export function drawSlowThreads(bounds: AdditionBounds, random: Random): Additio
 }
 
 /** Transactions begin, are replicated and end in the middle of a read_committed fetch. */
-export function drawSlowCommittedReads(bounds: AdditionBounds, random: Random): Addition {
+export function drawSlowCommittedReads(bounds: ScenarioBounds, random: Random): ScenarioParts {
   if (bounds.coordinators.transactions.length === 0) return {}
   return sometimes(bounds, random, {
     share: SHARES.slowCommittedReads,
@@ -154,7 +154,7 @@ export function drawSlowCommittedReads(bounds: AdditionBounds, random: Random): 
 }
 
 /** True if the survivability budget lets one broker lose data (`lossyBudget`). */
-export const survivesLoss = ({ server, topics }: AdditionBounds): boolean =>
+export const survivesLoss = ({ server, topics }: ScenarioBounds): boolean =>
   server.eligibleLeaderReplicasEnable && server.minInsyncReplicas > 1 && topics.every(t => t.replicationFactor > 1)
 
 /**
@@ -164,7 +164,7 @@ export const survivesLoss = ({ server, topics }: AdditionBounds): boolean =>
  *
  * Most other faults would break this chain, so it follows them, and the phase with faults is longer by its length.
  */
-export function drawRestartDuringStall(bounds: AdditionBounds, random: Random): Addition {
+export function drawRestartDuringStall(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { firstId, maxOutageUs } = bounds
   const partitions = ownPartitions(bounds)
   const mayLoseRecords =
@@ -227,7 +227,7 @@ export function drawRestartDuringStall(bounds: AdditionBounds, random: Random): 
  * A leader has read records for its followers, but sends them only after it has lost the partition and truncated its
  * log. One follower learns late of the new leader, and so still waits for the response.
  */
-export function drawUnsentRecords(bounds: AdditionBounds, random: Random): Addition {
+export function drawUnsentRecords(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { firstId, server } = bounds
   const partitions = ownPartitions(bounds)
   if (partitions.length === 0) return {}

@@ -1,14 +1,14 @@
 /**
  * Rebalances under load: a burst of input comes just before an instance of a pipeline joins or leaves. The other
  * members then learn of the rebalance, and go through its steps, while they work on polls with several records.
- * These draws have their own random stream, see `additions.ts`.
+ * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import { msToUs } from '../../../base/time.ts'
 import type { ClientSpec, OperationDraft } from '../../../config/workload.ts'
-import type { AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
-import { type ChangedClients, firstApp, isInstance } from './member-faults.ts'
+import { firstApp, isInstance } from './member-faults.ts'
 import { withDrafts } from '../extension.ts'
 
 /** Percentages of plans with bursts. Only cooperative members that commit each record commit during a rebalance. */
@@ -16,7 +16,7 @@ const USUAL_SHARE = 8
 const SHARE_WITH_COMMITS_IN_REBALANCE = 80
 const MOST_BURSTS = 3
 
-export function drawBacklog({ topics, clients, operations, chaosUs }: AdditionBounds, random: Random): ChangedClients {
+export function drawBacklog({ topics, clients, operations, chaosUs }: ScenarioBounds, random: Random): ScenarioParts {
   const { heartbeatIntervalMs, partitionAssignmentStrategy } = firstApp(clients).consumer
   const [first, ...others] = operations.filter(isInstance)
   const commitsEach = first?.commitsEach === true

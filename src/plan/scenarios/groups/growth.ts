@@ -1,11 +1,11 @@
 /**
  * A partition that is added to the topic of the `share-queue` workload while its group reads, and a producer that
  * writes to it (`workloads/clients/grow-queue.ts`). It reaches the known behaviour KAFKA-20742.
- * These draws have their own random stream, see `additions.ts`.
+ * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import type { OperationDraft } from '../../../config/workload.ts'
-import type { Surroundings } from '../../additions.ts'
+import type { Surroundings } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { type Extension, nextHosts, withDrafts } from '../extension.ts'
 

@@ -1,11 +1,11 @@
 /**
  * An import job beside the group of the `rebalance` workload (`workloads/pipeline/import-job.ts`): a classic consumer.
  * Its topic is deleted, created again and filled at about the time of its commit. This reaches the known behaviour
- * offsets-by-name. These draws have their own random stream, see `additions.ts`.
+ * offsets-by-name. These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import { IMPORT, type OperationDraft } from '../../../config/workload.ts'
-import type { Surroundings } from '../../additions.ts'
+import type { Surroundings } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { type Extension, nextHosts, withDrafts } from '../extension.ts'
 

@@ -6,25 +6,20 @@
  * - A member restarts, and the coordinator moves as soon as the member has its partitions again.
  *
  * Each is in a few of all plans, and in many of those whose settings make Kafka promise most at that moment. Each has
- * its own random stream, see `additions.ts`.
+ * its own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import { msToUs, usToMs } from '../../../base/time.ts'
 import type { ClientSpec, PlanOperation } from '../../../config/workload.ts'
 import { micros } from '../../../nemesis/draw-fields.ts'
 import type { Fault, FaultAction, Target, TriggerEvent } from '../../../nemesis/fault.ts'
-import type { Addition, AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { withDrafts } from '../extension.ts'
 import { handover } from '../handover.ts'
 
 type App = Extract<ClientSpec, { readonly kind: 'app' }>
 type Run = Extract<PlanOperation, { readonly f: 'run' }>
-
-export interface ChangedClients extends Addition {
-  readonly clients?: readonly ClientSpec[]
-  readonly operations?: readonly PlanOperation[]
-}
 
 /** Percentages of plans with each situation. */
 const USUAL_SHARE = 8
@@ -56,7 +51,7 @@ function withWork(operations: readonly PlanOperation[]): PlanOperation[] {
   return operations.map(one => (isInstance(one) ? { ...one, workUs: Math.max(one.workUs ?? 0, LEAST_WORK_US) } : one))
 }
 
-export function drawDeathInWork(bounds: AdditionBounds, random: Random): ChangedClients {
+export function drawDeathInWork(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { families, clients, operations, firstId } = bounds
   const isAutomatic = firstApp(clients).consumer.enableAutoCommit === true
   const share = isAutomatic ? DEATH_WITH_AUTO_COMMIT : USUAL_SHARE
@@ -84,12 +79,12 @@ export function drawDeathInWork(bounds: AdditionBounds, random: Random): Changed
 }
 
 /** A stall as the only fault of a plan with transactions: other faults often keep the group from moving on. */
-export function drawLoneStall(bounds: AdditionBounds, random: Random): ChangedClients {
+export function drawLoneStall(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const isTransactional = firstApp(bounds.clients).producer.transactionalId !== undefined
   return isTransactional ? drawStallInWork(bounds, random, STALL_WITH_TRANSACTIONS) : {}
 }
 
-export function drawStallInWork(bounds: AdditionBounds, random: Random, share = USUAL_SHARE): ChangedClients {
+export function drawStallInWork(bounds: ScenarioBounds, random: Random, share = USUAL_SHARE): ScenarioParts {
   const { families, clients, operations, maxOutageUs, firstId } = bounds
   if (drawOne(fc.nat(99), random) >= share || !families.includes('crash')) return {}
   const { nth, after, laterUs } = drawOne(
@@ -126,7 +121,7 @@ export function drawStallInWork(bounds: AdditionBounds, random: Random, share = 
   }
 }
 
-export function drawRestartBeforeFailover(bounds: AdditionBounds, random: Random): ChangedClients {
+export function drawRestartBeforeFailover(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { families, clients, operations, coordinators, chaosUs, firstId } = bounds
   const { groupInstanceId, groupProtocol, heartbeatIntervalMs } = firstApp(clients).consumer
   // Only a static member of a classic group returns to its partitions without a rebalance.

@@ -2,31 +2,24 @@
  * Members of a pipeline workload that change their subscription, or are busy. One member subscribes to another
  * topic for a while, which takes two rebalances. In most of these plans the other members do not poll during both,
  * so that they are assigned partitions and lose them again before they have taken them over.
- * These draws have their own random stream, see `additions.ts`.
+ * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { PlanOperation } from '../../../config/workload.ts'
-import type { Addition, Surroundings } from '../../additions.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-interface ChangedMembers extends Addition {
-  readonly operations: readonly PlanOperation[]
-}
-
-/** Percentage of the plans of `rebalance` in which a subscription changes. */
-const SHARE = 50
+/** Percentage of plans in which a subscription changes: of `rebalance`, and of other pipelines. */
+const SHARES = { rebalance: 50, other: 12 }
 /** Times as parts of max.poll.interval.ms. A member that is busy for more than the whole leaves its group. */
 const BUSY = [0, 0.9, 0.9, 0.9, 0.9, 1.3]
 const JOINED_AFTER = 0.3
 const BUSY_BEFORE = 0.05
 const ELSEWHERE = [0.05, 0.25, 0.25, 0.35]
 
-export function drawMembers(
-  { clients, operations, chaosUs }: Pick<Surroundings, 'clients' | 'operations' | 'chaosUs'>,
-  random: Random,
-  percentage = SHARE,
-): ChangedMembers {
+export function drawMembers({ basis, clients, operations, chaosUs }: ScenarioBounds, random: Random): ScenarioParts {
+  const percentage = basis.workload === 'rebalance' ? SHARES.rebalance : SHARES.other
   const percent = fc.integer({ min: 0, max: 99 })
   const { share, when, busy, elsewhere } = drawOne(
     fc.record({

@@ -2,11 +2,11 @@
  * A second topic for the group of the `rebalance` workload, which an admin client deletes and creates again. The topic
  * stays empty. It gives members assignments with topic ids that their metadata lacks, and commits and offset fetches
  * that the coordinator refuses, while they must go on reading their input.
- * These draws have their own random stream, see `additions.ts`.
+ * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import type { OperationDraft } from '../../../config/workload.ts'
-import type { Surroundings } from '../../additions.ts'
+import type { Surroundings } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { type Extension, nextHosts, withDrafts } from '../extension.ts'
 

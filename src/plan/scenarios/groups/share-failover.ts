@@ -1,20 +1,19 @@
 /**
  * The leader of a share-partition moves right after it has stored an acknowledgement, while workers take fewer records
  * at a time than a batch has. The next leader then finds records of one batch in different states.
- * These draws have their own random stream, see `additions.ts`.
+ * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import type { ClientSpec } from '../../../config/workload.ts'
-import type { AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
-import type { ChangedClients } from './member-faults.ts'
 import { handover } from '../handover.ts'
 
 /** Percentage of plans with such a failover, among those with crashes. */
 const SHARE = 25
 const LINGER_MS = 20
 
-export function drawShareFailover(bounds: AdditionBounds, random: Random): ChangedClients {
+export function drawShareFailover(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { families, topics, clients, firstId } = bounds
   const [queue] = topics
   if (drawOne(fc.nat(99), random) >= SHARE || queue === undefined || !families.includes('crash')) return {}

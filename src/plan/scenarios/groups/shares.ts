@@ -1,7 +1,7 @@
 /**
  * Draws the settings of share groups (KIP-932): lock duration, delivery limit, records in flight, and how often their
  * state is written as a snapshot. They have their own random stream, so that they leave the rest of every plan
- * unchanged (`additions.ts`).
+ * unchanged (`scenario.ts`).
  */
 import fc, { type Random } from 'fast-check'
 import type { ShareSettings } from '../../../config/share.ts'

@@ -1,12 +1,12 @@
 /**
  * In half of the plans with several controllers, servers keep sending to the controller that they know, as Kafka's do
- * (controller-channel.ts). Own random stream, see `additions.ts`.
+ * (controller-channel.ts). Own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
-import type { Addition, AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-export function drawCachedController({ servers }: AdditionBounds, random: Random): Addition {
+export function drawCachedController({ servers }: ScenarioBounds, random: Random): ScenarioParts {
   const controllers = servers.filter(({ roles }) => roles.includes('controller'))
   return controllers.length > 1 && drawOne(fc.boolean(), random) ? { buggify: ['cached-controller'] } : {}
 }

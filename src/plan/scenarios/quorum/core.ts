@@ -3,13 +3,13 @@
  * remaining voters are a sufficient core: they must make progress alone, and no broker or client may keep using the
  * isolated controller (after TigerBeetle, which heals only a core before it demands progress).
  *
- * These draws have their own random stream, so that the rest of the plan does not depend on them (`additions.ts`).
+ * These draws have their own random stream, so that the rest of the plan does not depend on them (`scenario.ts`).
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerSpec } from '../../../config/cluster.ts'
 import type { Fault, FaultFamily, Role } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface CoreBounds extends Place {
@@ -24,7 +24,7 @@ export interface CoreBounds extends Place {
 /** How many plans lose a controller in this way, in percent of those in which it is possible (`isPossible`). */
 const SHARE = 12
 
-export function drawCore({ servers, families, chaosUs, firstId, others }: CoreBounds, random: Random): Addition {
+export function drawCore({ servers, families, chaosUs, firstId, others }: CoreBounds, random: Random): ScenarioParts {
   const { share, role, atMs, pick } = drawOne(
     fc.record({
       share: fc.integer({ min: 0, max: 99 }),

@@ -1,13 +1,13 @@
 /**
  * Draws the metadata quorum of a plan: whether snapshots are taken during a trial, how soon the log is cleaned after
  * them, and whether voters are recorded in the log (KIP-853) and change.
- * These draws have their own random stream, so the rest of the plan does not depend on them (`additions.ts`).
+ * These draws have their own random stream, so the rest of the plan does not depend on them (`scenario.ts`).
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerConfig, ServerSpec } from '../../../config/cluster.ts'
 import type { Fault, FaultAction, FaultFamily, Role, Trigger } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface QuorumBounds extends Place {
@@ -19,7 +19,7 @@ export interface QuorumBounds extends Place {
 
 const often = (percent: number): Arbitrary<boolean> => fc.integer({ min: 0, max: 99 }).map(n => n < percent)
 
-export function drawQuorum(bounds: QuorumBounds, random: Random): Addition {
+export function drawQuorum(bounds: QuorumBounds, random: Random): ScenarioParts {
   const drawn = drawOne(
     fc.record({
       snapshots: often(50),

@@ -3,13 +3,13 @@
  * all keys or for hardly any, and segments that are read at once or slowly. If servers may crash, some crash right
  * after a swap of segments, before the new names are durable, or while the next segment is written.
  *
- * These draws have their own random stream, so that the rest of the plan does not depend on them (`additions.ts`).
+ * These draws have their own random stream, so that the rest of the plan does not depend on them (`scenario.ts`).
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { PlanOperation, TopicSpec } from '../../../config/workload.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface CleanerBounds extends Place {
@@ -24,7 +24,7 @@ const MANY_TRANSACTIONS = 20
 export function drawCleaner(
   { topics, operations, families, machineCrashes, firstId, room }: CleanerBounds,
   random: Random,
-): Addition {
+): ScenarioParts {
   const compacted = topics.filter(({ configs }) => configs['cleanup.policy']?.includes('compact') === true)
   if (compacted.length === 0) return { server: {}, faults: [], words: [] }
   // A key map that is soon full ends between the batches and markers of transactions.

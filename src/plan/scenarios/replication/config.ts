@@ -1,13 +1,13 @@
 /**
  * Configurations that an administrator changes while the cluster runs, and later restores: min.insync.replicas, and
  * retention where the workload does not need old records. In some plans, brokers also have room for only one or two
- * fetch sessions. These draws have their own random stream; other draws stay unchanged (`additions.ts`).
+ * fetch sessions. These draws have their own random stream; other draws stay unchanged (`scenario.ts`).
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { PlanOperation, TopicSpec } from '../../../config/workload.ts'
 import type { Fault, FaultFamily, Trigger } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface ConfigBounds extends Place {
@@ -49,7 +49,7 @@ function isFree({ name }: TopicSpec, operations: readonly PlanOperation[]): bool
 export function drawConfig(
   { topics, operations, families, chaosUs, firstId, room }: ConfigBounds,
   random: Random,
-): Addition {
+): ScenarioParts {
   const possible: readonly { readonly topic: string; readonly change: Change }[] = topics
     .filter(topic => isFree(topic, operations))
     .flatMap(topic => changesOf(topic).map(change => ({ topic: topic.name, change })))

@@ -1,7 +1,7 @@
 /**
  * In some plans one broker leaves for good, and all servers are killed once and restart. The remaining brokers are a
  * sufficient core: they must make progress without the missing broker. These draws have their own random stream, see
- * `additions.ts`.
+ * `scenario.ts`.
  *
  *   shutdown             the broker shuts down cleanly; the other brokers have all its records
  *   crash while joining  the broker restarts after a crash, and dies while it is being added to the ISR again
@@ -12,7 +12,7 @@ import { type Micros, US_PER_MS } from '../../../base/time.ts'
 import { brokersOf, type ClusterConfig } from '../../../config/cluster.ts'
 import { type Focus, micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultAction, FaultFamily, Role } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface DepartureBounds extends Place {
@@ -29,7 +29,7 @@ export interface DepartureBounds extends Place {
 /** Of the plans in which a broker can leave for good, this percentage has one that does. */
 const SHARE = 30
 
-export function drawDeparture(bounds: DepartureBounds, random: Random): Addition {
+export function drawDeparture(bounds: DepartureBounds, random: Random): ScenarioParts {
   const { cluster, families, spare, others, room } = bounds
   const { share, faults } = drawOne(
     fc.record({

@@ -2,14 +2,14 @@
  * The end offset right after a failover. One to three admin clients request the end of a partition again and again, as
  * lag exporters do, some with read_committed. Its leader stops soon after it has advanced the high watermark, before
  * its followers know. In most of these plans the next leader is then cut off from the other brokers for a while, so
- * that its high watermark stays behind. These draws have their own random stream, see `additions.ts`.
+ * that its high watermark stays behind. These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import { msToUs } from '../../../base/time.ts'
 import type { ClientSpec, OperationDraft, WorkloadShape } from '../../../config/workload.ts'
 import { type Focus, micros } from '../../../nemesis/draw-fields.ts'
 import type { Fault } from '../../../nemesis/fault.ts'
-import type { AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { type Extension, nextHosts, withDrafts } from '../extension.ts'
 import { handover } from '../handover.ts'
@@ -20,7 +20,7 @@ const SHARE = 15
 const WATCHED = 0.7
 
 export function drawEndWatchers(
-  bounds: AdditionBounds,
+  bounds: ScenarioBounds,
   { deliveryTimeoutMs: _, ...timeouts }: WorkloadShape['clientTimeouts'],
   random: Random,
 ): Extension {
@@ -61,7 +61,7 @@ export function drawEndWatchers(
   }
 }
 
-function drawFailover(bounds: AdditionBounds, watched: Focus, random: Random): Fault[] {
+function drawFailover(bounds: ScenarioBounds, watched: Focus, random: Random): Fault[] {
   const { families, server, firstId } = bounds
   // A follower learns the high watermark when its next fetch returns.
   const unknownUs = msToUs(server.replicaFetchWaitMaxMs)

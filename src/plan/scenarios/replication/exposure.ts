@@ -4,13 +4,13 @@
  * fetch the missing records. The second fault follows when the controller may have added the replica to the ISR, and
  * cuts off all other brokers, so that the controller can elect only this replica. A correct cluster hardly ever exposes
  * a replica, so there these faults rarely strike. They are drawn from their own random stream and do not change the
- * rest of the plan (`additions.ts`).
+ * rest of the plan (`scenario.ts`).
  */
 import fc, { type Random } from 'fast-check'
 import type { Micros } from '../../../base/time.ts'
 import { micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface ExposureBounds extends Place {
@@ -22,7 +22,7 @@ export interface ExposureBounds extends Place {
   readonly maxOutageUs: number
 }
 
-export function drawExposure({ families, maxOutageUs, firstId, room }: ExposureBounds, random: Random): Addition {
+export function drawExposure({ families, maxOutageUs, firstId, room }: ExposureBounds, random: Random): ScenarioParts {
   const { nth, within, durationUs } = drawOne(
     fc.record({
       nth: fc.constantFrom(1, 1, 1, 2),

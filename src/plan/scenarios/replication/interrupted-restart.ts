@@ -4,13 +4,13 @@
  * can be elected, so that clients read what it has recovered.
  *
  * Other faults would mostly use up the survivability budget, so this begins at one of the last writes, and the phase
- * with faults may be longer for it. These draws have their own random stream, see `additions.ts`.
+ * with faults may be longer for it. These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { type Focus, micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, TriggerEvent } from '../../../nemesis/fault.ts'
-import type { Addition, AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { ownPartitions, sometimes, survivesLoss } from '../cluster/stalls.ts'
 
 /** Percentages of the plans with and without power failures. Only those test what a restart has made durable. */
@@ -39,7 +39,7 @@ interface Write {
   readonly focus: Focus
 }
 
-export function drawInterruptedRestart(bounds: AdditionBounds, random: Random): Addition {
+export function drawInterruptedRestart(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const writes = lastWrites(bounds)
   if (writes.length === 0 || bounds.others.some(({ permanent }) => permanent === true)) return {}
   const machine = bounds.machineCrashes && survivesLoss(bounds)
@@ -56,7 +56,7 @@ export function drawInterruptedRestart(bounds: AdditionBounds, random: Random): 
   return { ...added, tearsWrites: machine, longerUs: bounds.isChaosFixed ? 0 : Math.max(0, endUs - bounds.chaosUs) }
 }
 
-function faultsAround(writes: readonly Write[], machine: boolean, bounds: AdditionBounds): Arbitrary<Fault[]> {
+function faultsAround(writes: readonly Write[], machine: boolean, bounds: ScenarioBounds): Arbitrary<Fault[]> {
   const { firstId, maxOutageUs } = bounds
   const crash = fc.record({ on: STEPS, after: fc.oneof(fc.constant(0), micros(0, 10)), downUs: micros(5, 60) })
   const drawn = fc.record({
@@ -88,7 +88,7 @@ function faultsAround(writes: readonly Write[], machine: boolean, bounds: Additi
 }
 
 /** The last three planned writes that leave time for the faults. For scripts any time: their writes are unknown. */
-function lastWrites(bounds: AdditionBounds): readonly Write[] {
+function lastWrites(bounds: ScenarioBounds): readonly Write[] {
   const latest = bounds.isChaosFixed ? bounds.chaosUs / 3 : bounds.chaosUs
   const planned = bounds.operations.flatMap(operation => {
     if (operation.at > latest) return []

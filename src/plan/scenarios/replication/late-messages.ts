@@ -1,7 +1,7 @@
 /**
  * Late messages of an earlier broker incarnation: a broker stops while a message that it has sent is in flight, and
  * restarts before the message arrives. The receiver must recognise the earlier incarnation (KIP-380, KIP-903).
- * These draws have their own random stream, see `additions.ts`.
+ * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, US_PER_MS } from '../../../base/time.ts'
@@ -9,7 +9,7 @@ import type { ServerConfig } from '../../../config/cluster.ts'
 import type { PlanOperation } from '../../../config/workload.ts'
 import { type Focus, micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { stranding } from './exposure.ts'
 import { drawOne } from '../../seed-random.ts'
 
@@ -29,7 +29,7 @@ const SHARE = 30
 /** API key of the BrokerHeartbeat request. */
 const BROKER_HEARTBEAT = 63
 
-export function drawLateMessages(bounds: LateMessageBounds, random: Random): Addition {
+export function drawLateMessages(bounds: LateMessageBounds, random: Random): ScenarioParts {
   const { firstId } = bounds
   const { share, faults, first } = drawOne(
     fc.record({

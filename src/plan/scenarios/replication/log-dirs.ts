@@ -1,13 +1,13 @@
 /**
  * Gives the brokers of some plans several log directories, and draws faults of single directories. These draws have
- * their own random stream, so the rest of the plan does not depend on them (`additions.ts`).
+ * their own random stream, so the rest of the plan does not depend on them (`scenario.ts`).
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
 import type { Focus } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily, Role, Trigger } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface LogDirBounds extends Place {
@@ -24,7 +24,7 @@ const SEVERAL = 30
 export function drawLogDirs(
   { families, chaosUs, server, partitions, firstId, room }: LogDirBounds,
   random: Random,
-): Addition {
+): ScenarioParts {
   const ms = (least: number, most: number): Arbitrary<number> =>
     fc.integer({ min: least, max: Math.max(least, Math.floor(most)) }).map(drawn => drawn * US_PER_MS)
   const when: Arbitrary<Trigger> = fc.oneof(

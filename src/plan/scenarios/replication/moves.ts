@@ -2,12 +2,12 @@
  * Moves of replicas between the log directories of their brokers, in most plans with several log directories. Moves
  * do no damage, so they do not count against the requested fault rate.
  *
- * These draws have their own random stream, so that the rest of the plan does not depend on them (`additions.ts`).
+ * These draws have their own random stream, so that the rest of the plan does not depend on them (`scenario.ts`).
  */
 import fc, { type Random } from 'fast-check'
 import { micros, type Focus } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily, Role, Trigger } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface MoveBounds extends Place {
@@ -23,7 +23,10 @@ export interface MoveBounds extends Place {
 /** How many plans have moves, in percent of those with several log directories. */
 const MOVING = 70
 
-export function drawMoves({ families, chaosUs, logDirs, partitions, firstId }: MoveBounds, random: Random): Addition {
+export function drawMoves(
+  { families, chaosUs, logDirs, partitions, firstId }: MoveBounds,
+  random: Random,
+): ScenarioParts {
   const { isMoving, moves } = drawOne(
     fc.record({
       isMoving: fc.integer({ min: 0, max: 99 }).map(n => n < MOVING),

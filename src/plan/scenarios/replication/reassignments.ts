@@ -1,11 +1,11 @@
 /**
  * Reassignments on top of one in progress. The admin client moves a partition again right after a move, and before the
  * new replicas can have caught up repeats that request, takes it back, chooses yet other replicas, or cancels.
- * These draws have their own random stream, see `additions.ts`.
+ * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import type { PlanOperation } from '../../../config/workload.ts'
-import type { Addition, Surroundings } from '../../additions.ts'
+import type { ScenarioParts, Surroundings } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 type Reassign = Extract<PlanOperation, { readonly f: 'reassign' }>
@@ -30,7 +30,7 @@ const SEQUELS: readonly (readonly Step[])[] = [
 export function drawRepeatedReassignments(
   { servers, chaosUs, operations }: Pick<Surroundings, 'servers' | 'chaosUs' | 'operations'>,
   random: Random,
-): Addition & { readonly operations: readonly PlanOperation[] } {
+): ScenarioParts & { readonly operations: readonly PlanOperation[] } {
   const brokers = servers.flatMap(({ nodeId, roles }) => (roles.includes('broker') ? [nodeId] : []))
   const first = operations.find(
     (operation): operation is Reassign =>

@@ -2,13 +2,13 @@
  * A reader that sleeps through an unclean election. A follower falls out of the ISR, a consumer reads what this
  * follower lacks and is paused, and the follower is left as the only possible leader. When the consumer goes on, the
  * log has other records below its position, and may have grown beyond it. The sequence takes most of the fault
- * phase, so the plan has no other faults. These draws have their own random stream, see `additions.ts`.
+ * phase, so the plan has no other faults. These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import type { OperationDraft } from '../../../config/workload.ts'
 import { type Focus, micros } from '../../../nemesis/draw-fields.ts'
 import type { Fault } from '../../../nemesis/fault.ts'
-import type { AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { type Extension, withDrafts } from '../extension.ts'
 
@@ -18,7 +18,7 @@ const SHARE = 75
 const RECORDS = 20
 
 /** `maySend`: the user has not asked for a number of operations. */
-export function drawSleepingReader(bounds: AdditionBounds, maySend: boolean, random: Random): Partial<Extension> {
+export function drawSleepingReader(bounds: ScenarioBounds, maySend: boolean, random: Random): Partial<Extension> {
   const { families, clients, operations, server, servers, spare, chaosUs } = bounds
   const reader = operations.find(operation => operation.f === 'consume')
   const writer = clients.find(({ kind }) => kind === 'producer')
@@ -40,7 +40,7 @@ export function drawSleepingReader(bounds: AdditionBounds, maySend: boolean, ran
 }
 
 function drawFaults(
-  { chaosUs, maxOutageUs, firstId }: AdditionBounds,
+  { chaosUs, maxOutageUs, firstId }: ScenarioBounds,
   reader: string,
   read: Focus,
   random: Random,

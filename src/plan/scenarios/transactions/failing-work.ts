@@ -2,14 +2,14 @@
  * Failing work: an application that processes records in transactions has an error of its own once in `failsEach`
  * transactions, after all writes and with its offsets in the transaction. It aborts and repeats the work. Committed and
  * aborted transactions then follow each other closely, where otherwise only faults cause aborts.
- * These draws have their own random stream, see `additions.ts`.
+ * These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
 import type { ClientSpec, PlanOperation } from '../../../config/workload.ts'
-import type { Addition } from '../../additions.ts'
+import type { ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
-interface FailingWork extends Addition {
+interface FailingWork extends ScenarioParts {
   readonly operations: readonly PlanOperation[]
 }
 

@@ -4,13 +4,13 @@
  * epoch, and leaders then refuse the late request. Hasty producers therefore have short time-outs for requests and
  * deliveries, and give up first. When one of them begins a transaction, its requests to one leader are held until it
  * may have aborted, and then arrive. These draws have their own random stream, so the rest of the plan does not depend
- * on them (`additions.ts`).
+ * on them (`scenario.ts`).
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ClientSpec, TopicSpec } from '../../../config/workload.ts'
 import type { FaultFamily } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface HastyBounds extends Place {
@@ -20,7 +20,7 @@ export interface HastyBounds extends Place {
   readonly requestTimeoutMs: number
 }
 
-interface Hasty extends Addition {
+interface Hasty extends ScenarioParts {
   /** The clients of the plan; some have shorter time-outs. */
   readonly clients: readonly ClientSpec[]
 }

@@ -4,7 +4,7 @@
  * because each needs the right time-outs, operations and delay together.
  *
  * With transaction version 1 all transactions of a producer share one epoch, so the most can go wrong there, and more
- * of these plans have a side application. These draws have their own random streams, see `additions.ts`.
+ * of these plans have a side application. These draws have their own random streams, see `scenario.ts`.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs, usToMs } from '../../../base/time.ts'
@@ -15,16 +15,16 @@ import type { Focus } from '../../../nemesis/draw-action.ts'
 import { micros } from '../../../nemesis/draw-fields.ts'
 import { definitionOf, type Fault, type FaultAction, type Occurrence } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
-import type { AdditionBounds, Additions } from '../../additions.ts'
+import type { Scenario, ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
-import { type Extension, nextHosts } from '../extension.ts'
+import { nextHosts } from '../extension.ts'
 
 /** Topic for the second partition of a transaction, if the workload writes to only one. */
 const SIDE_TOPIC = 'journal'
 
 /** What a situation is drawn from. */
 interface Stage {
-  readonly bounds: AdditionBounds
+  readonly bounds: ScenarioBounds
   readonly hosts: readonly [string, string, string]
   /** At least two partitions. */
   readonly places: readonly Focus[]
@@ -61,47 +61,27 @@ const SITUATIONS: readonly Situation[] = [
   { name: 'busy-app', words: 'a producer whose epochs run out', share: { 1: 0, 2: 6 }, draw: lastEpochs },
 ]
 
-/** All side applications of a plan. `operations` has only their own. */
-export interface SideApplications extends Omit<Extension, 'operations'> {
-  readonly operations: readonly OperationDraft[]
-  readonly buggify: readonly BuggifySite[]
-}
-
 /** Time in which the first transactions of every side application are over, if no other fault strikes. */
-export const firstRoundUs = ({ requestTimeoutMs }: AdditionBounds): Micros =>
+export const firstRoundUs = ({ requestTimeoutMs }: ScenarioBounds): Micros =>
   msToUs(Math.round(200 + 1.5 * requestTimeoutMs))
 
-/** `clients`: all that the plan has so far. */
-export function addSideApplications(added: Additions, clients: readonly ClientSpec[]): SideApplications {
-  const version = added.server.transactionVersion === 1 ? 1 : 2
-  let all: SideApplications = { operations: [], addedTopics: [], addedClients: [], buggify: [] }
-  for (const situation of SITUATIONS)
-    added.addUnlimited(situation.name, (bounds, random) => {
-      if (drawOne(fc.integer({ min: 0, max: 99 }), random) >= situation.share[version]) return {}
-      const one = drawSideApplication(situation, { ...bounds, clients: [...clients, ...all.addedClients] }, random)
-      if (one === undefined) return {}
-      all = {
-        operations: [...all.operations, ...one.operations],
-        addedTopics: one.addedTopics,
-        addedClients: [...all.addedClients, ...one.addedClients],
-        buggify: [...all.buggify, ...one.buggify],
-      }
-      return { faults: one.faults ?? [], words: [situation.words] }
-    })
-  return all
-}
+export const SIDE_APPLICATIONS = SITUATIONS.map((situation): Scenario => ({
+  stream: situation.name,
+  draw: (bounds, random) => drawSideApplication(situation, bounds, random),
+}))
 
-/** Undefined if the workload has no transactions in this plan. */
 function drawSideApplication(
-  { name, draw }: Situation,
-  bounds: AdditionBounds,
+  { name, words, share, draw }: Situation,
+  bounds: ScenarioBounds,
   random: Random,
-): SideApplications | undefined {
-  const { clients, topics, families, firstId, requestTimeoutMs } = bounds
+): ScenarioParts {
+  const { clients, topics, families, firstId, requestTimeoutMs, earlier } = bounds
+  const version = earlier.get('transactions')?.server?.transactionVersion === 1 ? 1 : 2
+  if (drawOne(fc.integer({ min: 0, max: 99 }), random) >= share[version]) return {}
   const model = clients.find(client => client.kind === 'app' && client.producer.transactionalId !== undefined)
   // The last topic is the output of a pipeline.
   const output = topics.at(-1)
-  if (model?.kind !== 'app' || output === undefined) return undefined
+  if (model?.kind !== 'app' || output === undefined) return {}
   const extra: TopicSpec[] = output.partitions > 1 ? [] : [{ ...output, name: SIDE_TOPIC }]
   const percent = (hundredths: number): Micros => Math.round(msToUs(requestTimeoutMs * hundredths) / 100)
   const stage: Stage = {
@@ -121,14 +101,16 @@ function drawSideApplication(
     consumer: { isolationLevel: 'read_committed' },
   }))
   // No key is written twice, so compaction removes no committed record.
-  const operations = transactions.map(({ to, ...transaction }, index): OperationDraft => ({
+  const drafts = transactions.map(({ to, ...transaction }, index): OperationDraft => ({
     ...transaction,
     f: 'transact',
     sends: to.map((place, position) => ({ ...place, key: `${name}-${index}-${position}` })),
   }))
+  const isFirst = SITUATIONS.every(other => earlier.get(other.name)?.drafts === undefined)
   return {
-    operations,
-    addedTopics: extra,
+    drafts,
+    words: [words],
+    addedTopics: isFirst ? extra : [],
     addedClients: apps,
     faults: faults
       .filter(({ action }) => families.includes(definitionOf(action.kind).family))

@@ -4,14 +4,14 @@
  * the old instance continues as before.
  * Most plans in which two instances share an id have a takeover.
  *
- * These draws have their own random stream, so that the rest of the plan does not depend on them (`additions.ts`).
+ * These draws have their own random stream, so that the rest of the plan does not depend on them (`scenario.ts`).
  */
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ClientSpec } from '../../../config/workload.ts'
 import type { Coordinators } from '../../../nemesis/draw-action.ts'
 import type { FaultFamily } from '../../../nemesis/fault.ts'
-import type { Addition, Place } from '../../additions.ts'
+import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 export interface TakeoverBounds extends Place {
@@ -29,7 +29,7 @@ const SHARE = 80
 export function drawTakeover(
   { families, clients, coordinators, requestTimeoutMs, firstId }: TakeoverBounds,
   random: Random,
-): Addition {
+): ScenarioParts {
   const { share, nth, held } = drawOne(
     fc.record({
       share: fc.integer({ min: 0, max: 99 }),

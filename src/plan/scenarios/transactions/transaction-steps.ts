@@ -1,13 +1,13 @@
 /**
  * Faults at the steps that end a transaction: its coordinator fails over right after a change of state, or its markers
- * are slow, late or repeated. These draws have their own random streams, see `additions.ts`.
+ * are slow, late or repeated. These draws have their own random streams, see `scenario.ts`.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { micros } from '../../../nemesis/draw-fields.ts'
 import type { Fault, FaultAction, StallPoint, Target, TriggerEvent } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
-import type { Addition, AdditionBounds } from '../../additions.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 /** Percentages of the plans with transactions; `laggingOffsets`: of those with failing work (failing-work.ts). */
@@ -16,7 +16,7 @@ const SHARES = { failover: 8, slowCompletion: 6, repeatedMarkers: 6, laggingOffs
 const SUBJECT: Target = { role: 'subject', pick: 0 }
 
 /** Services have faults of their own. */
-function isDrawn({ coordinators, services }: AdditionBounds, random: Random, share: number): boolean {
+function isDrawn({ coordinators, services }: ScenarioBounds, random: Random, share: number): boolean {
   const fits = coordinators.transactions.length > 0 && services.length === 0
   return fits && drawOne(fc.integer({ min: 0, max: 99 }), random) < share
 }
@@ -30,7 +30,7 @@ const STEPS: readonly TriggerEvent[] = [
 ]
 
 /** The coordinator crashes right after a step, and sometimes so does the next one when it has loaded the state. */
-export function drawFailoverAtStep(bounds: AdditionBounds, random: Random): Addition {
+export function drawFailoverAtStep(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { families, server, firstId } = bounds
   if (!isDrawn(bounds, random, SHARES.failover) || !families.includes('crash')) return {}
   const downUs = fc.oneof(micros(5, 100), micros(100, 2 * server.brokerSessionTimeoutMs))
@@ -58,7 +58,7 @@ export function drawFailoverAtStep(bounds: AdditionBounds, random: Random): Addi
 
 /** From a request on and for half of the trial or more, the threads of one of its ends are slow at these points. */
 function slowFrom(
-  { firstId, chaosUs }: AdditionBounds,
+  { firstId, chaosUs }: ScenarioBounds,
   request: { readonly apiKey: ApiKey; readonly role: 'subject' | 'other-end' },
   points: Arbitrary<readonly StallPoint[]>,
   each: Arbitrary<Micros>,
@@ -79,7 +79,7 @@ function slowFrom(
 }
 
 /** The coordinator is slow after the responses to its markers, so that the steps for several responses overlap. */
-export function drawSlowCompletion(bounds: AdditionBounds, random: Random): Addition {
+export function drawSlowCompletion(bounds: ScenarioBounds, random: Random): ScenarioParts {
   if (!isDrawn(bounds, random, SHARES.slowCompletion) || !bounds.families.includes('crash')) return {}
   const points = fc.subarray<StallPoint>(['send-markers', 'markers-counted', 'complete-transaction'], { minLength: 2 })
   const faults = slowFrom(bounds, { apiKey: ApiKey.WriteTxnMarkers, role: 'subject' }, points, micros(2, 40))
@@ -90,7 +90,7 @@ export function drawSlowCompletion(bounds: AdditionBounds, random: Random): Addi
  * The group coordinator takes about as long for a marker as the application takes for its next transaction, which often
  * aborts.
  */
-export function drawLaggingOffsets(bounds: AdditionBounds, random: Random): Addition {
+export function drawLaggingOffsets(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { families, operations, requestTimeoutMs } = bounds
   const hasFailingWork = operations.some(operation => operation.f === 'run' && operation.failsEach !== undefined)
   if (!isDrawn(bounds, random, SHARES.laggingOffsets) || !families.includes('crash') || !hasFailingWork) return {}
@@ -106,7 +106,7 @@ export function drawLaggingOffsets(bounds: AdditionBounds, random: Random): Addi
  * A marker or its response is held until about when the coordinator sends the marker again. The first copy then arrives
  * right before the second, after it, or in a later transaction.
  */
-export function drawRepeatedMarkers(bounds: AdditionBounds, random: Random): Addition {
+export function drawRepeatedMarkers(bounds: ScenarioBounds, random: Random): ScenarioParts {
   const { families, server, firstId } = bounds
   if (!isDrawn(bounds, random, SHARES.repeatedMarkers) || !families.includes('network')) return {}
   const { nth, isResponse, percent } = drawOne(

@@ -1,0 +1,89 @@
+/** Draws the scenarios of a plan one after another, each into the plan as the earlier ones have left it. */
+import { US_PER_MS } from '../../base/time.ts'
+import type { ServerConfig } from '../../config/cluster.ts'
+import type { PlanBasis } from '../plan-basis.ts'
+import { rootOf } from '../seed-random.ts'
+import { SCENARIOS } from './index.ts'
+import type { Prelude } from './prelude.ts'
+import type { ScenarioBounds, ScenarioParts, Surroundings } from './scenario.ts'
+import { maxOutageUs, type Schedule, spareReplicas } from './schedule.ts'
+
+/** The parts of all scenarios together. `faults` includes those of the schedule that are left. */
+export interface AllScenarios extends Required<Omit<ScenarioParts, 'others' | 'drafts' | 'prelude' | 'wordsOfFaults'>> {
+  /** Each comes before those that are listed before it. */
+  readonly preludes: readonly Prelude[]
+}
+
+export function generateScenarios(basis: PlanBasis, schedule: Schedule, clocksFail: boolean): AllScenarios {
+  const earlier = new Map<string, ScenarioParts>()
+  const fixed = { ...surroundingsOf(basis, clocksFail), basis, schedule, earlier }
+  let { clients, operations } = fixed
+  let faults = schedule.faults
+  let room = schedule.maxFaults - faults.length
+  let server: Partial<ServerConfig> = {}
+  for (const scenario of SCENARIOS) {
+    const isAlone = scenario.faults === 'alone'
+    const others = isAlone ? [] : faults
+    const logDirs = server.logDirs ?? 1
+    const bounds: ScenarioBounds = { ...fixed, clients, operations, others, firstId: others.length, room, logDirs }
+    if (scenario.when?.(bounds) === false) continue
+    const { random } = rootOf(`${basis.seed}/${scenario.stream}`)
+    const parts = scenario.draw({ ...bounds, ...scenario.sees?.(bounds) }, random)
+    const own = parts.faults ?? []
+    if (own.length > 0) faults = [...(parts.others ?? others), ...own]
+    if (scenario.faults === undefined) room -= own.length
+    clients = parts.clients ?? clients
+    operations = parts.operations ?? operations
+    server = { ...server, ...parts.server }
+    earlier.set(scenario.stream, parts)
+  }
+  const all = [...earlier.values()]
+  return {
+    faults,
+    clients,
+    operations,
+    server,
+    words: all.flatMap(({ words = [], wordsOfFaults = [], faults: own = [] }) =>
+      own.some(fault => faults.includes(fault)) ? [...words, ...wordsOfFaults] : words,
+    ),
+    addedTopics: all.flatMap(parts => parts.addedTopics ?? []),
+    addedClients: all.flatMap(parts => parts.addedClients ?? []),
+    buggify: all.flatMap(parts => parts.buggify ?? []),
+    preludes: all.flatMap(parts => parts.prelude ?? []),
+    settleMs: all.reduce((sum, parts) => sum + (parts.settleMs ?? 0), 0),
+    longerUs: Math.max(0, ...all.map(parts => parts.longerUs ?? 0)),
+    tearsWrites: all.some(parts => parts.tearsWrites === true),
+  }
+}
+
+function surroundingsOf(basis: PlanBasis, clocksFail: boolean): Surroundings {
+  const { options, pinned, features, cluster, shape, draft, coordinators } = basis
+  return {
+    families: pinned.families ?? options.families,
+    chaosUs: shape.chaosUs,
+    isChaosFixed: options.chaosMs > 0,
+    maxOutageUs: maxOutageUs(basis.cluster.server),
+    machineCrashes: features.machineCrashes,
+    clocksFail,
+    cluster,
+    servers: cluster.servers,
+    server: cluster.server,
+    spare: spareReplicas(basis),
+    topics: draft.topics,
+    clients: draft.clients,
+    operations: draft.operations,
+    coordinators,
+    services: draft.services ?? [],
+    database: draft.database,
+    hasSqlite: draft.hasSqlite ?? false,
+    partitions: [
+      ...draft.topics.flatMap(({ name, partitions }) =>
+        Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition })),
+      ),
+      ...coordinators.groups,
+      ...coordinators.transactions,
+    ],
+    requestTimeoutMs: shape.clientTimeouts.requestTimeoutMs,
+    deliveryTimeoutUs: shape.clientTimeouts.deliveryTimeoutMs * US_PER_MS,
+  }
+}

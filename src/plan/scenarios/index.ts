@@ -1,0 +1,185 @@
+/**
+ * All scenarios (`scenario.ts`). Their order numbers the faults of a plan, and each is drawn from what the earlier ones
+ * have left: a change of the order changes what seeds draw.
+ */
+import { drawAbsence } from './cluster/absence.ts'
+import { drawExpiry } from './cluster/expiry.ts'
+import { drawInternalLogs } from './cluster/internal-logs.ts'
+import { drawOverdue } from './cluster/overdue.ts'
+import { drawQuotas } from './cluster/quotas.ts'
+import { drawRoleChanges } from './cluster/role-changes.ts'
+import { drawRolling } from './cluster/rolling.ts'
+import {
+  drawLongStall,
+  drawRestartDuringStall,
+  drawSlowCommittedReads,
+  drawSlowThreads,
+  drawUnsentRecords,
+} from './cluster/stalls.ts'
+import { drawBacklog } from './groups/backlog.ts'
+import { drawGroups } from './groups/groups.ts'
+import { drawGrowth } from './groups/growth.ts'
+import { drawImport } from './groups/import.ts'
+import { drawDeathInWork, drawLoneStall, drawRestartBeforeFailover, drawStallInWork } from './groups/member-faults.ts'
+import { drawMembers } from './groups/members.ts'
+import { drawRecreation } from './groups/recreation.ts'
+import { drawShareFailover } from './groups/share-failover.ts'
+import { drawCachedController } from './quorum/cached-controller.ts'
+import { drawCore } from './quorum/core.ts'
+import { drawQuorum } from './quorum/quorum.ts'
+import { drawCleaner } from './replication/cleaner.ts'
+import { drawConfig } from './replication/config.ts'
+import { drawDeparture } from './replication/departure.ts'
+import { drawEndWatchers } from './replication/end-watchers.ts'
+import { drawExposure } from './replication/exposure.ts'
+import { drawInterruptedRestart } from './replication/interrupted-restart.ts'
+import { drawLateMessages } from './replication/late-messages.ts'
+import { drawLogDirs } from './replication/log-dirs.ts'
+import { drawMoves } from './replication/moves.ts'
+import { drawRepeatedReassignments } from './replication/reassignments.ts'
+import { drawRecovery } from './replication/recovery.ts'
+import { drawSleepingReader } from './replication/sleeping-reader.ts'
+import { addedClientsOf, type Scenario, type ScenarioBounds } from './scenario.ts'
+import { MAX_FAULTS } from './schedule.ts'
+import { drawServices } from './services.ts'
+import { drawFailingWork } from './transactions/failing-work.ts'
+import { drawHasty } from './transactions/hasty.ts'
+import { SIDE_APPLICATIONS } from './transactions/side-transactions.ts'
+import { drawTakeover } from './transactions/takeover.ts'
+import { drawTransactionPrelude } from './transactions/transaction-prelude.ts'
+import {
+  drawFailoverAtStep,
+  drawLaggingOffsets,
+  drawRepeatedMarkers,
+  drawSlowCompletion,
+} from './transactions/transaction-steps.ts'
+import { drawTransactions } from './transactions/transactions.ts'
+
+type Condition = (bounds: ScenarioBounds) => boolean
+
+const workloadIn =
+  (...names: readonly string[]): Condition =>
+  ({ basis }) =>
+    names.includes(basis.workload)
+
+const isRebalance = workloadIn('rebalance')
+const isShareQueue = workloadIn('share-queue')
+const hasPlainClients = workloadIn('produce-consume', 'user-actions', 'idempotent', 'transactions')
+const isPipeline = workloadIn(
+  'copy-exactly-once',
+  'copy-idempotent',
+  'outbox',
+  'outbox-commit-after',
+  'outbox-commit-before',
+  'rebalance',
+)
+/** These carry out `transact` operations, and read only committed records in the drain. */
+const isTransactional = workloadIn('transactions', 'bank', 'copy-exactly-once', 'compacted-table')
+/** False if the user has asked for a number of operations. */
+const mayAddOperations: Condition = ({ basis }) => basis.options.operations === 0
+/** For scenarios whose faults would be more than the low rate allows, or most of such a plan. */
+const hasRoom: Condition = ({ schedule }) => schedule.maxFaults > MAX_FAULTS.low
+const isRateNotLow: Condition = ({ basis }) => basis.options.faultRate !== 'low'
+const takesTransactions: Condition = bounds =>
+  isRateNotLow(bounds) && isTransactional(bounds) && mayAddOperations(bounds)
+
+const allClients = (bounds: ScenarioBounds) => ({ clients: [...bounds.clients, ...addedClientsOf(bounds)] })
+
+export const SCENARIOS: readonly Scenario[] = [
+  { stream: 'quorum', draw: drawQuorum, faults: 'unlimited' },
+  { stream: 'rolling', draw: drawRolling, faults: 'unlimited' },
+  { stream: 'recovery', draw: (_, random) => drawRecovery(random) },
+  { stream: 'transactions', draw: ({ basis }, random) => drawTransactions(random, basis.pinned.transactionVersion) },
+  { stream: 'cleaner', draw: drawCleaner },
+  { stream: 'configs', draw: drawConfig },
+  { stream: 'groups', draw: ({ coordinators }, random) => drawGroups(random, coordinators.groups.length > 0) },
+  { stream: 'log-dirs', draw: drawLogDirs },
+  { stream: 'core', draw: drawCore, faults: 'unlimited' },
+  { stream: 'departure', draw: drawDeparture },
+  { stream: 'quotas', draw: drawQuotas },
+  { stream: 'exposure', draw: drawExposure, when: ({ schedule }) => schedule.isAimed },
+  { stream: 'moves', draw: drawMoves, faults: 'unlimited' },
+  { stream: 'former-life', draw: drawLateMessages },
+  { stream: 'overdue', draw: drawOverdue },
+  { stream: 'takeover', draw: drawTakeover, faults: 'unlimited' },
+  { stream: 'hasty', draw: drawHasty },
+  { stream: 'failing-work', draw: drawFailingWork },
+  { stream: 'reassignments', draw: drawRepeatedReassignments },
+  { stream: 'absence', draw: drawAbsence, faults: 'unlimited' },
+  { stream: 'cached-controller', draw: drawCachedController, faults: 'unlimited' },
+
+  // Something happens between two steps of a server.
+  { stream: 'long-stall', draw: drawLongStall, faults: 'unlimited', when: hasRoom },
+  { stream: 'slow-threads', draw: drawSlowThreads, faults: 'unlimited', when: hasRoom },
+  { stream: 'slow-committed-reads', draw: drawSlowCommittedReads, faults: 'unlimited', when: hasRoom },
+  { stream: 'restart-during-stall', draw: drawRestartDuringStall, faults: 'unlimited', when: hasRoom },
+  { stream: 'unsent-records', draw: drawUnsentRecords, faults: 'unlimited', when: hasRoom },
+  {
+    stream: 'interrupted-restart',
+    draw: drawInterruptedRestart,
+    faults: 'unlimited',
+    when: hasRoom,
+    sees: ({ basis }) => ({ operations: basis.draft.operations }),
+  },
+
+  // Groups and readers.
+  { stream: 'growth', draw: drawGrowth, when: isShareQueue },
+  { stream: 'share-failover', draw: drawShareFailover, faults: 'unlimited', when: isShareQueue },
+  { stream: 'members', draw: drawMembers, when: isPipeline },
+  { stream: 'recreation', draw: drawRecreation, when: isRebalance },
+  {
+    stream: 'import',
+    draw: drawImport,
+    when: isRebalance,
+    // Its job is a copy of a client, without the time-outs of `hasty`.
+    sees: bounds => ({ clients: [...bounds.basis.draft.clients, ...addedClientsOf(bounds)] }),
+  },
+  {
+    stream: 'backlog',
+    draw: drawBacklog,
+    faults: 'unlimited',
+    when: bounds => isPipeline(bounds) && mayAddOperations(bounds),
+  },
+  { stream: 'death-in-work', draw: drawDeathInWork, faults: 'unlimited', when: isPipeline },
+  { stream: 'stall-in-work', draw: drawStallInWork, faults: 'unlimited', when: isPipeline },
+  { stream: 'restart-before-failover', draw: drawRestartBeforeFailover, faults: 'unlimited', when: isPipeline },
+  { stream: 'lone-stall', draw: drawLoneStall, faults: 'alone', when: isPipeline },
+  {
+    stream: 'sleeping-reader',
+    draw: (bounds, random) => drawSleepingReader(bounds, mayAddOperations(bounds), random),
+    faults: 'alone',
+    when: hasPlainClients,
+  },
+  {
+    stream: 'end-watchers',
+    draw: (bounds, random) => drawEndWatchers(bounds, bounds.basis.shape.clientTimeouts, random),
+    faults: 'unlimited',
+    when: bounds => hasPlainClients(bounds) && bounds.earlier.get('sleeping-reader')?.operations === undefined,
+    sees: allClients,
+  },
+
+  // Whether offsets may expire depends on the subscriptions drawn so far.
+  { stream: 'internal-logs', draw: (bounds, random) => drawInternalLogs(bounds.basis.workload, bounds, random) },
+  {
+    stream: 'expiry',
+    draw: (bounds, random) => drawExpiry(bounds.basis.workload, bounds, random),
+    faults: 'unlimited',
+    sees: ({ basis }) => ({ clients: basis.draft.clients }),
+  },
+
+  // These come late, because their preludes postpone the faults that were drawn before them.
+  { stream: 'role-changes', draw: drawRoleChanges, faults: 'unlimited', sees: allClients },
+  { stream: 'failover-at-step', draw: drawFailoverAtStep, faults: 'unlimited', when: isRateNotLow },
+  { stream: 'slow-completion', draw: drawSlowCompletion, faults: 'unlimited', when: isRateNotLow },
+  { stream: 'repeated-markers', draw: drawRepeatedMarkers, faults: 'unlimited', when: isRateNotLow },
+  { stream: 'lagging-offsets', draw: drawLaggingOffsets, faults: 'unlimited', when: takesTransactions },
+  ...SIDE_APPLICATIONS.map((side): Scenario => ({
+    ...side,
+    faults: 'unlimited',
+    when: takesTransactions,
+    sees: allClients,
+  })),
+  { stream: 'transaction-prelude', draw: drawTransactionPrelude, faults: 'unlimited', when: takesTransactions },
+
+  { stream: 'services', draw: drawServices, faults: 'unlimited' },
+]
