@@ -11,19 +11,14 @@ import type { CampaignJob, TrialSummary } from './campaign.ts'
 import { missedFloors } from '../trial/coverage/coverage.ts'
 import { reasonOf } from '../trial/same-failure.ts'
 import type { Failure } from '../trial/shrink-failure.ts'
-import { type ExitCode, exitCodeOf } from '../cli/exit-code.ts'
+import { type ExitCode, exitCodeOf } from '../base/exit-code.ts'
 import type { Output } from '../cli/output.ts'
 import type { Reporter } from '../cli/reporters/reporter.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
-import {
-  campaignNameOf,
-  type CampaignRequest,
-  isShardWithoutBlock,
-  plannedTrials,
-} from '../cli/run/campaign-request.ts'
+import { campaignNameOf, type CampaignRequest, isShardWithoutBlock, plannedTrials } from '../cli/run/run-request.ts'
 import { CampaignState } from './campaign-state.ts'
 import { CampaignTally } from './campaign-tally.ts'
-import { progressLine } from '../cli/run/progress-line.ts'
+import { progressLine } from './progress-line.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
 
 export class CampaignRecord {

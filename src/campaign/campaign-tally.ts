@@ -1,6 +1,6 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
 import { addToTotals, type CampaignTotals, emptyTotals } from './campaign.ts'
-import { ExitCode, strongest } from '../cli/exit-code.ts'
+import { ExitCode, strongest } from '../base/exit-code.ts'
 import type { CampaignOutcome, DistinctFailure, KnownBehaviour, UndecidedTrial } from './campaign-outcome.ts'
 import type { FoundFailure, TrialRecord } from './trial-record.ts'
 

@@ -76,7 +76,7 @@ export async function createTrialRunner(
 }
 
 /**
- * Raises the counter from which run-jobs.ts detects a trial that hangs. It counts appends to the metadata log, because
+ * Raises the counter from which thread-executor.ts detects a trial that hangs. It counts appends to the metadata log, because
  * the servers make them in every trial as long as virtual time advances.
  */
 function progressObserver(progress: SharedArrayBuffer): Observer {

@@ -1,7 +1,7 @@
 /**
  * Campaigns: run many seeds on worker threads. Summaries arrive in the order in which trials finish, and are reported
  * at once. After an interrupt no trial starts any more, and trials on worker threads have some seconds to finish (see
- * run-jobs.ts). Each trial depends only on the options and its index, never on the number of workers, also in the
+ * thread-executor.ts). Each trial depends only on the options and its index, never on the number of workers, also in the
  * search that learns (src/campaign/search).
  */
 import { availableParallelism } from 'node:os'
@@ -19,7 +19,7 @@ import type { Search, Shard } from './search/blocks.ts'
 import type { Recipe } from './search/knowledge.ts'
 import type { Reached } from '../trial/coverage/situations.ts'
 import type { Failure } from '../trial/shrink-failure.ts'
-import { type CampaignHost, runJobs } from './executors/run-jobs.ts'
+import { type CampaignHost, runJobs } from './executors/thread-executor.ts'
 import { SeedQueue } from './seed-queue.ts'
 import { WorkerPool } from './executors/worker-pool.ts'
 

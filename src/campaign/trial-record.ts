@@ -7,7 +7,7 @@ import { trialCommand } from '../artifacts/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { TrialSummary } from './campaign.ts'
 import type { Search } from './search/blocks.ts'
-import type { ExitCode } from '../cli/exit-code.ts'
+import type { ExitCode } from '../base/exit-code.ts'
 
 export interface TrialRecord extends Omit<TrialSummary, 'failure' | 'clusterBug' | 'isRepeated'> {
   readonly failure?: FoundFailure

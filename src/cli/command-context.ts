@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Command, Option } from 'commander'
 import { PACKAGE } from '../base/package-folder.ts'
-import { type ExitCode, exitCodeOf } from './exit-code.ts'
+import { type ExitCode, exitCodeOf } from '../base/exit-code.ts'
 import { Output } from './output.ts'
 
 export interface CommonFlags {

@@ -2,7 +2,7 @@
  * Handles Ctrl-C and SIGTERM: after the first signal the running trials finish and results are written; the second
  * signal ends the process at once.
  */
-import { ExitCode } from './exit-code.ts'
+import { ExitCode } from '../base/exit-code.ts'
 import type { Output } from './output.ts'
 
 /**

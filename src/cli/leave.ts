@@ -5,7 +5,7 @@
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import { isStartedByUser } from '../artifacts/shell-command.ts'
 import { TrialError } from '../base/trial-error.ts'
-import { ExitCode } from './exit-code.ts'
+import { ExitCode } from '../base/exit-code.ts'
 import { Output } from './output.ts'
 
 /** Exits once the readers of standard output and error have taken everything, however slow they are. */

@@ -8,7 +8,7 @@ import { commandName, trialCommand, withCommandName } from '../artifacts/shell-c
 import { arrangeWords } from './arrange-words.ts'
 import { useCompileCache } from './compile-cache.ts'
 import { packageVersion, withCommonFlags } from './command-context.ts'
-import { EXIT_CODE_MEANINGS, ExitCode } from './exit-code.ts'
+import { EXIT_CODE_MEANINGS, ExitCode } from '../base/exit-code.ts'
 import { leave, reportStrayErrors } from './leave.ts'
 import { finalExitCode, print } from './output.ts'
 

@@ -11,7 +11,7 @@ import { withCommandName } from '../artifacts/shell-command.ts'
 import { reasonOf } from '../artifacts/write-file.ts'
 import { plainText } from '../base/plain-text.ts'
 import { TrialError } from '../base/trial-error.ts'
-import { EXIT_CODE_MEANINGS, ExitCode, strongest } from './exit-code.ts'
+import { EXIT_CODE_MEANINGS, ExitCode, strongest } from '../base/exit-code.ts'
 
 export type Style = 'bold' | 'dim' | 'red' | 'green' | 'yellow' | 'cyan'
 

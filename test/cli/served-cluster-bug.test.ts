@@ -1,6 +1,6 @@
 /** A session in which only the simulated servers break a rule fails on request only. */
 import { afterAll, expect, it } from 'vitest'
-import { ExitCode } from '../../src/cli/exit-code.ts'
+import { ExitCode } from '../../src/base/exit-code.ts'
 import type { Output } from '../../src/cli/output.ts'
 import { reportSession } from '../../src/cli/serve/report-session.ts'
 import type { ServeRequest } from '../../src/cli/serve/serve-request.ts'

@@ -9,7 +9,7 @@ import { PartitionKeys } from '../../history/partition-keys.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { writeWhole } from '../../artifacts/write-file.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
-import { ExitCode } from '../exit-code.ts'
+import { ExitCode } from '../../base/exit-code.ts'
 
 interface ConvertFlags extends CommonFlags {
   readonly format?: HistoryFormat

@@ -20,7 +20,7 @@ import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction, withCommonFlags } from '../command-context.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { runNamed } from '../named-run.ts'
-import { ExitCode, strongest } from '../exit-code.ts'
+import { ExitCode, strongest } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
 import { findReproduction, type Reproduction } from '../../artifacts/reproduction.ts'
 

@@ -11,7 +11,7 @@ import { EVENT_KINDS, type EventKind, type Names } from '../../trace/words/event
 import { namesOf } from '../../trace/words/known-names.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
-import { ExitCode } from '../exit-code.ts'
+import { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
 import { oneOf, virtualTime } from '../suggest.ts'
 import { selectEvents, type Selection, type Wanted } from '../trace/select-events.ts'

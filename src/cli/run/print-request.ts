@@ -5,9 +5,9 @@ import { plannedJobs, planOfJob } from '../../campaign/jobs.ts'
 import { releaseOfBuild } from '../../trial/released/releases.ts'
 import { BLOCK_TRIALS } from '../../campaign/search/blocks.ts'
 import { packageVersion } from '../command-context.ts'
-import { ExitCode } from '../exit-code.ts'
+import { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
-import { type CampaignRequest, isShardWithoutBlock } from './campaign-request.ts'
+import { type CampaignRequest, isShardWithoutBlock } from './run-request.ts'
 
 const MOST_LISTED = 1_000
 

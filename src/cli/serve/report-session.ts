@@ -10,7 +10,7 @@ import type { LimitedTrace } from '../../trace/limited-trace.ts'
 import { sizeOf } from '../../trial/shrink-failure.ts'
 import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import { decidingVerdict } from '../cluster-bug-option.ts'
-import { ExitCode } from '../exit-code.ts'
+import { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
 import type { ServeRequest } from './serve-request.ts'
 

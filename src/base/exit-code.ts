@@ -1,5 +1,5 @@
 /** The documented exit codes of `trial`. When several apply, the first in `PRECEDENCE` wins. */
-import { TrialError } from '../base/trial-error.ts'
+import { TrialError } from './trial-error.ts'
 
 export const ExitCode = {
   Valid: 0,
