@@ -27,7 +27,7 @@ import type { DatabaseTransaction } from '../../clients/external-database.ts'
 import type { SqlTransaction } from '../../clients/sql-database.ts'
 import { CLIENT_SETTINGS, type ClientSettings, type TimeoutName } from './client-settings.ts'
 import { DATABASE, sqlDatabaseIn } from './finished-trial.ts'
-import { SCRIPT_ACTIVITY } from './script-activity.ts'
+import { SCRIPT_ACTIVITY, type ScriptActivity } from './script-activity.ts'
 import { TopicChanges } from './topic-changes.ts'
 import { UserCalls } from './user-calls.ts'
 
