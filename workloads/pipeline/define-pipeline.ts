@@ -60,9 +60,9 @@ export function definePipeline(pipeline: PipelineDefinition): Workload {
 /** An output depends on the partition of its input, on its own partition, and on the position of the group. */
 function subjectsOf(pipeline: PipelineDefinition, finding: Finding, topics: readonly TopicSpec[]): Subjects {
   const { group, outputs } = pipeline
-  // An instance without a position waits for the committed offset, or for the leader of an input partition.
+  // An instance that does not finish waits for the committed offset, or for a partition that it reads or writes.
   if (finding.anomaly === 'no-progress' && finding.key === undefined)
-    return { groups: [group], partitions: partitionsOf(pipeline.input, topics) }
+    return { groups: [group], partitions: [pipeline.input, ...outputs].flatMap(name => partitionsOf(name, topics)) }
   const { input } = evidenceOf(finding)
   if (!Array.isArray(input)) return {}
   const key = String(input[0])
