@@ -2,7 +2,7 @@
  * A move is one kind of request that a client can make in a conversation. A theme is a set of moves that belong
  * together.
  */
-import { ApiKey } from '../../src/protocol/api-keys.ts'
+import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../src/protocol/api-keys.ts'
 import type { Draft } from '../../src/protocol/codec.ts'
 import type { Dice } from './dice.ts'
 import type { Memory } from './memory.ts'
@@ -38,10 +38,10 @@ export interface Move {
   readonly draw: (turn: Turn) => Asking
 }
 
-export function move<Request, Response = never>(
-  name: keyof typeof ApiKey,
+export function move<Api extends ApiName>(
+  name: Api,
   weight: number,
-  draw: (turn: Turn) => Asking<Request, Response>,
+  draw: (turn: Turn) => Asking<RequestOf<KeyOf<Api>>, ResponseOf<KeyOf<Api>>>,
   versions?: readonly [number, number],
 ): Move {
   return { apiKey: ApiKey[name], weight, versions, draw: draw as unknown as Move['draw'] }

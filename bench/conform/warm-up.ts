@@ -3,13 +3,12 @@
  * longer to initialize than a ShareFetch of a conversation waits.
  */
 import { apiDescription } from '../../src/protocol/api-keys.ts'
-import type * as T from '../../src/protocol/generated/types.ts'
 import type { Step } from './conversation.ts'
 import { move } from './move.ts'
 import { chosenIdOf } from './moves/consumer-groups.ts'
 import { SHARE_GROUPS } from './moves/share-groups.ts'
 
-const fetchUntilAcquired = move<T.ShareFetchRequest, T.ShareFetchResponse>('ShareFetch', 1, turn => {
+const fetchUntilAcquired = move('ShareFetch', 1, turn => {
   const { memory } = turn
   const session = { groupId: memory.name('g'), memberId: chosenIdOf(turn), shareSessionEpoch: 0 }
   const limits = { maxWaitMs: 500, minBytes: 1, maxBytes: 100_000, maxRecords: 1, batchSize: 1 }

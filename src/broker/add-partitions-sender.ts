@@ -141,12 +141,12 @@ export class AddPartitionsSender {
   }
 }
 
-function errorsOf(transaction: TransactionPartitions, result: RpcResult): PartitionErrors {
+function errorsOf(transaction: TransactionPartitions, result: RpcResult<AddPartitionsToTxnResponse>): PartitionErrors {
   if (!result.ok) {
     // The coordinator is too old to verify transactions. Append the records without verification, as older brokers do.
     return result.reason === 'unsupported-version' ? new Map() : allFail(transaction, ErrorCode.NETWORK_EXCEPTION)
   }
-  const response = result.body as AddPartitionsToTxnResponse
+  const response = result.body
   if (response.errorCode !== ErrorCode.NONE) return allFail(transaction, response.errorCode)
   const own = response.resultsByTransaction.find(
     ({ transactionalId }) => transactionalId === transaction.transactionalId,

@@ -20,7 +20,7 @@ import type { Env, Timer } from '../env/env.ts'
 import { supportedFeatures } from '../metadata/features.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type { BrokerHeartbeatResponse, BrokerRegistrationResponse } from '../protocol/generated/types.ts'
+import type { BrokerHeartbeatResponse } from '../protocol/generated/types.ts'
 import { uuidFromDraws } from '../protocol/uuid.ts'
 import { heartbeatRetryDelayMs } from './heartbeat-timing.ts'
 
@@ -170,7 +170,7 @@ export class BrokerLifecycle {
       })
       .wait()
     this.isCommunicating = false
-    const response = successfulBody<BrokerRegistrationResponse>(reply)
+    const response = successfulBody(reply)
     if (response === undefined) return this.scheduleAfterFailure()
     this.failedAttempts = 0
     this.epoch = response.brokerEpoch
@@ -190,7 +190,7 @@ export class BrokerLifecycle {
       })
       .wait()
     this.isCommunicating = false
-    const response = successfulBody<BrokerHeartbeatResponse>(reply)
+    const response = successfulBody(reply)
     if (response === undefined) return this.scheduleAfterFailure()
     this.failedAttempts = 0
     for (const directoryId of offlineLogDirs) this.offlineDirs.set(directoryId, true)
@@ -242,8 +242,6 @@ export class BrokerLifecycle {
   }
 }
 
-function successfulBody<T extends { readonly errorCode: number }>(reply: ControllerReply): T | undefined {
-  if (!reply.ok) return undefined
-  const response = reply.body as T
-  return response.errorCode === ErrorCode.NONE ? response : undefined
+function successfulBody<T extends { readonly errorCode: number }>(reply: ControllerReply<T>): T | undefined {
+  return reply.ok && reply.body.errorCode === ErrorCode.NONE ? reply.body : undefined
 }

@@ -13,7 +13,6 @@ import type { Env, Timer } from '../env/env.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type { AssignReplicasToDirsResponse } from '../protocol/generated/types.ts'
 
 /**
  * Delay after a failed request, like Kafka's ExponentialBackoff(100, 2, 10000, 0.02). Without failures,
@@ -111,7 +110,7 @@ export class DirectoryAssignments {
       })
       .wait()
     this.isInFlight = false
-    const response = reply.ok ? (reply.body as AssignReplicasToDirsResponse) : undefined
+    const response = reply.ok ? reply.body : undefined
     const isAnswered = response?.errorCode === ErrorCode.NONE
     this.failures = isAnswered ? 0 : this.failures + 1
     const accepted = new Set<string>()

@@ -9,7 +9,6 @@ import type { ControllerChannel } from '../controller/controller-channel.ts'
 import type { Env } from '../env/env.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type { AllocateProducerIdsResponse } from '../protocol/generated/types.ts'
 
 const PREFETCH_PERCENT = 90
 const RETRY_BACKOFF_MS = 50
@@ -64,7 +63,7 @@ export class ProducerIds {
     const reply = yield* this.channel
       .send(ApiKey.AllocateProducerIds, { brokerId: this.brokerId, brokerEpoch: this.brokerEpoch() })
       .wait()
-    const response = reply.ok ? (reply.body as AllocateProducerIdsResponse) : undefined
+    const response = reply.ok ? reply.body : undefined
     if (response !== undefined && response.errorCode === ErrorCode.NONE && this.isNew(response.producerIdStart)) {
       this.following = { start: response.producerIdStart, length: response.producerIdLen }
       this.highest = response.producerIdStart + response.producerIdLen - 1

@@ -25,7 +25,7 @@ export function requestThrottleTimeMs(
   { apiKey, apiVersion, clientId, body }: RpcRequest,
 ): Millis {
   if (!requestQuotas.measures(clientId)) return 0
-  const kib = frameSize({ apiKey, apiVersion, isResponse: false, clientId, body: body as object }) / 1_024
+  const kib = frameSize({ apiKey, apiVersion, isResponse: false, clientId, body }) / 1_024
   return requestQuotas.throttleTimeMs(clientId, (MICROS_A_REQUEST + MICROS_A_KIB * kib) * PERCENT_A_MICRO)
 }
 

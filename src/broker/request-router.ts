@@ -3,7 +3,7 @@
  * once. The others run as separate tasks, like Kafka's request handler threads.
  */
 import type { Task } from '../base/task.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
+import { ApiKey, type ApiName } from '../protocol/api-keys.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { handleAddOffsetsToTxn, handleAddPartitionsToTxn } from './handlers/add-partitions-to-txn.ts'
@@ -77,10 +77,18 @@ import { handleStreamsGroupDescribe, handleStreamsGroupHeartbeat } from './handl
 import { handleGetTelemetrySubscriptions, handlePushTelemetry } from './handlers/telemetry.ts'
 import { handleWriteTxnMarkers } from './handlers/write-txn-markers.ts'
 
-type Handler = (context: BrokerContext, request: RpcRequest) => void
+type Handler<Api extends ApiName = ApiName, Result = void> = (
+  context: BrokerContext,
+  request: RpcRequest<Api>,
+) => Result
+
+/** Each handler must accept the requests of the API that it is listed under. */
+function byKey(handlers: { readonly [Api in ApiName]?: Handler<Api> }): [apiKey: number, handle: Handler][] {
+  return Object.entries(handlers).map(([name, handle]) => [ApiKey[name as ApiName], handle as Handler])
+}
 
 /** Runs a handler that may wait as a separate task. `name`: name of the task. */
-function asTask(name: string, handle: (context: BrokerContext, request: RpcRequest) => Task<void>): Handler {
+function asTask<Api extends ApiName>(name: string, handle: Handler<Api, Task<void>>): Handler<Api> {
   return (context, request) => context.env.spawn(name, handle(context, request))
 }
 
@@ -100,77 +108,77 @@ const FORWARDED: readonly number[] = [
   ApiKey.RemoveRaftVoter,
 ]
 
-const OWN_HANDLERS: readonly (readonly [apiKey: number, handle: Handler])[] = [
-  [ApiKey.Produce, asTask('produce', handleProduce)],
-  [ApiKey.Fetch, asTask('fetch', handleFetch)],
-  [ApiKey.ListOffsets, handleListOffsets],
-  [ApiKey.Metadata, handleMetadata],
-  [ApiKey.OffsetForLeaderEpoch, handleOffsetForLeaderEpoch],
-  [ApiKey.ApiVersions, (context, request) => handleApiVersions(context, request, APIS)],
-  [ApiKey.InitProducerId, handleInitProducerId],
-  [ApiKey.DeleteRecords, asTask('delete-records', handleDeleteRecords)],
-  [ApiKey.AddPartitionsToTxn, asTask('add-partitions-to-txn', handleAddPartitionsToTxn)],
-  [ApiKey.AddOffsetsToTxn, asTask('add-offsets-to-txn', handleAddOffsetsToTxn)],
-  [ApiKey.EndTxn, asTask('end-txn', handleEndTxn)],
-  [ApiKey.DescribeTransactions, handleDescribeTransactions],
-  [ApiKey.ListTransactions, handleListTransactions],
-  [ApiKey.WriteTxnMarkers, asTask('write-txn-markers', handleWriteTxnMarkers)],
-  [ApiKey.DescribeProducers, handleDescribeProducers],
-  [ApiKey.DescribeConfigs, handleDescribeConfigs],
-  [ApiKey.AlterConfigs, asTask('forward', handleAlterConfigs)],
-  [ApiKey.IncrementalAlterConfigs, asTask('forward', handleAlterConfigs)],
-  [ApiKey.DescribeCluster, handleDescribeCluster],
-  [ApiKey.DescribeTopicPartitions, handleDescribeTopicPartitions],
-  [ApiKey.DescribeLogDirs, handleDescribeLogDirs],
-  [ApiKey.AlterReplicaLogDirs, asTask('alter-replica-log-dirs', handleAlterReplicaLogDirs)],
-  [ApiKey.DescribeClientQuotas, handleDescribeClientQuotas],
-  [ApiKey.ListConfigResources, handleListConfigResources],
-  [ApiKey.FindCoordinator, handleFindCoordinator],
-  [ApiKey.JoinGroup, asTask('join-group', handleJoinGroup)],
-  [ApiKey.SyncGroup, asTask('sync-group', handleSyncGroup)],
-  [ApiKey.Heartbeat, asTask('heartbeat', handleHeartbeat)],
-  [ApiKey.LeaveGroup, asTask('leave-group', handleLeaveGroup)],
-  [ApiKey.ConsumerGroupHeartbeat, asTask('consumer-group-heartbeat', handleConsumerGroupHeartbeat)],
-  [ApiKey.OffsetCommit, asTask('offset-commit', handleOffsetCommit)],
-  [ApiKey.OffsetFetch, asTask('offset-fetch', handleOffsetFetch)],
-  [ApiKey.TxnOffsetCommit, asTask('txn-offset-commit', handleTxnOffsetCommit)],
-  [ApiKey.OffsetDelete, asTask('offset-delete', handleOffsetDelete)],
-  [ApiKey.DescribeGroups, handleDescribeGroups],
-  [ApiKey.ConsumerGroupDescribe, handleConsumerGroupDescribe],
-  [ApiKey.ListGroups, handleListGroups],
-  [ApiKey.DeleteGroups, asTask('delete-groups', handleDeleteGroups)],
-  [ApiKey.ShareGroupHeartbeat, asTask('share-group-heartbeat', handleShareGroupHeartbeat)],
-  [ApiKey.ShareGroupDescribe, handleShareGroupDescribe],
-  [ApiKey.ShareFetch, asTask('share-fetch', handleShareFetch)],
-  [ApiKey.ShareAcknowledge, asTask('share-acknowledge', handleShareAcknowledge)],
-  [ApiKey.InitializeShareGroupState, asTask('share-state', handleInitializeShareGroupState)],
-  [ApiKey.ReadShareGroupState, asTask('share-state', handleReadShareGroupState)],
-  [ApiKey.WriteShareGroupState, asTask('share-state', handleWriteShareGroupState)],
-  [ApiKey.DeleteShareGroupState, asTask('share-state', handleDeleteShareGroupState)],
-  [ApiKey.ReadShareGroupStateSummary, handleReadShareGroupStateSummary],
-  [ApiKey.DescribeShareGroupOffsets, asTask('share-group-offsets', handleDescribeShareGroupOffsets)],
-  [ApiKey.AlterShareGroupOffsets, asTask('share-group-offsets', handleAlterShareGroupOffsets)],
-  [ApiKey.DeleteShareGroupOffsets, asTask('share-group-offsets', handleDeleteShareGroupOffsets)],
-]
+const OWN_HANDLERS = byKey({
+  Produce: asTask('produce', handleProduce),
+  Fetch: asTask('fetch', handleFetch),
+  ListOffsets: handleListOffsets,
+  Metadata: handleMetadata,
+  OffsetForLeaderEpoch: handleOffsetForLeaderEpoch,
+  ApiVersions: (context, request) => handleApiVersions(context, request, APIS),
+  InitProducerId: handleInitProducerId,
+  DeleteRecords: asTask('delete-records', handleDeleteRecords),
+  AddPartitionsToTxn: asTask('add-partitions-to-txn', handleAddPartitionsToTxn),
+  AddOffsetsToTxn: asTask('add-offsets-to-txn', handleAddOffsetsToTxn),
+  EndTxn: asTask('end-txn', handleEndTxn),
+  DescribeTransactions: handleDescribeTransactions,
+  ListTransactions: handleListTransactions,
+  WriteTxnMarkers: asTask('write-txn-markers', handleWriteTxnMarkers),
+  DescribeProducers: handleDescribeProducers,
+  DescribeConfigs: handleDescribeConfigs,
+  AlterConfigs: asTask('forward', handleAlterConfigs),
+  IncrementalAlterConfigs: asTask('forward', handleAlterConfigs),
+  DescribeCluster: handleDescribeCluster,
+  DescribeTopicPartitions: handleDescribeTopicPartitions,
+  DescribeLogDirs: handleDescribeLogDirs,
+  AlterReplicaLogDirs: asTask('alter-replica-log-dirs', handleAlterReplicaLogDirs),
+  DescribeClientQuotas: handleDescribeClientQuotas,
+  ListConfigResources: handleListConfigResources,
+  FindCoordinator: handleFindCoordinator,
+  JoinGroup: asTask('join-group', handleJoinGroup),
+  SyncGroup: asTask('sync-group', handleSyncGroup),
+  Heartbeat: asTask('heartbeat', handleHeartbeat),
+  LeaveGroup: asTask('leave-group', handleLeaveGroup),
+  ConsumerGroupHeartbeat: asTask('consumer-group-heartbeat', handleConsumerGroupHeartbeat),
+  OffsetCommit: asTask('offset-commit', handleOffsetCommit),
+  OffsetFetch: asTask('offset-fetch', handleOffsetFetch),
+  TxnOffsetCommit: asTask('txn-offset-commit', handleTxnOffsetCommit),
+  OffsetDelete: asTask('offset-delete', handleOffsetDelete),
+  DescribeGroups: handleDescribeGroups,
+  ConsumerGroupDescribe: handleConsumerGroupDescribe,
+  ListGroups: handleListGroups,
+  DeleteGroups: asTask('delete-groups', handleDeleteGroups),
+  ShareGroupHeartbeat: asTask('share-group-heartbeat', handleShareGroupHeartbeat),
+  ShareGroupDescribe: handleShareGroupDescribe,
+  ShareFetch: asTask('share-fetch', handleShareFetch),
+  ShareAcknowledge: asTask('share-acknowledge', handleShareAcknowledge),
+  InitializeShareGroupState: asTask('share-state', handleInitializeShareGroupState),
+  ReadShareGroupState: asTask('share-state', handleReadShareGroupState),
+  WriteShareGroupState: asTask('share-state', handleWriteShareGroupState),
+  DeleteShareGroupState: asTask('share-state', handleDeleteShareGroupState),
+  ReadShareGroupStateSummary: handleReadShareGroupStateSummary,
+  DescribeShareGroupOffsets: asTask('share-group-offsets', handleDescribeShareGroupOffsets),
+  AlterShareGroupOffsets: asTask('share-group-offsets', handleAlterShareGroupOffsets),
+  DeleteShareGroupOffsets: asTask('share-group-offsets', handleDeleteShareGroupOffsets),
+})
 
 /** APIs that only clients outside the simulation use. */
-const HANDLERS_FOR_OUTSIDE: readonly (readonly [apiKey: number, handle: Handler])[] = [
-  [ApiKey.DescribeAcls, handleDescribeAcls],
-  [ApiKey.CreateAcls, handleCreateAcls],
-  [ApiKey.DeleteAcls, handleDeleteAcls],
-  [ApiKey.DescribeUserScramCredentials, handleDescribeUserScramCredentials],
-  [ApiKey.AlterUserScramCredentials, asTask('forward', handleForwarded)],
-  [ApiKey.SaslHandshake, handleSasl],
-  [ApiKey.SaslAuthenticate, handleSasl],
-  [ApiKey.CreateDelegationToken, handleCreateDelegationToken],
-  [ApiKey.RenewDelegationToken, handleChangeDelegationToken],
-  [ApiKey.ExpireDelegationToken, handleChangeDelegationToken],
-  [ApiKey.DescribeDelegationToken, handleDescribeDelegationToken],
-  [ApiKey.GetTelemetrySubscriptions, handleGetTelemetrySubscriptions],
-  [ApiKey.PushTelemetry, handlePushTelemetry],
-  [ApiKey.StreamsGroupHeartbeat, handleStreamsGroupHeartbeat],
-  [ApiKey.StreamsGroupDescribe, handleStreamsGroupDescribe],
-]
+const HANDLERS_FOR_OUTSIDE = byKey({
+  DescribeAcls: handleDescribeAcls,
+  CreateAcls: handleCreateAcls,
+  DeleteAcls: handleDeleteAcls,
+  DescribeUserScramCredentials: handleDescribeUserScramCredentials,
+  AlterUserScramCredentials: asTask('forward', handleForwarded),
+  SaslHandshake: handleSasl,
+  SaslAuthenticate: handleSasl,
+  CreateDelegationToken: handleCreateDelegationToken,
+  RenewDelegationToken: handleChangeDelegationToken,
+  ExpireDelegationToken: handleChangeDelegationToken,
+  DescribeDelegationToken: handleDescribeDelegationToken,
+  GetTelemetrySubscriptions: handleGetTelemetrySubscriptions,
+  PushTelemetry: handlePushTelemetry,
+  StreamsGroupHeartbeat: handleStreamsGroupHeartbeat,
+  StreamsGroupDescribe: handleStreamsGroupDescribe,
+})
 
 const SIMULATED_APIS: ReadonlySet<number> = new Set([...OWN_HANDLERS.map(([apiKey]) => apiKey), ...FORWARDED])
 export const SERVED_APIS: ReadonlySet<number> = new Set([
@@ -187,7 +195,7 @@ const HANDLERS: ReadonlyMap<number, Handler> = new Map([
   // With `--mend producer-state-behind-log-start`, replicas fetch the producer state of a partition from its leader.
   // They borrow FetchSnapshot for this, which Kafka's brokers do not serve. Since only replicas use it, ApiVersions
   // does not list it.
-  [ApiKey.FetchSnapshot, handleFetchProducers],
+  ...byKey({ FetchSnapshot: handleFetchProducers }),
 ])
 
 export function routeRequest(context: BrokerContext, request: RpcRequest): void {

@@ -12,7 +12,7 @@ export function wrapRequest(request: RpcRequest, respond: (body: object, mutedFo
     sendOrder,
     connectionId,
     peer,
-    body: request.body as object,
+    body: request.body,
     get isConnected() {
       return request.isConnected
     },

@@ -14,6 +14,8 @@ import type { Micros, Millis } from '../base/time.ts'
 import type { AdminConfig } from '../config/client.ts'
 import type { Env } from '../env/env.ts'
 import { ErrorCode, errorName, refreshesMetadata } from '../protocol/errors.ts'
+import type { ApiName, KeyOf, RequestOf, ResponseOf } from '../protocol/api-keys.ts'
+import type { Draft } from '../protocol/codec.ts'
 import type { RetryRule } from './admin-retries.ts'
 import { Backoff } from './backoff.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
@@ -25,8 +27,8 @@ export type AdminResult<T = null> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly error: string; readonly definite: boolean }
 
-export interface AdminCall<Item, Value> {
-  readonly apiKey: number
+export interface AdminCall<Api extends ApiName, Item, Value> {
+  readonly apiKey: KeyOf<Api>
   /** Newest version to use; absent: the newest that client and broker support. */
   readonly version?: number
   /**
@@ -34,14 +36,14 @@ export interface AdminCall<Item, Value> {
    * broker share a request.
    */
   node(item: Item): BrokerNode | undefined
-  request(items: readonly Item[], timeoutMs: Millis): object
+  request(items: readonly Item[], timeoutMs: Millis): Draft<RequestOf<KeyOf<Api>>>
   /** The part of the response about each item, with the item's name as in `nameOf`. */
   itemResults(
-    response: never,
+    response: ResponseOf<KeyOf<Api>>,
     items: readonly Item[],
   ): Iterable<{ readonly name: string; readonly errorCode: number; readonly value: Value }>
   /** An error of the whole request. */
-  overallError?(response: never): number
+  overallError?(response: ResponseOf<KeyOf<Api>>): number
   nameOf(item: Item): string
   /** True for calls that write; false for reads. */
   readonly isChange: boolean
@@ -92,7 +94,7 @@ export class AdminCaller {
   }
 
   /** A result for each item, in order. */
-  *run<Item, Value>(call: AdminCall<Item, Value>, items: readonly Item[]): Task<AdminResult<Value>[]> {
+  *run<Item, Value>(call: AdminCall<ApiName, Item, Value>, items: readonly Item[]): Task<AdminResult<Value>[]> {
     const deadline = this.env.now() + msToUs(this.config.defaultApiTimeoutMs)
     const all: Pending<Item, Value>[] = items.map(item => ({
       item,
@@ -152,7 +154,7 @@ export class AdminCaller {
   }
 
   private *attempt<Item, Value>(
-    call: AdminCall<Item, Value>,
+    call: AdminCall<ApiName, Item, Value>,
     node: BrokerNode,
     pending: readonly Pending<Item, Value>[],
     deadline: Micros,
@@ -186,14 +188,14 @@ export class AdminCaller {
       this.metadata.requestUpdate()
       return
     }
-    const overall = call.overallError?.(result.body as never) ?? ErrorCode.NONE
+    const overall = call.overallError?.(result.body) ?? ErrorCode.NONE
     if (overall !== ErrorCode.NONE) {
       for (const each of pending) this.handleError(call, each, overall)
       return
     }
     const byName = new Map(pending.map(each => [each.name, each]))
     for (const { name, errorCode, value } of call.itemResults(
-      result.body as never,
+      result.body,
       pending.map(({ item }) => item),
     )) {
       const each = byName.get(name)
@@ -206,7 +208,7 @@ export class AdminCaller {
   }
 
   private handleError<Item, Value>(
-    call: AdminCall<Item, Value>,
+    call: AdminCall<ApiName, Item, Value>,
     pending: Pending<Item, Value>,
     errorCode: number,
   ): void {

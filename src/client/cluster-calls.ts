@@ -7,15 +7,6 @@
 import { partitionName } from '../base/partition-name.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, isRetriable } from '../protocol/errors.ts'
-import type {
-  AlterConfigsResponse,
-  AlterReplicaLogDirsResponse,
-  DescribeLogDirsResponse,
-  DescribeQuorumResponse,
-  DescribeTopicPartitionsResponse,
-  ListConfigResourcesResponse,
-  UnregisterBrokerResponse,
-} from '../protocol/generated/types.ts'
 import type { AdminCall } from './admin-call.ts'
 import { CONTROLLER_MOVED, NO_RETRY, retryOn } from './admin-retries.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
@@ -66,7 +57,9 @@ export interface TopicConfigs {
   readonly configs: Readonly<Record<string, string>>
 }
 
-export function describeQuorumCall(metadata: ClusterMetadata): AdminCall<'quorum', QuorumDescription> {
+export function describeQuorumCall(
+  metadata: ClusterMetadata,
+): AdminCall<'DescribeQuorum', 'quorum', QuorumDescription> {
   return {
     apiKey: ApiKey.DescribeQuorum,
     isChange: false,
@@ -74,8 +67,8 @@ export function describeQuorumCall(metadata: ClusterMetadata): AdminCall<'quorum
     nameOf: name => name,
     node: () => metadata.leastLoadedNode(),
     request: () => ({ topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] }),
-    overallError: ({ errorCode }: DescribeQuorumResponse) => errorCode,
-    *itemResults({ topics }: DescribeQuorumResponse) {
+    overallError: ({ errorCode }) => errorCode,
+    *itemResults({ topics }) {
       const partition = topics[0]?.partitions[0]
       if (partition === undefined) return
       const { errorCode, leaderId, leaderEpoch, highWatermark, currentVoters, observers } = partition
@@ -101,7 +94,9 @@ export function describeQuorumCall(metadata: ClusterMetadata): AdminCall<'quorum
   }
 }
 
-export function describeTopicPartitionsCall(metadata: ClusterMetadata): AdminCall<string, readonly EligibleLeaders[]> {
+export function describeTopicPartitionsCall(
+  metadata: ClusterMetadata,
+): AdminCall<'DescribeTopicPartitions', string, readonly EligibleLeaders[]> {
   return {
     apiKey: ApiKey.DescribeTopicPartitions,
     isChange: false,
@@ -113,7 +108,7 @@ export function describeTopicPartitionsCall(metadata: ClusterMetadata): AdminCal
       responsePartitionLimit: MOST_PARTITIONS,
       cursor: null,
     }),
-    *itemResults(response: DescribeTopicPartitionsResponse) {
+    *itemResults(response) {
       for (const { name, errorCode, partitions } of response.topics) {
         yield {
           name: name ?? '',
@@ -132,7 +127,9 @@ export function describeTopicPartitionsCall(metadata: ClusterMetadata): AdminCal
 }
 
 /** Each item is a broker id. */
-export function describeLogDirsCall(metadata: ClusterMetadata): AdminCall<number, readonly LogDirDescription[]> {
+export function describeLogDirsCall(
+  metadata: ClusterMetadata,
+): AdminCall<'DescribeLogDirs', number, readonly LogDirDescription[]> {
   return {
     apiKey: ApiKey.DescribeLogDirs,
     isChange: false,
@@ -141,8 +138,8 @@ export function describeLogDirsCall(metadata: ClusterMetadata): AdminCall<number
     nameOf: brokerId => String(brokerId),
     node: brokerId => metadata.node(brokerId),
     request: () => ({ topics: null }),
-    overallError: ({ errorCode }: DescribeLogDirsResponse) => errorCode,
-    *itemResults({ results }: DescribeLogDirsResponse, [brokerId]: readonly number[]) {
+    overallError: ({ errorCode }) => errorCode,
+    *itemResults({ results }, [brokerId]) {
       const value = results.map(({ logDir, errorCode, topics }) => ({
         logDir,
         errorCode,
@@ -165,7 +162,9 @@ export interface ReplicaMove extends PartitionReference {
   readonly logDir: string
 }
 
-export function alterReplicaLogDirsCall(metadata: ClusterMetadata): AdminCall<ReplicaMove, null> {
+export function alterReplicaLogDirsCall(
+  metadata: ClusterMetadata,
+): AdminCall<'AlterReplicaLogDirs', ReplicaMove, null> {
   return {
     apiKey: ApiKey.AlterReplicaLogDirs,
     isChange: true,
@@ -178,7 +177,7 @@ export function alterReplicaLogDirsCall(metadata: ClusterMetadata): AdminCall<Re
         topics: [{ name: topic, partitions: [partition] }],
       })),
     }),
-    *itemResults({ results }: AlterReplicaLogDirsResponse, [first]: readonly ReplicaMove[]) {
+    *itemResults({ results }, [first]) {
       // All items of one request belong to one broker, but the response does not name it.
       const { brokerId } = first!
       for (const { topicName: topic, partitions } of results) {
@@ -193,7 +192,9 @@ function moveName({ brokerId, topic, partition }: Omit<ReplicaMove, 'logDir'>): 
   return `${brokerId} ${partitionName(topic, partition)}`
 }
 
-export function listConfigResourcesCall(metadata: ClusterMetadata): AdminCall<'resources', readonly ConfigResource[]> {
+export function listConfigResourcesCall(
+  metadata: ClusterMetadata,
+): AdminCall<'ListConfigResources', 'resources', readonly ConfigResource[]> {
   return {
     apiKey: ApiKey.ListConfigResources,
     isChange: false,
@@ -201,7 +202,7 @@ export function listConfigResourcesCall(metadata: ClusterMetadata): AdminCall<'r
     nameOf: name => name,
     node: () => metadata.leastLoadedNode(),
     request: () => ({ resourceTypes: [] }),
-    *itemResults({ errorCode, configResources }: ListConfigResourcesResponse) {
+    *itemResults({ errorCode, configResources }) {
       yield {
         name: 'resources',
         errorCode,
@@ -211,21 +212,21 @@ export function listConfigResourcesCall(metadata: ClusterMetadata): AdminCall<'r
   }
 }
 
-export function unregisterBrokerCall(metadata: ClusterMetadata): AdminCall<number, null> {
+export function unregisterBrokerCall(metadata: ClusterMetadata): AdminCall<'UnregisterBroker', number, null> {
   return {
     apiKey: ApiKey.UnregisterBroker,
     isChange: true,
     retries: retryOn(ErrorCode.REQUEST_TIMED_OUT),
     nameOf: brokerId => String(brokerId),
     node: () => metadata.leastLoadedNode(),
-    request: ([brokerId]) => ({ brokerId }),
-    *itemResults({ errorCode }: UnregisterBrokerResponse, [brokerId]: readonly number[]) {
+    request: ([brokerId]) => ({ brokerId: brokerId! }),
+    *itemResults({ errorCode }, [brokerId]) {
       yield { name: String(brokerId), errorCode, value: null }
     },
   }
 }
 
-export function alterConfigsCall(metadata: ClusterMetadata): AdminCall<TopicConfigs, null> {
+export function alterConfigsCall(metadata: ClusterMetadata): AdminCall<'AlterConfigs', TopicConfigs, null> {
   return {
     apiKey: ApiKey.AlterConfigs,
     isChange: true,
@@ -240,7 +241,7 @@ export function alterConfigsCall(metadata: ClusterMetadata): AdminCall<TopicConf
         configs: Object.entries(configs).map(([name, value]) => ({ name, value })),
       })),
     }),
-    *itemResults({ responses }: AlterConfigsResponse) {
+    *itemResults({ responses }) {
       for (const { resourceName, errorCode } of responses) yield { name: resourceName, errorCode, value: null }
     },
   }

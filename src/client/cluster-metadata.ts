@@ -289,7 +289,7 @@ export class ClusterMetadata {
         allowAutoTopicCreation: false,
       }
       const result = yield* this.rpc.send(node.host, node.port, ApiKey.Metadata, request).wait()
-      const response = result.ok ? (result.body as MetadataResponse) : undefined
+      const response = result.ok ? result.body : undefined
       this.lastRefresh = this.env.now()
       if (response === undefined || response.brokers.length === 0) {
         // A broker that is just starting returns an empty cluster.

@@ -5,9 +5,8 @@
  */
 import type { Millis } from '../base/time.ts'
 import type { Task } from '../base/task.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
+import { ApiKey, type ApiName } from '../protocol/api-keys.ts'
 import { ErrorCode, isRetriable } from '../protocol/errors.ts'
-import type { FindCoordinatorResponse } from '../protocol/generated/types.ts'
 import type { AdminCall } from './admin-call.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
 import type { BrokerNode, ClusterMetadata } from './cluster-metadata.ts'
@@ -33,7 +32,7 @@ export class CoordinatorLocations {
   routing<Item>(
     nameOf: (item: Item) => string,
     keyOf: (item: Item) => string,
-  ): Pick<AdminCall<Item, never>, 'nameOf' | 'node' | 'locate' | 'mislocated'> {
+  ): Pick<AdminCall<ApiName, Item, never>, 'nameOf' | 'node' | 'locate' | 'mislocated'> {
     return {
       nameOf,
       node: item => this.nodes.get(keyOf(item)),
@@ -62,7 +61,7 @@ export class CoordinatorLocations {
       this.metadata.requestUpdate()
       return errors
     }
-    for (const { key, errorCode, node } of coordinatorsOf(result.body as FindCoordinatorResponse, keys)) {
+    for (const { key, errorCode, node } of coordinatorsOf(result.body, keys)) {
       if (errorCode === ErrorCode.NONE) this.nodes.set(key, node)
       else if (!isRetriable(errorCode))
         for (const { name, key: own } of items) if (own === key) errors.set(name, errorCode)

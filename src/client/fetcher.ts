@@ -14,6 +14,7 @@
  */
 import { msToUs } from '../base/time.ts'
 import type { Micros } from '../base/time.ts'
+import { partitionName } from '../base/partition-name.ts'
 import type { ConsumerConfig } from '../config/client.ts'
 import type { Env } from '../env/env.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
@@ -31,7 +32,6 @@ import { CompletedFetch, CorruptBatchError } from './completed-fetch.ts'
 import type { ConsumerRecord, EpochChange, ReadOptions } from './completed-fetch.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import type { FetchState } from './fetch-state.ts'
-import { partitionName } from '../base/partition-name.ts'
 import type { PositionResolver } from './position-resolver.ts'
 
 const CONSUMER_REPLICA_ID = -1
@@ -213,7 +213,7 @@ export class Fetcher {
   private handleResponse(
     node: BrokerNode,
     session: FetchSessionHandler,
-    result: RpcResult,
+    result: RpcResult<FetchResponse>,
     states: ReadonlyMap<string, FetchState>,
   ): void {
     if (!result.ok) {
@@ -222,7 +222,7 @@ export class Fetcher {
       this.metadata.requestUpdate()
       return
     }
-    const response = result.body as FetchResponse
+    const response = result.body
     const names = new Map<string, string>()
     for (const target of session.targets()) names.set(target.topicId, target.topic)
     const fetches: CompletedFetch[] = []

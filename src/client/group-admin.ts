@@ -7,15 +7,6 @@ import { partitionName } from '../base/partition-name.ts'
 import type { Task } from '../base/task.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type {
-  ConsumerGroupDescribeResponse,
-  DeleteGroupsResponse,
-  DescribeGroupsResponse,
-  ListGroupsResponse,
-  OffsetCommitResponse,
-  OffsetDeleteResponse,
-  OffsetFetchResponse,
-} from '../protocol/generated/types.ts'
 import type { AdminCall, AdminCaller, AdminResult } from './admin-call.ts'
 import { coordinatorNotReady, retryOn } from './admin-retries.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
@@ -67,7 +58,7 @@ export class GroupAdmin {
 
   /** The groups that each of these brokers coordinates. */
   *list(brokerIds: readonly number[]): Task<AdminResult<readonly ListedGroup[]>[]> {
-    const call: AdminCall<number, readonly ListedGroup[]> = {
+    const call: AdminCall<'ListGroups', number, readonly ListedGroup[]> = {
       apiKey: ApiKey.ListGroups,
       isChange: false,
       retries: retryOn(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE),
@@ -75,7 +66,7 @@ export class GroupAdmin {
       nameOf: String,
       node: id => this.metadata.node(id),
       request: () => ({ statesFilter: [], typesFilter: [] }),
-      *itemResults({ errorCode, groups }: ListGroupsResponse, [id]: readonly number[]) {
+      *itemResults({ errorCode, groups }, [id]) {
         yield {
           name: String(id),
           errorCode,
@@ -107,7 +98,7 @@ export class GroupAdmin {
     return results.map((result, index) => classic.get(groupIds[index]!) ?? result)
   }
 
-  private consumerGroupDescribe(): AdminCall<string, GroupDescription> {
+  private consumerGroupDescribe(): AdminCall<'ConsumerGroupDescribe', string, GroupDescription> {
     return {
       ...this.coordinators.routing<string>(
         id => id,
@@ -117,7 +108,7 @@ export class GroupAdmin {
       isChange: false,
       retries: coordinatorNotReady(),
       request: ids => ({ groupIds: ids, includeAuthorizedOperations: false }),
-      *itemResults({ groups }: ConsumerGroupDescribeResponse) {
+      *itemResults({ groups }) {
         for (const { errorCode, groupId, groupState, assignorName, members } of groups) {
           yield {
             name: groupId,
@@ -142,7 +133,7 @@ export class GroupAdmin {
     }
   }
 
-  private describeGroups(): AdminCall<string, GroupDescription> {
+  private describeGroups(): AdminCall<'DescribeGroups', string, GroupDescription> {
     return {
       ...this.coordinators.routing<string>(
         id => id,
@@ -152,7 +143,7 @@ export class GroupAdmin {
       isChange: false,
       retries: coordinatorNotReady(),
       request: ids => ({ groups: ids, includeAuthorizedOperations: false }),
-      *itemResults({ groups }: DescribeGroupsResponse) {
+      *itemResults({ groups }) {
         for (const { errorCode, groupId, groupState, protocolData, members } of groups) {
           yield {
             name: groupId,
@@ -177,7 +168,7 @@ export class GroupAdmin {
 
   /** The coordinator deletes only groups without members. */
   *delete(groupIds: readonly string[]): Task<AdminResult[]> {
-    const call: AdminCall<string, null> = {
+    const call: AdminCall<'DeleteGroups', string, null> = {
       ...this.coordinators.routing<string>(
         id => id,
         id => id,
@@ -186,7 +177,7 @@ export class GroupAdmin {
       isChange: true,
       retries: coordinatorNotReady(),
       request: ids => ({ groupsNames: ids }),
-      *itemResults({ results }: DeleteGroupsResponse) {
+      *itemResults({ results }) {
         for (const { groupId, errorCode } of results) yield { name: groupId, errorCode, value: null }
       },
     }
@@ -198,7 +189,7 @@ export class GroupAdmin {
    * an offset in an open transaction (ListConsumerGroupOffsetsHandler).
    */
   *listOffsets(groupId: string, requireStable = false): Task<AdminResult<ReadonlyMap<string, CommittedOffset>>> {
-    const call: AdminCall<string, ReadonlyMap<string, CommittedOffset>> = {
+    const call: AdminCall<'OffsetFetch', string, ReadonlyMap<string, CommittedOffset>> = {
       ...this.coordinators.routing<string>(
         id => id,
         id => id,
@@ -213,7 +204,7 @@ export class GroupAdmin {
         topics: null,
         groups: [{ groupId, memberId: null, memberEpoch: -1, topics: null }],
       }),
-      *itemResults({ groups }: OffsetFetchResponse) {
+      *itemResults({ groups }) {
         for (const group of groups) {
           const offsets = new Map<string, CommittedOffset>()
           for (const { name, partitions } of group.topics) {
@@ -236,7 +227,7 @@ export class GroupAdmin {
 
   /** Commits offsets for a group without members. */
   *alterOffsets(groupId: string, offsets: readonly OffsetToCommit[]): Task<AdminResult[]> {
-    const call: AdminCall<OffsetToCommit, null> = {
+    const call: AdminCall<'OffsetCommit', OffsetToCommit, null> = {
       ...this.coordinators.routing<OffsetToCommit>(nameOf, () => groupId),
       apiKey: ApiKey.OffsetCommit,
       version: NAMES_VERSION,
@@ -255,7 +246,7 @@ export class GroupAdmin {
           committedMetadata: metadata,
         })).map(([name, partitions]) => ({ name, partitions })),
       }),
-      *itemResults({ topics }: OffsetCommitResponse) {
+      *itemResults({ topics }) {
         for (const { name, partitions } of topics) {
           for (const { partitionIndex, errorCode } of partitions)
             yield { name: partitionName(name, partitionIndex), errorCode, value: null }
@@ -267,7 +258,7 @@ export class GroupAdmin {
 
   /** Deletes committed offsets. The coordinator refuses it for topics to which a member subscribes. */
   *deleteOffsets(groupId: string, partitions: readonly TopicPartition[]): Task<AdminResult[]> {
-    const call: AdminCall<TopicPartition, null> = {
+    const call: AdminCall<'OffsetDelete', TopicPartition, null> = {
       ...this.coordinators.routing<TopicPartition>(nameOf, () => groupId),
       apiKey: ApiKey.OffsetDelete,
       isChange: true,
@@ -279,8 +270,8 @@ export class GroupAdmin {
           partitions: indexes,
         })),
       }),
-      overallError: ({ errorCode }: OffsetDeleteResponse) => errorCode,
-      *itemResults({ topics }: OffsetDeleteResponse) {
+      overallError: ({ errorCode }) => errorCode,
+      *itemResults({ topics }) {
         for (const topic of topics) {
           for (const { partitionIndex, errorCode } of topic.partitions)
             yield { name: partitionName(topic.name, partitionIndex), errorCode, value: null }

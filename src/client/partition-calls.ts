@@ -5,13 +5,6 @@
 import { partitionName } from '../base/partition-name.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { isRetriable } from '../protocol/errors.ts'
-import type {
-  AlterPartitionReassignmentsResponse,
-  CreatePartitionsResponse,
-  DeleteRecordsResponse,
-  ElectLeadersResponse,
-  ListPartitionReassignmentsResponse,
-} from '../protocol/generated/types.ts'
 import type { AdminCall } from './admin-call.ts'
 import { CONTROLLER_MOVED, NO_RETRY } from './admin-retries.ts'
 import type { BrokerNode, ClusterMetadata } from './cluster-metadata.ts'
@@ -52,7 +45,7 @@ export type ElectionType = 'preferred' | 'unclean'
 const nameOf = ({ topic, partition }: PartitionReference): string => partitionName(topic, partition)
 const controllerOf = (metadata: ClusterMetadata) => (): BrokerNode | undefined => metadata.node(metadata.controllerId)
 
-export function createPartitionsCall(metadata: ClusterMetadata): AdminCall<NewPartitions, null> {
+export function createPartitionsCall(metadata: ClusterMetadata): AdminCall<'CreatePartitions', NewPartitions, null> {
   return {
     apiKey: ApiKey.CreatePartitions,
     isChange: true,
@@ -68,14 +61,14 @@ export function createPartitionsCall(metadata: ClusterMetadata): AdminCall<NewPa
         assignments: newAssignments?.map(brokerIds => ({ brokerIds })) ?? null,
       })),
     }),
-    *itemResults(response: CreatePartitionsResponse) {
+    *itemResults(response) {
       for (const { name, errorCode } of response.results) yield { name, errorCode, value: null }
     },
   }
 }
 
 /** The result is the partition's new log start offset (low watermark). */
-export function deleteRecordsCall(metadata: ClusterMetadata): AdminCall<RecordsToDelete, number> {
+export function deleteRecordsCall(metadata: ClusterMetadata): AdminCall<'DeleteRecords', RecordsToDelete, number> {
   return {
     apiKey: ApiKey.DeleteRecords,
     isChange: true,
@@ -89,7 +82,7 @@ export function deleteRecordsCall(metadata: ClusterMetadata): AdminCall<RecordsT
         offset: beforeOffset,
       })).map(([name, partitions]) => ({ name, partitions })),
     }),
-    *itemResults(response: DeleteRecordsResponse) {
+    *itemResults(response) {
       for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, errorCode, lowWatermark } of partitions)
           yield { name: partitionName(name, partitionIndex), errorCode, value: lowWatermark }
@@ -110,7 +103,10 @@ export function electLeadersRequest(
   }
 }
 
-export function electLeadersCall(metadata: ClusterMetadata, type: ElectionType): AdminCall<PartitionReference, null> {
+export function electLeadersCall(
+  metadata: ClusterMetadata,
+  type: ElectionType,
+): AdminCall<'ElectLeaders', PartitionReference, null> {
   return {
     apiKey: ApiKey.ElectLeaders,
     isChange: true,
@@ -118,8 +114,8 @@ export function electLeadersCall(metadata: ClusterMetadata, type: ElectionType):
     nameOf,
     node: controllerOf(metadata),
     request: (items, timeoutMs) => electLeadersRequest(type, items, timeoutMs),
-    overallError: ({ errorCode }: ElectLeadersResponse) => errorCode,
-    *itemResults(response: ElectLeadersResponse) {
+    overallError: ({ errorCode }) => errorCode,
+    *itemResults(response) {
       for (const { topic, partitionResult } of response.replicaElectionResults) {
         for (const { partitionId, errorCode } of partitionResult)
           yield { name: partitionName(topic, partitionId), errorCode, value: null }
@@ -133,7 +129,9 @@ export function reassignmentsRequest(items: readonly Reassignment[], timeoutMs: 
   return { timeoutMs, topics: topics.map(([name, partitions]) => ({ name, partitions })) }
 }
 
-export function reassignmentCall(metadata: ClusterMetadata): AdminCall<Reassignment, null> {
+export function reassignmentCall(
+  metadata: ClusterMetadata,
+): AdminCall<'AlterPartitionReassignments', Reassignment, null> {
   return {
     apiKey: ApiKey.AlterPartitionReassignments,
     isChange: true,
@@ -141,8 +139,8 @@ export function reassignmentCall(metadata: ClusterMetadata): AdminCall<Reassignm
     nameOf,
     node: controllerOf(metadata),
     request: reassignmentsRequest,
-    overallError: ({ errorCode }: AlterPartitionReassignmentsResponse) => errorCode,
-    *itemResults(response: AlterPartitionReassignmentsResponse) {
+    overallError: ({ errorCode }) => errorCode,
+    *itemResults(response) {
       for (const { name, partitions } of response.responses) {
         for (const { partitionIndex, errorCode } of partitions)
           yield { name: partitionName(name, partitionIndex), errorCode, value: null }
@@ -154,7 +152,7 @@ export function reassignmentCall(metadata: ClusterMetadata): AdminCall<Reassignm
 /** Lists the reassignments of all topics, so the call has one item with a fixed name. */
 export function listReassignmentsCall(
   metadata: ClusterMetadata,
-): AdminCall<'reassignments', readonly ReassignmentInProgress[]> {
+): AdminCall<'ListPartitionReassignments', 'reassignments', readonly ReassignmentInProgress[]> {
   return {
     apiKey: ApiKey.ListPartitionReassignments,
     isChange: false,
@@ -162,8 +160,8 @@ export function listReassignmentsCall(
     nameOf: name => name,
     node: controllerOf(metadata),
     request: (_, timeoutMs) => ({ timeoutMs, topics: null }),
-    overallError: ({ errorCode }: ListPartitionReassignmentsResponse) => errorCode,
-    *itemResults({ topics }: ListPartitionReassignmentsResponse) {
+    overallError: ({ errorCode }) => errorCode,
+    *itemResults({ topics }) {
       const value = topics.flatMap(({ name, partitions }) =>
         partitions.map(({ partitionIndex, replicas, addingReplicas, removingReplicas }) => ({
           topic: name,

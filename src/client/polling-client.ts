@@ -3,18 +3,20 @@
  * handlers in order of arrival, as ConsumerNetworkClient does. Between two polls no response changes the client.
  */
 import type { Future } from '../base/task.ts'
+import type { ApiKey, RequestOf, ResponseOf } from '../protocol/api-keys.ts'
+import type { Draft } from '../protocol/codec.ts'
 import type { RpcResult } from '../rpc/rpc-client.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
 import type { BrokerNode } from './cluster-metadata.ts'
 import type { Wakeup } from './wakeup.ts'
 
-type Handler = (result: RpcResult) => void
+type Handler<Response> = (result: RpcResult<Response>) => void
 
 export class PollingClient {
   private readonly rpc: BrokerRpc
   private readonly coordinatorRpc: BrokerRpc
   private readonly wakeup: Wakeup
-  private arrived: { readonly handle: Handler; readonly result: RpcResult }[] = []
+  private arrived: { handle(result: RpcResult): void; readonly result: RpcResult }[] = []
 
   /** `coordinatorRpc`: separate connections to coordinators, where the client has them. */
   constructor(rpc: BrokerRpc, wakeup: Wakeup, coordinatorRpc: BrokerRpc = rpc) {
@@ -23,21 +25,21 @@ export class PollingClient {
     this.wakeup = wakeup
   }
 
-  send(
+  send<K extends ApiKey>(
     node: BrokerNode,
-    apiKey: number,
-    request: object,
-    handle: Handler,
+    apiKey: K,
+    request: Draft<RequestOf<K>>,
+    handle: Handler<ResponseOf<K>>,
     options?: Parameters<BrokerRpc['send']>[4],
   ): void {
     this.handleWhenPolled(this.rpc.send(node.host, node.port, apiKey, request, options), handle)
   }
 
-  sendToCoordinator(
+  sendToCoordinator<K extends ApiKey>(
     node: BrokerNode,
-    apiKey: number,
-    request: object,
-    handle: Handler,
+    apiKey: K,
+    request: Draft<RequestOf<K>>,
+    handle: Handler<ResponseOf<K>>,
     options?: Parameters<BrokerRpc['send']>[4],
   ): void {
     this.handleWhenPolled(this.coordinatorRpc.send(node.host, node.port, apiKey, request, options), handle)
@@ -52,7 +54,10 @@ export class PollingClient {
     }
   }
 
-  private handleWhenPolled(response: Future<RpcResult>, handle: Handler): void {
+  private handleWhenPolled<Response extends object>(
+    response: Future<RpcResult<Response>>,
+    handle: Handler<Response>,
+  ): void {
     response.onSettled(() => {
       this.arrived.push({ handle, result: response.result() })
       this.wakeup.wake()

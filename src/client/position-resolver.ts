@@ -8,23 +8,18 @@
  */
 import { msToUs } from '../base/time.ts'
 import type { Micros } from '../base/time.ts'
+import { partitionName } from '../base/partition-name.ts'
 import type { ConsumerConfig } from '../config/client.ts'
 import type { Env } from '../env/env.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type {
-  ListOffsetsRequest,
-  ListOffsetsResponse,
-  OffsetForLeaderEpochRequest,
-  OffsetForLeaderEpochResponse,
-} from '../protocol/generated/types.ts'
+import type { ListOffsetsRequest, OffsetForLeaderEpochRequest } from '../protocol/generated/types.ts'
 import type { RpcResult } from '../rpc/rpc-client.ts'
 import type { PollingClient } from './polling-client.ts'
 import type { BrokerNode, ClusterMetadata } from './cluster-metadata.ts'
 import type { ConsumerContext } from './consumer-context.ts'
 import type { FetchPosition, FetchState, PendingReset, PositionReset } from './fetch-state.ts'
-import { partitionName } from '../base/partition-name.ts'
 
 const TIMESTAMPS = { latest: -1, earliest: -2 } as const
 const CONSUMER_REPLICA_ID = -1
@@ -146,7 +141,7 @@ export class PositionResolver {
       }).map(([name, partitions]) => ({ name, partitions })),
     }
     this.client.send(node, ApiKey.ListOffsets, request, result => {
-      for (const topic of topicsOf<ListOffsetsResponse>(result)) {
+      for (const topic of topicsOf(result)) {
         for (const partition of topic.partitions) {
           const key = partitionName(topic.name, partition.partitionIndex)
           const requested = pending.get(key)
@@ -200,7 +195,7 @@ export class PositionResolver {
       }).map(([topic, partitions]) => ({ topic, partitions })),
     }
     this.client.send(node, ApiKey.OffsetForLeaderEpoch, request, result => {
-      for (const topic of topicsOf<OffsetForLeaderEpochResponse>(result)) {
+      for (const topic of topicsOf(result)) {
         for (const { partition, errorCode, leaderEpoch, endOffset } of topic.partitions) {
           const key = partitionName(topic.topic, partition)
           const requested = pending.get(key)
@@ -251,8 +246,8 @@ export class PositionResolver {
   }
 }
 
-function topicsOf<R extends { topics: readonly unknown[] }>(result: RpcResult): R['topics'] {
-  return result.ok ? (result.body as R).topics : []
+function topicsOf<Topic>(result: RpcResult<{ readonly topics: Topic[] }>): Topic[] {
+  return result.ok ? result.body.topics : []
 }
 
 function groupByTopic<T>(

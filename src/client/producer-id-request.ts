@@ -55,9 +55,9 @@ export class ProducerIdRequest {
     return Infinity
   }
 
-  private handle(result: RpcResult): void {
+  private handle(result: RpcResult<InitProducerIdResponse>): void {
     this.isInFlight = false
-    const response = result.ok ? (result.body as InitProducerIdResponse) : undefined
+    const response = result.ok ? result.body : undefined
     if (response?.errorCode === ErrorCode.NONE) {
       this.attempts = 0
       this.state.adopt(response.producerId, response.producerEpoch)

@@ -3,7 +3,6 @@
  * KIP-546).
  */
 import { ApiKey } from '../protocol/api-keys.ts'
-import type { AlterClientQuotasResponse, DescribeClientQuotasResponse } from '../protocol/generated/types.ts'
 import type { AdminCall } from './admin-call.ts'
 import { NO_RETRY } from './admin-retries.ts'
 import type { ClusterMetadata } from './cluster-metadata.ts'
@@ -46,7 +45,9 @@ const entityOf = (parts: readonly { readonly entityType: string; readonly entity
 const nameOf = (entity: QuotaEntity): string =>
   JSON.stringify(Object.entries(entity).sort(([a], [b]) => (a < b ? -1 : 1)))
 
-export function alterClientQuotasCall(metadata: ClusterMetadata): AdminCall<QuotaAlteration, null> {
+export function alterClientQuotasCall(
+  metadata: ClusterMetadata,
+): AdminCall<'AlterClientQuotas', QuotaAlteration, null> {
   return {
     apiKey: ApiKey.AlterClientQuotas,
     isChange: true,
@@ -60,13 +61,15 @@ export function alterClientQuotasCall(metadata: ClusterMetadata): AdminCall<Quot
         ops: Object.entries(values).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
       })),
     }),
-    *itemResults({ entries }: AlterClientQuotasResponse) {
+    *itemResults({ entries }) {
       for (const { entity, errorCode } of entries) yield { name: nameOf(entityOf(entity)), errorCode, value: null }
     },
   }
 }
 
-export function describeClientQuotasCall(metadata: ClusterMetadata): AdminCall<QuotaFilter, readonly DescribedQuota[]> {
+export function describeClientQuotasCall(
+  metadata: ClusterMetadata,
+): AdminCall<'DescribeClientQuotas', QuotaFilter, readonly DescribedQuota[]> {
   return {
     apiKey: ApiKey.DescribeClientQuotas,
     isChange: false,
@@ -81,8 +84,8 @@ export function describeClientQuotasCall(metadata: ClusterMetadata): AdminCall<Q
         match: match ?? null,
       })),
     }),
-    overallError: ({ errorCode }: DescribeClientQuotasResponse) => errorCode,
-    *itemResults({ entries }: DescribeClientQuotasResponse) {
+    overallError: ({ errorCode }) => errorCode,
+    *itemResults({ entries }) {
       yield {
         name: 'quotas',
         errorCode: 0,

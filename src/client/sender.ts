@@ -212,7 +212,7 @@ export class Sender {
       ApiKey.Produce,
       sent.request,
       result => {
-        if (result.ok && this.config.acks !== 0) this.handleResponse(sent, result.body as ProduceResponse)
+        if (result.ok && this.config.acks !== 0) this.handleResponse(sent, result.body)
         else for (const batch of sent.batches.values()) this.handleNoResponse(batch, result)
       },
       { expectResponse: this.config.acks !== 0, ...this.transactions?.produceOptions },

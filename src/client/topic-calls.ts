@@ -6,14 +6,7 @@
 import { partitionName } from '../base/partition-name.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, isRetriable } from '../protocol/errors.ts'
-import type {
-  CreateTopicsResponse,
-  DeleteTopicsResponse,
-  DescribeConfigsResponse,
-  IncrementalAlterConfigsResponse,
-  ListOffsetsResponse,
-  MetadataResponse,
-} from '../protocol/generated/types.ts'
+import type { MetadataResponse } from '../protocol/generated/types.ts'
 import { ZERO_UUID } from '../protocol/uuid.ts'
 import type { AdminCall } from './admin-call.ts'
 import { CONTROLLER_MOVED, NO_RETRY } from './admin-retries.ts'
@@ -83,7 +76,7 @@ const SET = 0
 const DELETE = 1
 const TIMESTAMPS = { latest: -1, earliest: -2, 'max-timestamp': -3 } as const
 
-export function createTopicsCall(metadata: ClusterMetadata): AdminCall<NewTopic, CreatedTopic> {
+export function createTopicsCall(metadata: ClusterMetadata): AdminCall<'CreateTopics', NewTopic, CreatedTopic> {
   return {
     apiKey: ApiKey.CreateTopics,
     isChange: true,
@@ -100,7 +93,7 @@ export function createTopicsCall(metadata: ClusterMetadata): AdminCall<NewTopic,
         configs: Object.entries(configs ?? {}).map(([configName, value]) => ({ name: configName, value })),
       })),
     }),
-    *itemResults(response: CreateTopicsResponse) {
+    *itemResults(response) {
       for (const { name, errorCode, topicId, numPartitions, replicationFactor } of response.topics) {
         yield { name, errorCode, value: { topicId, numPartitions, replicationFactor } }
       }
@@ -108,7 +101,7 @@ export function createTopicsCall(metadata: ClusterMetadata): AdminCall<NewTopic,
   }
 }
 
-export function deleteTopicsCall(metadata: ClusterMetadata): AdminCall<string, null> {
+export function deleteTopicsCall(metadata: ClusterMetadata): AdminCall<'DeleteTopics', string, null> {
   return {
     apiKey: ApiKey.DeleteTopics,
     isChange: true,
@@ -121,14 +114,14 @@ export function deleteTopicsCall(metadata: ClusterMetadata): AdminCall<string, n
       topicNames: items,
       topics: items.map(name => ({ name, topicId: ZERO_UUID })),
     }),
-    *itemResults(response: DeleteTopicsResponse) {
+    *itemResults(response) {
       for (const { name, errorCode } of response.responses) yield { name: name ?? '', errorCode, value: null }
     },
   }
 }
 
 /** By id, so that a late duplicate of the request cannot delete a newer topic with the same name. */
-export function deleteTopicsByIdCall(metadata: ClusterMetadata): AdminCall<string, null> {
+export function deleteTopicsByIdCall(metadata: ClusterMetadata): AdminCall<'DeleteTopics', string, null> {
   return {
     apiKey: ApiKey.DeleteTopics,
     isChange: true,
@@ -136,7 +129,7 @@ export function deleteTopicsByIdCall(metadata: ClusterMetadata): AdminCall<strin
     nameOf: topicId => topicId,
     node: () => metadata.node(metadata.controllerId),
     request: (items, timeoutMs) => ({ timeoutMs, topics: items.map(topicId => ({ name: null, topicId })) }),
-    *itemResults(response: DeleteTopicsResponse) {
+    *itemResults(response) {
       for (const { topicId, errorCode } of response.responses) yield { name: topicId, errorCode, value: null }
     },
   }
@@ -153,7 +146,9 @@ export interface ConfigEntry {
 
 const DYNAMIC_TOPIC_CONFIG = 1
 
-export function describeConfigsCall(metadata: ClusterMetadata): AdminCall<string, ReadonlyMap<string, ConfigEntry>> {
+export function describeConfigsCall(
+  metadata: ClusterMetadata,
+): AdminCall<'DescribeConfigs', string, ReadonlyMap<string, ConfigEntry>> {
   return {
     apiKey: ApiKey.DescribeConfigs,
     isChange: false,
@@ -163,7 +158,7 @@ export function describeConfigsCall(metadata: ClusterMetadata): AdminCall<string
     request: items => ({
       resources: items.map(resourceName => ({ resourceType: TOPIC_RESOURCE, resourceName, configurationKeys: null })),
     }),
-    *itemResults(response: DescribeConfigsResponse) {
+    *itemResults(response) {
       for (const { resourceName, errorCode, configs } of response.results) {
         yield {
           name: resourceName,
@@ -184,7 +179,7 @@ export function describeConfigsCall(metadata: ClusterMetadata): AdminCall<string
 export function incrementalAlterConfigsCall(
   metadata: ClusterMetadata,
   resourceType = TOPIC_RESOURCE,
-): AdminCall<TopicConfigChange, null> {
+): AdminCall<'IncrementalAlterConfigs', TopicConfigChange, null> {
   return {
     apiKey: ApiKey.IncrementalAlterConfigs,
     isChange: true,
@@ -199,7 +194,7 @@ export function incrementalAlterConfigsCall(
         configs: entries.map(({ name, value }) => ({ name, value, configOperation: value === null ? DELETE : SET })),
       })),
     }),
-    *itemResults(response: IncrementalAlterConfigsResponse) {
+    *itemResults(response) {
       for (const { resourceName, errorCode } of response.responses) yield { name: resourceName, errorCode, value: null }
     },
   }
@@ -214,7 +209,7 @@ export function listOffsetsCall(
   metadata: ClusterMetadata,
   isolationLevel: 'read_uncommitted' | 'read_committed',
   unknownTopics: UnknownTopics,
-): AdminCall<OffsetSpec, ListedOffset> {
+): AdminCall<'ListOffsets', OffsetSpec, ListedOffset> {
   return {
     apiKey: ApiKey.ListOffsets,
     isChange: false,
@@ -243,7 +238,7 @@ export function listOffsetsCall(
         ],
       })),
     }),
-    *itemResults(response: ListOffsetsResponse) {
+    *itemResults(response) {
       for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, errorCode, offset, timestamp, leaderEpoch } of partitions) {
           yield { name: partitionName(name, partitionIndex), errorCode, value: { offset, timestamp, leaderEpoch } }
@@ -253,7 +248,7 @@ export function listOffsetsCall(
   }
 }
 
-export function describeTopicsCall(metadata: ClusterMetadata): AdminCall<string, TopicDescription> {
+export function describeTopicsCall(metadata: ClusterMetadata): AdminCall<'Metadata', string, TopicDescription> {
   return {
     apiKey: ApiKey.Metadata,
     isChange: false,
@@ -261,14 +256,14 @@ export function describeTopicsCall(metadata: ClusterMetadata): AdminCall<string,
     nameOf: name => name,
     node: () => metadata.leastLoadedNode(),
     request: items => ({ topics: items.map(name => ({ name, topicId: ZERO_UUID })), allowAutoTopicCreation: false }),
-    *itemResults(response: MetadataResponse) {
+    *itemResults(response) {
       for (const topic of response.topics)
         yield { name: topic.name ?? '', errorCode: topic.errorCode, value: describe(topic) }
     },
   }
 }
 
-export function describeClusterCall(metadata: ClusterMetadata): AdminCall<'cluster', ClusterDescription> {
+export function describeClusterCall(metadata: ClusterMetadata): AdminCall<'Metadata', 'cluster', ClusterDescription> {
   return {
     apiKey: ApiKey.Metadata,
     isChange: false,
@@ -276,7 +271,7 @@ export function describeClusterCall(metadata: ClusterMetadata): AdminCall<'clust
     nameOf: name => name,
     node: () => metadata.leastLoadedNode(),
     request: () => ({ topics: null, allowAutoTopicCreation: false }),
-    *itemResults(response: MetadataResponse) {
+    *itemResults(response) {
       yield {
         name: 'cluster',
         errorCode: response.brokers.length === 0 ? ErrorCode.BROKER_NOT_AVAILABLE : ErrorCode.NONE,

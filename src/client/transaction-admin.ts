@@ -9,13 +9,6 @@ import type { Task } from '../base/task.ts'
 import type { AdminConfig } from '../config/client.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type {
-  DescribeProducersResponse,
-  DescribeTransactionsResponse,
-  InitProducerIdResponse,
-  ListTransactionsResponse,
-  WriteTxnMarkersResponse,
-} from '../protocol/generated/types.ts'
 import type { AdminCall, AdminCaller, AdminResult } from './admin-call.ts'
 import { coordinatorNotReady, retryOn } from './admin-retries.ts'
 import type { BrokerRpc } from './broker-rpc.ts'
@@ -77,14 +70,14 @@ export class TransactionAdmin {
 
   /** The transactions that each of these brokers coordinates. */
   *list(brokerIds: readonly number[]): Task<AdminResult<readonly ListedTransaction[]>[]> {
-    const call: AdminCall<number, readonly ListedTransaction[]> = {
+    const call: AdminCall<'ListTransactions', number, readonly ListedTransaction[]> = {
       apiKey: ApiKey.ListTransactions,
       isChange: false,
       retries: retryOn(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS),
       nameOf: String,
       node: id => this.metadata.node(id),
       request: () => ({ stateFilters: [], producerIdFilters: [], durationFilter: -1, transactionalIdPattern: null }),
-      *itemResults({ errorCode, transactionStates }: ListTransactionsResponse, [id]: readonly number[]) {
+      *itemResults({ errorCode, transactionStates }, [id]) {
         yield {
           name: String(id),
           errorCode,
@@ -100,7 +93,7 @@ export class TransactionAdmin {
   }
 
   *describe(transactionalIds: readonly string[]): Task<AdminResult<TransactionDescription>[]> {
-    const call: AdminCall<string, TransactionDescription> = {
+    const call: AdminCall<'DescribeTransactions', string, TransactionDescription> = {
       ...this.coordinators.routing<string>(
         id => id,
         id => id,
@@ -109,7 +102,7 @@ export class TransactionAdmin {
       isChange: false,
       retries: coordinatorNotReady(),
       request: ids => ({ transactionalIds: ids }),
-      *itemResults({ transactionStates }: DescribeTransactionsResponse) {
+      *itemResults({ transactionStates }) {
         for (const {
           errorCode,
           transactionalId,
@@ -144,7 +137,7 @@ export class TransactionAdmin {
   /** Producers with state at the leader of each partition. */
   *describeProducers(partitions: readonly TopicPartition[]): Task<AdminResult<readonly ActiveProducer[]>[]> {
     for (const { topic } of partitions) this.metadata.add(topic)
-    const call: AdminCall<TopicPartition, readonly ActiveProducer[]> = {
+    const call: AdminCall<'DescribeProducers', TopicPartition, readonly ActiveProducer[]> = {
       apiKey: ApiKey.DescribeProducers,
       isChange: false,
       retries: retryOn(ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION),
@@ -156,7 +149,7 @@ export class TransactionAdmin {
           partitionIndexes,
         })),
       }),
-      *itemResults({ topics }: DescribeProducersResponse) {
+      *itemResults({ topics }) {
         for (const topic of topics) {
           for (const { partitionIndex, errorCode, activeProducers } of topic.partitions) {
             yield {
@@ -180,7 +173,7 @@ export class TransactionAdmin {
     for (const transaction of transactions) {
       const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = transaction
       this.metadata.add(topic)
-      const call: AdminCall<TransactionToAbort, null> = {
+      const call: AdminCall<'WriteTxnMarkers', TransactionToAbort, null> = {
         apiKey: ApiKey.WriteTxnMarkers,
         isChange: true,
         retries: retryOn(
@@ -203,7 +196,7 @@ export class TransactionAdmin {
             },
           ],
         }),
-        *itemResults({ markers }: WriteTxnMarkersResponse) {
+        *itemResults({ markers }) {
           for (const { topics } of markers) {
             for (const { name, partitions } of topics) {
               for (const { partitionIndex, errorCode } of partitions)
@@ -221,7 +214,7 @@ export class TransactionAdmin {
   *fenceProducers(transactionalIds: readonly string[]): Task<AdminResult<FencedProducer>[]> {
     const results: AdminResult<FencedProducer>[] = []
     for (const transactionalId of transactionalIds) {
-      const call: AdminCall<string, FencedProducer> = {
+      const call: AdminCall<'InitProducerId', string, FencedProducer> = {
         ...this.coordinators.routing<string>(
           id => id,
           id => id,
@@ -236,7 +229,7 @@ export class TransactionAdmin {
           producerId: -1,
           producerEpoch: -1,
         }),
-        *itemResults({ errorCode, producerId, producerEpoch }: InitProducerIdResponse) {
+        *itemResults({ errorCode, producerId, producerEpoch }) {
           yield { name: transactionalId, errorCode, value: { producerId, producerEpoch } }
         },
       }

@@ -5,29 +5,10 @@
 import type { ServerConfig } from '../config/cluster.ts'
 import { featuresOfController, KRAFT_VERSION_FEATURE } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/metadata-image.ts'
-import { ApiKey, apiVersions } from '../protocol/api-keys.ts'
+import { ApiKey, apiVersions, type RequestOf, type ResponseOf } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type {
-  AllocateProducerIdsRequest,
-  AlterClientQuotasRequest,
-  AlterConfigsRequest,
-  AlterPartitionReassignmentsRequest,
-  AlterPartitionRequest,
-  AlterUserScramCredentialsRequest,
-  ApiVersionsResponse,
-  AssignReplicasToDirsRequest,
-  BrokerHeartbeatRequest,
-  BrokerRegistrationRequest,
-  ControllerRegistrationRequest,
-  CreatePartitionsRequest,
-  CreateTopicsRequest,
-  DeleteTopicsRequest,
-  ElectLeadersRequest,
-  IncrementalAlterConfigsRequest,
-  ListPartitionReassignmentsRequest,
-  UnregisterBrokerRequest,
-  UpdateFeaturesRequest,
-} from '../protocol/generated/types.ts'
+import type { AlterConfigsRequest, AlterConfigsResponse, ApiVersionsResponse } from '../protocol/generated/types.ts'
+import type { Draft } from '../protocol/codec.ts'
 import { alterPartition } from './alter-partition.ts'
 import { processHeartbeat, registerBroker, unregisterBroker } from './broker-lifecycle.ts'
 import { alterClientQuotas } from './client-quotas.ts'
@@ -50,130 +31,77 @@ export interface ControllerApi {
   readonly failure: (request: object, errorCode: number, server: ServerConfig) => object
 }
 
-/** Ties the request type of an API to its two functions. By default, an error response has only an error code. */
-function api<Request extends object>(
-  decide: (state: ControllerState, context: ControllerContext, request: Request) => Decision<object>,
-  failure: (request: Request, errorCode: number, server: ServerConfig) => object = (_, errorCode) => ({ errorCode }),
-): ControllerApi {
-  return { decide, failure } as unknown as ControllerApi
+/** Ties the types of an API to its two functions. By default, an error response has only an error code. */
+function api<K extends ApiKey>(
+  apiKey: K,
+  decide: (state: ControllerState, context: ControllerContext, request: RequestOf<K>) => Decision<Draft<ResponseOf<K>>>,
+  failure?: (request: RequestOf<K>, errorCode: number, server: ServerConfig) => Draft<ResponseOf<K>>,
+): [K, ControllerApi] {
+  return [apiKey, { decide, failure: failure ?? ((_, errorCode) => ({ errorCode })) } as ControllerApi]
+}
+
+function configsFailure({ resources }: AlterConfigsRequest, errorCode: number): Draft<AlterConfigsResponse> {
+  const error = { errorCode, errorMessage: null }
+  return { responses: resources.map(({ resourceType, resourceName }) => ({ ...error, resourceType, resourceName })) }
 }
 
 export const CONTROLLER_APIS: ReadonlyMap<number, ControllerApi> = new Map<number, ControllerApi>([
-  [ApiKey.BrokerRegistration, api<BrokerRegistrationRequest>(registerBroker)],
-  [ApiKey.BrokerHeartbeat, api<BrokerHeartbeatRequest>(processHeartbeat)],
-  [
-    ApiKey.UnregisterBroker,
-    api<UnregisterBrokerRequest>(unregisterBroker, (_, errorCode) => ({ errorCode, errorMessage: null })),
-  ],
-  [
+  api(ApiKey.BrokerRegistration, registerBroker),
+  api(ApiKey.BrokerHeartbeat, processHeartbeat),
+  api(ApiKey.UnregisterBroker, unregisterBroker, (_, errorCode) => ({ errorCode, errorMessage: null })),
+  api(
     ApiKey.ControllerRegistration,
-    api<ControllerRegistrationRequest>(
-      (state, _, request) => registerController(state, request),
-      (_, errorCode) => ({ errorCode, errorMessage: null }),
-    ),
-  ],
-  [ApiKey.AlterPartition, api<AlterPartitionRequest>(alterPartition)],
-  [ApiKey.AssignReplicasToDirs, api<AssignReplicasToDirsRequest>(assignReplicasToDirs)],
-  [ApiKey.AllocateProducerIds, api<AllocateProducerIdsRequest>(allocateProducerIds)],
-  [
-    ApiKey.CreateTopics,
-    api<CreateTopicsRequest>(createTopics, ({ topics }, errorCode) => ({
-      topics: topics.map(({ name }) => ({ name, errorCode, errorMessage: null })),
-    })),
-  ],
-  [
-    ApiKey.DeleteTopics,
-    api<DeleteTopicsRequest>(deleteTopics, ({ topics, topicNames }, errorCode) => ({
-      responses: [
-        ...topicNames.map(name => ({ name, errorCode })),
-        ...topics.map(({ name, topicId }) => ({ name, topicId, errorCode })),
-      ],
-    })),
-  ],
-  [
-    ApiKey.CreatePartitions,
-    api<CreatePartitionsRequest>(createPartitions, ({ topics }, errorCode) => ({
-      results: topics.map(({ name }) => ({ name, errorCode })),
-    })),
-  ],
-  [
-    ApiKey.IncrementalAlterConfigs,
-    api<IncrementalAlterConfigsRequest>(
-      (state, context, request) => incrementalAlterConfigs(state, context, request),
-      ({ resources }, errorCode) => ({
-        responses: resources.map(({ resourceType, resourceName }) => ({
-          errorCode,
-          errorMessage: null,
-          resourceType,
-          resourceName,
-        })),
-      }),
-    ),
-  ],
-  [
-    ApiKey.UpdateFeatures,
-    api<UpdateFeaturesRequest>(updateFeatures, (_, errorCode) => ({ errorCode, errorMessage: null, results: [] })),
-  ],
-  [
-    ApiKey.AlterConfigs,
-    api<AlterConfigsRequest>(
-      (state, context, request) => legacyAlterConfigs(state, context, request),
-      ({ resources }, errorCode) => ({
-        responses: resources.map(({ resourceType, resourceName }) => ({
-          errorCode,
-          errorMessage: null,
-          resourceType,
-          resourceName,
-        })),
-      }),
-    ),
-  ],
-  [
-    ApiKey.AlterClientQuotas,
-    api<AlterClientQuotasRequest>(alterClientQuotas, ({ entries }, errorCode) => ({
-      entries: entries.map(({ entity }) => ({ errorCode, errorMessage: null, entity })),
-    })),
-  ],
-  [
+    (state, _, request) => registerController(state, request),
+    (_, errorCode) => ({ errorCode, errorMessage: null }),
+  ),
+  api(ApiKey.AlterPartition, alterPartition),
+  api(ApiKey.AssignReplicasToDirs, assignReplicasToDirs),
+  api(ApiKey.AllocateProducerIds, allocateProducerIds),
+  api(ApiKey.CreateTopics, createTopics, ({ topics }, errorCode) => ({
+    topics: topics.map(({ name }) => ({ name, errorCode, errorMessage: null })),
+  })),
+  api(ApiKey.DeleteTopics, deleteTopics, ({ topics, topicNames }, errorCode) => ({
+    responses: [
+      ...topicNames.map(name => ({ name, errorCode })),
+      ...topics.map(({ name, topicId }) => ({ name, topicId, errorCode })),
+    ],
+  })),
+  api(ApiKey.CreatePartitions, createPartitions, ({ topics }, errorCode) => ({
+    results: topics.map(({ name }) => ({ name, errorCode })),
+  })),
+  api(ApiKey.IncrementalAlterConfigs, incrementalAlterConfigs, configsFailure),
+  api(ApiKey.UpdateFeatures, updateFeatures, (_, errorCode) => ({ errorCode, errorMessage: null, results: [] })),
+  api(ApiKey.AlterConfigs, legacyAlterConfigs, configsFailure),
+  api(ApiKey.AlterClientQuotas, alterClientQuotas, ({ entries }, errorCode) => ({
+    entries: entries.map(({ entity }) => ({ errorCode, errorMessage: null, entity })),
+  })),
+  api(
     ApiKey.AlterUserScramCredentials,
-    api<AlterUserScramCredentialsRequest>(
-      (state, _, request) => alterScramCredentials(state, request),
-      ({ deletions, upsertions }, errorCode) => ({
-        results: [...deletions, ...upsertions].map(({ name }) => ({ user: name, errorCode, errorMessage: null })),
-      }),
-    ),
-  ],
-  [
-    ApiKey.ElectLeaders,
-    api<ElectLeadersRequest>(electLeaders, ({ topicPartitions }, errorCode, { exactResponses }) => ({
-      errorCode,
-      replicaElectionResults: (exactResponses === true ? (topicPartitions ?? []) : []).map(({ topic, partitions }) => ({
-        topic,
-        partitionResult: partitions.map(partitionId => ({ partitionId, errorCode, errorMessage: null })),
-      })),
+    (state, _, request) => alterScramCredentials(state, request),
+    ({ deletions, upsertions }, errorCode) => ({
+      results: [...deletions, ...upsertions].map(({ name }) => ({ user: name, errorCode, errorMessage: null })),
+    }),
+  ),
+  api(ApiKey.ElectLeaders, electLeaders, ({ topicPartitions }, errorCode, { exactResponses }) => ({
+    errorCode,
+    replicaElectionResults: (exactResponses === true ? (topicPartitions ?? []) : []).map(({ topic, partitions }) => ({
+      topic,
+      partitionResult: partitions.map(partitionId => ({ partitionId, errorCode, errorMessage: null })),
     })),
-  ],
-  [
-    ApiKey.AlterPartitionReassignments,
-    api<AlterPartitionReassignmentsRequest>(
-      alterPartitionReassignments,
-      ({ topics }, errorCode, { exactResponses }) => ({
-        errorCode,
-        errorMessage: null,
-        responses: (exactResponses === true ? topics : []).map(({ name, partitions }) => ({
-          name,
-          partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, errorMessage: null })),
-        })),
-      }),
-    ),
-  ],
-  [
+  })),
+  api(ApiKey.AlterPartitionReassignments, alterPartitionReassignments, ({ topics }, errorCode, { exactResponses }) => ({
+    errorCode,
+    errorMessage: null,
+    responses: (exactResponses === true ? topics : []).map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode, errorMessage: null })),
+    })),
+  })),
+  api(
     ApiKey.ListPartitionReassignments,
-    api<ListPartitionReassignmentsRequest>(
-      (state, _, request) => listPartitionReassignments(state, request),
-      (_, errorCode) => ({ errorCode, errorMessage: null, topics: [] }),
-    ),
-  ],
+    (state, _, request) => listPartitionReassignments(state, request),
+    (_, errorCode) => ({ errorCode, errorMessage: null, topics: [] }),
+  ),
 ])
 
 const RAFT_APIS = [
@@ -231,7 +159,7 @@ export function saysNotController(response: object): boolean {
     if (name === 'errorCode' && value === ErrorCode.NOT_CONTROLLER) return true
     if (
       Array.isArray(value) &&
-      value.some(item => typeof item === 'object' && item !== null && saysNotController(item as object))
+      value.some(item => typeof item === 'object' && item !== null && saysNotController(item))
     )
       return true
   }

@@ -12,6 +12,8 @@ import type { Task } from '../base/task.ts'
 import { msToUs, usToMs } from '../base/time.ts'
 import type { Millis } from '../base/time.ts'
 import type { Env } from '../env/env.ts'
+import type { ApiKey, RequestOf, ResponseOf } from '../protocol/api-keys.ts'
+import type { Draft } from '../protocol/codec.ts'
 import { RpcClient } from '../rpc/rpc-client.ts'
 import { saysNotController } from './controller-apis.ts'
 
@@ -25,12 +27,12 @@ export interface ControllerLocator {
   endpointOf(nodeId: number): { readonly host: string; readonly port: number } | undefined
 }
 
-export type ControllerReply =
-  | { readonly ok: true; readonly body: unknown }
+export type ControllerReply<Response = object> =
+  | { readonly ok: true; readonly body: Response }
   | { readonly ok: false; readonly reason: 'timeout' | 'unsupported-version' }
 
 interface Queued {
-  readonly apiKey: number
+  readonly apiKey: ApiKey
   readonly body: object
   readonly createdMs: Millis
   readonly reply: Future<ControllerReply>
@@ -73,8 +75,8 @@ export class ControllerChannel {
   }
 
   /** Queues a request. The future always completes and never fails. */
-  send(apiKey: number, body: object): Future<ControllerReply> {
-    const reply = new Future<ControllerReply>()
+  send<K extends ApiKey>(apiKey: K, body: Draft<RequestOf<K>>): Future<ControllerReply<ResponseOf<K>>> {
+    const reply = new Future<ControllerReply<ResponseOf<K>>>()
     this.queue.push({ apiKey, body, createdMs: this.nowMs(), reply })
     this.arrivals.notifyAll()
     return reply
@@ -125,7 +127,7 @@ export class ControllerChannel {
       queued.reply.complete({ ok: false, reason: 'unsupported-version' })
       return
     }
-    if (saysNotController(result.body as object)) {
+    if (saysNotController(result.body)) {
       this.cached = undefined
       this.client.close(host)
       yield* this.env.sleep(msToUs(RECONNECT_BACKOFF_MS)).wait()

@@ -22,7 +22,6 @@ import {
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type { ControllerRegistrationResponse } from '../protocol/generated/types.ts'
 import { uuidFromDraws } from '../protocol/uuid.ts'
 import { LISTENER_NAME } from '../raft/voter-set.ts'
 import type { ControllerChannel } from './controller-channel.ts'
@@ -88,7 +87,7 @@ export class RegistrationSender {
       })
       .wait()
     this.isSending = false
-    if (reply.ok && (reply.body as ControllerRegistrationResponse).errorCode === ErrorCode.NONE) this.failures = 0
+    if (reply.ok && reply.body.errorCode === ErrorCode.NONE) this.failures = 0
     else this.askLater()
   }
 

@@ -11,13 +11,13 @@ import { describeControllers } from '../metadata/describe-cluster.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type { BrokerHeartbeatRequest, EnvelopeRequest } from '../protocol/generated/types.ts'
+import type { BrokerHeartbeatRequest } from '../protocol/generated/types.ts'
 import { ConnectionQuotas } from '../quota/connection-quotas.ts'
 import type { RaftClient } from '../raft/raft-client.ts'
 import { SnapshotGenerator } from '../raft/snapshot-generator.ts'
 import { LISTENER_NAME } from '../raft/voter-set.ts'
 import { RpcServer } from '../rpc/rpc-server.ts'
-import type { RpcRequest } from '../rpc/rpc-server.ts'
+import type { AnyRequest, RpcRequest } from '../rpc/rpc-server.ts'
 import { CONTROLLER_APIS, controllerApiVersions, saysNotController } from './controller-apis.ts'
 import { ControllerChannel } from './controller-channel.ts'
 import { decodeEnvelope, encodeEnvelopeResponse } from './envelope.ts'
@@ -88,7 +88,7 @@ interface ControllerApis {
   readonly quotas: MutationQuotas
 }
 
-function serve(apis: ControllerApis, request: RpcRequest): void {
+function serve(apis: ControllerApis, request: AnyRequest): void {
   const { controller, clusterId, server, raft } = apis
   const image = controller.committedImage
   if (request.apiKey === ApiKey.ApiVersions) request.respond(controllerApiVersions(server, image, raft.kraftVersion))
@@ -102,11 +102,11 @@ function serve(apis: ControllerApis, request: RpcRequest): void {
 /** Raft APIs that brokers forward for clients. */
 const ENVELOPED_RAFT_APIS: readonly number[] = [ApiKey.DescribeQuorum, ApiKey.AddRaftVoter, ApiKey.RemoveRaftVoter]
 
-function serveEnvelope(apis: ControllerApis, request: RpcRequest): void {
+function serveEnvelope(apis: ControllerApis, request: RpcRequest<'Envelope'>): void {
   const respond = (response: object): void => request.respond(response)
   let inner: EnvelopedRequest
   try {
-    inner = decodeEnvelope(request.body as EnvelopeRequest, apis.server.exactResponses)
+    inner = decodeEnvelope(request.body, apis.server.exactResponses)
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     respond({ responseData: null, errorCode: error.code })
@@ -124,10 +124,10 @@ function serveEnvelope(apis: ControllerApis, request: RpcRequest): void {
       connectionId,
       peer,
       isConnected,
-      respond: response => respond(encodeEnvelopeResponse(inner, response)),
+      respond: (response: object) => respond(encodeEnvelopeResponse(inner, response)),
       noResponse: () => request.noResponse(),
       close: () => request.close(),
-    })
+    } as AnyRequest)
     return
   }
   // Do not throttle the connection of the forwarding broker. The broker throttles its client instead
@@ -145,14 +145,13 @@ function serveEnvelope(apis: ControllerApis, request: RpcRequest): void {
  */
 function handleRequest(
   { controller, quotas, server }: ControllerApis,
-  { apiKey, apiVersion, clientId, body }: Pick<RpcRequest, 'apiKey' | 'apiVersion' | 'clientId' | 'body'>,
+  { apiKey, apiVersion, clientId, body }: Omit<EnvelopedRequest, 'correlationId'>,
   respond: (response: object, throttleTimeMs: Millis) => void,
 ): boolean {
-  const request = body as object
   const api = CONTROLLER_APIS.get(apiKey)
   if (api === undefined) return false
   if (apiKey === ApiKey.BrokerHeartbeat) {
-    const { brokerId, brokerEpoch } = request as BrokerHeartbeatRequest
+    const { brokerId, brokerEpoch } = body as BrokerHeartbeatRequest
     // The heartbeat counts from now on, even if the request waits in the controller's queue.
     controller.contact(brokerId, brokerEpoch)
   }
@@ -161,7 +160,7 @@ function handleRequest(
     api.decide(
       state,
       quota === undefined ? context : { ...context, chargePartitions: count => quota.charge(count) },
-      request,
+      body,
     ),
   )
   future.onSettled(() => {
@@ -170,7 +169,7 @@ function handleRequest(
       response = future.result()
     } catch (error) {
       if (!(error instanceof ApiError)) throw error
-      response = api.failure(request, error.code, server)
+      response = api.failure(body, error.code, server)
     }
     const throttleTimeMs = quota?.throttleTimeMs() ?? 0
     respond(throttleTimeMs > 0 ? { ...response, throttleTimeMs } : response, throttleTimeMs)

@@ -98,6 +98,8 @@ export const ApiKey = {
   DeleteShareGroupOffsets: 92,
 } as const
 export type ApiKey = (typeof ApiKey)[keyof typeof ApiKey]
+export type ApiName = keyof typeof ApiKey
+export type KeyOf<Api extends ApiName> = (typeof ApiKey)[Api]
 export type RequestOf<K extends ApiKey> = ApiTypes[K]['request']
 export type ResponseOf<K extends ApiKey> = ApiTypes[K]['response']
 

@@ -139,9 +139,9 @@ export class Elections {
     role: Prospective | Candidate,
     voter: Voter,
     preVote: boolean,
-    result: RpcResult,
+    result: RpcResult<VoteResponse>,
   ): Task<void> {
-    const partition = result.ok ? (result.body as VoteResponse).topics[0]?.partitions[0] : undefined
+    const partition = result.ok ? result.body.topics[0]?.partitions[0] : undefined
     if (partition === undefined) {
       this.quorum.later(() => {
         if (this.quorum.role === role && !role.granted.has(voter.id) && !role.refused.has(voter.id))
@@ -174,8 +174,8 @@ export class Elections {
     } else if (role.kind === 'prospective' && isLost(role, length)) yield* this.afterLostPreVote(role)
   }
 
-  *handleVote(request: RpcRequest): Task<void> {
-    const body = request.body as VoteRequest
+  *handleVote(request: RpcRequest<'Vote'>): Task<void> {
+    const { body } = request
     // `isVoter` is false for a server without the controller role. No candidate of its own cluster asks it for a vote,
     // so this request must come from another cluster.
     if (!this.quorum.options.isVoter) return request.respond({ errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID })

@@ -7,12 +7,7 @@ import { type Micros, msToUs } from '../base/time.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type {
-  BeginQuorumEpochRequest,
-  BeginQuorumEpochResponse,
-  EndQuorumEpochRequest,
-  EndQuorumEpochResponse,
-} from '../protocol/generated/types.ts'
+import type { BeginQuorumEpochRequest, EndQuorumEpochRequest } from '../protocol/generated/types.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import { type Quorum, TOPIC_NAME } from './quorum.ts'
 import { errorForVoter, metadataPartitionOf, respondToVoter } from './request-checks.ts'
@@ -62,7 +57,7 @@ export class EpochAnnouncements {
         ],
       }
       this.quorum.ask(host, ApiKey.BeginQuorumEpoch, request, result => {
-        const partition = result.ok ? (result.body as BeginQuorumEpochResponse).topics[0]?.partitions[0] : undefined
+        const partition = result.ok ? result.body.topics[0]?.partitions[0] : undefined
         if (partition === undefined) return undefined
         return this.quorum.learn(partition.leaderEpoch, partition.leaderId)
       })
@@ -70,8 +65,8 @@ export class EpochAnnouncements {
     return next
   }
 
-  *handleBeginQuorumEpoch(request: RpcRequest): Task<void> {
-    const body = request.body as BeginQuorumEpochRequest
+  *handleBeginQuorumEpoch(request: RpcRequest<'BeginQuorumEpoch'>): Task<void> {
+    const { body } = request
     const partitionRequest = metadataPartitionOf(this.quorum, request, body)
     if (partitionRequest === undefined) return
     // A request that is meant for an earlier disk of this voter is refused, but it names the leader all the same.
@@ -138,13 +133,13 @@ export class EpochAnnouncements {
         })
         return undefined
       }
-      const partition = (result.body as EndQuorumEpochResponse).topics[0]?.partitions[0]
+      const partition = result.body.topics[0]?.partitions[0]
       return partition === undefined ? undefined : this.quorum.learn(partition.leaderEpoch, partition.leaderId)
     })
   }
 
-  *handleEndQuorumEpoch(request: RpcRequest): Task<void> {
-    const body = request.body as EndQuorumEpochRequest
+  *handleEndQuorumEpoch(request: RpcRequest<'EndQuorumEpoch'>): Task<void> {
+    const { body } = request
     const partitionRequest = metadataPartitionOf(this.quorum, request, body)
     if (partitionRequest === undefined) return
     const errorCode = errorForVoter(this.quorum, partitionRequest.leaderId, partitionRequest.leaderEpoch)

@@ -138,18 +138,18 @@ export class FollowerFetching {
     this.nextAt = this.quorum.env.now() + msToUs(this.quorum.options.config.quorumRetryBackoffMs)
   }
 
-  private *handleUpdated(result: RpcResult): Task<void> {
+  private *handleUpdated(result: RpcResult<UpdateRaftVoterResponse>): Task<void> {
     if (!result.ok) return this.backOff()
     const {
       errorCode,
       currentLeader: { leaderId, leaderEpoch },
-    } = result.body as UpdateRaftVoterResponse
+    } = result.body
     if (leaderEpoch >= 0) yield* this.quorum.learn(leaderEpoch, leaderId)
     if (errorCode !== ErrorCode.NONE) this.backOff()
   }
 
-  private *handleResponse(role: Role, source: number, result: RpcResult): Task<void> {
-    const response = result.ok ? (result.body as FetchResponse) : undefined
+  private *handleResponse(role: Role, source: number, result: RpcResult<FetchResponse>): Task<void> {
+    const response = result.ok ? result.body : undefined
     const partition = response?.responses[0]?.partitions[0]
     if (response === undefined || response.errorCode !== ErrorCode.NONE || partition === undefined)
       return this.backOff()

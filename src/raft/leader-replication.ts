@@ -6,12 +6,7 @@ import type { Task } from '../base/task.ts'
 import { type Micros, msToUs } from '../base/time.ts'
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type {
-  DescribeQuorumRequest,
-  FetchRequest,
-  FetchResponse,
-  FetchResponsePartitionData,
-} from '../protocol/generated/types.ts'
+import type { FetchResponse, FetchResponsePartitionData } from '../protocol/generated/types.ts'
 import { METADATA_TOPIC_ID } from '../protocol/uuid.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import { describeQuorum } from './describe-quorum.ts'
@@ -22,7 +17,7 @@ import { errorForLeader, isOfOtherCluster, leaderEndpoints, only } from './reque
 const FIRST_WITH_ENDPOINTS = 17
 
 interface ParkedFetch {
-  readonly request: RpcRequest
+  readonly request: RpcRequest<'Fetch'>
   readonly replicaId: number
   readonly fetchOffset: number
   /** The high watermark that the replica knows; -1: none. */
@@ -51,8 +46,8 @@ export class LeaderReplication {
     yield* this.quorum.log.flush()
   }
 
-  handleFetch(request: RpcRequest): Task<void> | undefined {
-    const body = request.body as FetchRequest
+  handleFetch(request: RpcRequest<'Fetch'>): Task<void> | undefined {
+    const { body } = request
     if (isOfOtherCluster(this.quorum, body.clusterId)) {
       request.respond({ errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID })
       return
@@ -130,10 +125,7 @@ export class LeaderReplication {
     else
       this.respondToFetch(parked.request, {
         // A limit of 1 byte gives a single batch, because `read` returns at least one.
-        records: this.quorum.log.read(
-          parked.fetchOffset,
-          this.isShort(parked) ? 1 : (parked.request.body as FetchRequest).maxBytes,
-        ),
+        records: this.quorum.log.read(parked.fetchOffset, this.isShort(parked) ? 1 : parked.request.body.maxBytes),
       })
     return true
   }
@@ -176,12 +168,12 @@ export class LeaderReplication {
     return next
   }
 
-  private refuseFetch(request: RpcRequest, errorCode: number): undefined {
+  private refuseFetch(request: RpcRequest<'Fetch'>, errorCode: number): undefined {
     const isExact = this.quorum.options.config.exactResponses === true
     this.respondToFetch(request, { errorCode, ...(isExact && { highWatermark: -1 }) })
   }
 
-  private respondToFetch(request: RpcRequest, partition: Draft<FetchResponsePartitionData>): void {
+  private respondToFetch(request: RpcRequest<'Fetch'>, partition: Draft<FetchResponsePartitionData>): void {
     request.respond({
       responses: [
         {
@@ -202,8 +194,8 @@ export class LeaderReplication {
     } satisfies Draft<FetchResponse>)
   }
 
-  handleDescribeQuorum(request: RpcRequest): undefined {
-    const body = request.body as DescribeQuorumRequest
+  handleDescribeQuorum(request: RpcRequest<'DescribeQuorum'>): undefined {
+    const { body } = request
     request.respond(describeQuorum(this.quorum, body, this.publishedHighWatermark))
   }
 }

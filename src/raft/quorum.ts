@@ -12,6 +12,8 @@ import { type Micros, msToUs } from '../base/time.ts'
 import { CONTROLLER_PORT, type ServerConfig } from '../config/cluster.ts'
 import type { Env } from '../env/env.ts'
 import { ZERO_UUID } from '../protocol/uuid.ts'
+import type { ApiKey, RequestOf, ResponseOf } from '../protocol/api-keys.ts'
+import type { Draft } from '../protocol/codec.ts'
 import { RpcClient, type RpcResult } from '../rpc/rpc-client.ts'
 import { CommitListeners } from './commit-listeners.ts'
 import { METADATA_DIRECTORY } from './metadata-directory.ts'
@@ -315,7 +317,12 @@ export class Quorum {
   // ---- requests to other nodes ----
 
   /** Sends a request. `settled` handles the response or the failure as an event of the queue. */
-  ask(host: string, apiKey: number, body: object, settled: (result: RpcResult) => Task<void> | undefined | void): void {
+  ask<K extends ApiKey>(
+    host: string,
+    apiKey: K,
+    body: Draft<RequestOf<K>>,
+    settled: (result: RpcResult<ResponseOf<K>>) => Task<void> | undefined | void,
+  ): void {
     const response = this.rpc.send(host, CONTROLLER_PORT, apiKey, body)
     response.onSettled(() => this.enqueue(() => settled(response.result())))
   }

@@ -19,7 +19,7 @@ import { ApiError } from '../protocol/api-error.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
-import type { RpcRequest } from '../rpc/rpc-server.ts'
+import type { AnyRequest } from '../rpc/rpc-server.ts'
 import type { LeaderAndEpoch, RaftListener } from './commit-listeners.ts'
 import type { MetadataBatch, MetadataSnapshot } from './metadata-batches.ts'
 import type { LeaderProgress } from './leader-progress.ts'
@@ -156,7 +156,7 @@ export class RaftClient {
   }
 
   /** Queues a raft request and returns true; returns false for any other request. */
-  handle(request: RpcRequest): boolean {
+  handle(request: AnyRequest): boolean {
     switch (request.apiKey) {
       case ApiKey.Vote:
         this.quorum.enqueue(() => this.elections.handleVote(request))

@@ -72,7 +72,7 @@ export class SnapshotFetching {
     role: Follower,
     writer: SnapshotWriter,
     requestedPosition: number,
-    result: RpcResult,
+    result: RpcResult<FetchSnapshotResponse>,
     settled: (went: boolean) => void,
   ): Task<void> {
     settled(yield* this.handleResponse(role, writer, requestedPosition, result))
@@ -83,9 +83,9 @@ export class SnapshotFetching {
     role: Follower,
     writer: SnapshotWriter,
     requestedPosition: number,
-    result: RpcResult,
+    result: RpcResult<FetchSnapshotResponse>,
   ): Task<boolean> {
-    const response = result.ok ? (result.body as FetchSnapshotResponse) : undefined
+    const response = result.ok ? result.body : undefined
     const piece = response?.topics[0]?.partitions[0]
     if (response === undefined || response.errorCode !== ErrorCode.NONE || piece === undefined) return false
     const { leaderId, leaderEpoch } = piece.currentLeader

@@ -8,19 +8,15 @@
  */
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type {
-  FetchSnapshotRequest,
-  FetchSnapshotResponse,
-  FetchSnapshotResponsePartitionSnapshot,
-} from '../protocol/generated/types.ts'
+import type { FetchSnapshotResponse, FetchSnapshotResponsePartitionSnapshot } from '../protocol/generated/types.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import { type Quorum, TOPIC_NAME } from './quorum.ts'
 import { errorForLeader, isOfOtherCluster, leaderEndpoints } from './request-checks.ts'
 import { BOOTSTRAP_SNAPSHOT } from './snapshot-content.ts'
 import { isSameSnapshot } from './snapshot-store.ts'
 
-export function handleFetchSnapshot(quorum: Quorum, request: RpcRequest): undefined {
-  const body = request.body as FetchSnapshotRequest
+export function handleFetchSnapshot(quorum: Quorum, request: RpcRequest<'FetchSnapshot'>): undefined {
+  const { body } = request
   if (isOfOtherCluster(quorum, body.clusterId))
     return void request.respond({ errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID })
   const [topic, ...others] = body.topics

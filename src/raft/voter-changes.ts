@@ -17,12 +17,7 @@ import { type Micros, msToUs } from '../base/time.ts'
 import { KRAFT_VERSION_FEATURE } from '../metadata/features.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type {
-  AddRaftVoterRequest,
-  ApiVersionsResponse,
-  RemoveRaftVoterRequest,
-  UpdateRaftVoterRequest,
-} from '../protocol/generated/types.ts'
+import type { ApiVersionsResponse } from '../protocol/generated/types.ts'
 import { ZERO_UUID } from '../protocol/uuid.ts'
 import type { RpcResult } from '../rpc/rpc-client.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
@@ -59,8 +54,8 @@ export class VoterChanges {
     this.announcements = announcements
   }
 
-  handleAdd(request: RpcRequest): Task<void> | undefined {
-    const body = request.body as AddRaftVoterRequest
+  handleAdd(request: RpcRequest<'AddRaftVoter'>): Task<void> | undefined {
+    const { body } = request
     const role = this.leading(request, body.clusterId)
     if (role === undefined || !namesVoter(request, body)) return undefined
     const endpoint = body.listeners.find(({ name }) => name === LISTENER_NAME)
@@ -87,8 +82,8 @@ export class VoterChanges {
     return undefined
   }
 
-  handleRemove(request: RpcRequest): Task<void> | undefined {
-    const body = request.body as RemoveRaftVoterRequest
+  handleRemove(request: RpcRequest<'RemoveRaftVoter'>): Task<void> | undefined {
+    const { body } = request
     const role = this.leading(request, body.clusterId)
     if (role === undefined || !namesVoter(request, body) || !this.mayChange(request, role)) return undefined
     const voters = this.quorum.voters.without({ id: body.voterId, directoryId: body.voterDirectoryId })
@@ -108,8 +103,8 @@ export class VoterChanges {
    * Handles UpdateRaftVoter (UpdateVoterHandler): records the new host of a voter. Its supported versions are only
    * checked, not recorded.
    */
-  *handleUpdate(request: RpcRequest): Task<void> {
-    const body = request.body as UpdateRaftVoterRequest
+  *handleUpdate(request: RpcRequest<'UpdateRaftVoter'>): Task<void> {
+    const { body } = request
     const currentLeader = {
       leaderId: this.quorum.leaderId,
       leaderEpoch: this.quorum.epoch,
@@ -207,7 +202,12 @@ export class VoterChanges {
   }
 
   /** Handles the ApiVersions response of a new voter: adds the voter or rejects the request. */
-  private admit(pending: Pending, voter: Voter, ackWhenCommitted: boolean, result: RpcResult): Task<void> | undefined {
+  private admit(
+    pending: Pending,
+    voter: Voter,
+    ackWhenCommitted: boolean,
+    result: RpcResult<ApiVersionsResponse>,
+  ): Task<void> | undefined {
     const { log, env } = this.quorum
     const answer = (errorCode: number, why: string): undefined => {
       this.pending = undefined
@@ -215,9 +215,7 @@ export class VoterChanges {
     }
     if (this.quorum.role !== pending.role) return answer(ErrorCode.NOT_LEADER_OR_FOLLOWER, 'the leader has changed')
     if (!result.ok) return answer(ErrorCode.REQUEST_TIMED_OUT, 'the new voter does not answer')
-    const feature = (result.body as ApiVersionsResponse).supportedFeatures.find(
-      ({ name }) => name === KRAFT_VERSION_FEATURE,
-    )
+    const feature = result.body.supportedFeatures.find(({ name }) => name === KRAFT_VERSION_FEATURE)
     const level = log.voters.kraftVersion
     if (feature === undefined || feature.minVersion > level || feature.maxVersion < level)
       return answer(ErrorCode.INVALID_REQUEST, `the new voter does not support ${KRAFT_VERSION_FEATURE} ${level}`)

@@ -14,9 +14,9 @@ import { Future } from '../base/task.ts'
 import { type Micros, msToUs } from '../base/time.ts'
 import type { Env, Timer } from '../env/env.ts'
 import type { Connection, Frame } from '../env/network.ts'
-import { apiDescription, ApiKey } from '../protocol/api-keys.ts'
+import { apiDescription, ApiKey, type RequestOf, type ResponseOf } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import type { ApiVersionsResponse } from '../protocol/generated/types.ts'
+import type { Draft } from '../protocol/codec.ts'
 
 export interface RpcClientOptions {
   readonly clientId: string
@@ -38,9 +38,8 @@ export interface SendOptions {
   readonly expectResponse?: boolean
 }
 
-export type RpcResult =
-  // biome-ignore lint: bodies are typed by their receivers
-  | { readonly ok: true; readonly body: any; readonly version: number }
+export type RpcResult<Response = object> =
+  | { readonly ok: true; readonly body: Response; readonly version: number }
   | {
       readonly ok: false
       readonly reason: 'timeout' | 'disconnected' | 'unsupported-version'
@@ -56,6 +55,11 @@ interface Pending {
   readonly deadline: Micros
   version: number
   correlationId: number
+}
+
+function pendingRequest<K extends ApiKey>(apiKey: K, body: object, options: SendOptions, deadline: Micros) {
+  const future = new Future<RpcResult<ResponseOf<K>>>()
+  return { apiKey, body, options, future, deadline, version: -1, correlationId: -1 }
 }
 
 interface Destination {
@@ -100,18 +104,16 @@ export class RpcClient {
   }
 
   /** Absent fields of `body` take their defaults. The future always completes; a failed request has `ok: false`. */
-  send(host: string, port: number, apiKey: number, body: object, options: SendOptions = {}): Future<RpcResult> {
+  send<K extends ApiKey>(
+    host: string,
+    port: number,
+    apiKey: K,
+    body: Draft<RequestOf<K>>,
+    options: SendOptions = {},
+  ): Future<RpcResult<ResponseOf<K>>> {
     const destination = this.destination(host, port)
     const deadline = this.env.now() + msToUs(options.timeoutMs ?? this.options.requestTimeoutMs)
-    const pending: Pending = {
-      apiKey,
-      body,
-      options,
-      future: new Future<RpcResult>(),
-      deadline,
-      version: -1,
-      correlationId: -1,
-    }
+    const pending = pendingRequest(apiKey, body, options, deadline)
     this.setAlarm(destination, deadline)
     destination.queue.push(pending)
     if (destination.ready) this.flush(destination)
@@ -220,20 +222,13 @@ export class RpcClient {
 
   /** Requests the API versions that the broker supports. Other requests wait until they are known. */
   private discover(destination: Destination): void {
-    const pending: Pending = {
-      apiKey: ApiKey.ApiVersions,
-      body: { clientSoftwareName: 'kafka-trial', clientSoftwareVersion: '1' },
-      options: {},
-      future: new Future<RpcResult>(),
-      // The connection setup timeout covers this request.
-      deadline: Infinity,
-      version: -1,
-      correlationId: -1,
-    }
+    const body = { clientSoftwareName: 'kafka-trial', clientSoftwareVersion: '1' }
+    // No deadline: the connection setup timeout covers this request.
+    const pending = pendingRequest(ApiKey.ApiVersions, body, {}, Infinity)
     pending.future.onSettled(() => {
       const result = pending.future.result()
       if (!result.ok) return
-      const response = result.body as ApiVersionsResponse
+      const response = result.body
       // A broker that does not know this version of ApiVersions still returns versions (KIP-511).
       if (response.errorCode !== ErrorCode.NONE && response.errorCode !== ErrorCode.UNSUPPORTED_VERSION) {
         this.disconnect(destination, true)

@@ -8,15 +8,17 @@ import { msToUs } from '../base/time.ts'
 import type { Millis } from '../base/time.ts'
 import type { Env } from '../env/env.ts'
 import type { Connection, Frame } from '../env/network.ts'
+import type { ApiKey, ApiName, KeyOf, RequestOf, ResponseOf } from '../protocol/api-keys.ts'
+import type { Draft } from '../protocol/codec.ts'
 
-export interface RpcRequest {
-  readonly apiKey: number
+/** A request of one of the APIs named by `Api`. */
+export interface RpcRequest<Api extends ApiName = ApiName> {
+  readonly apiKey: KeyOf<Api>
   readonly apiVersion: number
   readonly clientId: string | null
   /** See `Frame`. */
   readonly sendOrder: number
-  /** The type depends on `apiKey`; the handler casts it. */
-  readonly body: any
+  readonly body: RequestOf<KeyOf<Api>>
   readonly connectionId: number
   /** Host of the sender. */
   readonly peer: string
@@ -25,12 +27,15 @@ export interface RpcRequest {
    * Sends a draft body in the request's version, then reads the next request of this connection after `mutedForMs`
    * (KIP-219).
    */
-  respond(body: object, mutedForMs?: Millis): void
+  respond(body: Draft<ResponseOf<KeyOf<Api>>>, mutedForMs?: Millis): void
   /** For acks=0: sends no response, and reads the next request of this connection after `mutedForMs`. */
   noResponse(mutedForMs?: Millis): void
   /** Closes the connection without a response. */
   close(): void
 }
+
+/** A comparison of `apiKey` narrows this type to one API. */
+export type AnyRequest = { [Api in ApiName]: RpcRequest<Api> }[ApiName]
 
 /** A new connection; the server reads no request from it until `accept`. */
 export interface ArrivingConnection {
@@ -48,7 +53,7 @@ export interface Acceptor {
 class ServerChannel implements ArrivingConnection {
   readonly connection: Connection
   private readonly env: Env
-  private readonly handle: (request: RpcRequest) => void
+  private readonly handle: (request: AnyRequest) => void
   private readonly onDisconnect: (connectionId: number) => void
   /** Requests that have arrived, each with its `Env#cause`. */
   private readonly waiting: { readonly frame: Frame; readonly cause: number }[] = []
@@ -59,7 +64,7 @@ class ServerChannel implements ArrivingConnection {
   constructor(
     env: Env,
     connection: Connection,
-    handle: (request: RpcRequest) => void,
+    handle: (request: AnyRequest) => void,
     onDisconnect: (connectionId: number) => void,
   ) {
     this.env = env
@@ -94,7 +99,7 @@ class ServerChannel implements ArrivingConnection {
     this.busy = true
     const { cause } = this.env
     this.env.cause = arrived.cause
-    this.handle(new ChannelRequest(this, arrived.frame))
+    this.handle(new ChannelRequest(this, arrived.frame) as AnyRequest)
     this.env.cause = cause
   }
 
@@ -117,23 +122,23 @@ class ServerChannel implements ArrivingConnection {
 }
 
 class ChannelRequest implements RpcRequest {
-  readonly apiKey: number
+  readonly apiKey: ApiKey
   readonly apiVersion: number
   readonly clientId: string | null
   readonly sendOrder: number
-  readonly body: object
+  readonly body: RequestOf<ApiKey>
   private readonly correlationId: number
   private readonly channel: ServerChannel
   private isCompleted = false
 
   constructor(channel: ServerChannel, frame: Frame) {
     this.channel = channel
-    this.apiKey = frame.apiKey
+    this.apiKey = frame.apiKey as ApiKey
     this.apiVersion = frame.apiVersion
     this.clientId = frame.clientId
     this.correlationId = frame.correlationId
     this.sendOrder = frame.sendOrder ?? 0
-    this.body = frame.body
+    this.body = frame.body as RequestOf<ApiKey>
   }
 
   get connectionId(): number {
@@ -187,7 +192,7 @@ export class RpcServer {
   constructor(
     env: Env,
     port: number,
-    handle: (request: RpcRequest) => void,
+    handle: (request: AnyRequest) => void,
     o: { readonly onDisconnect?: (connectionId: number) => void; readonly acceptor?: Acceptor } = {},
   ) {
     env.network.listen(port, connection => {

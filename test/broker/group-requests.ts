@@ -33,7 +33,7 @@ const RETRIED: readonly number[] = [
  */
 export function* ask<T>(
   client: TestClient,
-  apiKey: number,
+  apiKey: ApiKey,
   body: object,
   codeOf: (response: T) => number | undefined,
   version?: number,

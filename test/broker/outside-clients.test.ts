@@ -36,7 +36,7 @@ beforeAll(() => {
 })
 
 /** Sends one request to broker 1 and returns its response. */
-function ask<T>(apiKey: number, version: number, body: object): T {
+function ask<T>(apiKey: ApiKey, version: number, body: object): T {
   return world.client(client => client.ask<T>(HOST, apiKey, body, version)) as T
 }
 

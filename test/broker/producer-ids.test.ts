@@ -17,10 +17,10 @@ function take(
   const env = new FakeEnv(undefined, { defects: new Set(defects) })
   const waiting = [...blocks]
   const channel = {
-    send: (): Future<ControllerReply> => {
+    send: (): Future<ControllerReply<any>> => {
       const [start, length] = waiting.shift() ?? [-1, 0]
       const body = { throttleTimeMs: 0, errorCode: start < 0 ? 7 : 0, producerIdStart: start, producerIdLen: length }
-      return Future.completed<ControllerReply>({ ok: true, body })
+      return Future.completed<ControllerReply<any>>({ ok: true, body })
     },
   }
   const ids = new ProducerIds(env, { brokerId: 1, brokerEpoch: () => 1, channel })

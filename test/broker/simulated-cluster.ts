@@ -133,7 +133,7 @@ export class TestClient {
     })
   }
 
-  *ask<T>(host: string, apiKey: number, body: object, version?: number): Task<T | undefined> {
+  *ask<T>(host: string, apiKey: ApiKey, body: object, version?: number): Task<T | undefined> {
     const result = yield* this.rpc
       .send(host, BROKER_PORT, apiKey, body, version === undefined ? {} : { version })
       .wait()
@@ -141,7 +141,7 @@ export class TestClient {
   }
 
   /** Sends the request to one broker after another until `accept` returns a value for a response. */
-  *until<T, R>(apiKey: number, body: object, accept: (response: T) => R | undefined): Task<R> {
+  *until<T, R>(apiKey: ApiKey, body: object, accept: (response: T) => R | undefined): Task<R> {
     for (let i = 0; ; i++) {
       const response = yield* this.ask<T>(this.hosts[i % this.hosts.length]!, apiKey, body)
       const found = response === undefined ? undefined : accept(response)

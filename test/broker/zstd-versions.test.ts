@@ -22,7 +22,7 @@ import { batch, TOPIC_ID } from '../storage/log-fixture.ts'
 import { Fixture } from './replication/partition-fixture.ts'
 
 function ask<T>(
-  handle: (context: BrokerContext, request: RpcRequest) => Iterable<unknown>,
+  handle: (context: BrokerContext, request: RpcRequest<any>) => Iterable<unknown>,
   compressionType: string,
   apiKey: number,
   apiVersion: number,

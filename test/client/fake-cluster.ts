@@ -56,7 +56,7 @@ export class FakeCluster implements BrokerRpc {
     apiKey: number,
     body: object,
     options?: { readonly version?: number },
-  ): Future<RpcResult> {
+  ): Future<RpcResult<any>> {
     const future = new Future<RpcResult>()
     const version = options?.version ?? apiDescription(apiKey).max
     this.counts.set(host, this.inFlight(host) + 1)

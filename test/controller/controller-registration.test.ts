@@ -59,7 +59,7 @@ describe('a controller that starts', () => {
       channel: {
         send(apiKey, body) {
           expect(apiKey).toBe(ApiKey.ControllerRegistration)
-          const reply = new Future<ControllerReply>()
+          const reply = new Future<ControllerReply<any>>()
           asked.push({
             incarnationId: (body as ControllerRegistrationRequest).incarnationId,
             answer: value => reply.complete(value),

@@ -14,7 +14,7 @@ function isolated(voters = [1, 2, 3]): Quorum {
   return quorum
 }
 
-function ask<T>(quorum: Quorum, apiKey: number, partition: object): T {
+function ask<T>(quorum: Quorum, apiKey: ApiKey, partition: object): T {
   const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0, ...partition }] }]
   return quorum.ask<T>(1, apiKey, { clusterId: CLUSTER_ID, voterId: 1, topics })
 }

@@ -283,7 +283,7 @@ export class Quorum {
   }
 
   /** Sends a request from a client outside the quorum and returns the response. */
-  ask<T>(id: number, apiKey: number, body: object): T {
+  ask<T>(id: number, apiKey: ApiKey, body: object): T {
     const machine = this.simulation.machine('client-1')
     if (!machine.isRunning) {
       machine.start(env => {

@@ -8,7 +8,7 @@ import { startServer } from '../../src/broker/start-server.ts'
 import { BROKER_PORT, CONTROLLER_PORT } from '../../src/config/cluster.ts'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
-import type { DescribeClusterResponse, UpdateFeaturesResponse } from '../../src/protocol/generated/types.ts'
+import type { DescribeClusterResponse } from '../../src/protocol/generated/types.ts'
 import { RpcClient } from '../../src/rpc/rpc-client.ts'
 import { SmallCluster } from './small-cluster.ts'
 import type { Clients } from './small-cluster.ts'
@@ -32,7 +32,7 @@ function* raise(clients: Clients): Task<string> {
     const result = yield* rpc
       .send(`controller-${101 + (attempt % 3)}`, CONTROLLER_PORT, ApiKey.UpdateFeatures, body)
       .wait()
-    const response = result.ok ? (result.body as UpdateFeaturesResponse) : undefined
+    const response = result.ok ? result.body : undefined
     if (response !== undefined && response.errorCode !== ErrorCode.NOT_CONTROLLER)
       return response.errorMessage ?? 'raised'
     yield* clients.sleep(50)

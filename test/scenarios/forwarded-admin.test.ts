@@ -15,7 +15,7 @@ import type { Clients } from './small-cluster.ts'
 const directoryOf = (host: string): string => diskId(1, host, 0)
 
 /** Sends a request to a broker, and retries while no controller is available. */
-function* ask(clients: Clients, apiKey: number, body: object): Task<string> {
+function* ask(clients: Clients, apiKey: ApiKey, body: object): Task<string> {
   const rpc = new RpcClient(clients.env, {
     clientId: 'raw',
     requestTimeoutMs: 2_000,

@@ -19,7 +19,7 @@ function* recreate(clients: Clients, assignment: readonly number[] = [1, 2, 3]):
   return yield* clients.createTopic('orders', [assignment])
 }
 
-function* ask<T>(env: Env, apiKey: number, body: object): Task<T> {
+function* ask<T>(env: Env, apiKey: ApiKey, body: object): Task<T> {
   const rpc = new RpcClient(env, {
     clientId: 'raw',
     requestTimeoutMs: 1_000,

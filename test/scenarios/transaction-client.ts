@@ -64,7 +64,7 @@ export class TransactionClient {
     yield* this.env.sleep(ms * US_PER_MS).wait()
   }
 
-  *ask<T>(host: string, apiKey: number, body: object, version?: number): Task<T | undefined> {
+  *ask<T>(host: string, apiKey: ApiKey, body: object, version?: number): Task<T | undefined> {
     const result = yield* this.rpc
       .send(host, BROKER_PORT, apiKey, body, version === undefined ? {} : { version })
       .wait()

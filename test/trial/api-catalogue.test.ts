@@ -35,7 +35,7 @@ function answered(cluster: SmallCluster, host: string, port: number): Set<number
                 body: { electionType: 0, topicPartitions: [] },
               })
             : {}
-      const result = yield* rpc.send(host, port, key, body).wait()
+      const result = yield* rpc.send(host, port, key as ApiKey, body).wait()
       if (result.ok) found.add(key)
       else if (result.reason !== 'disconnected') throw new Error(`${apiName(key)}: ${result.reason}`)
     }

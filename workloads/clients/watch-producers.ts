@@ -6,14 +6,14 @@
 import { partitionName } from '../../src/base/partition-name.ts'
 import { all, Future, type Task } from '../../src/base/task.ts'
 import type { Admin } from '../../src/client/admin.ts'
-import type { BrokerRpc } from '../../src/client/broker-rpc.ts'
+import type { BrokerRpc, RpcResult } from '../../src/client/broker-rpc.ts'
 import { connectBrokers } from '../../src/client/connect.ts'
 import type { AdminConfig } from '../../src/config/client.ts'
 import { BROKER_PORT } from '../../src/config/cluster.ts'
 import type { PlanOperation } from '../../src/config/workload.ts'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
-import type { DescribeProducersResponse, FetchResponse } from '../../src/protocol/generated/types.ts'
+import type { FetchResponse } from '../../src/protocol/generated/types.ts'
 import {
   batchSizeOf,
   isValidBatch,
@@ -25,7 +25,7 @@ import {
 import type { ClientContext } from '../contract.ts'
 
 type Watch = Extract<PlanOperation, { f: 'watch-producers' }>
-type Response = ReturnType<BrokerRpc['send']>
+type Response = Future<RpcResult<FetchResponse>>
 type LastBatch = readonly [producerId: number, offset: number, timestamp: number]
 
 /** The last version of Fetch that names topics, so that the client needs no metadata. */
@@ -91,7 +91,7 @@ class ReplicaWatch {
     const before = yield* this.read(responses[0])
     const described = yield* responses[1].wait()
     const after = yield* this.read(responses[2])
-    const result = described.ok ? (described.body as DescribeProducersResponse).topics[0]?.partitions[0] : undefined
+    const result = described.ok ? described.body.topics[0]?.partitions[0] : undefined
     if (result?.errorCode !== ErrorCode.NONE) return
     const written = [...this.lastBatches.values()].filter(([, offset]) => offset < Math.min(before, after))
     const known = result.activeProducers.map(({ producerId }) => producerId)
@@ -118,7 +118,7 @@ class ReplicaWatch {
   /** Notes the batches of a response. Returns the high watermark of the replica; 0: not known. */
   private *read(response: Response): Task<number> {
     const result = yield* response.wait()
-    const data = result.ok ? (result.body as FetchResponse).responses[0]?.partitions[0] : undefined
+    const data = result.ok ? result.body.responses[0]?.partitions[0] : undefined
     this.isOutOfRange = data?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE
     if (data?.errorCode !== ErrorCode.NONE) return 0
     const bytes = data.records ?? new Uint8Array()

@@ -1,6 +1,6 @@
 /** What a conversation knows of the lone controller. Like a broker, it learns this from the metadata log. */
 import { MetadataImage } from '../../../src/metadata/metadata-image.ts'
-import type { ApiKey } from '../../../src/protocol/api-keys.ts'
+import type { ApiName, KeyOf, RequestOf, ResponseOf } from '../../../src/protocol/api-keys.ts'
 import type { Address } from '../../../src/wire/addresses.ts'
 import { Memory } from '../memory.ts'
 import { type Asking, type Move, move, type Turn } from '../move.ts'
@@ -51,10 +51,10 @@ export interface ControllerAsking<Request = object, Response = never> extends As
   readonly inner?: { readonly apiKey: number; readonly apiVersion: number; readonly body: object }
 }
 
-export const controllerMove = move as <Request, Response = never>(
-  name: keyof typeof ApiKey,
+export const controllerMove = move as <Api extends ApiName>(
+  name: Api,
   weight: number,
-  draw: (turn: ControllerTurn) => ControllerAsking<Request, Response>,
+  draw: (turn: ControllerTurn) => ControllerAsking<RequestOf<KeyOf<Api>>, ResponseOf<KeyOf<Api>>>,
   versions?: readonly [number, number],
 ) => Move
 

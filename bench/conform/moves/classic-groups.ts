@@ -45,7 +45,7 @@ const join = move('JoinGroup', 8, turn => {
   return { ...asking, broker: coordinatorOf(turn) }
 })
 
-const sync = move<T.SyncGroupRequest>('SyncGroup', 5, turn => {
+const sync = move('SyncGroup', 5, turn => {
   const { dice, memory } = turn
   const { memberId, epoch: generationId } = memberOf(turn)
   const assignments = memory.members.map((member, partition) => ({
@@ -69,12 +69,12 @@ const sync = move<T.SyncGroupRequest>('SyncGroup', 5, turn => {
 const MOVES: readonly Move[] = [
   join,
   sync,
-  move<T.HeartbeatRequest>('Heartbeat', 3, turn => {
+  move('Heartbeat', 3, turn => {
     const { memberId, epoch: generationId } = memberOf(turn)
     const body = { groupId: groupOf(turn), memberId, generationId, groupInstanceId: instanceOf(turn) }
     return { body, broker: coordinatorOf(turn) }
   }),
-  move<T.LeaveGroupRequest>('LeaveGroup', 2, turn => {
+  move('LeaveGroup', 2, turn => {
     const members = turn.dice.some(() => ({ memberId: memberOf(turn).memberId, groupInstanceId: instanceOf(turn) }))
     const body = { groupId: groupOf(turn), memberId: memberOf(turn).memberId, members }
     // Without members the rebalance timeout is 0, and a timer ends the rebalance.

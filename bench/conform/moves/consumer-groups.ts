@@ -22,7 +22,7 @@ export const subscriptionOf = ({ dice, memory }: Turn): string[] =>
 /** Clients choose their own ids. Assignors go through the members in the order of their ids. */
 export const chosenIdOf = ({ client }: Turn): string => `member${client}`
 
-const join = move<T.ConsumerGroupHeartbeatRequest, Heartbeat>('ConsumerGroupHeartbeat', 4, turn => {
+const join = move('ConsumerGroupHeartbeat', 4, turn => {
   const { dice } = turn
   const body = {
     groupId: groupOf(turn),
@@ -40,7 +40,7 @@ const join = move<T.ConsumerGroupHeartbeatRequest, Heartbeat>('ConsumerGroupHear
   return { body, broker: coordinatorOf(turn), learn: learnMembership(turn) }
 })
 
-const heartbeat = move<T.ConsumerGroupHeartbeatRequest, Heartbeat>('ConsumerGroupHeartbeat', 10, turn => {
+const heartbeat = move('ConsumerGroupHeartbeat', 10, turn => {
   const { dice, memory, client } = turn
   const { memberId, epoch } = memberOf(turn)
   const body = {
@@ -57,7 +57,7 @@ const heartbeat = move<T.ConsumerGroupHeartbeatRequest, Heartbeat>('ConsumerGrou
 const MOVES: readonly Move[] = [
   join,
   heartbeat,
-  move<T.ConsumerGroupDescribeRequest>('ConsumerGroupDescribe', 3, turn => ({
+  move('ConsumerGroupDescribe', 3, turn => ({
     body: { groupIds: turn.dice.some(() => groupOf(turn)), includeAuthorizedOperations: turn.dice.chance(0.3) },
     broker: coordinatorOf(turn),
   })),

@@ -35,14 +35,14 @@ function recordsOf(dice: Dice): Uint8Array | null {
   )
 }
 
-const produce = move<T.ProduceRequest>('Produce', 8, turn => {
+const produce = move('Produce', 8, turn => {
   const { dice } = turn
   const acks = dice.usually(dice.pick(-1, 1), 0, 2)
   const topic = { ...namedTopic(turn), partitionData: [{ index: partitionOf(turn), records: recordsOf(dice) }] }
   return { body: { transactionalId: null, acks, timeoutMs: TIMEOUT_MS, topicData: [topic] }, mayWait: acks === 0 }
 })
 
-export const FETCH = move<T.FetchRequest, T.FetchResponse>('Fetch', 6, turn => {
+export const FETCH = move('Fetch', 6, turn => {
   const { dice, memory, client } = turn
   const own = memory.members[client]!
   const { name: topic, topicId } = namedTopic(turn)
@@ -75,7 +75,7 @@ const WITH_SESSIONS = [7, apiDescription(ApiKey.Fetch).max] as const
 
 /** @param epochOf computes the request's epoch from the epoch that the broker expects */
 function fetchInSession(epochOf: (expected: number, dice: Dice) => number): Move {
-  return move<T.FetchRequest, T.FetchResponse>(
+  return move(
     'Fetch',
     1,
     turn => {
@@ -97,7 +97,7 @@ function fetchInSession(epochOf: (expected: number, dice: Dice) => number): Move
 const openSession = fetchInSession(() => 0)
 const continueSession = fetchInSession((expected, dice) => expected + dice.pick(0, 0, 0, -1, 1))
 
-export const LIST_OFFSETS = move<T.ListOffsetsRequest>('ListOffsets', 4, turn => {
+export const LIST_OFFSETS = move('ListOffsets', 4, turn => {
   const { dice } = turn
   const partitions = dice.some(() => ({
     partitionIndex: partitionOf(turn),
@@ -112,12 +112,12 @@ const MOVES: readonly Move[] = [
   produce,
   FETCH,
   LIST_OFFSETS,
-  move<T.OffsetForLeaderEpochRequest>('OffsetForLeaderEpoch', 2, turn => {
+  move('OffsetForLeaderEpoch', 2, turn => {
     const asked = { partition: partitionOf(turn), currentLeaderEpoch: leaderEpochOf(turn) }
     const partitions = [{ ...asked, leaderEpoch: turn.dice.pick(0, 0, 1, 2, 5, -1) }]
     return { body: { replicaId: turn.dice.usually(-1, -2), topics: [{ topic: topicOf(turn), partitions }] } }
   }),
-  move<T.DeleteRecordsRequest>('DeleteRecords', 2, turn => {
+  move('DeleteRecords', 2, turn => {
     const partitions = [{ partitionIndex: partitionOf(turn), offset: turn.dice.pick(0, 1, 2, 3, -1, -2, 99) }]
     return { body: { topics: [{ name: topicOf(turn), partitions }], timeoutMs: TIMEOUT_MS } }
   }),

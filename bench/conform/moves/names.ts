@@ -64,13 +64,13 @@ export const WITH_ID = [7, 7] as const
 export const CREATE_FIRST = move('CreateTopics', 1, turn => creation(turn, 'a'), WITH_ID)
 export const CREATE_ANY = move('CreateTopics', 1, turn => creation(turn, turn.dice.pick(...TOPICS)), WITH_ID)
 
-export const DELETE_FIRST = move<T.DeleteTopicsRequest>('DeleteTopics', 1, ({ memory }) => ({
+export const DELETE_FIRST = move('DeleteTopics', 1, ({ memory }) => ({
   body: { topicNames: [memory.name('a')], topics: [{ name: memory.name('a') }], timeoutMs: TIMEOUT_MS },
   broker: CONTROLLER,
   settles: 'metadata',
 }))
 
-export const APPEND = move<T.ProduceRequest>('Produce', 2, ({ dice, memory }) => {
+export const APPEND = move('Produce', 2, ({ dice, memory }) => {
   const name = memory.name('a')
   const topic = { name, topicId: memory.topicId(name), partitionData: [{ index: 0, records: batchOf(dice) }] }
   return { body: { transactionalId: null, acks: -1, timeoutMs: TIMEOUT_MS, topicData: [topic] } }

@@ -1,5 +1,4 @@
 /** Committed offsets, and what administrators ask of groups of any kind. */
-import type * as T from '../../../src/protocol/generated/types.ts'
 import { type Move, move, type Turn } from '../move.ts'
 import { coordinatorOf, groupOf, namedGroupOf, namedTopic, partitionOf, topicOf } from './names.ts'
 
@@ -15,7 +14,7 @@ export function memberOf({ dice, memory, client }: Turn): { memberId: string; ep
 export const instanceOf = ({ dice, client }: Turn): string | null =>
   dice.chance(client === 2 ? 0.85 : 0.03) ? 'instance2' : null
 
-export const OFFSET_FETCH = move<T.OffsetFetchRequest>('OffsetFetch', 3, turn => {
+export const OFFSET_FETCH = move('OffsetFetch', 3, turn => {
   const { dice, version } = turn
   const named = dice.some(() => ({ ...namedTopic(turn), partitionIndexes: [partitionOf(turn)] }))
   const topics = version >= 2 && dice.chance(0.3) ? null : named
@@ -28,7 +27,7 @@ export const OFFSET_FETCH = move<T.OffsetFetchRequest>('OffsetFetch', 3, turn =>
 
 export const GROUP_MOVES: readonly Move[] = [
   OFFSET_FETCH,
-  move<T.OffsetCommitRequest>('OffsetCommit', 4, turn => {
+  move('OffsetCommit', 4, turn => {
     const { dice } = turn
     const { memberId, epoch } = dice.chance(0.7) ? memberOf(turn) : { memberId: '', epoch: -1 }
     const partition = {
@@ -42,28 +41,28 @@ export const GROUP_MOVES: readonly Move[] = [
     const asking = { body: { groupId: namedGroupOf(turn), ...member, topics }, broker: coordinatorOf(turn) }
     return partition.committedMetadata === TOO_LARGE ? { ...asking, settles: 'groups' } : asking
   }),
-  move<T.OffsetDeleteRequest>('OffsetDelete', 1, turn => ({
+  move('OffsetDelete', 1, turn => ({
     body: {
       groupId: groupOf(turn),
       topics: [{ name: topicOf(turn), partitions: [{ partitionIndex: partitionOf(turn) }] }],
     },
     broker: coordinatorOf(turn),
   })),
-  move<T.DescribeGroupsRequest>('DescribeGroups', 2, turn => ({
+  move('DescribeGroups', 2, turn => ({
     body: { groups: turn.dice.some(() => groupOf(turn)), includeAuthorizedOperations: turn.dice.chance(0.3) },
     broker: coordinatorOf(turn),
   })),
-  move<T.ListGroupsRequest>('ListGroups', 1, ({ dice }) => ({
+  move('ListGroups', 1, ({ dice }) => ({
     body: {
       statesFilter: dice.pick([], [], ['Stable'], ['empty', 'Reconciling'], ['Nonsense']),
       typesFilter: dice.pick([], [], ['classic'], ['Consumer', 'share'], ['Nonsense']),
     },
   })),
-  move<T.DeleteGroupsRequest>('DeleteGroups', 1, turn => ({
+  move('DeleteGroups', 1, turn => ({
     body: { groupsNames: turn.dice.some(() => groupOf(turn)) },
     broker: coordinatorOf(turn),
   })),
-  move<T.FindCoordinatorRequest>('FindCoordinator', 1, turn => {
+  move('FindCoordinator', 1, turn => {
     const { dice, memory } = turn
     const keyType = dice.usually(dice.pick(0, 1), 2, 2, 9)
     const key = keyType === 2 && dice.chance(0.7) ? `g:${memory.topicId(memory.name('a'))}:0` : groupOf(turn)

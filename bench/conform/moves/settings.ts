@@ -1,5 +1,4 @@
 /** Configurations of topics and groups, quotas, and credentials. */
-import type * as T from '../../../src/protocol/generated/types.ts'
 import { type Move, move, type Theme, type Turn } from '../move.ts'
 import { bytes, CREATE_FIRST, groupOf, topicOf } from './names.ts'
 import { CONFIGS } from './topics.ts'
@@ -26,7 +25,7 @@ function resourceOf(turn: Turn) {
   return { resourceType, resourceName: resourceType === GROUP ? groupOf(turn) : topicOf(turn), configs }
 }
 
-const describeConfigs = move<T.DescribeConfigsRequest>('DescribeConfigs', 5, turn => {
+const describeConfigs = move('DescribeConfigs', 5, turn => {
   const { dice } = turn
   const own = resourceOf(turn)
   const keys = own.configs.length === 0 ? null : own.configs.map(({ name }) => name)
@@ -54,12 +53,12 @@ const userOf = ({ dice, memory }: Turn): string => dice.usually(memory.name(dice
 
 const MOVES: readonly Move[] = [
   describeConfigs,
-  move<T.AlterConfigsRequest>('AlterConfigs', 2, turn => ({
+  move('AlterConfigs', 2, turn => ({
     body: { resources: turn.dice.some(() => resourceOf(turn)), validateOnly: turn.dice.chance(0.2) },
     settles: 'metadata',
   })),
   // An operation without a name makes Kafka's controller resign, which would disturb all other conversations.
-  move<T.IncrementalAlterConfigsRequest>('IncrementalAlterConfigs', 4, turn => {
+  move('IncrementalAlterConfigs', 4, turn => {
     const { dice } = turn
     const resources = dice
       .some(() => resourceOf(turn))
@@ -72,10 +71,10 @@ const MOVES: readonly Move[] = [
       }))
     return { body: { resources, validateOnly: dice.chance(0.2) }, settles: 'metadata' }
   }),
-  move<T.ListConfigResourcesRequest>('ListConfigResources', 1, ({ dice }) => ({
+  move('ListConfigResources', 1, ({ dice }) => ({
     body: { resourceTypes: dice.pick([TOPIC], [GROUP], [BROKER], [CLIENT_METRICS], [], [99]) },
   })),
-  move<T.AlterClientQuotasRequest>('AlterClientQuotas', 3, turn => {
+  move('AlterClientQuotas', 3, turn => {
     const { dice } = turn
     const op = () => ({
       key: dice.usually(dice.pick('producer_byte_rate', 'request_percentage'), 'connection_creation_rate', 'nonsense'),
@@ -85,7 +84,7 @@ const MOVES: readonly Move[] = [
     const entries = dice.some(() => ({ entity: entityOf(turn), ops: dice.some(op) }))
     return { body: { entries, validateOnly: dice.chance(0.2) }, settles: 'metadata' }
   }),
-  move<T.DescribeClientQuotasRequest>('DescribeClientQuotas', 2, turn => {
+  move('DescribeClientQuotas', 2, turn => {
     const components = entityOf(turn).map(({ entityType, entityName }) => ({
       entityType,
       matchType: turn.dice.usually(0, 1, 7),
@@ -93,14 +92,14 @@ const MOVES: readonly Move[] = [
     }))
     return { body: { components, strict: components.length === 0 || turn.dice.chance(0.5) } }
   }),
-  move<T.AlterUserScramCredentialsRequest>('AlterUserScramCredentials', 2, turn => {
+  move('AlterUserScramCredentials', 2, turn => {
     const { dice } = turn
     const credential = () => ({ name: userOf(turn), mechanism: dice.usually(dice.pick(1, 2), 0, 9) })
     const secret = { iterations: dice.usually(4_096, 1, 20_000), salt: bytes('salt'), saltedPassword: bytes('secret') }
     const upsertions = dice.chance(0.7) ? dice.some(() => ({ ...credential(), ...secret })) : []
     return { body: { deletions: dice.chance(0.4) ? dice.some(credential) : [], upsertions }, settles: 'metadata' }
   }),
-  move<T.DescribeUserScramCredentialsRequest>('DescribeUserScramCredentials', 1, turn => ({
+  move('DescribeUserScramCredentials', 1, turn => ({
     body: { users: turn.dice.chance(0.2) ? null : turn.dice.some(() => ({ name: userOf(turn) })) },
   })),
 ]
@@ -108,7 +107,7 @@ const MOVES: readonly Move[] = [
 const LIST_SETTING = 'cleanup.policy'
 
 /** Sets, deletes, appends to or subtracts from one list. */
-const changeList = move<T.IncrementalAlterConfigsRequest>('IncrementalAlterConfigs', 1, turn => {
+const changeList = move('IncrementalAlterConfigs', 1, turn => {
   const value = turn.dice.pick(
     'compact',
     'delete',
@@ -123,7 +122,7 @@ const changeList = move<T.IncrementalAlterConfigsRequest>('IncrementalAlterConfi
   return { body: { resources: [{ resourceType: TOPIC, resourceName: topicOf(turn), configs }] }, settles: 'metadata' }
 })
 
-const describeList = move<T.DescribeConfigsRequest>('DescribeConfigs', 1, turn => ({
+const describeList = move('DescribeConfigs', 1, turn => ({
   body: { resources: [{ resourceType: TOPIC, resourceName: topicOf(turn), configurationKeys: [LIST_SETTING] }] },
 }))
 

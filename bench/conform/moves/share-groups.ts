@@ -7,7 +7,7 @@ import { GROUP_MOVES, memberOf } from './offsets.ts'
 
 const GROUP_RESOURCE = 32
 
-const readFromTheStart = move<T.IncrementalAlterConfigsRequest>('IncrementalAlterConfigs', 1, ({ memory }) => {
+const readFromTheStart = move('IncrementalAlterConfigs', 1, ({ memory }) => {
   const configs = [{ name: 'share.auto.offset.reset', configOperation: 0, value: 'earliest' }]
   return {
     body: { resources: [{ resourceType: GROUP_RESOURCE, resourceName: memory.name('g'), configs }] },
@@ -15,13 +15,13 @@ const readFromTheStart = move<T.IncrementalAlterConfigsRequest>('IncrementalAlte
   }
 })
 
-const join = move<T.ShareGroupHeartbeatRequest, T.ShareGroupHeartbeatResponse>('ShareGroupHeartbeat', 2, turn => ({
+const join = move('ShareGroupHeartbeat', 2, turn => ({
   body: { groupId: turn.memory.name('g'), memberId: chosenIdOf(turn), subscribedTopicNames: [turn.memory.name('a')] },
   learn: learnMembership(turn),
   settles: 'background',
 }))
 
-const heartbeat = move<T.ShareGroupHeartbeatRequest, T.ShareGroupHeartbeatResponse>('ShareGroupHeartbeat', 4, turn => {
+const heartbeat = move('ShareGroupHeartbeat', 4, turn => {
   const { dice } = turn
   const { memberId, epoch } = memberOf(turn)
   const subscribedTopicNames = dice.chance(0.3) ? subscriptionOf(turn) : null
@@ -48,7 +48,7 @@ function sessionOf(turn: Turn) {
   }
 }
 
-const shareFetch = move<T.ShareFetchRequest, T.ShareFetchResponse>('ShareFetch', 10, turn => {
+const shareFetch = move('ShareFetch', 10, turn => {
   const { dice, memory, client } = turn
   const { head, advance } = sessionOf(turn)
   const acknowledgementBatches = acknowledgementsOf(turn).filter(() => dice.chance(0.5))
@@ -67,7 +67,7 @@ const shareFetch = move<T.ShareFetchRequest, T.ShareFetchResponse>('ShareFetch',
   }
 })
 
-const shareAcknowledge = move<T.ShareAcknowledgeRequest, T.ShareAcknowledgeResponse>('ShareAcknowledge', 5, turn => {
+const shareAcknowledge = move('ShareAcknowledge', 5, turn => {
   const { head, advance } = sessionOf(turn)
   const partitions = [{ partitionIndex: partitionOf(turn), acknowledgementBatches: acknowledgementsOf(turn) }]
   const topics = [{ ...namedTopic(turn), partitions }]
@@ -80,22 +80,22 @@ const MOVES: readonly Move[] = [
   shareFetch,
   shareAcknowledge,
   APPEND,
-  move<T.ShareGroupDescribeRequest>('ShareGroupDescribe', 2, turn => ({
+  move('ShareGroupDescribe', 2, turn => ({
     body: { groupIds: turn.dice.some(() => groupOf(turn)), includeAuthorizedOperations: turn.dice.chance(0.3) },
     broker: coordinatorOf(turn),
   })),
-  move<T.DescribeShareGroupOffsetsRequest>('DescribeShareGroupOffsets', 2, turn => {
+  move('DescribeShareGroupOffsets', 2, turn => {
     const topics = turn.dice.chance(0.3) ? null : [{ topicName: topicOf(turn), partitions: [partitionOf(turn)] }]
     return { body: { groups: [{ groupId: groupOf(turn), topics }] }, broker: coordinatorOf(turn) }
   }),
-  move<T.AlterShareGroupOffsetsRequest>('AlterShareGroupOffsets', 1, turn => {
+  move('AlterShareGroupOffsets', 1, turn => {
     const partitions = [{ partitionIndex: partitionOf(turn), startOffset: turn.dice.int(0, 3) }]
     return {
       body: { groupId: groupOf(turn), topics: [{ topicName: topicOf(turn), partitions }] },
       settles: 'background',
     }
   }),
-  move<T.DeleteShareGroupOffsetsRequest>('DeleteShareGroupOffsets', 1, turn => ({
+  move('DeleteShareGroupOffsets', 1, turn => ({
     body: { groupId: groupOf(turn), topics: turn.dice.some(() => ({ topicName: topicOf(turn) })) },
     settles: 'background',
   })),
@@ -111,7 +111,7 @@ export const SHARE_GROUPS: Theme = {
 
 /** A request about the state of one share-partition. */
 function stateMove(name: Parameters<typeof move>[0], weight: number, fields: (turn: Turn) => object): Move {
-  return move<T.ReadShareGroupStateRequest>(name, weight, turn => {
+  return move(name, weight, turn => {
     const partitions = turn.dice.chance(0.97) ? [{ partition: partitionOf(turn), ...fields(turn) }] : []
     return {
       body: { groupId: groupOf(turn), topics: [{ ...namedTopic(turn), partitions }] },

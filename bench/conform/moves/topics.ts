@@ -30,7 +30,7 @@ export const CONFIGS: readonly (readonly [string, string | null])[] = [
 ]
 
 /** Where the controller places replicas is left to chance, so only trials without effect leave that to it. */
-const createTopics = move<T.CreateTopicsRequest, T.CreateTopicsResponse>('CreateTopics', 5, turn => {
+const createTopics = move('CreateTopics', 5, turn => {
   const { dice, memory } = turn
   const validateOnly = dice.chance(0.4)
   const topics = dice.some(() => {
@@ -54,7 +54,7 @@ const createTopics = move<T.CreateTopicsRequest, T.CreateTopicsResponse>('Create
   return { body: { topics, timeoutMs: TIMEOUT_MS, validateOnly }, broker: anyBroker(turn), learn, settles: 'metadata' }
 })
 
-const deleteTopics = move<T.DeleteTopicsRequest>('DeleteTopics', 2, turn => {
+const deleteTopics = move('DeleteTopics', 2, turn => {
   const { dice } = turn
   const named = dice.some(() => namedTopic(turn))
   const topics = named.map(({ name, topicId }) =>
@@ -64,7 +64,7 @@ const deleteTopics = move<T.DeleteTopicsRequest>('DeleteTopics', 2, turn => {
   return { body, broker: anyBroker(turn), settles: 'metadata' }
 })
 
-const metadata = move<T.MetadataRequest>(
+const metadata = move(
   'Metadata',
   3,
   turn => {
@@ -83,7 +83,7 @@ const metadata = move<T.MetadataRequest>(
 )
 
 /** These versions would create a topic that they name, on a broker of the controller's choice. */
-const oldMetadata = move<T.MetadataRequest>(
+const oldMetadata = move(
   'Metadata',
   1,
   turn => ({
@@ -99,7 +99,7 @@ const MOVES: readonly Move[] = [
   deleteTopics,
   metadata,
   oldMetadata,
-  move<T.CreatePartitionsRequest>('CreatePartitions', 3, turn => {
+  move('CreatePartitions', 3, turn => {
     const { dice } = turn
     const validateOnly = dice.chance(0.3)
     const topics = dice.some(() => ({
@@ -109,7 +109,7 @@ const MOVES: readonly Move[] = [
     }))
     return { body: { topics, timeoutMs: TIMEOUT_MS, validateOnly }, broker: anyBroker(turn), settles: 'metadata' }
   }),
-  move<T.DescribeTopicPartitionsRequest>('DescribeTopicPartitions', 2, turn => {
+  move('DescribeTopicPartitions', 2, turn => {
     const { dice } = turn
     const topics = [{ name: topicOf(turn) }, ...dice.some(() => ({ name: anyTopic(turn) }))]
     const cursor = dice.chance(0.3) ? { topicName: topicOf(turn), partitionIndex: partitionOf(turn) } : null
@@ -118,13 +118,13 @@ const MOVES: readonly Move[] = [
       broker: anyBroker(turn),
     }
   }),
-  move<T.ElectLeadersRequest>('ElectLeaders', 2, turn => {
+  move('ElectLeaders', 2, turn => {
     const topicPartitions = [{ topic: topicOf(turn), partitions: turn.dice.some(() => partitionOf(turn)) }]
     const body = { electionType: turn.dice.usually(turn.dice.pick(0, 1), 5), topicPartitions, timeoutMs: TIMEOUT_MS }
     return { body, broker: anyBroker(turn), settles: 'metadata' }
   }),
   // A move to another broker ends at a moment that differs between the clusters, so these ask for none.
-  move<T.AlterPartitionReassignmentsRequest>('AlterPartitionReassignments', 2, turn => {
+  move('AlterPartitionReassignments', 2, turn => {
     const { dice } = turn
     const isWidened = turn.version >= 1 && dice.chance(0.3)
     const replicas = isWidened ? [1, 2, 3] : dice.pick(null, null, [], [1, 1], [9], [-1])
@@ -132,14 +132,14 @@ const MOVES: readonly Move[] = [
     const body = { timeoutMs: TIMEOUT_MS, allowReplicationFactorChange: !isWidened, topics }
     return { body, broker: anyBroker(turn), settles: 'metadata' }
   }),
-  move<T.ListPartitionReassignmentsRequest>('ListPartitionReassignments', 1, turn => {
+  move('ListPartitionReassignments', 1, turn => {
     const topics = turn.dice.chance(0.3) ? null : [{ name: topicOf(turn), partitionIndexes: [partitionOf(turn)] }]
     return { body: { timeoutMs: TIMEOUT_MS, topics }, broker: anyBroker(turn) }
   }),
-  move<T.DescribeLogDirsRequest>('DescribeLogDirs', 1, turn => ({
+  move('DescribeLogDirs', 1, turn => ({
     body: { topics: turn.dice.some(() => ({ topic: topicOf(turn), partitions: [partitionOf(turn)] })) },
   })),
-  move<T.AlterReplicaLogDirsRequest>('AlterReplicaLogDirs', 1, turn => ({
+  move('AlterReplicaLogDirs', 1, turn => ({
     body: { dirs: [{ path: '/no/such/folder', topics: [{ name: topicOf(turn), partitions: [partitionOf(turn)] }] }] },
   })),
 ]

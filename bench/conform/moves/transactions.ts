@@ -42,14 +42,14 @@ function learnProducer({ memory, client }: Turn) {
 const isLoading = ({ errorCode }: T.InitProducerIdResponse): boolean =>
   errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
 
-const begin = move<T.InitProducerIdRequest, T.InitProducerIdResponse>('InitProducerId', 2, turn => ({
+const begin = move('InitProducerId', 2, turn => ({
   body: { transactionalId: transactionalIdOf(turn), transactionTimeoutMs: 600_000 },
   learn: learnProducer(turn),
   isBusy: isLoading,
   settles: 'background',
 }))
 
-const initProducerId = move<T.InitProducerIdRequest, T.InitProducerIdResponse>('InitProducerId', 2, turn => {
+const initProducerId = move('InitProducerId', 2, turn => {
   const { dice } = turn
   const own = dice.chance(0.5) ? producerOf(turn) : {}
   const transactionalId = dice.pick(transactionalIdOf(turn), transactionalIdOf(turn), null, dice.usually(null, ''))
@@ -57,7 +57,7 @@ const initProducerId = move<T.InitProducerIdRequest, T.InitProducerIdResponse>('
   return { body, learn: learnProducer(turn), isBusy: isLoading, settles: 'background' }
 })
 
-const produce = move<T.ProduceRequest, T.ProduceResponse>('Produce', 8, turn => {
+const produce = move('Produce', 8, turn => {
   const { dice, memory, client } = turn
   const { transactionalId, ...producer } = producerOf(turn)
   const { sequences } = memory.producers[client]!
@@ -75,7 +75,7 @@ const produce = move<T.ProduceRequest, T.ProduceResponse>('Produce', 8, turn => 
   }
 })
 
-const addPartitions = move<T.AddPartitionsToTxnRequest>('AddPartitionsToTxn', 5, turn => {
+const addPartitions = move('AddPartitionsToTxn', 5, turn => {
   const producer = producerOf(turn)
   const topics = [{ name: topicOf(turn), partitions: turn.dice.some(() => partitionOf(turn)) }]
   const body = {
@@ -88,12 +88,12 @@ const addPartitions = move<T.AddPartitionsToTxnRequest>('AddPartitionsToTxn', 5,
   return { body, broker: coordinatorOf(turn) }
 })
 
-const addOffsets = move<T.AddOffsetsToTxnRequest>('AddOffsetsToTxn', 2, turn => ({
+const addOffsets = move('AddOffsetsToTxn', 2, turn => ({
   body: { ...producerOf(turn), groupId: groupOf(turn) },
   broker: coordinatorOf(turn),
 }))
 
-const endTransaction = move<T.EndTxnRequest, T.EndTxnResponse>('EndTxn', 5, turn => ({
+const endTransaction = move('EndTxn', 5, turn => ({
   body: { ...producerOf(turn), committed: turn.dice.chance(0.6) },
   broker: coordinatorOf(turn),
   learn: learnProducer(turn),
@@ -106,7 +106,7 @@ const MOVES: readonly Move[] = [
   produce,
   addPartitions,
   addOffsets,
-  move<T.TxnOffsetCommitRequest>('TxnOffsetCommit', 3, turn => {
+  move('TxnOffsetCommit', 3, turn => {
     const { dice } = turn
     const partitions = [{ partitionIndex: partitionOf(turn), committedOffset: dice.int(0, 9), committedMetadata: '' }]
     const member = dice.chance(0.9) ? {} : { generationId: dice.pick(-1, 1), memberId: dice.pick('', 'stranger') }
@@ -114,7 +114,7 @@ const MOVES: readonly Move[] = [
     return { body: { ...producerOf(turn), groupId: namedGroupOf(turn), ...member, topics } }
   }),
   endTransaction,
-  move<T.WriteTxnMarkersRequest>('WriteTxnMarkers', 1, turn => {
+  move('WriteTxnMarkers', 1, turn => {
     const { dice } = turn
     const { producerId, producerEpoch } = producerOf(turn)
     const topics = [{ name: topicOf(turn), partitionIndexes: [partitionOf(turn)] }]
@@ -122,18 +122,18 @@ const MOVES: readonly Move[] = [
     const marker = { producerId, producerEpoch, transactionResult: dice.chance(0.5), topics, coordinatorEpoch: -1 }
     return { body: { markers: producerId < 0 ? [] : [{ ...marker, transactionVersion: dice.pick(0, 1, 2) }] } }
   }),
-  move<T.DescribeTransactionsRequest>('DescribeTransactions', 2, turn => ({
+  move('DescribeTransactions', 2, turn => ({
     body: { transactionalIds: turn.dice.some(() => turn.dice.usually(transactionalIdOf(turn), '')) },
     broker: coordinatorOf(turn),
   })),
-  move<T.ListTransactionsRequest>('ListTransactions', 1, ({ dice, memory }) => ({
+  move('ListTransactions', 1, ({ dice, memory }) => ({
     body: {
       stateFilters: dice.pick([], ['Ongoing'], ['Empty', 'CompleteCommit'], ['Nonsense']),
       producerIdFilters: memory.producers.map(({ producerId }) => producerId),
       transactionalIdPattern: dice.pick(null, null, '', '.*x', '('),
     },
   })),
-  move<T.DescribeProducersRequest>('DescribeProducers', 2, turn => ({
+  move('DescribeProducers', 2, turn => ({
     body: { topics: [{ name: topicOf(turn), partitionIndexes: turn.dice.some(() => partitionOf(turn)) }] },
   })),
   { ...FETCH, weight: 3 },

@@ -1,9 +1,9 @@
 /** Requests about the cluster as a whole. All conversations share it, so none of these may change it. */
-import type * as T from '../../../src/protocol/generated/types.ts'
 import { PLAN } from '../cluster.ts'
 import { UNKNOWN_ID } from '../memory.ts'
 import { type Move, move, type Theme } from '../move.ts'
 import { bytes, groupOf, TIMEOUT_MS } from './names.ts'
+import type { ApiName } from '../../../src/protocol/api-keys.ts'
 
 const ACL = { principal: 'User:a', host: '*', operation: 3, permissionType: 3 }
 const ACL_FILTER = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 }
@@ -11,46 +11,46 @@ const HMAC = { hmac: bytes('hmac') }
 const STRANGER = { voterId: 9, voterDirectoryId: UNKNOWN_ID }
 
 /** For parts of Kafka that are switched off, such as authorization: one request shows the refusal. */
-const fixed = (name: Parameters<typeof move>[0], body: object): Move => move<object>(name, 1, () => ({ body }))
+const fixed = (name: ApiName, body: object): Move => move(name, 1, () => ({ body }))
 
 const MOVES: readonly Move[] = [
-  move<T.ApiVersionsRequest>('ApiVersions', 2, ({ dice }) => ({
+  move('ApiVersions', 2, ({ dice }) => ({
     body: {
       clientSoftwareName: dice.usually('conform', '', 'no good'),
       clientSoftwareVersion: dice.usually('1.0', ''),
     },
   })),
-  move<T.DescribeClusterRequest>('DescribeCluster', 2, ({ dice }) => ({
+  move('DescribeCluster', 2, ({ dice }) => ({
     body: {
       includeClusterAuthorizedOperations: dice.chance(0.5),
       endpointType: dice.usually(1, 2, 9),
       includeFencedBrokers: dice.chance(0.5),
     },
   })),
-  move<T.DescribeQuorumRequest>('DescribeQuorum', 2, ({ dice }) => {
+  move('DescribeQuorum', 2, ({ dice }) => {
     const partitions = [{ partitionIndex: dice.usually(0, 1) }]
     return {
       body: { topics: dice.some(() => ({ topicName: dice.usually('__cluster_metadata', 'other'), partitions })) },
     }
   }),
-  move<T.UpdateFeaturesRequest>('UpdateFeatures', 2, ({ dice, version }) => {
+  move('UpdateFeatures', 2, ({ dice, version }) => {
     const validateOnly = version >= 1
     const feature = dice.pick('transaction.version', 'group.version', 'metadata.version', 'no.such.feature', '')
     const maxVersionLevel = validateOnly ? dice.pick(0, 1, 2, 30, 99, -1) : dice.pick(99, -1)
     const update = { feature, maxVersionLevel, upgradeType: dice.usually(dice.int(1, 3), 0, 9) }
     return { body: { timeoutMs: TIMEOUT_MS, featureUpdates: [update], validateOnly } }
   }),
-  move<T.UnregisterBrokerRequest>('UnregisterBroker', 1, ({ dice }) => ({ body: { brokerId: dice.pick(9, -1) } })),
-  move<T.AddRaftVoterRequest>('AddRaftVoter', 1, ({ dice }) => {
+  move('UnregisterBroker', 1, ({ dice }) => ({ body: { brokerId: dice.pick(9, -1) } })),
+  move('AddRaftVoter', 1, ({ dice }) => {
     const listeners = [{ name: dice.usually('CONTROLLER', 'OTHER'), host: '127.0.0.1', port: 1 }]
     return {
       body: { clusterId: dice.pick(PLAN.cluster.clusterId, null, 'other'), timeoutMs: 100, ...STRANGER, listeners },
     }
   }),
-  move<T.RemoveRaftVoterRequest>('RemoveRaftVoter', 1, ({ dice }) => ({
+  move('RemoveRaftVoter', 1, ({ dice }) => ({
     body: { clusterId: dice.pick(PLAN.cluster.clusterId, null, 'other'), ...STRANGER },
   })),
-  move<T.StreamsGroupDescribeRequest>('StreamsGroupDescribe', 1, turn => ({ body: { groupIds: [groupOf(turn)] } })),
+  move('StreamsGroupDescribe', 1, turn => ({ body: { groupIds: [groupOf(turn)] } })),
   fixed('StreamsGroupHeartbeat', { groupId: '', memberId: 'member0' }),
   fixed('SaslHandshake', { mechanism: 'PLAIN' }),
   fixed('SaslAuthenticate', { authBytes: bytes('\0a\0b') }),
@@ -61,16 +61,12 @@ const MOVES: readonly Move[] = [
   fixed('RenewDelegationToken', HMAC),
   fixed('ExpireDelegationToken', HMAC),
   fixed('DescribeDelegationToken', { owners: null }),
-  move<T.GetTelemetrySubscriptionsRequest, T.GetTelemetrySubscriptionsResponse>(
-    'GetTelemetrySubscriptions',
-    3,
-    ({ memory }) => ({
-      body: { clientInstanceId: memory.telemetry.clientInstanceId },
-      learn: ({ errorCode, clientInstanceId, subscriptionId }) =>
-        errorCode === 0 && (memory.telemetry = { clientInstanceId, subscriptionId }),
-    }),
-  ),
-  move<T.PushTelemetryRequest>('PushTelemetry', 4, ({ dice, memory }) => ({
+  move('GetTelemetrySubscriptions', 3, ({ memory }) => ({
+    body: { clientInstanceId: memory.telemetry.clientInstanceId },
+    learn: ({ errorCode, clientInstanceId, subscriptionId }) =>
+      errorCode === 0 && (memory.telemetry = { clientInstanceId, subscriptionId }),
+  })),
+  move('PushTelemetry', 4, ({ dice, memory }) => ({
     body: {
       clientInstanceId: memory.telemetry.clientInstanceId,
       subscriptionId: dice.chance(0.75) ? memory.telemetry.subscriptionId : 0,

@@ -7,9 +7,9 @@ import type { Task } from '../../base/task.ts'
 import { electLeadersRequest, reassignmentsRequest } from '../../client/partition-calls.ts'
 import { CONTROLLER_PORT } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
+import { ApiKey, type RequestOf } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { ListPartitionReassignmentsResponse } from '../../protocol/generated/types.ts'
+import type { Draft } from '../../protocol/codec.ts'
 import { RpcClient } from '../../rpc/rpc-client.ts'
 
 const TIMEOUT_MS = 500
@@ -42,10 +42,11 @@ export class LeaderOperator {
   }
 
   private *reorderAndElect(controller: string, wanted: readonly ReplicaOrder[]): Task<void> {
-    const send = (apiKey: number, body: object) => this.rpc.send(controller, CONTROLLER_PORT, apiKey, body).wait()
+    const send = <K extends ApiKey>(apiKey: K, body: Draft<RequestOf<K>>) =>
+      this.rpc.send(controller, CONTROLLER_PORT, apiKey, body).wait()
     const listed = yield* send(ApiKey.ListPartitionReassignments, { timeoutMs: TIMEOUT_MS, topics: null })
     if (!listed.ok) return
-    const { errorCode, topics } = listed.body as ListPartitionReassignmentsResponse
+    const { errorCode, topics } = listed.body
     // A new order would replace the target replicas of a reassignment in progress.
     const orders = wanted.filter(
       ({ topic, partition }) =>

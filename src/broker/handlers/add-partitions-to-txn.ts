@@ -12,11 +12,7 @@ import type { Task } from '../../base/task.ts'
 import { GROUP_TOPIC } from '../../coordinator/internal-topics.ts'
 import type { TopicPartition } from '../../coordinator/transaction/transaction-metadata.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type {
-  AddOffsetsToTxnRequest,
-  AddPartitionsToTxnRequest,
-  AddPartitionsToTxnRequestAddPartitionsToTxnTransaction,
-} from '../../protocol/generated/types.ts'
+import type { AddPartitionsToTxnRequestAddPartitionsToTxnTransaction } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
@@ -37,8 +33,11 @@ interface Result {
   }[]
 }
 
-export function* handleAddPartitionsToTxn(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as AddPartitionsToTxnRequest
+export function* handleAddPartitionsToTxn(
+  context: BrokerContext,
+  request: RpcRequest<'AddPartitionsToTxn'>,
+): Task<void> {
+  const { body } = request
   const { apiVersion } = request
   yield* context.env.pause('add-partitions')
   if (apiVersion < BATCHED_VERSION) {
@@ -69,7 +68,11 @@ export function* handleAddPartitionsToTxn(context: BrokerContext, request: RpcRe
   request.respond({ errorCode: ErrorCode.NONE, resultsByTransaction: yield* all(results) })
 }
 
-function* addOne(context: BrokerContext, transaction: Transaction, request: RpcRequest): Task<Result> {
+function* addOne(
+  context: BrokerContext,
+  transaction: Transaction,
+  request: RpcRequest<'AddPartitionsToTxn'>,
+): Task<Result> {
   const { apiVersion } = request
   const { transactionalId, producerId, producerEpoch, verifyOnly } = transaction
   const partitions = new Map<string, TopicPartition>()
@@ -112,8 +115,8 @@ function* addOne(context: BrokerContext, transaction: Transaction, request: RpcR
   return resultOf(transaction, () => forVersion(errorCode, apiVersion))
 }
 
-export function* handleAddOffsetsToTxn(context: BrokerContext, request: RpcRequest): Task<void> {
-  const { transactionalId, producerId, producerEpoch, groupId } = request.body as AddOffsetsToTxnRequest
+export function* handleAddOffsetsToTxn(context: BrokerContext, request: RpcRequest<'AddOffsetsToTxn'>): Task<void> {
+  const { transactionalId, producerId, producerEpoch, groupId } = request.body
   yield* context.env.pause('add-offsets')
   const partition = partitionForId(groupId, context.cluster.server.offsetsTopicNumPartitions)
   const partitions = new Map([[partitionName(GROUP_TOPIC, partition), { topic: GROUP_TOPIC, partition }]])

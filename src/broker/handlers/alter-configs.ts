@@ -20,7 +20,6 @@ import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {
   AlterConfigsRequestAlterConfigsResource,
-  IncrementalAlterConfigsRequest,
   IncrementalAlterConfigsRequestAlterConfigsResource,
   IncrementalAlterConfigsResponse,
 } from '../../protocol/generated/types.ts'
@@ -30,12 +29,13 @@ import { checkNodeId } from './describe-configs.ts'
 import { forward, handleForwarded } from './forwarded.ts'
 
 type Resource = IncrementalAlterConfigsRequestAlterConfigsResource | AlterConfigsRequestAlterConfigsResource
+/** Both requests have the same fields, apart from the operations. */
+type AlterRequest = RpcRequest<'AlterConfigs' | 'IncrementalAlterConfigs'>
 
 const UNKNOWN_TYPE = 0
 
-export function* handleAlterConfigs(context: BrokerContext, request: RpcRequest): Task<void> {
-  // Both requests have the same fields, apart from the operations.
-  const body = request.body as IncrementalAlterConfigsRequest
+export function* handleAlterConfigs(context: BrokerContext, request: AlterRequest): Task<void> {
+  const { body } = request
   const problems = new Map(body.resources.map(resource => [resource, problemOf(context, request, resource)]))
   const accepted = body.resources.filter(resource => problems.get(resource) === undefined)
   if (accepted.length === body.resources.length) return yield* handleForwarded(context, request)
@@ -70,8 +70,8 @@ function hasEqualResources(resources: readonly Resource[]): boolean {
   return new Set(keys).size < keys.length
 }
 
-function problemOf(context: BrokerContext, request: RpcRequest, resource: Resource): ApiError | undefined {
-  const { resources } = request.body as IncrementalAlterConfigsRequest
+function problemOf(context: BrokerContext, request: AlterRequest, resource: Resource): ApiError | undefined {
+  const { resources } = request.body
   const { resourceType, resourceName, configs } = resource
   try {
     const equal = resources.filter(other => other.resourceType === resourceType && other.resourceName === resourceName)

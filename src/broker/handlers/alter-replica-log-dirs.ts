@@ -4,18 +4,20 @@
  * REPLICA_NOT_AVAILABLE, or UNKNOWN_TOPIC_OR_PARTITION if it does not exist at all. The directory is remembered, and
  * used if the partition is created here later.
  */
+import type { Task } from '../../base/task.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { AlterReplicaLogDirsRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
-import type { Task } from '../../base/task.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
 /** Kafka names the folder of a copy `TOPIC-PARTITION.ID-future`, with an id of 32 digits, in at most 255 characters. */
 const MAX_PARTITION_NAME_LENGTH = 255 - '.-future'.length - 32
 
-export function* handleAlterReplicaLogDirs(context: BrokerContext, request: RpcRequest): Task<void> {
-  const { dirs } = request.body as AlterReplicaLogDirsRequest
+export function* handleAlterReplicaLogDirs(
+  context: BrokerContext,
+  request: RpcRequest<'AlterReplicaLogDirs'>,
+): Task<void> {
+  const { dirs } = request.body
   const results = new Map<string, { partitionIndex: number; errorCode: number }[]>()
   for (const { path, topics } of dirs) {
     for (const { name, partitions } of topics) {

@@ -10,7 +10,6 @@ import {
 } from '../../metadata/features.ts'
 import { advertisedVersions, ALL_API_KEYS, ApiKey, apiVersions } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { ApiVersionsRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { type BrokerContext, isExact } from '../broker-context.ts'
 
@@ -30,7 +29,11 @@ export interface ApisOfBroker {
   readonly all: ReadonlySet<number>
 }
 
-export function handleApiVersions(context: BrokerContext, request: RpcRequest, apis: ApisOfBroker): void {
+export function handleApiVersions(
+  context: BrokerContext,
+  request: RpcRequest<'ApiVersions'>,
+  apis: ApisOfBroker,
+): void {
   const { offset } = context.image
   const features = new Map(context.image.features)
   // `--mend KAFKA-17754` corrects the effect of delayed copies of EndTxn and of markers: clients then use
@@ -59,8 +62,8 @@ function rangesOf(
   })
 }
 
-function isValid({ apiVersion, body }: RpcRequest): boolean {
-  const { clientSoftwareName, clientSoftwareVersion } = body as ApiVersionsRequest
+function isValid({ apiVersion, body }: RpcRequest<'ApiVersions'>): boolean {
+  const { clientSoftwareName, clientSoftwareVersion } = body
   return apiVersion < SOFTWARE_VERSION || (SOFTWARE.test(clientSoftwareName) && SOFTWARE.test(clientSoftwareVersion))
 }
 

@@ -3,7 +3,6 @@ import type { Task } from '../../base/task.ts'
 import { isInternalTopic } from '../../coordinator/internal-topics.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { DeleteRecordsRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { DelayedDeleteRecords, deleteRecordsOnLeader, NO_LOW_WATERMARK } from '../delayed-delete-records.ts'
@@ -16,8 +15,8 @@ interface Outcome {
   readonly deletion: Deletion | undefined
 }
 
-export function* handleDeleteRecords(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as DeleteRecordsRequest
+export function* handleDeleteRecords(context: BrokerContext, request: RpcRequest<'DeleteRecords'>): Task<void> {
+  const { body } = request
   yield* context.env.pause('delete-records')
   const outcomes: Outcome[] = []
   const keys: string[] = []
@@ -66,7 +65,7 @@ function deleteOne(context: BrokerContext, topic: string, index: number, offset:
   }
 }
 
-function respond(request: RpcRequest, outcomes: readonly Outcome[]): void {
+function respond(request: RpcRequest<'DeleteRecords'>, outcomes: readonly Outcome[]): void {
   const topics = new Map<string, { partitionIndex: number; errorCode: number; lowWatermark: number }[]>()
   for (const { topic, index, errorCode, deletion } of outcomes) {
     let partitions = topics.get(topic)

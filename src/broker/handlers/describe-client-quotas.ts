@@ -3,10 +3,7 @@ import { CLIENT_ID, IP, USER } from '../../metadata/client-quota-image.ts'
 import type { ClientQuota } from '../../metadata/client-quota-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type {
-  DescribeClientQuotasRequest,
-  DescribeClientQuotasRequestComponentData,
-} from '../../protocol/generated/types.ts'
+import type { DescribeClientQuotasRequestComponentData } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
@@ -15,8 +12,8 @@ const EXACT = 0
 const DEFAULT = 1
 const SPECIFIED = 2
 
-export function handleDescribeClientQuotas(context: BrokerContext, request: RpcRequest): void {
-  const { components, strict } = request.body as DescribeClientQuotasRequest
+export function handleDescribeClientQuotas(context: BrokerContext, request: RpcRequest<'DescribeClientQuotas'>): void {
+  const { components, strict } = request.body
   try {
     check(components)
   } catch (error) {

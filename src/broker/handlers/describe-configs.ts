@@ -18,17 +18,14 @@ import {
 } from '../../metadata/metadata-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type {
-  DescribeConfigsRequest,
-  DescribeConfigsRequestDescribeConfigsResource,
-} from '../../protocol/generated/types.ts'
+import type { DescribeConfigsRequestDescribeConfigsResource } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { type BrokerContext, isExact } from '../broker-context.ts'
 
 type Resource = DescribeConfigsRequestDescribeConfigsResource
 
-export function handleDescribeConfigs(context: BrokerContext, request: RpcRequest): void {
-  const { resources, includeSynonyms } = request.body as DescribeConfigsRequest
+export function handleDescribeConfigs(context: BrokerContext, request: RpcRequest<'DescribeConfigs'>): void {
+  const { resources, includeSynonyms } = request.body
   // One resource of an unknown type fails the whole request.
   const unknown = resources.find(({ resourceType }) => !RESOURCE_TYPES.includes(resourceType))
   request.respond({

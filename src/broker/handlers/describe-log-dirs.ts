@@ -11,8 +11,8 @@ import type { BrokerContext } from '../broker-context.ts'
 
 const UNKNOWN_BYTES = -1
 
-export function handleDescribeLogDirs(context: BrokerContext, request: RpcRequest): void {
-  const { topics } = request.body as DescribeLogDirsRequest
+export function handleDescribeLogDirs(context: BrokerContext, request: RpcRequest<'DescribeLogDirs'>): void {
+  const { topics } = request.body
   const results = context.logs.directories.map(directory => ({
     errorCode: directory.isOnline ? ErrorCode.NONE : ErrorCode.KAFKA_STORAGE_ERROR,
     logDir: `/${directory.id}`,

@@ -5,12 +5,11 @@
 import { topicNameProblem } from '../../config/topic.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { DescribeProducersRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
-export function handleDescribeProducers(context: BrokerContext, request: RpcRequest): void {
-  const { topics } = request.body as DescribeProducersRequest
+export function handleDescribeProducers(context: BrokerContext, request: RpcRequest<'DescribeProducers'>): void {
+  const { topics } = request.body
   request.respond({
     topics: topics.map(({ name, partitionIndexes }) => ({
       name,

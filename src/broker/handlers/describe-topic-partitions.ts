@@ -16,9 +16,11 @@ import { type BrokerContext, isExact } from '../broker-context.ts'
 /** max.request.partition.size.limit */
 const MOST_PARTITIONS = 2_000
 
-export function handleDescribeTopicPartitions(context: BrokerContext, request: RpcRequest): void {
+type Request = RpcRequest<'DescribeTopicPartitions'>
+
+export function handleDescribeTopicPartitions(context: BrokerContext, request: Request): void {
   const { image } = context
-  const { topics: requested, responsePartitionLimit, cursor } = request.body as DescribeTopicPartitionsRequest
+  const { topics: requested, responsePartitionLimit, cursor } = request.body
   const refuse = (errorCode: number): void =>
     request.respond({ topics: requested.map(({ name }) => ({ name, errorCode })) })
   if (cursor !== null && !isValidCursor(cursor, requested)) return refuse(ErrorCode.INVALID_REQUEST)

@@ -5,12 +5,11 @@
 import type { TransactionFields } from '../../coordinator/transaction/transaction-metadata.ts'
 import { isTransactionState } from '../../coordinator/transaction/transaction-state.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { DescribeTransactionsRequest, ListTransactionsRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
-export function handleDescribeTransactions(context: BrokerContext, request: RpcRequest): void {
-  const { transactionalIds } = request.body as DescribeTransactionsRequest
+export function handleDescribeTransactions(context: BrokerContext, request: RpcRequest<'DescribeTransactions'>): void {
+  const { transactionalIds } = request.body
   request.respond({ transactionStates: transactionalIds.map(transactionalId => describe(context, transactionalId)) })
 }
 
@@ -42,9 +41,8 @@ function topicsOf({ partitions }: TransactionFields): { topic: string; partition
   return [...topics].map(([topic, indexes]) => ({ topic, partitions: indexes }))
 }
 
-export function handleListTransactions(context: BrokerContext, request: RpcRequest): void {
-  const { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern } =
-    request.body as ListTransactionsRequest
+export function handleListTransactions(context: BrokerContext, request: RpcRequest<'ListTransactions'>): void {
+  const { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern } = request.body
   const { states } = context.transactions
   if (states.isLoading)
     return request.respond({

@@ -4,7 +4,6 @@
  */
 import type { Task } from '../../base/task.ts'
 import { dropsLateEnd } from '../../coordinator/late-requests.ts'
-import type { EndTxnRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { forVersion } from './add-partitions-to-txn.ts'
@@ -12,8 +11,8 @@ import { forVersion } from './add-partitions-to-txn.ts'
 /** Clients that send this version of EndTxn use transaction.version 2. */
 const EPOCH_BUMP_VERSION = 5
 
-export function* handleEndTxn(context: BrokerContext, request: RpcRequest): Task<void> {
-  const { transactionalId, producerId, producerEpoch, committed } = request.body as EndTxnRequest
+export function* handleEndTxn(context: BrokerContext, request: RpcRequest<'EndTxn'>): Task<void> {
+  const { transactionalId, producerId, producerEpoch, committed } = request.body
   yield* context.env.pause('end-transaction')
   if (dropsLateEnd(context.env, transactionalId, request)) return request.close()
   const clientVersion = request.apiVersion >= EPOCH_BUMP_VERSION ? 2 : 0

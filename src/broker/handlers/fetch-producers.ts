@@ -10,7 +10,6 @@ import { ApiError } from '../../protocol/api-error.ts'
 import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {
-  FetchSnapshotRequest,
   FetchSnapshotRequestPartitionSnapshot,
   FetchSnapshotResponse,
   FetchSnapshotResponsePartitionSnapshot,
@@ -19,9 +18,9 @@ import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { requireLog } from '../replication/partition-reads.ts'
 
-export function handleFetchProducers(context: BrokerContext, request: RpcRequest): void {
+export function handleFetchProducers(context: BrokerContext, request: RpcRequest<'FetchSnapshot'>): void {
   if (!context.env.mends.has('producer-state-behind-log-start')) return request.close()
-  const { topics } = request.body as FetchSnapshotRequest
+  const { topics } = request.body
   request.respond({
     topics: topics.map(({ name, partitions }) => ({
       name,

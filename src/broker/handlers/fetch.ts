@@ -4,9 +4,9 @@
  */
 import type { Task } from '../../base/task.ts'
 import type { Millis } from '../../base/time.ts'
+import { partitionName } from '../../base/partition-name.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'
-import type { FetchRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { currentLeader, isExact, namedTopic, nodeEndpoints } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'
@@ -16,7 +16,6 @@ import { DelayedFetch, failedFetch, mustRespondNow, readAndRecord } from '../fet
 import type { FetchParams, FetchResult, FetchTarget } from '../fetch-read.ts'
 import { readAtSend } from '../fetch-send.ts'
 import { forcedFetch } from '../forced-fetch.ts'
-import { partitionName } from '../../base/partition-name.ts'
 import { fetchThrottleTimeMs } from '../request-quotas.ts'
 
 /** The version of Fetch that introduced each feature. */
@@ -28,8 +27,8 @@ const LEADER_DISCOVERY_VERSION = 16
 /** fetch.max.bytes of the broker */
 const MAX_BYTES = 57_671_680
 
-export function* handleFetch(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as FetchRequest
+export function* handleFetch(context: BrokerContext, request: RpcRequest<'Fetch'>): Task<void> {
+  const { body } = request
   const { env } = context
   const requestedParams = paramsOf(context, request)
   const session = newFetchContext(context.fetchSessions, body, request.apiVersion, requestedParams.replicaId >= 0, () =>
@@ -65,8 +64,8 @@ export function* handleFetch(context: BrokerContext, request: RpcRequest): Task<
   context.delayedFetch.completeElseWatch(new DelayedFetch(context, params, targets, respond), keys, params.maxWaitMs)
 }
 
-function paramsOf(context: BrokerContext, request: RpcRequest): FetchParams {
-  const body = request.body as FetchRequest
+function paramsOf(context: BrokerContext, request: RpcRequest<'Fetch'>): FetchParams {
+  const { body } = request
   const version = request.apiVersion
   const replicaId = version >= REPLICA_STATE_VERSION ? body.replicaState.replicaId : body.replicaId
   const isFollower = replicaId >= 0
@@ -133,7 +132,7 @@ function unknownTopicError(
 /** `found`: the results of the partitions with a known topic, in the order of the request. */
 function respondWith(
   context: BrokerContext,
-  request: RpcRequest,
+  request: RpcRequest<'Fetch'>,
   session: FetchContext,
   unknown: ReadonlyMap<number, number>,
   found: readonly FetchResult[],
@@ -171,7 +170,7 @@ function* sendLate(
  */
 function throttleTimeOf(
   context: BrokerContext,
-  request: RpcRequest,
+  request: RpcRequest<'Fetch'>,
   session: FetchContext,
   results: readonly FetchResult[],
 ): Millis {
@@ -192,14 +191,14 @@ function throttleTimeOf(
 
 function bodyOf(
   context: BrokerContext,
-  request: RpcRequest,
+  request: RpcRequest<'Fetch'>,
   session: FetchContext,
   results: readonly FetchResult[],
   selection: FetchSelection,
 ): { throttleTimeMs: Millis; readonly [field: string]: unknown } {
   const topics: { topicId: string; topic: string; partitions: object[] }[] = []
   const leaders: number[] = []
-  const isCommitted = (request.body as FetchRequest).isolationLevel === 1
+  const isCommitted = request.body.isolationLevel === 1
   for (const index of selection.included) {
     const { topicId, topic: name, fetch } = session.requested[index]!
     const result = results[index]!

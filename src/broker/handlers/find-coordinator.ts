@@ -8,7 +8,6 @@ import type { ServerConfig } from '../../config/cluster.ts'
 import { shareSettings } from '../../config/share.ts'
 import { GROUP_TOPIC, SHARE_GROUP_TOPIC, TRANSACTION_TOPIC } from '../../coordinator/internal-topics.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { FindCoordinatorRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { type BrokerContext, isExact } from '../broker-context.ts'
 
@@ -36,8 +35,8 @@ interface Found {
   readonly port: number
 }
 
-export function handleFindCoordinator(context: BrokerContext, request: RpcRequest): void {
-  const { key, keyType, coordinatorKeys } = request.body as FindCoordinatorRequest
+export function handleFindCoordinator(context: BrokerContext, request: RpcRequest<'FindCoordinator'>): void {
+  const { key, keyType, coordinatorKeys } = request.body
   const topic = TOPIC_OF_KEY_TYPE[keyType]
   const find = (id: string): Found =>
     topic === undefined || (keyType === SHARE && !isShareRequest(request.apiVersion, id))

@@ -7,7 +7,6 @@ import type { Task } from '../../base/task.ts'
 import type { Millis } from '../../base/time.ts'
 import { decodeEnvelopeResponse, encodeEnvelope } from '../../controller/envelope.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
-import type { EnvelopeResponse } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
@@ -25,9 +24,9 @@ export function* forward(
 ): Task<object | undefined> {
   // Correlation id 0: the envelope has its own, with which its response is recognised.
   const envelope = encodeEnvelope(
-    { apiKey, apiVersion, correlationId: 0, clientId, body: body as object },
+    { apiKey, apiVersion, correlationId: 0, clientId, body },
     context.cluster.server.exactResponses,
   )
   const reply = yield* context.forwarding.send(ApiKey.Envelope, envelope).wait()
-  return reply.ok ? decodeEnvelopeResponse(apiKey, apiVersion, reply.body as EnvelopeResponse) : undefined
+  return reply.ok ? decodeEnvelopeResponse(apiKey, apiVersion, reply.body) : undefined
 }

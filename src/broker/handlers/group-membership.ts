@@ -4,19 +4,11 @@
  */
 import type { Task } from '../../base/task.ts'
 import { validateShareHeartbeat } from '../../coordinator/group/share/heartbeat.ts'
+import type { Sender } from '../../coordinator/group/classic/messages.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type {
-  ConsumerGroupHeartbeatRequest,
-  HeartbeatRequest,
-  JoinGroupRequest,
-  LeaveGroupRequest,
-  ShareGroupHeartbeatRequest,
-  SyncGroupRequest,
-} from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
-import type { Sender } from '../../coordinator/group/classic/messages.ts'
 import { recordWithoutEffect } from './group-offsets.ts'
 
 /** From this version on, LeaveGroup names several members. */
@@ -35,8 +27,8 @@ export function senderOf(request: RpcRequest): Sender {
   }
 }
 
-export function* handleJoinGroup({ groups }: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as JoinGroupRequest
+export function* handleJoinGroup({ groups }: BrokerContext, request: RpcRequest<'JoinGroup'>): Task<void> {
+  const { body } = request
   // Version 0 has no rebalance timeout (-1): the session timeout applies.
   const response = yield* groups
     .joinGroup(
@@ -48,8 +40,8 @@ export function* handleJoinGroup({ groups }: BrokerContext, request: RpcRequest)
   request.respond({ ...response, protocolName: response.protocolName || noProtocol })
 }
 
-export function* handleSyncGroup({ groups }: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as SyncGroupRequest
+export function* handleSyncGroup({ groups }: BrokerContext, request: RpcRequest<'SyncGroup'>): Task<void> {
+  const { body } = request
   if (request.apiVersion >= MANDATORY_PROTOCOL_VERSION && (body.protocolType === null || body.protocolName === null)) {
     request.respond({ errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL })
     return
@@ -61,18 +53,21 @@ export function* handleSyncGroup({ groups }: BrokerContext, request: RpcRequest)
  * The mend deposed-coordinator-keeps-members: before it handles a heartbeat, the coordinator commits a record, which
  * proves that it has no successor. @throws ApiError
  */
-function* confirmCoordinator({ env, groups }: BrokerContext, { body }: RpcRequest): Task<void> {
-  const { groupId } = body as { readonly groupId: string }
+function* confirmCoordinator(
+  { env, groups }: BrokerContext,
+  { body }: RpcRequest<'Heartbeat' | 'ConsumerGroupHeartbeat'>,
+): Task<void> {
+  const { groupId } = body
   if (!env.mends.has('deposed-coordinator-keeps-members') || groupId === '') return
   const decision = { records: [recordWithoutEffect(groupId)], response: undefined }
   yield* groups.write(groupId, 'confirm-coordinator', () => decision).wait()
 }
 
-export function* handleHeartbeat(context: BrokerContext, request: RpcRequest): Task<void> {
+export function* handleHeartbeat(context: BrokerContext, request: RpcRequest<'Heartbeat'>): Task<void> {
   const { groups } = context
   try {
     yield* confirmCoordinator(context, request)
-    request.respond({ errorCode: yield* groups.heartbeat(request.body as HeartbeatRequest).wait() })
+    request.respond({ errorCode: yield* groups.heartbeat(request.body).wait() })
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     // A member must not leave its group only because the coordinator is still loading the group's state.
@@ -80,8 +75,8 @@ export function* handleHeartbeat(context: BrokerContext, request: RpcRequest): T
   }
 }
 
-export function* handleLeaveGroup({ groups }: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as LeaveGroupRequest
+export function* handleLeaveGroup({ groups }: BrokerContext, request: RpcRequest<'LeaveGroup'>): Task<void> {
+  const { body } = request
   const isBatch = request.apiVersion >= LEAVE_BATCH_VERSION
   const leaving = isBatch
     ? body
@@ -111,22 +106,26 @@ export function* handleLeaveGroup({ groups }: BrokerContext, request: RpcRequest
   )
 }
 
-export function* handleConsumerGroupHeartbeat(context: BrokerContext, request: RpcRequest): Task<void> {
+export function* handleConsumerGroupHeartbeat(
+  context: BrokerContext,
+  request: RpcRequest<'ConsumerGroupHeartbeat'>,
+): Task<void> {
   const { groups } = context
   try {
     yield* confirmCoordinator(context, request)
-    request.respond(
-      yield* groups.consumerGroupHeartbeat(senderOf(request), request.body as ConsumerGroupHeartbeatRequest).wait(),
-    )
+    request.respond(yield* groups.consumerGroupHeartbeat(senderOf(request), request.body).wait())
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     request.respond({ errorCode: error.code, errorMessage: error.message })
   }
 }
 
-export function* handleShareGroupHeartbeat({ groups }: BrokerContext, request: RpcRequest): Task<void> {
+export function* handleShareGroupHeartbeat(
+  { groups }: BrokerContext,
+  request: RpcRequest<'ShareGroupHeartbeat'>,
+): Task<void> {
   try {
-    const body = request.body as ShareGroupHeartbeatRequest
+    const { body } = request
     validateShareHeartbeat(body)
     request.respond(yield* groups.shareGroupHeartbeat(senderOf(request), body).wait())
   } catch (error) {

@@ -15,18 +15,14 @@ import { GROUP_TOPIC } from '../../coordinator/internal-topics.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {
-  OffsetCommitRequest,
-  OffsetDeleteRequest,
-  OffsetFetchRequest,
   OffsetFetchRequestOffsetFetchRequestGroup,
   OffsetFetchResponseOffsetFetchResponseGroup,
-  TxnOffsetCommitRequest,
 } from '../../protocol/generated/types.ts'
 import { ZERO_UUID } from '../../protocol/uuid.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
+import type { PartitionOperation } from '../add-partitions-sender.ts'
 import { namedTopic } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'
-import type { PartitionOperation } from '../add-partitions-sender.ts'
 import { verifyTransaction } from '../verify-transaction.ts'
 import { senderOf } from './group-membership.ts'
 
@@ -56,8 +52,8 @@ interface Divided<T> {
   readonly rejected: { name: string; topicId: string; partitions: { partitionIndex: number; errorCode: number }[] }[]
 }
 
-export function* handleOffsetCommit(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as OffsetCommitRequest
+export function* handleOffsetCommit(context: BrokerContext, request: RpcRequest<'OffsetCommit'>): Task<void> {
+  const { body } = request
   // The offset is stored with the id that the name has now, even if the client read an earlier topic of this name.
   const topics =
     request.apiVersion >= TOPIC_IDS_VERSION
@@ -72,8 +68,8 @@ export function* handleOffsetCommit(context: BrokerContext, request: RpcRequest)
   yield* respondToCommit(context, request, written, { existing, rejected, groupId, memberId, producerId: -1 })
 }
 
-export function* handleTxnOffsetCommit(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as TxnOffsetCommitRequest
+export function* handleTxnOffsetCommit(context: BrokerContext, request: RpcRequest<'TxnOffsetCommit'>): Task<void> {
+  const { body } = request
   const { existing, rejected } = divide(context, body.topics, request.apiVersion)
   if (body.groupId === '')
     return request.respond({ topics: body.topics.map(topic => withError(topic, ErrorCode.INVALID_GROUP_ID)) })
@@ -128,7 +124,7 @@ interface Committing extends Divided<
 
 function* respondToCommit(
   context: BrokerContext,
-  request: RpcRequest,
+  request: RpcRequest<'OffsetCommit' | 'TxnOffsetCommit'>,
   written: Future<{ readonly topics?: readonly object[] }>,
   commit: Committing,
 ): Task<void> {
@@ -201,8 +197,8 @@ function withError(
 
 // ---- fetch ----
 
-export function* handleOffsetFetch(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as OffsetFetchRequest
+export function* handleOffsetFetch(context: BrokerContext, request: RpcRequest<'OffsetFetch'>): Task<void> {
+  const { body } = request
   if (request.apiVersion >= BATCHED_FETCH_VERSION) {
     const fetches = body.groups.map(group => fetchGroup(context, group, body.requireStable, request.apiVersion))
     const groups = []
@@ -327,8 +323,8 @@ export function recordWithoutEffect(group: string): CoordinatorRecord {
   return { type: 'OffsetCommit', version: 0, key: { group, topic: '', partition: -1 }, value: null }
 }
 
-export function* handleOffsetDelete(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as OffsetDeleteRequest
+export function* handleOffsetDelete(context: BrokerContext, request: RpcRequest<'OffsetDelete'>): Task<void> {
+  const { body } = request
   const { existing, rejected } = divide(context, body.topics, request.apiVersion)
   if (body.groupId === '') return request.respond({ errorCode: ErrorCode.INVALID_GROUP_ID })
   try {

@@ -11,34 +11,30 @@ import type { GroupScope } from '../../coordinator/group/group-shard.ts'
 import { deleteGroups } from '../../coordinator/group/offsets/remove.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type {
-  ConsumerGroupDescribeRequest,
-  DeleteGroupsRequest,
-  DescribeGroupsRequest,
-  ListGroupsRequest,
-  ShareGroupDescribeRequest,
-} from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { GROUP_OPERATIONS } from '../authorized-operations.ts'
 import { type BrokerContext, isExact } from '../broker-context.ts'
 import { deleteShareGroupStates } from './share-group-offsets.ts'
 
-export function handleDescribeGroups(context: BrokerContext, request: RpcRequest): void {
-  const { groups, includeAuthorizedOperations } = request.body as DescribeGroupsRequest
+export function handleDescribeGroups(context: BrokerContext, request: RpcRequest<'DescribeGroups'>): void {
+  const { groups, includeAuthorizedOperations } = request.body
   const described = describeEach(context, groups, (scope, groupId) =>
     describeClassicGroup(scope, groupId, request.apiVersion),
   )
   request.respond({ groups: includeAuthorizedOperations ? described.map(withOperations) : described })
 }
 
-export function handleConsumerGroupDescribe(context: BrokerContext, request: RpcRequest): void {
-  const { groupIds, includeAuthorizedOperations } = request.body as ConsumerGroupDescribeRequest
+export function handleConsumerGroupDescribe(
+  context: BrokerContext,
+  request: RpcRequest<'ConsumerGroupDescribe'>,
+): void {
+  const { groupIds, includeAuthorizedOperations } = request.body
   const groups = describeNamed(context, groupIds, describeConsumerGroup)
   request.respond({ groups: includeAuthorizedOperations ? groups.map(withOperations) : groups })
 }
 
-export function handleShareGroupDescribe(context: BrokerContext, request: RpcRequest): void {
-  const { groupIds, includeAuthorizedOperations } = request.body as ShareGroupDescribeRequest
+export function handleShareGroupDescribe(context: BrokerContext, request: RpcRequest<'ShareGroupDescribe'>): void {
+  const { groupIds, includeAuthorizedOperations } = request.body
   const groups = describeNamed(context, groupIds, describeShareGroup)
   request.respond({ groups: includeAuthorizedOperations ? groups.map(withOperations) : groups })
 }
@@ -81,8 +77,8 @@ function describeEach(
 }
 
 /** Lists the groups that this broker coordinates. */
-export function handleListGroups(context: BrokerContext, request: RpcRequest): void {
-  const { statesFilter, typesFilter } = request.body as ListGroupsRequest
+export function handleListGroups(context: BrokerContext, request: RpcRequest<'ListGroups'>): void {
+  const { statesFilter, typesFilter } = request.body
   const groups = context.groups
     .allScopes()
     .flatMap(scope => listGroups(scope, { states: statesFilter, types: typesFilter }))
@@ -93,8 +89,8 @@ export function handleListGroups(context: BrokerContext, request: RpcRequest): v
 }
 
 /** Starts deleting the groups in the order of the request, without waiting between them. */
-export function* handleDeleteGroups(context: BrokerContext, request: RpcRequest): Task<void> {
-  const { groupsNames } = request.body as DeleteGroupsRequest
+export function* handleDeleteGroups(context: BrokerContext, request: RpcRequest<'DeleteGroups'>): Task<void> {
+  const { groupsNames } = request.body
   const deleting = [...new Set(groupsNames)].map(groupId => {
     const errorCode = new Future<number>()
     context.env.spawn('delete-group', deleteGroup(context, groupId, errorCode))

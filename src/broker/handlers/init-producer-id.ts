@@ -5,7 +5,6 @@
  */
 import type { Task } from '../../base/task.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { InitProducerIdRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { forVersion } from './add-partitions-to-txn.ts'
@@ -13,8 +12,8 @@ import { forVersion } from './add-partitions-to-txn.ts'
 /** Since this version clients know PRODUCER_FENCED. */
 const PRODUCER_FENCED_VERSION = 4
 
-export function handleInitProducerId(context: BrokerContext, request: RpcRequest): void {
-  const { transactionalId, producerId, producerEpoch } = request.body as InitProducerIdRequest
+export function handleInitProducerId(context: BrokerContext, request: RpcRequest<'InitProducerId'>): void {
+  const { transactionalId, producerId, producerEpoch } = request.body
   if ((producerId === -1) !== (producerEpoch === -1))
     return request.respond({ errorCode: ErrorCode.INVALID_REQUEST, producerId: -1, producerEpoch: -1 })
   if (transactionalId !== null)
@@ -25,8 +24,12 @@ export function handleInitProducerId(context: BrokerContext, request: RpcRequest
   else request.respond({ errorCode: ErrorCode.NONE, producerId: next, producerEpoch: 0 })
 }
 
-function* initTransactional(context: BrokerContext, request: RpcRequest, transactionalId: string): Task<void> {
-  const { transactionTimeoutMs, producerId, producerEpoch } = request.body as InitProducerIdRequest
+function* initTransactional(
+  context: BrokerContext,
+  request: RpcRequest<'InitProducerId'>,
+  transactionalId: string,
+): Task<void> {
+  const { transactionTimeoutMs, producerId, producerEpoch } = request.body
   yield* context.env.pause('init-producer-id')
   const expected = producerId === -1 ? undefined : { producerId, producerEpoch }
   const { transactions } = context

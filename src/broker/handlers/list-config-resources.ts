@@ -11,7 +11,6 @@ import {
   TOPIC_RESOURCE,
 } from '../../metadata/metadata-image.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { ListConfigResourcesRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
@@ -23,8 +22,8 @@ const ALL_TYPES: readonly number[] = [
   GROUP_RESOURCE,
 ]
 
-export function handleListConfigResources(context: BrokerContext, request: RpcRequest): void {
-  const { resourceTypes } = request.body as ListConfigResourcesRequest
+export function handleListConfigResources(context: BrokerContext, request: RpcRequest<'ListConfigResources'>): void {
+  const { resourceTypes } = request.body
   const types =
     request.apiVersion === 0 ? [CLIENT_METRICS_RESOURCE] : resourceTypes.length === 0 ? ALL_TYPES : resourceTypes
   if (types.some(type => !ALL_TYPES.includes(type))) {

@@ -1,7 +1,7 @@
 /** ListOffsets (ReplicaManager#fetchOffset). */
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { ListOffsetsRequest, ListOffsetsRequestListOffsetsPartition } from '../../protocol/generated/types.ts'
+import type { ListOffsetsRequestListOffsetsPartition } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import {
@@ -39,8 +39,8 @@ interface Lookup {
   readonly version: number
 }
 
-export function handleListOffsets(context: BrokerContext, request: RpcRequest): void {
-  const body = request.body as ListOffsetsRequest
+export function handleListOffsets(context: BrokerContext, request: RpcRequest<'ListOffsets'>): void {
+  const { body } = request
   const isolation: Isolation =
     body.replicaId !== CONSUMER ? 'log-end' : body.isolationLevel === 1 ? 'committed' : 'high-watermark'
   const requireLeader = body.replicaId !== DEBUGGING_REPLICA

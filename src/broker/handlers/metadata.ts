@@ -10,8 +10,6 @@ import type { PartitionImage, TopicImage } from '../../metadata/metadata-image.t
 import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type {
-  DescribeClusterRequest,
-  MetadataRequest,
   MetadataRequestMetadataRequestTopic,
   MetadataResponseMetadataResponseTopic,
 } from '../../protocol/generated/types.ts'
@@ -26,8 +24,8 @@ const TOPIC_ID_VERSION = 12
 type RequestedTopics = readonly MetadataRequestMetadataRequestTopic[] | undefined
 type DescribedTopic = Draft<MetadataResponseMetadataResponseTopic>
 
-export function handleMetadata(context: BrokerContext, request: RpcRequest): void {
-  const body = request.body as MetadataRequest
+export function handleMetadata(context: BrokerContext, request: RpcRequest<'Metadata'>): void {
+  const { body } = request
   if (body.topics?.some(topic => !isValid(topic, request.apiVersion))) {
     const errorCode = ErrorCode.INVALID_REQUEST
     const topics = body.topics.map(({ topicId, name }) => ({ name: name ?? '', topicId, errorCode }))
@@ -72,8 +70,8 @@ function isValid({ topicId, name }: MetadataRequestMetadataRequestTopic, apiVers
 }
 
 /** Undefined: all topics. */
-function requestedTopics(context: BrokerContext, { apiVersion, body }: RpcRequest): RequestedTopics {
-  const { topics } = body as MetadataRequest
+function requestedTopics(context: BrokerContext, { apiVersion, body }: RpcRequest<'Metadata'>): RequestedTopics {
+  const { topics } = body
   // In version 0 an empty list means all topics, too.
   if (topics === null || (apiVersion === 0 && topics.length === 0)) return undefined
   if (!isExact(context)) return topics
@@ -84,9 +82,13 @@ function requestedTopics(context: BrokerContext, { apiVersion, body }: RpcReques
 }
 
 /** Creates the requested topics that do not exist. The response to this request still says that they are unknown. */
-function createMissing(context: BrokerContext, { clientId, body }: RpcRequest, requested: RequestedTopics): void {
+function createMissing(
+  context: BrokerContext,
+  { clientId, body }: RpcRequest<'Metadata'>,
+  requested: RequestedTopics,
+): void {
   const { image, cluster, topicCreation } = context
-  if (cluster.server.autoCreateTopicsEnable !== true || !(body as MetadataRequest).allowAutoTopicCreation) return
+  if (cluster.server.autoCreateTopicsEnable !== true || !body.allowAutoTopicCreation) return
   const missing = (requested ?? []).flatMap(({ topicId, name }) =>
     topicId !== ZERO_UUID || name === null || image.topicIds.has(name) || topicNameProblem(name) !== undefined
       ? []
@@ -95,8 +97,8 @@ function createMissing(context: BrokerContext, { clientId, body }: RpcRequest, r
   if (missing.length > 0) topicCreation.createFor(clientId, missing)
 }
 
-export function handleDescribeCluster(context: BrokerContext, request: RpcRequest): void {
-  const { includeClusterAuthorizedOperations } = request.body as DescribeClusterRequest
+export function handleDescribeCluster(context: BrokerContext, request: RpcRequest<'DescribeCluster'>): void {
+  const { includeClusterAuthorizedOperations } = request.body
   const described = describeBrokers(request, context.cluster.clusterId, context.image, anyBroker(context, request))
   const hasOperations = includeClusterAuthorizedOperations && !('errorCode' in described)
   request.respond(hasOperations ? { ...described, clusterAuthorizedOperations: CLUSTER_OPERATIONS } : described)

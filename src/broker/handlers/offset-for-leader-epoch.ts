@@ -3,13 +3,12 @@
  */
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { OffsetForLeaderEpochRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { endOffsetOfEpoch } from '../replication/partition-reads.ts'
 
-export function handleOffsetForLeaderEpoch(context: BrokerContext, request: RpcRequest): void {
-  const body = request.body as OffsetForLeaderEpochRequest
+export function handleOffsetForLeaderEpoch(context: BrokerContext, request: RpcRequest<'OffsetForLeaderEpoch'>): void {
+  const { body } = request
   request.respond({
     topics: body.topics.map(({ topic, partitions }) => ({
       topic,

@@ -79,8 +79,8 @@ interface Outcome {
   pending: PendingAppend | undefined
 }
 
-export function* handleProduce(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as ProduceRequest
+export function* handleProduce(context: BrokerContext, request: RpcRequest<'Produce'>): Task<void> {
+  const { body } = request
   const { env } = context
   yield* env.pause('produce')
   const transaction = transactionOf(context, body, request.apiVersion)
@@ -157,12 +157,12 @@ function operationOf(apiVersion: number): PartitionOperation {
 
 function appendAll(
   context: BrokerContext,
-  request: RpcRequest,
+  request: RpcRequest<'Produce'>,
   transactionError: number,
   verdicts: Verdicts,
 ): Outcome[] {
   const { apiVersion, clientId } = request
-  const body = request.body as ProduceRequest
+  const { body } = request
   const outcomes: Outcome[] = []
   for (const topic of body.topicData) {
     const topicImage = namedTopic(context.image, topic.topicId, topic.name)
@@ -259,13 +259,13 @@ function throttleTimeOf({ produceQuotas }: BrokerContext, { apiKey, apiVersion, 
   return produceQuotas.isEnabled
     ? produceQuotas.throttleTimeMs(
         clientId,
-        frameSize({ apiKey, apiVersion, isResponse: false, clientId, body: body as object }) - LENGTH_SIZE,
+        frameSize({ apiKey, apiVersion, isResponse: false, clientId, body }) - LENGTH_SIZE,
       )
     : 0
 }
 
-function respond(context: BrokerContext, request: RpcRequest, outcomes: readonly Outcome[]): void {
-  const { acks } = request.body as ProduceRequest
+function respond(context: BrokerContext, request: RpcRequest<'Produce'>, outcomes: readonly Outcome[]): void {
+  const { acks } = request.body
   const throttleTimeMs = throttleTimeOf(context, request)
   if (throttleTimeMs > 0) context.env.observe({ kind: 'mark', name: 'produce-throttled' })
   if (acks === 0) {

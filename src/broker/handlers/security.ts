@@ -4,11 +4,6 @@
  */
 import { describeScramCredentials } from '../../metadata/scram-image.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type {
-  CreateAclsRequest,
-  DeleteAclsRequest,
-  DescribeUserScramCredentialsRequest,
-} from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
@@ -16,30 +11,33 @@ const NO_AUTHORIZER = { errorCode: ErrorCode.SECURITY_DISABLED, errorMessage: 'N
 const TOKENS_REFUSED = { errorCode: ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED }
 const NO_TIME = -1
 
-export function handleDescribeAcls(_: BrokerContext, request: RpcRequest): void {
+export function handleDescribeAcls(_: BrokerContext, request: RpcRequest<'DescribeAcls'>): void {
   request.respond({ ...NO_AUTHORIZER, resources: [] })
 }
 
-export function handleCreateAcls(_: BrokerContext, request: RpcRequest): void {
-  request.respond({ results: (request.body as CreateAclsRequest).creations.map(() => NO_AUTHORIZER) })
+export function handleCreateAcls(_: BrokerContext, request: RpcRequest<'CreateAcls'>): void {
+  request.respond({ results: request.body.creations.map(() => NO_AUTHORIZER) })
 }
 
-export function handleDeleteAcls(_: BrokerContext, request: RpcRequest): void {
+export function handleDeleteAcls(_: BrokerContext, request: RpcRequest<'DeleteAcls'>): void {
   request.respond({
-    filterResults: (request.body as DeleteAclsRequest).filters.map(() => ({ ...NO_AUTHORIZER, matchingAcls: [] })),
+    filterResults: request.body.filters.map(() => ({ ...NO_AUTHORIZER, matchingAcls: [] })),
   })
 }
 
-export function handleDescribeUserScramCredentials({ image }: BrokerContext, request: RpcRequest): void {
-  request.respond(describeScramCredentials(image.scramCredentials, request.body as DescribeUserScramCredentialsRequest))
+export function handleDescribeUserScramCredentials(
+  { image }: BrokerContext,
+  request: RpcRequest<'DescribeUserScramCredentials'>,
+): void {
+  request.respond(describeScramCredentials(image.scramCredentials, request.body))
 }
 
 /** Also SaslAuthenticate: a listener without SASL expects neither. */
-export function handleSasl(_: BrokerContext, request: RpcRequest): void {
+export function handleSasl(_: BrokerContext, request: RpcRequest<'SaslHandshake' | 'SaslAuthenticate'>): void {
   request.respond({ errorCode: ErrorCode.ILLEGAL_SASL_STATE, errorMessage: 'This listener does not use SASL.' })
 }
 
-export function handleCreateDelegationToken(_: BrokerContext, request: RpcRequest): void {
+export function handleCreateDelegationToken(_: BrokerContext, request: RpcRequest<'CreateDelegationToken'>): void {
   request.respond({
     ...TOKENS_REFUSED,
     principalType: 'User',
@@ -56,6 +54,6 @@ export function handleChangeDelegationToken(_: BrokerContext, request: RpcReques
   request.respond({ ...TOKENS_REFUSED, expiryTimestampMs: NO_TIME })
 }
 
-export function handleDescribeDelegationToken(_: BrokerContext, request: RpcRequest): void {
+export function handleDescribeDelegationToken(_: BrokerContext, request: RpcRequest<'DescribeDelegationToken'>): void {
   request.respond({ ...TOKENS_REFUSED, tokens: [] })
 }

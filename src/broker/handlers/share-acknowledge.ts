@@ -6,7 +6,6 @@ import { partitionName } from '../../base/partition-name.ts'
 import type { Task } from '../../base/task.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { ShareAcknowledgeRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { currentLeader, nodeEndpoints } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'
@@ -15,8 +14,8 @@ import { endShareSession } from '../share/close-share-session.ts'
 import { FINAL_EPOCH, isValidMemberId, OPENING_EPOCH } from '../share/share-sessions.ts'
 import type { ShareSession } from '../share/share-sessions.ts'
 
-export function* handleShareAcknowledge(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as ShareAcknowledgeRequest
+export function* handleShareAcknowledge(context: BrokerContext, request: RpcRequest<'ShareAcknowledge'>): Task<void> {
+  const { body } = request
   const { groupId, memberId, shareSessionEpoch } = body
   let session: ShareSession
   try {

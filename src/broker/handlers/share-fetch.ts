@@ -31,8 +31,8 @@ const RECORD_LIMIT_MODE = 1
 const NOTHING: ShareFetchResult = { errorCode: ErrorCode.NONE, records: NO_RECORDS, acquired: [] }
 const UNEXPECTED_FAILURE = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, responses: [] }
 
-export function* handleShareFetch(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as ShareFetchRequest
+export function* handleShareFetch(context: BrokerContext, request: RpcRequest<'ShareFetch'>): Task<void> {
+  const { body } = request
   const { env } = context
   const { groupId, memberId } = body
   const named = partitionsIn(body)
@@ -198,7 +198,7 @@ function* acquired(
  */
 function respondWith(
   context: BrokerContext,
-  request: RpcRequest,
+  request: RpcRequest<'ShareFetch'>,
   reported: readonly Reported[],
   acknowledgeErrors: ReadonlyMap<string, number>,
 ): void {
@@ -220,7 +220,7 @@ function respondWith(
 
 function bodyOf(
   context: BrokerContext,
-  request: RpcRequest,
+  request: RpcRequest<'ShareFetch'>,
   reported: readonly Reported[],
   acknowledgeErrors: ReadonlyMap<string, number>,
 ): object {
@@ -252,12 +252,11 @@ function bodyOf(
   }
   for (const one of reported) addResponse(one.topicId, one.partition, one)
   // Partitions that were acknowledged but have nothing else to report.
-  for (const { topicId, partition } of partitionsIn(request.body as ShareFetchRequest))
+  for (const { topicId, partition } of partitionsIn(request.body))
     if (unreported.has(partitionName(topicId, partition))) addResponse(topicId, partition, NOTHING)
   return {
     errorCode: ErrorCode.NONE,
-    acquisitionLockTimeoutMs: context.sharePartitions.settingsOf((request.body as ShareFetchRequest).groupId!)
-      .groupShareRecordLockDurationMs,
+    acquisitionLockTimeoutMs: context.sharePartitions.settingsOf(request.body.groupId!).groupShareRecordLockDurationMs,
     responses: [...topics].map(([topicId, partitions]) => ({ topicId, partitions })),
     nodeEndpoints: nodeEndpoints(context.image, leaders),
   }

@@ -15,11 +15,7 @@ import {
 } from '../../coordinator/group/share/share-offsets.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type {
-  AlterShareGroupOffsetsRequest,
-  DeleteShareGroupOffsetsRequest,
-  DescribeShareGroupOffsetsRequest,
-} from '../../protocol/generated/types.ts'
+import type { DescribeShareGroupOffsetsRequest } from '../../protocol/generated/types.ts'
 import { ZERO_UUID } from '../../protocol/uuid.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
@@ -28,9 +24,12 @@ type RequestedGroup = DescribeShareGroupOffsetsRequest['groups'][number]
 
 const NOT_KNOWN = -1
 
-export function* handleDescribeShareGroupOffsets(context: BrokerContext, request: RpcRequest): Task<void> {
+export function* handleDescribeShareGroupOffsets(
+  context: BrokerContext,
+  request: RpcRequest<'DescribeShareGroupOffsets'>,
+): Task<void> {
   const groups: object[] = []
-  for (const requested of (request.body as DescribeShareGroupOffsetsRequest).groups) {
+  for (const requested of request.body.groups) {
     try {
       groups.push({ groupId: requested.groupId, topics: yield* describeOffsets(context, requested) })
     } catch (error) {
@@ -102,8 +101,11 @@ function* describePartition(
     : { errorCode: latest.errorCode }
 }
 
-export function* handleAlterShareGroupOffsets(context: BrokerContext, request: RpcRequest): Task<void> {
-  const body = request.body as AlterShareGroupOffsetsRequest
+export function* handleAlterShareGroupOffsets(
+  context: BrokerContext,
+  request: RpcRequest<'AlterShareGroupOffsets'>,
+): Task<void> {
+  const { body } = request
   const { groupId } = body
   try {
     if (groupId === '') throw new ApiError(ErrorCode.INVALID_GROUP_ID)
@@ -157,8 +159,11 @@ export function* handleAlterShareGroupOffsets(context: BrokerContext, request: R
   }
 }
 
-export function* handleDeleteShareGroupOffsets(context: BrokerContext, request: RpcRequest): Task<void> {
-  const { groupId, topics } = request.body as DeleteShareGroupOffsetsRequest
+export function* handleDeleteShareGroupOffsets(
+  context: BrokerContext,
+  request: RpcRequest<'DeleteShareGroupOffsets'>,
+): Task<void> {
+  const { groupId, topics } = request.body
   const { image } = context
   try {
     if (groupId === '') throw new ApiError(ErrorCode.INVALID_GROUP_ID)

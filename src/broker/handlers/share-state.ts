@@ -6,13 +6,6 @@ import type { Future, Task } from '../../base/task.ts'
 import type { SharePartitionId } from '../../coordinator/share/share-partition-key.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type {
-  DeleteShareGroupStateRequest,
-  InitializeShareGroupStateRequest,
-  ReadShareGroupStateRequest,
-  ReadShareGroupStateSummaryRequest,
-  WriteShareGroupStateRequest,
-} from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
@@ -21,33 +14,48 @@ interface Topics<P> {
   readonly topics: readonly { readonly topicId: string; readonly partitions: readonly P[] }[]
 }
 
-export function* handleInitializeShareGroupState({ shareCoordinator }: BrokerContext, request: RpcRequest): Task<void> {
-  yield* respondToEach(request, request.body as InitializeShareGroupStateRequest, (id, { stateEpoch, startOffset }) =>
+export function* handleInitializeShareGroupState(
+  { shareCoordinator }: BrokerContext,
+  request: RpcRequest<'InitializeShareGroupState'>,
+): Task<void> {
+  yield* respondToEach(request, request.body, (id, { stateEpoch, startOffset }) =>
     shareCoordinator.initialize(id, stateEpoch, startOffset),
   )
 }
 
-export function* handleReadShareGroupState({ shareCoordinator }: BrokerContext, request: RpcRequest): Task<void> {
+export function* handleReadShareGroupState(
+  { shareCoordinator }: BrokerContext,
+  request: RpcRequest<'ReadShareGroupState'>,
+): Task<void> {
   yield* respondToEach(
     request,
-    request.body as ReadShareGroupStateRequest,
+    request.body,
     (id, { leaderEpoch }) => shareCoordinator.readAndFence(id, leaderEpoch),
     ({ stateEpoch, startOffset, batches }) => ({ stateEpoch, startOffset, stateBatches: [...batches] }),
   )
 }
 
-export function* handleWriteShareGroupState({ shareCoordinator }: BrokerContext, request: RpcRequest): Task<void> {
-  yield* respondToEach(request, request.body as WriteShareGroupStateRequest, (id, { stateBatches, ...state }) =>
+export function* handleWriteShareGroupState(
+  { shareCoordinator }: BrokerContext,
+  request: RpcRequest<'WriteShareGroupState'>,
+): Task<void> {
+  yield* respondToEach(request, request.body, (id, { stateBatches, ...state }) =>
     shareCoordinator.writeState(id, { ...state, batches: stateBatches }),
   )
 }
 
-export function* handleDeleteShareGroupState({ shareCoordinator }: BrokerContext, request: RpcRequest): Task<void> {
-  yield* respondToEach(request, request.body as DeleteShareGroupStateRequest, id => shareCoordinator.deleteState(id))
+export function* handleDeleteShareGroupState(
+  { shareCoordinator }: BrokerContext,
+  request: RpcRequest<'DeleteShareGroupState'>,
+): Task<void> {
+  yield* respondToEach(request, request.body, id => shareCoordinator.deleteState(id))
 }
 
-export function handleReadShareGroupStateSummary({ shareCoordinator }: BrokerContext, request: RpcRequest): void {
-  const body = request.body as ReadShareGroupStateSummaryRequest
+export function handleReadShareGroupStateSummary(
+  { shareCoordinator }: BrokerContext,
+  request: RpcRequest<'ReadShareGroupStateSummary'>,
+): void {
+  const { body } = request
   const { groupId } = body
   request.respond({
     results: topicsToServe(body).map(({ topicId, partitions }) => ({

@@ -3,17 +3,16 @@
  * Kafka Streams then uses classic groups.
  */
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { StreamsGroupDescribeRequest } from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
 const { UNSUPPORTED_VERSION: errorCode } = ErrorCode
 
-export function handleStreamsGroupHeartbeat(_: BrokerContext, request: RpcRequest): void {
+export function handleStreamsGroupHeartbeat(_: BrokerContext, request: RpcRequest<'StreamsGroupHeartbeat'>): void {
   request.respond({ errorCode })
 }
 
-export function handleStreamsGroupDescribe(_: BrokerContext, request: RpcRequest): void {
-  const { groupIds } = request.body as StreamsGroupDescribeRequest
+export function handleStreamsGroupDescribe(_: BrokerContext, request: RpcRequest<'StreamsGroupDescribe'>): void {
+  const { groupIds } = request.body
   request.respond({ groups: groupIds.map(groupId => ({ groupId, errorCode })) })
 }

@@ -6,7 +6,7 @@ import { crc32c } from '../../base/crc32c.ts'
 import type { Millis } from '../../base/time.ts'
 import { CompressionError, expand } from '../../protocol/compression/compress.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { GetTelemetrySubscriptionsRequest, PushTelemetryRequest } from '../../protocol/generated/types.ts'
+import type { PushTelemetryRequest } from '../../protocol/generated/types.ts'
 import { METADATA_TOPIC_ID, uuidFromDraws, uuidToBytes, ZERO_UUID } from '../../protocol/uuid.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
@@ -18,8 +18,11 @@ const MAX_BYTES = 1_048_576
 const COMPRESSION_TYPES = [4, 3, 1, 2]
 const RESERVED_IDS = [ZERO_UUID, METADATA_TOPIC_ID]
 
-export function handleGetTelemetrySubscriptions({ env, clientInstances }: BrokerContext, request: RpcRequest): void {
-  const asked = (request.body as GetTelemetrySubscriptionsRequest).clientInstanceId
+export function handleGetTelemetrySubscriptions(
+  { env, clientInstances }: BrokerContext,
+  request: RpcRequest<'GetTelemetrySubscriptions'>,
+): void {
+  const asked = request.body.clientInstanceId
   const draw = (part: number): number => env.draw('client-instance-id', env.now(), request.connectionId * 4 + part)
   const clientInstanceId = asked === ZERO_UUID ? uuidFromDraws(draw(0), draw(1), draw(2), draw(3)) : asked
   const instance = clientInstances.find(clientInstanceId, request.connectionId, env.wallClock())
@@ -36,8 +39,11 @@ export function handleGetTelemetrySubscriptions({ env, clientInstances }: Broker
   })
 }
 
-export function handlePushTelemetry({ env, clientInstances }: BrokerContext, request: RpcRequest): void {
-  const push = request.body as PushTelemetryRequest
+export function handlePushTelemetry(
+  { env, clientInstances }: BrokerContext,
+  request: RpcRequest<'PushTelemetry'>,
+): void {
+  const push = request.body
   if (RESERVED_IDS.includes(push.clientInstanceId)) return request.respond({ errorCode: ErrorCode.INVALID_REQUEST })
   const instance = clientInstances.find(push.clientInstanceId, request.connectionId, env.wallClock())
   instance.lastError = errorOfPush(instance, push, env.wallClock())

@@ -11,7 +11,7 @@ import { GROUP_TOPIC } from '../../coordinator/internal-topics.ts'
 import { dropsLateMarker } from '../../coordinator/late-requests.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { WriteTxnMarkersRequest, WriteTxnMarkersRequestWritableTxnMarker } from '../../protocol/generated/types.ts'
+import type { WriteTxnMarkersRequestWritableTxnMarker } from '../../protocol/generated/types.ts'
 import { buildEndTxnMarker } from '../../protocol/records/control-records.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
@@ -36,8 +36,8 @@ interface Outcome {
   readonly completion?: Future<number>
 }
 
-export function* handleWriteTxnMarkers(context: BrokerContext, request: RpcRequest): Task<void> {
-  const { markers } = request.body as WriteTxnMarkersRequest
+export function* handleWriteTxnMarkers(context: BrokerContext, request: RpcRequest<'WriteTxnMarkers'>): Task<void> {
+  const { markers } = request.body
   const { env } = context
   const outcomes: Outcome[] = []
   let hasFailed = false

@@ -5,6 +5,7 @@
  */
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
+import { partitionName } from '../../base/partition-name.ts'
 import type { ControllerChannel } from '../../controller/controller-channel.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
@@ -16,7 +17,6 @@ import type {
 } from '../../protocol/generated/types.ts'
 import type { Draft } from '../../protocol/codec.ts'
 import type { IsrMember } from './isr-state.ts'
-import { partitionName } from '../../base/partition-name.ts'
 
 const RETRY_MS = 50
 
@@ -79,9 +79,7 @@ export class AlterPartitionSender {
       })
       .wait()
     // Any code except NONE only delays the next request. The changes without a response stay in `unanswered`.
-    const errorCode = reply.ok
-      ? this.handleResponse(sent, reply.body as AlterPartitionResponse)
-      : ErrorCode.UNSUPPORTED_VERSION
+    const errorCode = reply.ok ? this.handleResponse(sent, reply.body) : ErrorCode.UNSUPPORTED_VERSION
     this.isInFlight = false
     if (errorCode === ErrorCode.NONE) this.propagate()
     else this.env.timer(msToUs(RETRY_MS), () => this.propagate())

@@ -9,13 +9,7 @@ import type { Env } from '../../env/env.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type {
-  FetchRequest,
-  FetchResponse,
-  FetchSnapshotRequest,
-  FetchSnapshotResponse,
-  ListOffsetsResponse,
-} from '../../protocol/generated/types.ts'
+import type { FetchRequest, FetchResponse, FetchSnapshotRequest } from '../../protocol/generated/types.ts'
 import { FetchSessionHandler } from '../../rpc/fetch-session-handler.ts'
 import type { FetchTarget } from '../../rpc/fetch-session-handler.ts'
 import { RpcClient } from '../../rpc/rpc-client.ts'
@@ -92,7 +86,7 @@ export class LeaderEndpoint {
       this.session.fail()
       return undefined
     }
-    const response = result.body as FetchResponse
+    const response = result.body
     const included: string[] = []
     for (const { topicId, partitions } of response.responses)
       for (const { partitionIndex } of partitions) included.push(partitionName(topicId, partitionIndex))
@@ -121,7 +115,7 @@ export class LeaderEndpoint {
       })
       .wait()
     if (!result.ok) return { ok: false, errorCode: ErrorCode.NETWORK_EXCEPTION }
-    const listed = (result.body as ListOffsetsResponse).topics[0]?.partitions[0]
+    const listed = result.body.topics[0]?.partitions[0]
     if (listed === undefined) return { ok: false, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }
     return listed.errorCode === ErrorCode.NONE
       ? { ok: true, offset: listed.offset }
@@ -140,7 +134,7 @@ export class LeaderEndpoint {
       } satisfies Draft<FetchSnapshotRequest>)
       .wait()
     if (!result.ok) return { ok: false, errorCode: ErrorCode.NETWORK_EXCEPTION }
-    const { errorCode, unalignedRecords } = (result.body as FetchSnapshotResponse).topics[0]!.partitions[0]!
+    const { errorCode, unalignedRecords } = result.body.topics[0]!.partitions[0]!
     return errorCode === ErrorCode.NONE ? { ok: true, snapshot: unalignedRecords } : { ok: false, errorCode }
   }
 

@@ -10,7 +10,6 @@ import type { Env } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { ListOffsetsResponse } from '../../protocol/generated/types.ts'
 import { RpcClient } from '../../rpc/rpc-client.ts'
 import { LATEST_TIMESTAMP } from '../replication/partition-reads.ts'
 
@@ -69,7 +68,7 @@ export class LatestOffsets {
     }
     const result = yield* this.client.send(broker.host, broker.port, ApiKey.ListOffsets, body).wait()
     if (!result.ok) return { errorCode: ErrorCode.NETWORK_EXCEPTION, offset: -1 }
-    const listed = (result.body as ListOffsetsResponse).topics[0]?.partitions[0]
+    const listed = result.body.topics[0]?.partitions[0]
     return listed === undefined
       ? { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, offset: -1 }
       : { errorCode: listed.errorCode, offset: listed.offset }

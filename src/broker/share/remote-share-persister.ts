@@ -25,7 +25,7 @@ import type { SharePartitionId } from '../../coordinator/share/share-partition-k
 import type { ReadResult, SharePersister, SummaryResult } from '../../coordinator/share/share-persister.ts'
 import type { Env } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
+import { ApiKey, type ApiName, type KeyOf } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { ReadShareGroupStateResponse, ReadShareGroupStateSummaryResponse } from '../../protocol/generated/types.ts'
 import { RpcClient } from '../../rpc/rpc-client.ts'
@@ -35,6 +35,8 @@ const RECONNECT_BACKOFF_MS = 50
 const FIRST_BACKOFF_MS = 2_000
 const JITTER = 0.2
 const MAX_ATTEMPTS = 5
+
+type StateApi = KeyOf<Extract<ApiName, `${string}ShareGroupState${string}`>>
 
 interface PartitionResponse {
   readonly partition: number
@@ -47,7 +49,7 @@ interface Address {
 }
 
 interface QueuedRequest {
-  readonly apiKey: number
+  readonly apiKey: StateApi
   readonly body: object
   readonly response: Future<PartitionResponse>
 }
@@ -144,7 +146,7 @@ export class RemoteSharePersister implements SharePersister {
     return result
   }
 
-  private enqueue(id: SharePartitionId, apiKey: number, fields: object): Future<PartitionResponse> {
+  private enqueue(id: SharePartitionId, apiKey: StateApi, fields: object): Future<PartitionResponse> {
     const { groupId, topicId, partition } = id
     const request: QueuedRequest = {
       apiKey,
@@ -201,14 +203,11 @@ export class RemoteSharePersister implements SharePersister {
     yield* env.sleep(msToUs(Math.ceil(this.firstBackoffMs * 2 ** (attempt - 1) * factor))).wait()
   }
 
-  private *sendOnce(broker: Address, partition: number, apiKey: number, body: object): Task<PartitionResponse> {
+  private *sendOnce(broker: Address, partition: number, apiKey: StateApi, body: object): Task<PartitionResponse> {
     const result = yield* this.client.send(broker.host, broker.port, apiKey, body).wait()
     if (!result.ok) return { partition, errorCode: ErrorCode.NETWORK_EXCEPTION }
-    const { results } = result.body as {
-      readonly results: readonly { readonly partitions: readonly PartitionResponse[] }[]
-    }
     return (
-      results[0]?.partitions.find(one => one.partition === partition) ?? {
+      result.body.results[0]?.partitions.find(one => one.partition === partition) ?? {
         partition,
         errorCode: ErrorCode.UNKNOWN_SERVER_ERROR,
       }

@@ -12,8 +12,8 @@ import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import type { HeartbeatResponse } from '../../protocol/generated/types.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
-import { PollingClient } from '../polling-client.ts'
 import type { BrokerNode } from '../cluster-metadata.ts'
+import { PollingClient } from '../polling-client.ts'
 import { Wakeup } from '../wakeup.ts'
 import type { ClassicMember } from './classic-member.ts'
 import type { Generation } from './generation.ts'
@@ -102,10 +102,10 @@ export class ClassicHeartbeat {
     )
   }
 
-  private handleResponse(node: BrokerNode, sent: Generation, result: RpcResult): void {
+  private handleResponse(node: BrokerNode, sent: Generation, result: RpcResult<HeartbeatResponse>): void {
     const { member, timer } = this
     const { coordinator, wakeup } = member.context
-    const errorCode = result.ok ? (result.body as HeartbeatResponse).errorCode : ErrorCode.NETWORK_EXCEPTION
+    const errorCode = result.ok ? result.body.errorCode : ErrorCode.NETWORK_EXCEPTION
     switch (errorCode) {
       case ErrorCode.NONE:
         return timer.received()

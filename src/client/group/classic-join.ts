@@ -57,7 +57,7 @@ export class ClassicJoin {
       reason: null,
     }
     const timeoutMs = Math.max(config.requestTimeoutMs, config.maxPollIntervalMs + JOIN_LAPSE_MS)
-    const handle = requests.reported('join-group', generation.generationId, result =>
+    const handle = requests.reported<JoinGroupResponse>('join-group', generation.generationId, result =>
       this.handleJoinGroup(generation, result),
     )
     client.sendToCoordinator(node, ApiKey.JoinGroup, request, handle, { timeoutMs })
@@ -103,10 +103,10 @@ export class ClassicJoin {
     }))
   }
 
-  private handleJoinGroup(sent: Generation, result: RpcResult): void {
+  private handleJoinGroup(sent: Generation, result: RpcResult<JoinGroupResponse>): void {
     const { member } = this
     if (!result.ok) return this.failWithoutResponse(result)
-    const response = result.body as JoinGroupResponse
+    const response = result.body
     switch (response.errorCode) {
       case ErrorCode.NONE: {
         // The member has left or was fenced while JoinGroup was in flight.
@@ -150,16 +150,16 @@ export class ClassicJoin {
       protocolName: generation.protocolName,
       assignments,
     }
-    const handle = requests.reported('sync-group', generation.generationId, result =>
+    const handle = requests.reported<SyncGroupResponse>('sync-group', generation.generationId, result =>
       this.handleSyncGroup(generation, result),
     )
     client.sendToCoordinator(this.node, ApiKey.SyncGroup, request, handle)
   }
 
-  private handleSyncGroup(sent: Generation, result: RpcResult): void {
+  private handleSyncGroup(sent: Generation, result: RpcResult<SyncGroupResponse>): void {
     const { member } = this
     if (!result.ok) return this.failWithoutResponse(result)
-    const { errorCode, assignment } = result.body as SyncGroupResponse
+    const { errorCode, assignment } = result.body
     if (errorCode === ErrorCode.NONE) {
       // The heartbeat dropped the membership while SyncGroup was in flight.
       if (member.generation.protocolName === null || member.state !== 'completing')

@@ -20,11 +20,11 @@ import type { OffsetFetchResponse } from '../../protocol/generated/types.ts'
 import { ZERO_UUID } from '../../protocol/uuid.ts'
 import { failureCode } from '../../rpc/failure-code.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
-import type { PollingClient } from '../polling-client.ts'
 import { Backoff } from '../backoff.ts'
 import type { ClusterMetadata } from '../cluster-metadata.ts'
 import type { ConsumerContext } from '../consumer-context.ts'
 import type { FetchState } from '../fetch-state.ts'
+import type { PollingClient } from '../polling-client.ts'
 import { byTopic, nameOf } from '../topic-partition.ts'
 import type { TopicPartition } from '../topic-partition.ts'
 import type { Wakeup } from '../wakeup.ts'
@@ -206,9 +206,9 @@ export class CommittedOffsets {
   }
 }
 
-function fetchedOffsetsOf(result: RpcResult, names: ReadonlyMap<string, string>): FetchedOffsets {
+function fetchedOffsetsOf(result: RpcResult<OffsetFetchResponse>, names: ReadonlyMap<string, string>): FetchedOffsets {
   if (!result.ok) return { ok: false, errorCode: failureCode(result) }
-  const response = result.body as OffsetFetchResponse
+  const response = result.body
   // Before version 8 (KIP-709) a response describes a single group and has no `groups`.
   const group = response.groups[0] ?? {
     errorCode: response.errorCode,

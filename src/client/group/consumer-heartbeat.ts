@@ -14,9 +14,9 @@ import { ErrorCode, errorName, isRetriable } from '../../protocol/errors.ts'
 import type { ConsumerGroupHeartbeatResponse } from '../../protocol/generated/types.ts'
 import { failureCode } from '../../rpc/failure-code.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
-import { PollingClient } from '../polling-client.ts'
 import { Backoff } from '../backoff.ts'
 import type { BrokerNode } from '../cluster-metadata.ts'
+import { PollingClient } from '../polling-client.ts'
 import { Wakeup } from '../wakeup.ts'
 import type { ConsumerMember } from './consumer-member.ts'
 
@@ -133,7 +133,7 @@ export class ConsumerHeartbeat {
     member.heartbeatSent()
   }
 
-  private send(node: BrokerNode, handle: (result: RpcResult) => void): void {
+  private send(node: BrokerNode, handle: (result: RpcResult<ConsumerGroupHeartbeatResponse>) => void): void {
     const { member } = this
     const {
       config,
@@ -168,10 +168,10 @@ export class ConsumerHeartbeat {
     this.client.sendToCoordinator(node, ApiKey.ConsumerGroupHeartbeat, request, reported)
   }
 
-  private handleResponse(node: BrokerNode, result: RpcResult): void {
+  private handleResponse(node: BrokerNode, result: RpcResult<ConsumerGroupHeartbeatResponse>): void {
     const { member } = this
     const { coordinator, env, wakeup } = member.context
-    const response = result.ok ? (result.body as ConsumerGroupHeartbeatResponse) : undefined
+    const response = result.ok ? result.body : undefined
     if (response?.errorCode === ErrorCode.NONE) {
       this.failures = 0
       this.intervalMs = response.heartbeatIntervalMs
@@ -179,7 +179,7 @@ export class ConsumerHeartbeat {
       member.heartbeatSucceeded(response)
       return wakeup.wake()
     }
-    const errorCode = result.ok ? (result.body as ConsumerGroupHeartbeatResponse).errorCode : failureCode(result)
+    const errorCode = result.ok ? result.body.errorCode : failureCode(result)
     // The coordinator may have missed this heartbeat: the next heartbeat repeats what may have changed.
     this.sent = { topics: undefined, regex: undefined, owned: undefined, timeout: undefined }
     this.nextAt = env.now() + this.backoff.delay(this.failures++, 'heartbeat')

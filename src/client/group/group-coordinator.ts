@@ -8,7 +8,6 @@ import type { Task } from '../../base/task.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode, errorName, isRetriable } from '../../protocol/errors.ts'
-import type { FindCoordinatorResponse } from '../../protocol/generated/types.ts'
 import { Backoff } from '../backoff.ts'
 import type { BrokerRpc } from '../broker-rpc.ts'
 import type { BrokerNode, ClusterMetadata } from '../cluster-metadata.ts'
@@ -87,7 +86,7 @@ export class GroupCoordinator {
       .send(node.host, node.port, ApiKey.FindCoordinator, findCoordinatorRequest('group', [this.groupId]))
       .wait()
     this.isLookingUp = false
-    const found = result.ok ? coordinatorsOf(result.body as FindCoordinatorResponse, [this.groupId])[0] : undefined
+    const found = result.ok ? coordinatorsOf(result.body, [this.groupId])[0] : undefined
     if (found?.errorCode === ErrorCode.NONE) {
       this.failures = 0
       this.node = found.node

@@ -17,19 +17,24 @@ export type MembershipListener = (
   generation: number,
 ) => (outcome: MembershipOutcome) => void
 
-type Handler = (result: RpcResult) => void
+type Handler<Response> = (result: RpcResult<Response>) => void
 
 export class MembershipRequests {
   listener: MembershipListener | undefined = undefined
 
   /** Reports a request that is sent now. Returns a handler that runs `handle` and then reports the outcome. */
-  reported(request: MembershipRequest, generation: number, handle: Handler, isRebalancing = () => false): Handler {
+  reported<Response extends { readonly errorCode: number }>(
+    request: MembershipRequest,
+    generation: number,
+    handle: Handler<Response>,
+    isRebalancing = () => false,
+  ): Handler<Response> {
     const report = this.listener?.(request, generation)
     if (report === undefined) return handle
     return result => {
       handle(result)
       if (!result.ok) return report({ kind: 'unanswered' })
-      const { errorCode } = result.body as { readonly errorCode: number }
+      const { errorCode } = result.body
       if (errorCode === ErrorCode.NONE) report({ kind: 'accepted', isRebalancing: isRebalancing() })
       // Such a heartbeat extends the session all the same.
       else if (errorCode === ErrorCode.REBALANCE_IN_PROGRESS && request === 'heartbeat')

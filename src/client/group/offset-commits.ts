@@ -11,10 +11,10 @@ import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
 import type { OffsetCommitResponse } from '../../protocol/generated/types.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
-import type { PollingClient } from '../polling-client.ts'
 import { Backoff } from '../backoff.ts'
 import type { BrokerNode } from '../cluster-metadata.ts'
 import type { ConsumerContext } from '../consumer-context.ts'
+import type { PollingClient } from '../polling-client.ts'
 import { byTopic } from '../topic-partition.ts'
 import type { Wakeup } from '../wakeup.ts'
 import type { GroupCoordinator } from './group-coordinator.ts'
@@ -153,7 +153,7 @@ export class OffsetCommits {
     membership: GroupMembership | undefined,
     sender: GroupMetadata,
     offsets: readonly OffsetToCommit[],
-    result: RpcResult,
+    result: RpcResult<OffsetCommitResponse>,
   ): CommitOutcome {
     if (!result.ok) {
       this.coordinator.lost(node)
@@ -167,7 +167,7 @@ export class OffsetCommits {
     }
     // As in Kafka the first error is the outcome; partitions before it may have been committed.
     let committedBefore = false
-    for (const { partitions } of (result.body as OffsetCommitResponse).topics) {
+    for (const { partitions } of result.body.topics) {
       for (const { errorCode } of partitions) {
         if (errorCode === ErrorCode.NONE) committedBefore = true
         else return this.rejectedOutcome(errorCode, node, membership, sender, committedBefore)

@@ -13,16 +13,12 @@ import type { ShareConsumerConfig } from '../../config/client.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../protocol/errors.ts'
-import type {
-  ShareAcknowledgeResponse,
-  ShareFetchResponse,
-  ShareFetchResponsePartitionData,
-} from '../../protocol/generated/types.ts'
+import type { ShareFetchResponse, ShareFetchResponsePartitionData } from '../../protocol/generated/types.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
 import { Backoff } from '../backoff.ts'
-import type { PollingClient } from '../polling-client.ts'
 import type { BrokerRpc } from '../broker-rpc.ts'
 import type { BrokerNode, ClusterMetadata } from '../cluster-metadata.ts'
+import type { PollingClient } from '../polling-client.ts'
 import type { ShareFetchBuffer } from './share-fetch-buffer.ts'
 import { batchEnds, outcomesOf, recordsOf } from './share-fetched.ts'
 import type { AssignedTopic } from './share-member.ts'
@@ -219,7 +215,7 @@ export class ShareConsumeRequestManager {
     client.send(node.broker, ApiKey.ShareFetch, body, result => {
       node.session.inFlight = undefined
       if (node === this.fetchingFrom) this.fetchingFrom = undefined
-      const response = this.checkSession<ShareFetchResponse>(node, result, sent)
+      const response = this.checkSession(node, result, sent)
       if (response !== undefined) this.handleFetch({ node, partitions, sent, askedInPoll: poll }, response)
     })
   }
@@ -290,7 +286,7 @@ export class ShareConsumeRequestManager {
     session.inFlight = sent
     client.send(node.broker, ApiKey.ShareAcknowledge, { groupId: config.groupId, memberId, ...request }, result => {
       session.inFlight = undefined
-      const response = this.checkSession<ShareAcknowledgeResponse>(node, result, sent)
+      const response = this.checkSession(node, result, sent)
       if (response === undefined) return
       if (isFinal) session.lose()
       const results = response.responses.flatMap(({ topicId, partitions }) =>
@@ -324,10 +320,10 @@ export class ShareConsumeRequestManager {
   /** The response, if the session continues; otherwise reports the acknowledgements as failed. */
   private checkSession<T extends { readonly errorCode: number }>(
     { session }: Node,
-    result: RpcResult,
+    result: RpcResult<T>,
     sent: readonly SentAcknowledgements[],
   ): T | undefined {
-    const response = result.ok ? (result.body as T) : undefined
+    const response = result.ok ? result.body : undefined
     if (response?.errorCode === ErrorCode.NONE) {
       session.accepted()
       return response

@@ -20,11 +20,11 @@ import type { ShareGroupHeartbeatResponse } from '../../protocol/generated/types
 import { uuidFromDraws } from '../../protocol/uuid.ts'
 import { failureCode } from '../../rpc/failure-code.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
-import { PollingClient } from '../polling-client.ts'
 import { Backoff } from '../backoff.ts'
 import type { BrokerRpc } from '../broker-rpc.ts'
 import type { BrokerNode, ClusterMetadata } from '../cluster-metadata.ts'
 import { GroupCoordinator } from '../group/group-coordinator.ts'
+import { PollingClient } from '../polling-client.ts'
 import { Wakeup } from '../wakeup.ts'
 
 type State = 'idle' | 'joining' | 'stable' | 'leaving' | 'fatal'
@@ -156,9 +156,9 @@ export class ShareMember {
     }
   }
 
-  private handleResponse(node: BrokerNode, result: RpcResult): void {
+  private handleResponse(node: BrokerNode, result: RpcResult<ShareGroupHeartbeatResponse>): void {
     const { env, coordinator } = this
-    const response = result.ok ? (result.body as ShareGroupHeartbeatResponse) : undefined
+    const response = result.ok ? result.body : undefined
     if (response?.errorCode === ErrorCode.NONE) {
       this.failures = 0
       // A subscription that has changed since the request is sent at once.
@@ -168,7 +168,7 @@ export class ShareMember {
       if (response.assignment !== null) this.assign(response.assignment.topicPartitions)
       return
     }
-    const errorCode = result.ok ? (result.body as ShareGroupHeartbeatResponse).errorCode : failureCode(result)
+    const errorCode = result.ok ? result.body.errorCode : failureCode(result)
     // The coordinator may have missed this heartbeat, so the next heartbeat repeats the subscription.
     this.sentTopics = undefined
     this.nextAt = env.now() + this.backoff.delay(this.failures++, 'heartbeat')

@@ -6,20 +6,13 @@
  * TxnOffsetCommit up to 4 and AddPartitionsToTxn up to 3 (later versions are for brokers, which batch). EndTxn 5 and
  * TxnOffsetCommit 5 are TV2 (KIP-890).
  */
-import { ApiKey } from '../../protocol/api-keys.ts'
-import { ErrorCode, errorName, isRetriable } from '../../protocol/errors.ts'
-import type {
-  AddOffsetsToTxnResponse,
-  AddPartitionsToTxnResponse,
-  EndTxnResponse,
-  FindCoordinatorResponse,
-  InitProducerIdResponse,
-  TxnOffsetCommitResponse,
-} from '../../protocol/generated/types.ts'
 import { partitionName } from '../../base/partition-name.ts'
+import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../protocol/api-keys.ts'
+import { ErrorCode, errorName, isRetriable } from '../../protocol/errors.ts'
+import type { Draft } from '../../protocol/codec.ts'
+import type { BrokerNode } from '../cluster-metadata.ts'
 import { coordinatorsOf, findCoordinatorRequest } from '../coordinator-lookup.ts'
 import type { CoordinatorKey } from '../coordinator-lookup.ts'
-import type { BrokerNode } from '../cluster-metadata.ts'
 import type { GroupMetadata, OffsetToCommit } from '../group/group-metadata.ts'
 import { PendingOutcome } from './transaction-outcome.ts'
 
@@ -39,17 +32,17 @@ export const Priority = {
   EpochBump: 4,
 } as const
 
-export interface TransactionRequest {
-  readonly apiKey: number
+export interface TransactionRequest<Api extends ApiName = ApiName> {
+  readonly apiKey: KeyOf<Api>
   readonly priority: number
   /** Newest version to use; absent: the newest that client and broker support. */
   readonly version?: number
   /** Coordinator that gets the request; undefined: any broker. */
   readonly coordinator: CoordinatorKey | undefined
   readonly outcome: PendingOutcome
-  readonly body: object
+  readonly body: Draft<RequestOf<KeyOf<Api>>>
   /** Interprets a response. It also runs the callbacks (`on...`) of the function below that built the request. */
-  judge(response: never): Verdict
+  judge(response: ResponseOf<KeyOf<Api>>): Verdict
   /** A success does not complete the call: a second request takes over the outcome. */
   readonly continues?: true
   /** Absent: retry.backoff.ms. */
@@ -114,7 +107,10 @@ const coordinatorOf = ({ transactionalId }: ProducerIdentity): CoordinatorKey =>
   key: transactionalId,
 })
 
-export function findCoordinator(wanted: CoordinatorKey, onFound: (node: BrokerNode) => void): TransactionRequest {
+export function findCoordinator(
+  wanted: CoordinatorKey,
+  onFound: (node: BrokerNode) => void,
+): TransactionRequest<'FindCoordinator'> {
   return {
     ...fresh,
     apiKey: ApiKey.FindCoordinator,
@@ -122,7 +118,7 @@ export function findCoordinator(wanted: CoordinatorKey, onFound: (node: BrokerNo
     coordinator: undefined,
     outcome: new PendingOutcome(),
     body: findCoordinatorRequest(wanted.type, [wanted.key]),
-    judge(response: FindCoordinatorResponse) {
+    judge(response) {
       const [found] = coordinatorsOf(response, [wanted.key])
       if (found === undefined) return { is: 'fatal', error: 'UNKNOWN_SERVER_ERROR' }
       if (found.errorCode === ErrorCode.NONE) onFound(found.node)
@@ -142,7 +138,7 @@ export function initProducerId(
   isEpochBump: boolean,
   onId: (producerId: number, producerEpoch: number) => void,
   onBusy: () => void,
-): TransactionRequest {
+): TransactionRequest<'InitProducerId'> {
   const { transactionalId, producerId, producerEpoch } = producer
   return {
     ...fresh,
@@ -151,7 +147,7 @@ export function initProducerId(
     coordinator: coordinatorOf(producer),
     outcome: new PendingOutcome(),
     body: { transactionalId, transactionTimeoutMs, producerId, producerEpoch },
-    judge(response: InitProducerIdResponse) {
+    judge(response) {
       if (response.errorCode === ErrorCode.NONE) onId(response.producerId, response.producerEpoch)
       else if (response.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS) onBusy()
       return verdictOf(response.errorCode)
@@ -170,14 +166,14 @@ export function addPartitionsToTxn(
   isFirst: () => boolean,
   onAdded: (names: readonly string[]) => void,
   onResponse: () => void,
-): TransactionRequest {
+): TransactionRequest<'AddPartitionsToTxn'> {
   const topics = new Map<string, { name: string; partitions: number[] }>()
   for (const { topic, partition } of partitions) {
     const entry = topics.get(topic)
     if (entry === undefined) topics.set(topic, { name: topic, partitions: [partition] })
     else entry.partitions.push(partition)
   }
-  const request: TransactionRequest = {
+  const request: TransactionRequest<'AddPartitionsToTxn'> = {
     ...fresh,
     apiKey: ApiKey.AddPartitionsToTxn,
     priority: Priority.AddPartitionsOrOffsets,
@@ -190,7 +186,7 @@ export function addPartitionsToTxn(
       v3AndBelowProducerEpoch: producer.producerEpoch,
       v3AndBelowTopics: [...topics.values()],
     },
-    judge(response: AddPartitionsToTxnResponse) {
+    judge(response) {
       delete request.retryBackoffMs
       let failure: string | undefined
       const added: string[] = []
@@ -230,7 +226,11 @@ function isOfOnePartition(errorCode: number): boolean {
 }
 
 /** TV1. On success a TxnOffsetCommit with the same outcome follows. */
-export function addOffsetsToTxn(producer: ProducerIdentity, groupId: string, onAdded: () => void): TransactionRequest {
+export function addOffsetsToTxn(
+  producer: ProducerIdentity,
+  groupId: string,
+  onAdded: () => void,
+): TransactionRequest<'AddOffsetsToTxn'> {
   return {
     ...fresh,
     apiKey: ApiKey.AddOffsetsToTxn,
@@ -239,7 +239,7 @@ export function addOffsetsToTxn(producer: ProducerIdentity, groupId: string, onA
     outcome: new PendingOutcome(),
     continues: true,
     body: { ...producer, groupId },
-    judge(response: AddOffsetsToTxnResponse) {
+    judge(response) {
       if (response.errorCode === ErrorCode.NONE) onAdded()
       return verdictOf(response.errorCode)
     },
@@ -256,7 +256,7 @@ export function txnOffsetCommit(
   offsets: readonly OffsetToCommit[],
   isV2: boolean,
   outcome = new PendingOutcome(),
-): TransactionRequest {
+): TransactionRequest<'TxnOffsetCommit'> {
   const topics = new Map<string, { name: string; partitions: object[] }>()
   const left = new Set<string>()
   for (const { topic, partition, offset, leaderEpoch = -1, metadata = '' } of offsets) {
@@ -279,7 +279,7 @@ export function txnOffsetCommit(
     coordinator: { type: 'group', key: group.groupId },
     outcome,
     body: { ...producer, ...group, topics: [...topics.values()] },
-    judge(response: TxnOffsetCommitResponse) {
+    judge(response) {
       let moved = false
       for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, errorCode } of partitions) {
@@ -311,8 +311,8 @@ export function endTxn(
   committed: boolean,
   isV2: boolean,
   onEnd: (producerId: number, producerEpoch: number) => void,
-): TransactionRequest {
-  const request: TransactionRequest = {
+): TransactionRequest<'EndTxn'> {
+  const request: TransactionRequest<'EndTxn'> = {
     ...fresh,
     apiKey: ApiKey.EndTxn,
     priority: Priority.EndTxn,
@@ -320,7 +320,7 @@ export function endTxn(
     coordinator: coordinatorOf(producer),
     outcome: new PendingOutcome(),
     body: { ...producer, committed },
-    judge(response: EndTxnResponse) {
+    judge(response) {
       const { errorCode } = response
       if (errorCode === ErrorCode.NONE) onEnd(response.producerId, response.producerEpoch)
       const verdict = verdictOf(errorCode)

@@ -17,6 +17,7 @@
 import { TrialError } from '../../base/trial-error.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { Env } from '../../env/env.ts'
+import type { ApiKey, ResponseOf } from '../../protocol/api-keys.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
 import type { BrokerRpc } from '../broker-rpc.ts'
 import type { BrokerNode } from '../cluster-metadata.ts'
@@ -175,14 +176,14 @@ export class Transactions {
     this.enqueue(request)
   }
 
-  handle(request: TransactionRequest, result: RpcResult): void {
+  handle(request: TransactionRequest, result: RpcResult<ResponseOf<ApiKey>>): void {
     if (!result.ok) {
       if (result.sent) request.mayHaveHappened = true
       if (result.reason === 'unsupported-version')
         return this.carryOut(request, { is: 'fatal', error: 'UNSUPPORTED_VERSION' })
       return this.carryOut(request, { is: request.coordinator === undefined ? 'retry' : 'rediscover' })
     }
-    this.carryOut(request, request.judge(result.body as never))
+    this.carryOut(request, request.judge(result.body))
   }
 
   get hasPendingRequests(): boolean {

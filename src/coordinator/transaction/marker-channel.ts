@@ -178,7 +178,7 @@ export class MarkerChannel {
         .send(destination.host, destination.port, ApiKey.WriteTxnMarkers, { markers })
         .wait()
       yield* this.env.pause('markers-answered')
-      const response = result.ok ? (result.body as WriteTxnMarkersResponse) : undefined
+      const response = result.ok ? result.body : undefined
       for (const batch of batches) if (!this.handleResponse(batch, response)) break
       // Responses of other leaders may be processed during this pause. Then several tasks find that no partition is
       // left.

@@ -20,7 +20,7 @@ function fixture() {
   const requests: { body: AlterPartitionRequest; reply: Future<ControllerReply> }[] = []
   const channel = {
     send(_apiKey: number, body: object) {
-      const reply = new Future<ControllerReply>()
+      const reply = new Future<ControllerReply<any>>()
       requests.push({ body: body as AlterPartitionRequest, reply })
       return reply
     },

@@ -31,7 +31,7 @@ export class Asker {
     })
   }
 
-  *ask<T>(host: string, apiKey: number, body: object): Task<T> {
+  *ask<T>(host: string, apiKey: ApiKey, body: object): Task<T> {
     const result = yield* this.rpc.send(host, 9092, apiKey, body).wait()
     if (!result.ok) throw new Error(result.reason)
     return result.body as T

@@ -52,7 +52,7 @@ function oddRegistration(turn: ControllerTurn, brokerId: number): Partial<T.Brok
 }
 
 /** Only a broker without a session may register anew: one that was fenced when the controller became active. */
-const register = controllerMove<T.BrokerRegistrationRequest>('BrokerRegistration', 5, turn => {
+const register = controllerMove('BrokerRegistration', 5, turn => {
   const { dice, memory } = turn
   const fenced = played(turn).filter(id => memory.image.brokers.get(id)?.fenced !== false)
   const brokerId = fenced.length > 0 && dice.chance(0.8) ? dice.pick(...fenced) : anyBroker(turn)
@@ -85,7 +85,7 @@ function heartbeatOf(turn: ControllerTurn, brokerId: number) {
   }
 }
 
-const heartbeat = controllerMove<T.BrokerHeartbeatRequest>('BrokerHeartbeat', 10, turn => {
+const heartbeat = controllerMove('BrokerHeartbeat', 10, turn => {
   const { dice, memory } = turn
   const brokerId = anyBroker(turn)
   const broker = memory.image.brokers.get(brokerId)
@@ -95,21 +95,21 @@ const heartbeat = controllerMove<T.BrokerHeartbeatRequest>('BrokerHeartbeat', 10
 })
 
 /** Makes the ISR of the first partition smaller, until it has no leader. */
-const fenceReplica = controllerMove<T.BrokerHeartbeatRequest>('BrokerHeartbeat', 4, turn => {
+const fenceReplica = controllerMove('BrokerHeartbeat', 4, turn => {
   const { dice, memory } = turn
   const isr = memory.image.topicByName(memory.name('a'))?.partitions.get(0)?.isr ?? []
   return { body: { ...heartbeatOf(turn, isr.length > 0 ? dice.pick(...isr) : anyBroker(turn)), wantFence: true } }
 })
 
-const unregister = controllerMove<T.UnregisterBrokerRequest>('UnregisterBroker', 1, turn => ({
+const unregister = controllerMove('UnregisterBroker', 1, turn => ({
   body: { brokerId: anyBroker(turn) },
 }))
 
-const allocate = controllerMove<T.AllocateProducerIdsRequest>('AllocateProducerIds', 1, turn => ({
+const allocate = controllerMove('AllocateProducerIds', 1, turn => ({
   body: sender(turn, anyBroker(turn)),
 }))
 
-const assignDirectories = controllerMove<T.AssignReplicasToDirsRequest>('AssignReplicasToDirs', 4, turn => {
+const assignDirectories = controllerMove('AssignReplicasToDirs', 4, turn => {
   const { dice } = turn
   const brokerId = anyBroker(turn)
   const id = dice.usually<string>(
@@ -124,26 +124,19 @@ const assignDirectories = controllerMove<T.AssignReplicasToDirsRequest>('AssignR
 })
 
 /** Not under the id of the lone controller, which would register again at a moment of its own. */
-const registerController = controllerMove<T.ControllerRegistrationRequest>(
-  'ControllerRegistration',
-  1,
-  ({ dice, memory }) => ({
-    body: {
-      controllerId: dice.usually(STRANGER, -1),
-      incarnationId: uuidOf(`run-${dice.int(1, 2)}`),
-      zkMigrationReady: dice.chance(0.2),
-      listeners: dice.usually(
-        [{ name: 'CONTROLLER', ...memory.address, securityProtocol: dice.usually(0, 3, 99) }],
-        [],
-      ),
-      features: dice.usually(FEATURES, []),
-    },
-  }),
-)
+const registerController = controllerMove('ControllerRegistration', 1, ({ dice, memory }) => ({
+  body: {
+    controllerId: dice.usually(STRANGER, -1),
+    incarnationId: uuidOf(`run-${dice.int(1, 2)}`),
+    zkMigrationReady: dice.chance(0.2),
+    listeners: dice.usually([{ name: 'CONTROLLER', ...memory.address, securityProtocol: dice.usually(0, 3, 99) }], []),
+    features: dice.usually(FEATURES, []),
+  },
+}))
 
 /** Before the first conversation. The long name of the rack makes the controller write a snapshot. */
 export const WARM_UP: readonly Move[] = [
-  controllerMove<T.BrokerRegistrationRequest>(
+  controllerMove(
     'BrokerRegistration',
     1,
     turn => {
@@ -152,7 +145,7 @@ export const WARM_UP: readonly Move[] = [
     },
     [4, 4],
   ),
-  controllerMove<T.AllocateProducerIdsRequest>(
+  controllerMove(
     'AllocateProducerIds',
     1,
     turn => ({ body: { brokerId: STRANGER, brokerEpoch: epochOf(turn, STRANGER) } }),

@@ -24,7 +24,7 @@ const DAMAGES: readonly ((envelope: T.EnvelopeRequest) => Partial<T.EnvelopeRequ
 
 /** @param moves also of APIs that brokers must not forward */
 export const enveloped = (weight: number, moves: readonly Move[]): Move =>
-  controllerMove<T.EnvelopeRequest>('Envelope', weight, turn => {
+  controllerMove('Envelope', weight, turn => {
     const { dice } = turn
     const move = dice.pick(...moves)
     const apiVersion = drawVersion(dice, move)

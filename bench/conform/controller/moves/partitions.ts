@@ -1,5 +1,4 @@
 /** Changes of replicated partitions: by their leaders, by elections and by reassignments. */
-import type * as T from '../../../../src/protocol/generated/types.ts'
 import { TIMEOUT_MS } from '../../moves/names.ts'
 import { controllerMove, type ControllerTurn } from '../controller-memory.ts'
 import { anyBroker, epochOf, sender, someBrokers, somePartitions, STRANGER, topicId, topicName } from './played.ts'
@@ -32,7 +31,7 @@ function isrChange(turn: ControllerTurn, partitionIndex: number) {
   }
 }
 
-export const ALTER_PARTITION = controllerMove<T.AlterPartitionRequest>('AlterPartition', 10, turn => {
+export const ALTER_PARTITION = controllerMove('AlterPartition', 10, turn => {
   const { dice } = turn
   const indexes = somePartitions(dice)
   const leader = partitionOf(turn, indexes[0] ?? 0)?.leader ?? -1
@@ -41,13 +40,13 @@ export const ALTER_PARTITION = controllerMove<T.AlterPartitionRequest>('AlterPar
   return { body: { ...from, topics: dice.chance(0.97) ? [topic] : [] } }
 })
 
-export const ELECT_LEADERS = controllerMove<T.ElectLeadersRequest>('ElectLeaders', 4, turn => {
+export const ELECT_LEADERS = controllerMove('ElectLeaders', 4, turn => {
   const { dice } = turn
   const topicPartitions = dice.chance(0.2) ? null : [{ topic: topicName(turn), partitions: [...somePartitions(dice)] }]
   return { body: { electionType: dice.pick(0, 1), topicPartitions, timeoutMs: TIMEOUT_MS } }
 })
 
-export const REASSIGN = controllerMove<T.AlterPartitionReassignmentsRequest>('AlterPartitionReassignments', 6, turn => {
+export const REASSIGN = controllerMove('AlterPartitionReassignments', 6, turn => {
   const { dice, version } = turn
   const partitions = somePartitions(dice).map(partitionIndex => {
     const { replicas = [], addingReplicas = [] } = partitionOf(turn, partitionIndex) ?? {}
@@ -63,17 +62,13 @@ export const REASSIGN = controllerMove<T.AlterPartitionReassignmentsRequest>('Al
   }
 })
 
-export const LIST_REASSIGNMENTS = controllerMove<T.ListPartitionReassignmentsRequest>(
-  'ListPartitionReassignments',
-  1,
-  turn => {
-    const topics = turn.dice.chance(0.5) ? null : [{ name: topicName(turn), partitionIndexes: [0, 1, 7] }]
-    return { body: { timeoutMs: TIMEOUT_MS, topics } }
-  },
-)
+export const LIST_REASSIGNMENTS = controllerMove('ListPartitionReassignments', 1, turn => {
+  const topics = turn.dice.chance(0.5) ? null : [{ name: topicName(turn), partitionIndexes: [0, 1, 7] }]
+  return { body: { timeoutMs: TIMEOUT_MS, topics } }
+})
 
 /** These settings decide the ELR and elections. */
-export const ALTER_TOPIC = controllerMove<T.IncrementalAlterConfigsRequest>('IncrementalAlterConfigs', 1, turn => {
+export const ALTER_TOPIC = controllerMove('IncrementalAlterConfigs', 1, turn => {
   const { dice } = turn
   const [name, value] = dice.pick(
     ['min.insync.replicas', dice.pick('1', '2', '3')],
@@ -83,7 +78,7 @@ export const ALTER_TOPIC = controllerMove<T.IncrementalAlterConfigsRequest>('Inc
   return { body: { resources: [{ resourceType: 2, resourceName: topicName(turn), configs }] } }
 })
 
-export const ADD_PARTITION = controllerMove<T.CreatePartitionsRequest>('CreatePartitions', 1, turn => {
+export const ADD_PARTITION = controllerMove('CreatePartitions', 1, turn => {
   const brokerIds = someBrokers(turn, partitionOf(turn, 0)?.replicas.length ?? 1)
   return {
     body: { topics: [{ name: topicName(turn), count: 3, assignments: [{ brokerIds }] }], timeoutMs: TIMEOUT_MS },
@@ -91,7 +86,7 @@ export const ADD_PARTITION = controllerMove<T.CreatePartitionsRequest>('CreatePa
 })
 
 /** Shows on how many brokers the controller may place replicas. Which it takes is left to chance. */
-export const TRY_PLACEMENT = controllerMove<T.CreateTopicsRequest>('CreateTopics', 1, ({ dice, memory }) => {
+export const TRY_PLACEMENT = controllerMove('CreateTopics', 1, ({ dice, memory }) => {
   const topic = { name: memory.name('b'), numPartitions: 1, replicationFactor: dice.int(3, 4) }
   return { body: { topics: [topic], timeoutMs: TIMEOUT_MS, validateOnly: true } }
 })

@@ -1,5 +1,4 @@
 /** The brokers that a conversation imitates, and their topic. */
-import type * as T from '../../../../src/protocol/generated/types.ts'
 import { PLAN } from '../../cluster.ts'
 import type { Dice } from '../../dice.ts'
 import { UNKNOWN_ID } from '../../memory.ts'
@@ -68,7 +67,7 @@ export function registration({ memory }: ControllerTurn, brokerId: number) {
 }
 
 const register = (number: number): Move =>
-  controllerMove<T.BrokerRegistrationRequest>(
+  controllerMove(
     'BrokerRegistration',
     1,
     turn => ({ body: registration(turn, turn.memory.firstBrokerId + number) }),
@@ -76,12 +75,12 @@ const register = (number: number): Move =>
   )
 
 const unfence = (number: number): Move =>
-  controllerMove<T.BrokerHeartbeatRequest>('BrokerHeartbeat', 1, turn => {
+  controllerMove('BrokerHeartbeat', 1, turn => {
     const brokerId = turn.memory.firstBrokerId + number
     return { body: { brokerId, brokerEpoch: epochOf(turn, brokerId), currentMetadataOffset: turn.memory.now.offset } }
   })
 
-const createTopic = controllerMove<T.CreateTopicsRequest>('CreateTopics', 1, turn => {
+const createTopic = controllerMove('CreateTopics', 1, turn => {
   const { dice, memory } = turn
   const count = dice.pick(1, 2, 2, 3, 3, 3)
   const assignments = [0, 1].map(partitionIndex => ({ partitionIndex, brokerIds: someBrokers(turn, count) }))

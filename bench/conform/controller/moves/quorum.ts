@@ -3,7 +3,6 @@
  * the current epoch, a later epoch led by the receiver or by a node without an address, FetchSnapshot for nothing,
  * and a valid UpdateRaftVoter for the leader itself.
  */
-import type * as T from '../../../../src/protocol/generated/types.ts'
 import { METADATA_TOPIC_ID, ZERO_UUID } from '../../../../src/protocol/uuid.ts'
 import { TOPIC_NAME } from '../../../../src/raft/quorum.ts'
 import { CONTROLLER } from '../../cluster.ts'
@@ -49,7 +48,7 @@ function topicsWith<Fields extends object>(dice: Dice, fields: Fields) {
 const orNone = <Topic>(dice: Dice, topics: readonly Topic[]): readonly Topic[] => (dice.chance(0.98) ? topics : [])
 
 /** A candidate with an empty log deposes the controller, which is then elected again and has lost its soft state. */
-export const FAIL_OVER = controllerMove<T.VoteRequest>(
+export const FAIL_OVER = controllerMove(
   'Vote',
   1,
   ({ memory }) => {
@@ -59,7 +58,7 @@ export const FAIL_OVER = controllerMove<T.VoteRequest>(
   [0, 2],
 )
 
-const vote = controllerMove<T.VoteRequest>('Vote', 5, ({ dice, memory: { now }, version }) => {
+const vote = controllerMove('Vote', 5, ({ dice, memory: { now }, version }) => {
   const { voterId, voterDirectoryId } = voterOf(dice)
   const topics = topicsWith(dice, {
     replicaEpoch: now.epoch + dice.pick(-1, 0, 0, 1, 1, 2),
@@ -83,14 +82,14 @@ function leaderOf({ dice, memory: { now }, version }: ControllerTurn) {
   return version >= 1 && dice.chance(0.3) ? { leaderId: STRANGER, leaderEpoch: now.epoch + 1 } : dice.pick(...leaders)
 }
 
-const beginEpoch = controllerMove<T.BeginQuorumEpochRequest>('BeginQuorumEpoch', 3, turn => {
+const beginEpoch = controllerMove('BeginQuorumEpoch', 3, turn => {
   const { dice } = turn
   const { voterId, voterDirectoryId } = voterOf(dice)
   const topics = orNone(dice, topicsWith(dice, { ...leaderOf(turn), voterDirectoryId }))
   return { body: { clusterId: clusterIdOf(dice), voterId, topics, leaderEndpoints: endpointsOf(turn) } }
 })
 
-const endEpoch = controllerMove<T.EndQuorumEpochRequest>('EndQuorumEpoch', 3, turn => {
+const endEpoch = controllerMove('EndQuorumEpoch', 3, turn => {
   const { dice } = turn
   // A later place in the list would only delay the election.
   const preferredSuccessors = dice.pick([CONTROLLER], [CONTROLLER, STRANGER], [])
@@ -99,7 +98,7 @@ const endEpoch = controllerMove<T.EndQuorumEpochRequest>('EndQuorumEpoch', 3, tu
   return { body: { clusterId: clusterIdOf(dice), topics, leaderEndpoints: endpointsOf(turn) } }
 })
 
-const fetchLog = controllerMove<T.FetchRequest>('Fetch', 6, turn => {
+const fetchLog = controllerMove('Fetch', 6, turn => {
   const { dice, memory, version } = turn
   const { now, origin } = memory
   const replicaId = dice.usually(STRANGER, -1, CONTROLLER)
@@ -121,7 +120,7 @@ const fetchLog = controllerMove<T.FetchRequest>('Fetch', 6, turn => {
 })
 
 /** A fetch from offset 0 tells the latest snapshot. */
-const findSnapshot = controllerMove<T.FetchRequest, T.FetchResponse>(
+const findSnapshot = controllerMove(
   'Fetch',
   1,
   ({ memory }) => {
@@ -134,7 +133,7 @@ const findSnapshot = controllerMove<T.FetchRequest, T.FetchResponse>(
   [13, 18],
 )
 
-const fetchSnapshot = controllerMove<T.FetchSnapshotRequest>('FetchSnapshot', 3, turn => {
+const fetchSnapshot = controllerMove('FetchSnapshot', 3, turn => {
   const { dice, memory } = turn
   const topics = topicsWith(dice, {
     currentLeaderEpoch: epochOf(turn),
@@ -145,7 +144,7 @@ const fetchSnapshot = controllerMove<T.FetchSnapshotRequest>('FetchSnapshot', 3,
   return { body: { clusterId: clusterIdOf(dice), replicaId: STRANGER, maxBytes: dice.pick(0, 1, 50), topics } }
 })
 
-const updateVoter = controllerMove<T.UpdateRaftVoterRequest>('UpdateRaftVoter', 3, turn => {
+const updateVoter = controllerMove('UpdateRaftVoter', 3, turn => {
   const { dice, memory } = turn
   const [minSupportedVersion, maxSupportedVersion] = dice.usually([0, 1], [0, 0], [1, 1], [1, 0], [-1, 1])
   const body = {
@@ -159,17 +158,12 @@ const updateVoter = controllerMove<T.UpdateRaftVoterRequest>('UpdateRaftVoter', 
   return { body }
 })
 
-const describeQuorum = controllerMove<T.DescribeQuorumRequest>('DescribeQuorum', 2, ({ dice }) => ({
+const describeQuorum = controllerMove('DescribeQuorum', 2, ({ dice }) => ({
   body: { topics: topicsWith(dice, {}) },
 }))
 
 /** Puts a record into the log. */
-const write = controllerMove<T.BrokerRegistrationRequest>(
-  'BrokerRegistration',
-  2,
-  turn => ({ body: registration(turn, STRANGER) }),
-  [2, 4],
-)
+const write = controllerMove('BrokerRegistration', 2, turn => ({ body: registration(turn, STRANGER) }), [2, 4])
 
 export const QUORUM: Theme = {
   name: 'quorum',
