@@ -20,7 +20,7 @@ const MICROS_A_KIB = 10
 const PERCENT_A_MICRO = 100 / 1_000_000
 
 /** Records a request before its response is sent. Returns the client's throttle time. */
-export function requestThrottleTimeMs(
+function requestThrottleTimeMs(
   { requestQuotas }: BrokerContext,
   { apiKey, apiVersion, clientId, body }: RpcRequest,
 ): Millis {

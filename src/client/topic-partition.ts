@@ -9,7 +9,7 @@ export interface TopicPartition {
 export const nameOf = ({ topic, partition }: TopicPartition): string => partitionName(topic, partition)
 
 /** By topic, then by number. */
-export function comparePartitions(a: TopicPartition, b: TopicPartition): number {
+function comparePartitions(a: TopicPartition, b: TopicPartition): number {
   if (a.topic !== b.topic) return a.topic < b.topic ? -1 : 1
   return a.partition - b.partition
 }

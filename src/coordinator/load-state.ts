@@ -71,7 +71,7 @@ export function* loadState(
 }
 
 /** Passes the contents of one batch to the visitor. */
-export function visitBatch(topic: string, bytes: Uint8Array, at: number, visitor: StateVisitor): void {
+function visitBatch(topic: string, bytes: Uint8Array, at: number, visitor: StateVisitor): void {
   const isTransactional = isTransactionalOf(bytes, at)
   const producerId = isTransactional ? producerIdOf(bytes, at) : -1
   const producerEpoch = isTransactional ? producerEpochOf(bytes, at) : -1

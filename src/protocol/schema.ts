@@ -1,8 +1,6 @@
 /**
  * The types of the generated tables: Kafka's message definitions as data. A version range is [low, high], inclusive.
  */
-export type VersionRange = readonly [low: number, high: number]
-
 export interface FieldTable {
   readonly name: string
   /** int8 ... uuid, bytes, records, or the name of a struct. The prefix `[]` means an array. */

@@ -39,7 +39,7 @@ export const NO_OFFSET = -1
 export const NO_RECORDS: Uint8Array = new Uint8Array(0)
 
 /** Returns NONE, or the error for a request with this current leader epoch (-1 if the request contains none). */
-export function serviceError(partition: Partition, currentLeaderEpoch: number, requireLeader: boolean): number {
+function serviceError(partition: Partition, currentLeaderEpoch: number, requireLeader: boolean): number {
   if (currentLeaderEpoch !== NO_EPOCH) {
     if (currentLeaderEpoch < partition.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH
     if (currentLeaderEpoch > partition.leaderEpoch) return ErrorCode.UNKNOWN_LEADER_EPOCH

@@ -9,7 +9,7 @@
  */
 import type { Millis } from '../../base/time.ts'
 
-export const UNKNOWN_OFFSET = -1
+const UNKNOWN_OFFSET = -1
 
 export interface RemoteReplicaState {
   readonly logStartOffset: number

@@ -3,8 +3,8 @@
  * (org.apache.kafka.common.record.ControlRecordType).
  */
 import { encodeMessage } from '../codec.ts'
-import type { EndTxnMarker, LeaderChangeMessage } from '../generated/types.ts'
 import type { Draft } from '../codec.ts'
+import type { EndTxnMarker } from '../generated/types.ts'
 import { buildBatch, HEADER_SIZE, isControlOf, readRecords } from './record-batch.ts'
 
 export const ControlType = {
@@ -38,22 +38,6 @@ export function buildControlBatch(input: ControlBatchInput): Uint8Array {
     producerEpoch: input.producerEpoch ?? -1,
     isTransactional: input.isTransactional ?? false,
     records: [{ timestamp: input.timestamp, key: Uint8Array.of(0, 0, 0, input.type), value: input.value }],
-  })
-}
-
-/** The first record in the epoch of a raft leader (KIP-595). Kafka 4.3.1 writes version 0 (ControlRecordUtils). */
-export function buildLeaderChange(o: {
-  readonly timestamp: number
-  readonly baseOffset: number
-  readonly leaderEpoch: number
-  readonly message: Draft<LeaderChangeMessage>
-}): Uint8Array {
-  return buildControlBatch({
-    type: ControlType.LEADER_CHANGE,
-    value: encodeMessage('LeaderChangeMessage', 0, o.message as object),
-    timestamp: o.timestamp,
-    baseOffset: o.baseOffset,
-    leaderEpoch: o.leaderEpoch,
   })
 }
 

@@ -19,7 +19,7 @@ import { VarintReader, varintSize, writeVarint } from './varint.ts'
 
 export const HEADER_SIZE = 61
 /** Size of baseOffset and batchLength, which `batchLength` does not include. */
-export const LOG_OVERHEAD = 12
+const LOG_OVERHEAD = 12
 export const MAGIC = 2
 
 const COMPRESSION_MASK = 0x07

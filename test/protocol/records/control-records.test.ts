@@ -3,7 +3,6 @@ import { decodeMessage } from '../../../src/protocol/codec.ts'
 import {
   buildControlBatch,
   buildEndTxnMarker,
-  buildLeaderChange,
   ControlType,
   controlTypeOf,
   markerCoordinatorEpoch,
@@ -19,6 +18,7 @@ import {
   producerIdOf,
   readRecords,
 } from '../../../src/protocol/records/record-batch.ts'
+import { buildRaftControlBatch } from '../../../src/protocol/records/raft-control-records.ts'
 
 it('knows the type of every control batch, and that a data batch has none', () => {
   for (const type of Object.values(ControlType)) {
@@ -58,11 +58,12 @@ it('writes the marker that ends a transaction as Kafka does: key and value open 
 })
 
 it('writes a leader change at version 0, which has no directory ids', () => {
-  const batch = buildLeaderChange({
+  const message = { leaderId: 3, voters: [{ voterId: 1 }, { voterId: 3 }], grantingVoters: [{ voterId: 3 }] }
+  const batch = buildRaftControlBatch({
     timestamp: 1,
     baseOffset: 9,
     leaderEpoch: 4,
-    message: { leaderId: 3, voters: [{ voterId: 1 }, { voterId: 3 }], grantingVoters: [{ voterId: 3 }] },
+    records: [{ type: 'leader-change', message }],
   })
   const value = readRecords(batch, 0)[0]!.value!
   expect([...value]).toEqual([0, 0, 0, 0, 0, 3, 3, 0, 0, 0, 1, 0, 0, 0, 0, 3, 0, 2, 0, 0, 0, 3, 0, 0])

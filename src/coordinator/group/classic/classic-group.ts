@@ -18,12 +18,12 @@
  * in the generation of the last record. Members of a later generation must rejoin.
  */
 import { invariant } from '../../../base/assert.ts'
+import type { Future } from '../../../base/task.ts'
 import { ApiError } from '../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { JoinGroupResponseJoinGroupResponseMember } from '../../../protocol/generated/types.ts'
 import { ClassicMember } from './classic-member.ts'
 import type { JoinResponse, JoinProtocol, SyncResponse } from './messages.ts'
-import type { Future } from '../../../base/task.ts'
 import { subscribedTopicsOf } from './consumer-protocol.ts'
 
 export type ClassicState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead'
@@ -37,7 +37,7 @@ const PREVIOUS: Readonly<Record<ClassicState, readonly ClassicState[]>> = {
   Dead: ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead'],
 }
 
-export const CONSUMER_PROTOCOL_TYPE = 'consumer'
+const CONSUMER_PROTOCOL_TYPE = 'consumer'
 
 export interface ClassicGroupInit {
   readonly state: ClassicState

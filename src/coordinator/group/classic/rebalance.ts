@@ -56,7 +56,7 @@ export function maybeCompleteJoin(scope: GroupScope, group: ClassicGroup): Recor
 }
 
 /** Starts the next generation, when all members have joined or the rebalance timeout has expired. */
-export function completeJoin(scope: GroupScope, group: ClassicGroup): Records {
+function completeJoin(scope: GroupScope, group: ClassicGroup): Records {
   scope.shard.cancel(joinTimer(group.groupId))
   // Static members stay in the group until their session expires, because they may be restarting.
   for (const member of group.members.values()) {

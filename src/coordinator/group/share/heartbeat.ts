@@ -268,7 +268,7 @@ function leave(scope: GroupScope, groupId: string, memberId: string, memberEpoch
 }
 
 /** Returns the records that remove the member. The next target assignment gives its partitions to other members. */
-export function removeShareMember(scope: GroupScope, group: ShareGroup, memberId: string): CoordinatorRecord[] {
+function removeShareMember(scope: GroupScope, group: ShareGroup, memberId: string): CoordinatorRecord[] {
   const { groupId } = group
   const topics = new Set(
     [...group.members.values()]
