@@ -18,7 +18,7 @@ export function* handleInitializeShareGroupState(
   { shareCoordinator }: BrokerContext,
   request: RpcRequest<'InitializeShareGroupState'>,
 ): Task<void> {
-  yield* respondToEach(request, request.body, (id, { stateEpoch, startOffset }) =>
+  yield* respondToEach(request, (id, { stateEpoch, startOffset }) =>
     shareCoordinator.initialize(id, stateEpoch, startOffset),
   )
 }
@@ -29,7 +29,6 @@ export function* handleReadShareGroupState(
 ): Task<void> {
   yield* respondToEach(
     request,
-    request.body,
     (id, { leaderEpoch }) => shareCoordinator.readAndFence(id, leaderEpoch),
     ({ stateEpoch, startOffset, batches }) => ({ stateEpoch, startOffset, stateBatches: [...batches] }),
   )
@@ -39,7 +38,7 @@ export function* handleWriteShareGroupState(
   { shareCoordinator }: BrokerContext,
   request: RpcRequest<'WriteShareGroupState'>,
 ): Task<void> {
-  yield* respondToEach(request, request.body, (id, { stateBatches, ...state }) =>
+  yield* respondToEach(request, (id, { stateBatches, ...state }) =>
     shareCoordinator.writeState(id, { ...state, batches: stateBatches }),
   )
 }
@@ -48,7 +47,7 @@ export function* handleDeleteShareGroupState(
   { shareCoordinator }: BrokerContext,
   request: RpcRequest<'DeleteShareGroupState'>,
 ): Task<void> {
-  yield* respondToEach(request, request.body, id => shareCoordinator.deleteState(id))
+  yield* respondToEach(request, id => shareCoordinator.deleteState(id))
 }
 
 export function handleReadShareGroupStateSummary(
@@ -87,13 +86,12 @@ function topicsToServe<P>({ groupId, topics }: Topics<P>): Topics<P>['topics'] {
  * result beside its error code.
  */
 function* respondToEach<P extends { readonly partition: number }, T>(
-  request: RpcRequest,
-  body: Topics<P>,
+  request: Pick<RpcRequest, 'respond'> & { readonly body: Topics<P> },
   start: (id: SharePartitionId, operation: P) => Future<T>,
   describe: (value: T) => object = () => ({}),
 ): Task<void> {
-  const { groupId } = body
-  const operations = topicsToServe(body).map(({ topicId, partitions }) => ({
+  const { groupId } = request.body
+  const operations = topicsToServe(request.body).map(({ topicId, partitions }) => ({
     topicId,
     started: partitions.map(one => ({
       partition: one.partition,
