@@ -118,7 +118,7 @@ it('a drain tells where it did not reach the end', () => {
     unread: ['orders-1'],
   }
   expect(checkLiveness(input, guaranteesFor(STRICT)).findings[0]).toMatchObject({
-    title: 'The final drain did not reach the end of orders-1.',
+    anomaly: 'no-progress',
     evidence: { unread: ['orders-1'] },
   })
 })

@@ -9,6 +9,7 @@ import { CHECKER_GROUPS, CHECKERS, findChecker, HISTORY_CHECKERS, selectCheckers
 import { MONITORS } from '../../checkers/invariants/invariants.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import { STRICT } from './history-fixture.ts'
+import { trialError } from '../trial-error.ts'
 
 describe('the catalogue', () => {
   it('has one entry an anomaly, each of a checker that exists', () => {
@@ -102,7 +103,7 @@ describe('selecting checkers', () => {
       expect(() => selectCheckers([name])).toThrow(TrialError)
       expect(() => findChecker(name)).toThrow(TrialError)
     }
-    expect(() => findChecker('hw-regression')).toThrow(/no checker of histories named hw-regression/)
+    expect(() => findChecker('hw-regression')).toThrow(trialError('usage', 'hw-regression'))
     expect(findChecker('kafka-log')).toBe(HISTORY_CHECKERS[0])
     expect(findChecker('kafka')).toBe(HISTORY_CHECKERS[0])
     try {

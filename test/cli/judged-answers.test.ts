@@ -13,6 +13,7 @@ import type { CheckOutcome, CheckRequest } from '../../src/cli/check/check-reque
 import { checkerNames } from '../../src/cli/check/select-checkers.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { STRICT } from '../checkers/history-fixture.ts'
+import { trialError } from '../trial-error.ts'
 
 /** For each checker and model, an operation that it judges, with the completion. */
 const OPERATIONS: { readonly [checkerOrModel: string]: readonly [f: string, asked: Json, answer: Json] } = {
@@ -195,6 +196,6 @@ it('a bank adds up to the total that was given, a counter is exact at any size',
     expect(counted(2 ** 53, engine)).toBe('invalid')
   }
   expect(() => check('counter', add(1.5), { model: 'counter' })).toThrow(
-    'Operation 0: add needs a whole number, not 1.5.',
+    trialError('input', 'Operation 0', 'add', '1.5'),
   )
 })

@@ -5,6 +5,7 @@ import { virtualTime } from '../../src/cli/suggest.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { corpusFile, tracedPlan } from '../trace/traced-plan.ts'
 import { emptyFolder, filesIn, inShell, removeFolders, trial, trials } from './run-cli.ts'
+import { trialError } from '../trial-error.ts'
 
 const PLAN = 'kip-101-truncation-to-high-watermark'
 
@@ -66,7 +67,7 @@ it('reads times as people write them', () => {
   expect(['2.4s', '2400ms', '2.4', '2400000us', ' 3.0449s '].map(text => virtualTime('--until', text))).toEqual([
     2_400_000, 2_400_000, 2_400_000, 2_400_000, 3_044_900,
   ])
-  expect(() => virtualTime('--until', 'noon')).toThrow("--until takes a time such as 2.4s or 2400ms, not 'noon'")
+  expect(() => virtualTime('--until', 'noon')).toThrow(trialError('usage', '--until', "'noon'"))
 })
 
 describe('trial replay', () => {

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
 import { TransactionBench } from './transaction-bench.ts'
+import { trialError } from '../trial-error.ts'
 
 describe('initTransactions', () => {
   it('finds the coordinator, gets an id, and may be called once', () => {
@@ -13,7 +14,7 @@ describe('initTransactions', () => {
       ),
     )
     expect(() => bench.env.await(bench.producer.initTransactions())).toThrow(
-      'initTransactions is not possible for tx while it is ready',
+      trialError('usage', 'initTransactions', 'tx', 'ready'),
     )
   })
 

@@ -12,6 +12,7 @@ import { textSource } from '../../src/history/byte-source.ts'
 import { withHistoryFile } from '../../src/history/history-file.ts'
 import { HistoryReader, parseHistory, type ReadOptions } from '../../src/history/history-reader.ts'
 import type { History } from '../../src/history/operation.ts'
+import { trialError } from '../trial-error.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'trial-history-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -219,7 +220,7 @@ describe('a folder', () => {
     mkdirSync(test, { recursive: true })
     writeFileSync(join(test, 'history.jsonl'), TEXT)
     expect(withHistoryFile(test, {}, reader => reader.all())).toEqual(OPERATIONS)
-    expect(() => withHistoryFile(store, {}, reader => reader.all())).toThrow(/'.*store' is a folder without a history/)
+    expect(() => withHistoryFile(store, {}, reader => reader.all())).toThrow(trialError('input', "store'", 'folder'))
     expect(() => withHistoryFile(folder, {}, reader => reader.all())).toThrow(TrialError)
   })
 })

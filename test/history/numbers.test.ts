@@ -7,6 +7,7 @@ import { expect, it } from 'vitest'
 import { amountOf } from '../../checkers/amount.ts'
 import { parseHistory } from '../../src/history/history-reader.ts'
 import type { Json } from '../../src/history/operation.ts'
+import { trialError } from '../trial-error.ts'
 
 const inJson = (text: string): Json =>
   parseHistory(`{"process":0,"type":"invoke","f":"write","value":${text}}\n`)[0]!.value
@@ -86,9 +87,11 @@ it('times beyond 2^53, such as nanoseconds since 1970, count from the first', ()
   expect(timesOf('1700000000123456789', '1700000000123456799', '1700000000123456799')).toEqual([0, 10, 10])
   expect(timesOf('1700000000123456768', '1700000000123456799')).toEqual([0, 31])
   expect(timesOf('1700000000.1', '1700000000.123456789012')).toEqual([1700000000.1, Number('1700000000.123456789012')])
-  expect(() => timesOf('1700000000123456789', '1700000000123456788')).toThrow('line 2: time goes backwards')
+  expect(() => timesOf('1700000000123456789', '1700000000123456788')).toThrow(
+    trialError('input', 'line 2', 'backwards'),
+  )
   expect(() => timesOf('0', '1700000000123456789')).toThrow(
-    'line 2: time 1700000000123456789 is 2^53 or more away from the first one',
+    trialError('input', 'line 2', '1700000000123456789', '2^53'),
   )
 })
 

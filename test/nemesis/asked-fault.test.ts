@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { askedFault } from '../../src/nemesis/asked-fault.ts'
 import { describeAction } from '../../src/nemesis/describe-fault.ts'
 import { FAULT_KINDS, isAction, UNTIL_HEALED } from '../../src/nemesis/fault.ts'
+import { trialError } from '../trial-error.ts'
 
 const HOSTS = ['broker-1', 'broker-2', 'client-shop']
 const ask = (kind: string, fields: Readonly<Record<string, string>> = {}): unknown =>
@@ -60,10 +61,10 @@ describe('askedFault', () => {
   })
 
   it('refuses unknown names with a suggestion', () => {
-    expect(() => ask('crush')).toThrow("there is no fault called 'crush'")
-    expect(() => ask('crash', { target: 'broker-7' })).toThrow("there is no host or role called 'broker-7'")
-    expect(() => ask('crash', { fro: '5s' })).toThrow("there is no field of crash called 'fro'")
-    expect(() => ask('crash', { for: 'long' })).toThrow('for takes a time')
+    expect(() => ask('crush')).toThrow(trialError('usage', 'fault', "'crush'"))
+    expect(() => ask('crash', { target: 'broker-7' })).toThrow(trialError('usage', 'host', "'broker-7'"))
+    expect(() => ask('crash', { fro: '5s' })).toThrow(trialError('usage', 'field', "'fro'"))
+    expect(() => ask('crash', { for: 'long' })).toThrow(trialError('usage', 'for', 'time', "'long'"))
     expect(() => ask('outage', { scope: 'none' })).toThrow("scope cannot be 'none'")
   })
 })

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { FaultAction, Role } from '../../src/nemesis/fault.ts'
 import { at, fault, MS, SmallWorld } from './small-world.ts'
+import { SKIPPED } from './skip-reasons.ts'
 
 const hold: FaultAction = {
   kind: 'hold-message',
@@ -59,9 +60,6 @@ describe('move-leader', () => {
     const world = started(fault(move('out-of-isr')))
     world.partition({ isr: [1, 2] })
     world.run(1)
-    expect([world.configChanges, world.nemesis.skipped]).toEqual([
-      [],
-      [{ id: 0, why: 'it is not an in-sync follower' }],
-    ])
+    expect([world.configChanges, world.nemesis.skipped]).toEqual([[], [{ id: 0, why: SKIPPED.notInSync }]])
   })
 })

@@ -1,6 +1,7 @@
 /** Voters removed, added and replaced by the nemesis: one change at a time, and only where the rest suffices. */
 import { describe, expect, it } from 'vitest'
 import { at, fault, SmallWorld } from './small-world.ts'
+import { SKIPPED } from './skip-reasons.ts'
 
 const SERVERS = [1, 2, 3]
   .map(nodeId => ({ nodeId, host: `broker-${nodeId}`, roles: nodeId === 3 ? ['broker', 'controller'] : ['broker'] }))
@@ -54,10 +55,10 @@ describe('a voter', () => {
       world.run(5)
       return world.nemesis.skipped.map(({ why }) => why)
     })
-    expect(reasons).toEqual([['no such voter now'], ['a broker keeps its disk'], ['too few voters to do without one']])
+    expect(reasons).toEqual([[SKIPPED.noVoter], [SKIPPED.brokerDisk], [SKIPPED.tooFewVoters]])
     const busy = played([remove('controller-102')], SERVERS, false)
     busy.run(5)
-    expect(busy.nemesis.skipped).toEqual([{ id: 0, why: 'the voters are configured, or being changed' }])
+    expect(busy.nemesis.skipped).toEqual([{ id: 0, why: SKIPPED.votersFixed }])
   })
 
   it('is not replaced while another one is removed: of two voters that are left, both are needed', () => {
@@ -85,7 +86,7 @@ describe('a voter', () => {
     world.run(2)
     votersAre([3, 101], 10)
     world.run(10)
-    expect(world.nemesis.skipped).toEqual([{ id: 1, why: 'too few voters to do without one' }])
+    expect(world.nemesis.skipped).toEqual([{ id: 1, why: SKIPPED.tooFewVoters }])
     expect(world.machine('controller-101').isRunning).toBe(true)
     world.run(20)
     votersAre([3, 101, 102], 20)

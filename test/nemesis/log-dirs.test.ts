@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
 import { MS, SmallWorld, at, fault } from './small-world.ts'
+import { SKIPPED } from './skip-reasons.ts'
 
 const durationUs = 100 * MS
 
@@ -78,9 +79,7 @@ describe('a log directory', () => {
   it('replaced counts as lost data, one that fails does not', () => {
     const skipped = (action: FaultAction): readonly string[] =>
       struck(action, { maxLossy: 0 }).nemesis.skipped.map(({ why }) => why)
-    expect(skipped({ kind: 'replace-log-dir', target: at('broker-1'), pick: 0, durationUs })).toEqual([
-      'beyond the survivability budget',
-    ])
+    expect(skipped({ kind: 'replace-log-dir', target: at('broker-1'), pick: 0, durationUs })).toEqual([SKIPPED.budget])
     expect(skipped({ kind: 'log-dir-error', target: at('broker-1'), pick: 0, durationUs })).toEqual([])
   })
 
@@ -89,6 +88,6 @@ describe('a log directory', () => {
       struck({ kind: 'log-dir-error', target: at('broker-1'), pick: 0, durationUs }, { disks: 1 }).nemesis.skipped.map(
         ({ why }) => why,
       ),
-    ).toEqual(['it has no second log directory'])
+    ).toEqual([SKIPPED.oneLogDirectory])
   })
 })

@@ -8,6 +8,7 @@ import type { Fault, FaultAction } from '../../src/nemesis/fault.ts'
 import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { PORT, request } from '../sim/world.ts'
 import { MS, SmallWorld, at, fault } from './small-world.ts'
+import { SKIPPED } from './skip-reasons.ts'
 
 const durationUs = 100 * MS
 
@@ -129,7 +130,7 @@ describe('an outage', () => {
       struck({ kind: 'outage', scope: 'all', pick: 0, machine: false, durationUs }).nemesis.fired[0]!.hosts.length,
     ).toBe(5)
     expect(struck({ kind: 'outage', scope: 'all', pick: 0, machine: true, durationUs }).nemesis.skipped).toEqual([
-      { id: 0, why: 'beyond the survivability budget' },
+      { id: 0, why: SKIPPED.budget },
     ])
     const lossy = struck({ kind: 'outage', scope: 'all', pick: 0, machine: true, durationUs }, { maxLossy: 3 })
     expect(lossy.hosts.filter(host => lossy.machine(host).isPowered)).toEqual([])
@@ -281,7 +282,7 @@ describe('a disk', () => {
     world.run(600)
     world.rejoin(1)
     world.run(300)
-    expect(world.nemesis.skipped).toEqual([{ id: 1, why: 'beyond the survivability budget' }])
+    expect(world.nemesis.skipped).toEqual([{ id: 1, why: SKIPPED.budget }])
     expect(world.nemesis.fired.map(({ id }) => id)).toEqual([0, 2])
   })
 
@@ -302,10 +303,10 @@ describe('a disk', () => {
 
   it('of a voter is not damaged, nor one that holds nothing', () => {
     expect(struck({ kind: 'bad-sector', target: at('controller-101'), pick: 0, durationUs }).nemesis.skipped).toEqual([
-      { id: 0, why: 'a quorum voter keeps its disk' },
+      { id: 0, why: SKIPPED.voterDisk },
     ])
     expect(struck({ kind: 'bad-sector', target: at('broker-1'), pick: 0, durationUs }).nemesis.skipped).toEqual([
-      { id: 0, why: 'nothing is stored there yet' },
+      { id: 0, why: SKIPPED.nothingStored },
     ])
   })
 })

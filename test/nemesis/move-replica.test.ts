@@ -8,6 +8,7 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { fault, SmallWorld } from './small-world.ts'
+import { SKIPPED } from './skip-reasons.ts'
 
 function asked(o: { disks: number; pick?: number; role?: 'leader' | 'isr-follower'; at?: number }): SmallWorld {
   const action: FaultAction = {
@@ -41,7 +42,7 @@ describe('a replica', () => {
 
   it('stays where there is no other, and where it is not', () => {
     const why = (world: SmallWorld): readonly string[] => world.nemesis.skipped.map(skipped => skipped.why)
-    expect(why(asked({ disks: 1 }))).toEqual(['it has no second log directory'])
+    expect(why(asked({ disks: 1 }))).toEqual([SKIPPED.oneLogDirectory])
     expect(why(asked({ disks: 2, role: 'isr-follower' }))).toEqual(['it has no replica of t-0'])
   })
 })

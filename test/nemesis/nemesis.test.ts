@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
 import { PORT, request, watch } from '../sim/world.ts'
 import { MS, SmallWorld, at, fault } from './small-world.ts'
+import { SKIPPED } from './skip-reasons.ts'
 
 const durationUs = 100 * MS
 
@@ -105,7 +106,7 @@ describe('a path', () => {
 
   it('from a host to itself is none', () => {
     const world = struck({ kind: 'clog', from: at('broker-1'), to: at('broker-1'), durationUs })
-    expect(world.nemesis.skipped).toEqual([{ id: 0, why: 'no such path now' }])
+    expect(world.nemesis.skipped).toEqual([{ id: 0, why: SKIPPED.noPath }])
     expect([world.faults, world.nemesis.fired]).toEqual([[], []])
   })
 })

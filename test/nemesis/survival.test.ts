@@ -5,6 +5,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Fault, FaultAction } from '../../src/nemesis/fault.ts'
 import { MS, SmallWorld, at, fault } from './small-world.ts'
+import { SKIPPED } from './skip-reasons.ts'
 
 const durationUs = 50 * MS
 const power = (host: string): FaultAction => ({ kind: 'crash', machine: true, target: at(host), durationUs })
@@ -42,15 +43,14 @@ function strike(
 }
 
 const firedIn = (world: SmallWorld): number[] => world.nemesis.fired.map(({ id }) => id)
-const BEYOND = 'beyond the survivability budget'
 
 describe('the budget', () => {
   it('lets one broker lose data, and no second one before it is back', () => {
     const world = strike([power('broker-1'), power('broker-2'), wipe('broker-3')])
     expect(firedIn(world)).toEqual([0])
     expect(world.nemesis.skipped).toEqual([
-      { id: 1, why: BEYOND },
-      { id: 2, why: BEYOND },
+      { id: 1, why: SKIPPED.budget },
+      { id: 2, why: SKIPPED.budget },
     ])
     expect(world.machine('broker-2').incarnation).toBe(0)
   })
@@ -77,9 +77,9 @@ describe('the budget', () => {
   it('counts unclean shutdowns without loss while another broker has lost data', () => {
     const world = strike([kill('broker-1'), power('broker-2'), kill('broker-3')])
     // A killed broker is dropped from ISR and ELR all the same, so the second may not lose data.
-    expect(world.nemesis.skipped).toEqual([{ id: 1, why: BEYOND }])
+    expect(world.nemesis.skipped).toEqual([{ id: 1, why: SKIPPED.budget }])
     expect(firedIn(world)).toEqual([0, 2])
-    expect(strike([power('broker-1'), kill('broker-2')]).nemesis.skipped).toEqual([{ id: 1, why: BEYOND }])
+    expect(strike([power('broker-1'), kill('broker-2')]).nemesis.skipped).toEqual([{ id: 1, why: SKIPPED.budget }])
   })
 
   it('does not count a controlled restart, unless the broker has no epoch to write down', () => {
@@ -89,7 +89,7 @@ describe('the budget', () => {
         if (index === 0) each.tell({ kind: 'broker-fenced', brokerId: 1, brokerEpoch: 1 })
       },
     })
-    expect(world.nemesis.skipped).toEqual([{ id: 2, why: BEYOND }])
+    expect(world.nemesis.skipped).toEqual([{ id: 2, why: SKIPPED.budget }])
   })
 
   it('remembers a lost disk although the one before was only full', () => {
@@ -101,7 +101,7 @@ describe('the budget', () => {
     world.settle()
     world.nemesis.activate()
     world.run(200)
-    expect(world.nemesis.skipped).toEqual([{ id: 2, why: BEYOND }])
+    expect(world.nemesis.skipped).toEqual([{ id: 2, why: SKIPPED.budget }])
   })
 
   it('follows what the configuration survives', () => {
@@ -115,7 +115,7 @@ describe('the budget', () => {
 
   it('leaves the quorum its disks', () => {
     const world = strike([wipe('controller-101'), power('controller-101'), power('controller-102')], { beyond: true })
-    expect(world.nemesis.skipped).toEqual([{ id: 0, why: 'a quorum voter keeps its disk' }])
+    expect(world.nemesis.skipped).toEqual([{ id: 0, why: SKIPPED.voterDisk }])
     expect(firedIn(world)).toEqual([1, 2])
   })
 

@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { ObservedCluster } from '../../src/nemesis/cluster-view.ts'
 import type { Role, Target, Trigger } from '../../src/nemesis/fault.ts'
 import { CONTROLLER, MS, SmallWorld, fault } from './small-world.ts'
+import { SKIPPED } from './skip-reasons.ts'
 
 /** A world in which breaks, which any host can take, wait for their trigger. */
 function waiting(when: Trigger, target: Target = { host: 'broker-1' }): SmallWorld {
@@ -109,15 +110,15 @@ describe('a role', () => {
       'broker-3',
       'broker-3',
     ])
-    expect([met('out-of-isr'), met('out-of-isr', 5, shrunk)]).toEqual(['no such target now', 'broker-1'])
-    expect(met('newest-isr-member')).toBe('no such target now')
+    expect([met('out-of-isr'), met('out-of-isr', 5, shrunk)]).toEqual([SKIPPED.noTarget, 'broker-1'])
+    expect(met('newest-isr-member')).toBe(SKIPPED.noTarget)
     expect(
       met('newest-isr-member', 0, world => {
         shrunk(world)
         world.partition({ leader: 2, isr: [2, 3, 1] })
       }),
     ).toBe('broker-1')
-    expect(met('leader', 0, world => world.partition({ leader: -1 }))).toBe('no such target now')
+    expect(met('leader', 0, world => world.partition({ leader: -1 }))).toBe(SKIPPED.noTarget)
   })
 
   it('without a partition takes one of those that exist', () => {
@@ -143,8 +144,8 @@ describe('a role', () => {
     world.nemesis.activate()
     world.run(5)
     expect(world.nemesis.skipped).toEqual([
-      { id: 0, why: 'no such target now' },
-      { id: 1, why: 'no such target now' },
+      { id: 0, why: SKIPPED.noTarget },
+      { id: 1, why: SKIPPED.noTarget },
       { id: 2, why: 'nothing to cut' },
     ])
     expect(world.faults).toEqual([])

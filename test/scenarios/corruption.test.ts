@@ -10,6 +10,7 @@ import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
+import { SKIPPED } from '../nemesis/skip-reasons.ts'
 
 const MS = 1_000
 const CONSUMER = 'corrupt-batch-refused-by-consumer'
@@ -101,8 +102,8 @@ describe('beyond the cover of the CRC', () => {
       faults: [flip(false, 2), misdirect(0)].map((action, id): Fault => ({ id, when: { at: 1_500 * MS }, action })),
     }
     expect(runPlan(plan, produceConsume, {}).skippedFaults.map(({ why }) => why)).toEqual([
-      'beyond the survivability budget',
-      'beyond the survivability budget',
+      SKIPPED.budget,
+      SKIPPED.budget,
     ])
   })
 })

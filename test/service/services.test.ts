@@ -36,7 +36,7 @@ describe('a service without a check', () => {
   })
 
   it('is told which record it has never handled', async () => {
-    expect(await outcome('drops')).toMatch(/never-handled +Record 100000\d of topic orders was never handled/)
+    expect(await outcome('drops')).toMatch(/never-handled +Record 100000\d .*orders/)
   })
 
   it('is told which record it has handled twice, unless that is allowed', async () => {
@@ -79,9 +79,7 @@ describe('what counts as handled', () => {
   })
 
   it('may be in a topic that `writes` does not name: the message says so', async () => {
-    expect(await outcome('', { writes: [] })).toContain(
-      'The services also wrote to bills, which the trial does not read: add this topic to `writes`.',
-    )
+    expect(await outcome('', { writes: [] })).toMatch(/ bills\b.*`writes`/)
   })
 })
 

@@ -54,9 +54,7 @@ it('a cluster that never comes up has failed, whatever was to happen then: three
   const run = (defects: readonly DefectId[]) => runPlan({ ...wide, defects }, produceConsume)
   const { verdict, findings, faults, drained } = run(['KAFKA-18345'])
   expect({ verdict, faults, drained }).toEqual({ verdict: 'invalid', faults: [], drained: false })
-  expect(findings.map(({ anomaly, title }) => `${anomaly}: ${title}`)).toEqual([
-    'no-progress: The cluster never became ready: orders has no leader.',
-  ])
+  expect(findings).toMatchObject([{ anomaly: 'no-progress', evidence: { topics: ['orders'] } }])
   expect(run([]).verdict).toBe('valid')
 })
 

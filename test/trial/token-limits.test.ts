@@ -5,6 +5,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { decodeToken, encodeToken } from '../../src/plan/token/token.ts'
 import { parsePlanFile } from '../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../src/trial/input/resolve-token.ts'
+import { trialError } from '../trial-error.ts'
 
 const HUGE = readFileSync(new URL('./huge-partitions.token', import.meta.url), 'utf8').trim()
 const content = decodeToken(HUGE)
@@ -23,18 +24,15 @@ function sending(count: number, size: number): Plan {
   return { ...plan, topics, operations: Array.from({ length: count }, (_, id) => ({ ...send, id, size })) }
 }
 
-const refusal = (code: string, field: string): unknown =>
-  expect.objectContaining({ code, message: expect.stringContaining(field) })
-
 it('refuses a token with a billion partitions', async () => {
-  await expect(resolveToken(HUGE, [])).rejects.toEqual(refusal('token', 'plan.topics[0].partitions'))
+  await expect(resolveToken(HUGE, [])).rejects.toEqual(trialError('token', 'plan.topics[0].partitions'))
 })
 
 it('limits the sum of the bytes in tokens and files alike', async () => {
   const plan = sending(60, 99_999_999)
-  await expect(resolveToken(encodeToken({ ...content, plan }), [])).rejects.toEqual(refusal('token', '5999999940'))
+  await expect(resolveToken(encodeToken({ ...content, plan }), [])).rejects.toEqual(trialError('token', '5999999940'))
   expect(() => parsePlanFile(JSON.stringify({ format: plan.format, plan }), 'a')).toThrow(
-    refusal('input', '5999999940'),
+    trialError('input', '5999999940'),
   )
   const sane = sending(60, 1_000_000)
   expect((await resolveToken(encodeToken({ ...content, plan: sane }), [])).plan).toEqual(sane)

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type ConsumedRecord, defineWorkload, type JudgedTrial, type ScriptContext } from '../../src/index.ts'
 import { runTrials } from '../../src/vitest/index.ts'
+import { trialError } from '../trial-error.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -141,7 +142,7 @@ describe('brokerConfig', () => {
         brokerConfig: brokerConfig as Record<string, string>,
       })
     expect(define({ 'offsets.retention.minute': '1' })).toThrow(
-      "workload 'shop' has a brokerConfig that cannot be used: there is no broker setting 'offsets.retention.minute' here; did you mean 'offsets.retention.minutes'?",
+      trialError('config', "'shop'", 'brokerConfig', "'offsets.retention.minute'", "'offsets.retention.minutes'"),
     )
     expect(define({ 'offsets.retention.minutes': '-1' })).toThrow(/cannot be '-1'; it takes a number above 0/)
     expect(define({ 'offsets.retention.minutes': 5 })).toThrow(/offsets.retention.minutes is 5, not a text/)

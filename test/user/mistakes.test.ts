@@ -11,6 +11,7 @@ import { createTrialRunner } from '../../src/campaign/campaign-trial.ts'
 import { loadConfig } from '../../src/trial/input/load-config.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { inShell, trial } from '../cli/run-cli.ts'
+import { trialError } from '../trial-error.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -282,7 +283,7 @@ describe("an error in the user's code", () => {
   it('is a mistake and no finding when no client of Kafka would start so', async () => {
     const billing = async (context: ScriptContext): Promise<void> => void context.consumer({ maxPollRecords: 0 })
     await expect(run({ clients: { billing } })).rejects.toThrow(
-      /client-3 \(billing\): the configuration of a consumer cannot be used: maxPollRecords is 0, not a whole number of at least 1/,
+      trialError('config', 'client-3 (billing)', 'consumer', 'maxPollRecords is 0', 'at least 1'),
     )
   })
 

@@ -6,6 +6,7 @@ import { runServed } from '../../src/trial/run-plan.ts'
 import { served } from '../../workloads/served.ts'
 import { createTopic, produce } from './clients.ts'
 import { Session, sessionPlan } from './served-session.ts'
+import { SKIPPED } from '../nemesis/skip-reasons.ts'
 
 /** Kinds that need a field. */
 const NEEDY: readonly FaultKind[] = ['alter-config', 'alter-client-quota']
@@ -35,12 +36,12 @@ it('strike without any field, or are refused for a reason', async () => {
     const outcome = await strikeAlone(kind)
     if (outcome !== 'struck') refused[kind] = outcome
   }
-  const oneDisk = 'it has no second log directory'
+  const oneDisk = SKIPPED.oneLogDirectory
   expect(refused).toEqual({
     'log-dir-error': oneDisk,
     'log-dir-full': oneDisk,
     'move-replica': oneDisk,
     'replace-log-dir': oneDisk,
-    'misdirected-write': 'nothing is stored there yet',
+    'misdirected-write': SKIPPED.nothingStored,
   })
 }, 60_000)

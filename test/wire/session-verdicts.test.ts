@@ -97,11 +97,14 @@ function loseLeader(session: Session, acks: number): void {
 describe('an acknowledged record that is lost', () => {
   it('is allowed with acks=1, and named', async () => {
     const result = await runSession({}, session => loseLeader(session, 1))
-    expect(found(result)).toContainEqual([
-      'allowed',
-      'unseen',
-      'Acknowledged record milk on orders-0 was lost; acks=1 does not promise that a record is kept.',
-    ])
+    expect(result.findings).toContainEqual(
+      expect.objectContaining({
+        status: 'allowed',
+        anomaly: 'unseen',
+        key: 'orders-0',
+        evidence: expect.objectContaining({ value: 'milk' }),
+      }),
+    )
     expect(result.verdict).toBe('valid')
     expect(judgedAgain(result)).toBe('valid')
     const size = sizeOf(result.plan, result.virtualUs)

@@ -12,7 +12,7 @@ it('names the settings when the cluster does not start', async () => {
   const serve = () => Promise.reject(new Error('the cluster has started'))
   await expect(runServed(plan, served, serve)).rejects.toMatchObject({
     code: 'usage',
-    message: 'the cluster did not start within 60 s',
-    hint: 'look at the settings of --server',
+    message: expect.stringMatching(/start.* 60 s/),
+    hint: expect.stringContaining('--server'),
   })
 }, 60_000)

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { serveRequestOf } from '../../../src/cli/serve/serve-request.ts'
 import { portsFrom } from '../../../src/backend/served/free-ports.ts'
+import { trialError } from '../../trial-error.ts'
 
 const request = (port: string, controlPort: string) =>
   serveRequestOf([], {
@@ -16,7 +17,7 @@ const request = (port: string, controlPort: string) =>
   } as any)
 
 it('refuses a control port that is the port of a broker', () => {
-  expect(() => request('9092', '9094')).toThrow('--control-port 9094 is the port of a broker')
+  expect(() => request('9092', '9094')).toThrow(trialError('usage', '--control-port 9094'))
   expect(request('9092', '9095').controlPort).toBe(9095)
   expect(request('0', '9094').controlPort).toBe(9094)
 })

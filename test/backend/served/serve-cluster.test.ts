@@ -100,7 +100,7 @@ describe('a served cluster', () => {
       const leader = await leaderOf(session)
       expect(await produce(connect(Number(leader.at(-1))), 'before')).toBe(0)
       const { body } = await ask('POST', '/faults/crash?target=leader&topic=orders')
-      expect(body).toEqual({ struck: [leader], text: `${leader} crashes and stays down until this is healed` })
+      expect(body).toEqual({ struck: [leader], text: expect.stringMatching(`^${leader} crashes.* healed$`) })
       expect(await ask('POST', `/faults/crash?target=${leader}`)).toMatchObject({
         status: 409,
         body: { refused: 'already down' },

@@ -221,7 +221,7 @@ describe('set-full', () => {
     expect(judgeWith(setFullChecker(), h(...lines(undefined)))).toMatchObject({ verdict: 'valid', counts: {} })
     const found = judgeWith(setFullChecker(), h(...lines(1_321)))
     expect(found).toMatchObject({ verdict: 'invalid', counts: { 'lost-element': 1 } })
-    expect(found.findings[0]!.title).toBe('Element 1321 was lost.')
+    expect(found.findings[0]!.evidence).toMatchObject({ element: 1321 })
     expect(found.findings[0]!.steps.map(({ text }) => text)).toEqual([
       'The addition of 1321 is acknowledged.',
       'The last read that contains it begins.',

@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import { CONSISTENCY_MODELS, findModel, forbids, ruledOut } from '../../../checkers/isolation/consistency-models.ts'
+import { trialError } from '../../trial-error.ts'
 
 describe('anomalies rule out', () => {
   it.each([
@@ -82,6 +83,6 @@ describe('a model', () => {
     expect(findModel('PL-SI')).toBe('snapshot-isolation')
     expect(findModel('strong-serializable')).toBe('strict-serializable')
     for (const name of ['', 'constructor', 'serialisable', '__proto__'])
-      expect(() => findModel(name)).toThrow(/There is no consistency model named/)
+      expect(() => findModel(name)).toThrow(trialError('usage', 'model', name))
   })
 })

@@ -7,6 +7,7 @@ import { TrialError } from '../../../src/base/trial-error.ts'
 import type { Json, Operation, OperationType } from '../../../src/history/operation.ts'
 import { judge } from '../history-fixture.ts'
 import { listOperations, registerOperations } from './transaction-fixture.ts'
+import { trialError } from '../../trial-error.ts'
 
 type Event = readonly [process: number, type: OperationType, value: Json]
 
@@ -144,7 +145,7 @@ describe('what is no transaction', () => {
           [1, 'ok', [['r', 'x', 7]]],
         ]),
       ),
-    ).toThrow(/operation 1 .*a read must return a list/)
+    ).toThrow(trialError('input', 'operation 1', 'read', 'list'))
     expect(() => listOperations(operations([[1, 'invoke', [['append', 'x', null]]]]))).toThrow(/an element is missing/)
     expect(() => registerOperations(operations([[1, 'invoke', [['w', 'x', null]]]]))).toThrow(/nil is written/)
   })
@@ -175,7 +176,7 @@ describe('what is no transaction', () => {
           'poll',
         ),
       ),
-    ).toThrow(/a poll of x must return pairs/)
+    ).toThrow(trialError('input', 'poll of x', '[offset, value]'))
   })
 })
 

@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import { lists, type Part, t, together } from './transaction-fixture.ts'
+import { trialError } from '../../trial-error.ts'
 
 interface ListCase {
   readonly name: string
@@ -255,7 +256,7 @@ describe('the required model', () => {
       anomaly: 'G2-item',
     })
     expect(lists(skew, { consistencyModel: 'PL-2.99' }).verdict).toBe('invalid')
-    expect(() => lists(skew, { consistencyModel: 'best-effort' })).toThrow(/no consistency model named best-effort/)
+    expect(() => lists(skew, { consistencyModel: 'best-effort' })).toThrow(trialError('usage', 'best-effort'))
   })
 
   it('with sessions or real time forbids more', () => {

@@ -22,9 +22,11 @@ it.each(['ok', 'info'] as const)('sees that one topic lacks its records of a tra
   const result = judged(OTHER, type, { 'a-0': '0:x' })
   expect(summary(result).bad).toMatchObject({ 'torn-transaction': 1 })
   expect(result.verdict).toBe('invalid')
-  expect(result.findings.map(({ title }) => title)).toContain(
-    'A transaction is incomplete: record x is in a-0, but record y is not in b-0.',
-  )
+  expect(result.findings.find(({ anomaly }) => anomaly === 'torn-transaction')!.evidence).toMatchObject({
+    there: ['x'],
+    missing: ['y'],
+    partitions: ['a-0'],
+  })
 })
 
 it('finds nothing when all records are there, or none of an unknown outcome', () => {

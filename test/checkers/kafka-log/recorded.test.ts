@@ -208,7 +208,7 @@ describe('an offset that a send of unknown outcome got', () => {
     expect(counts(acknowledged)).toBe(0)
     const proven = judge(acknowledged.poll(3, { [other]: '5:b' }).operations)
     expect(proven.counts).toMatchObject({ 'inconsistent-offsets': 1 })
-    expect(proven.findings[0]!.title).toBe('Offset 4 of orders-0 belongs to record a and to record c.')
+    expect(proven.findings[0]).toMatchObject({ key: 'orders-0', evidence: { values: ['a', 'c'], offsets: [4] } })
     expect(proven.findings[0]!.steps.at(-1)!.text).toMatch(/reads record b at offset 5 of orders-1/)
   })
 

@@ -3,6 +3,7 @@ import type { DefectId } from '../../../src/config/defects.ts'
 import { ApiKey } from '../../../src/protocol/api-keys.ts'
 import { ErrorCode } from '../../../src/protocol/errors.ts'
 import { GroupBench } from './group-bench.ts'
+import { trialError } from '../../trial-error.ts'
 
 const commits = (bench: GroupBench): string[] => bench.seen.filter(each => each.startsWith('OffsetCommit'))
 
@@ -163,8 +164,8 @@ describe('a consumer that assigns itself', () => {
 
   it('without group.id has no group', () => {
     const bench = new GroupBench({ groupId: null })
-    expect(() => bench.consumer.subscribe(['orders'])).toThrow('subscribe needs a consumer with a group.id')
-    expect(() => bench.consumer.groupMetadata()).toThrow('needs a consumer with a group.id')
+    expect(() => bench.consumer.subscribe(['orders'])).toThrow(trialError('usage', 'subscribe', 'group.id'))
+    expect(() => bench.consumer.groupMetadata()).toThrow(trialError('usage', 'group.id'))
   })
 })
 

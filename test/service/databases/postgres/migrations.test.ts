@@ -10,6 +10,7 @@ import { PostgresHost } from '../../../../src/service/databases/postgres/postgre
 import { readMigrations } from '../../../../src/service/databases/migrations.ts'
 import { runMigrationProgram } from '../../../../src/service/databases/migration-program.ts'
 import { startOptions } from '../../../../src/service/programs.ts'
+import { trialError } from '../../../trial-error.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-migrations-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -44,15 +45,17 @@ describe('migrations', () => {
   })
 
   it('are refused when nothing is there', () => {
-    expect(() => readMigrations(folder, 'missing.sql')).toThrow('there is no migration at missing.sql')
-    expect(() => readMigrations(folder, 'empty')).toThrow('there are no files with SQL in empty')
+    expect(() => readMigrations(folder, 'missing.sql')).toThrow(trialError('config', 'migration', 'missing.sql'))
+    expect(() => readMigrations(folder, 'empty')).toThrow(trialError('config', 'SQL', 'empty'))
   })
 
   it('can be the command of a package', () => {
     expect(readMigrations(folder, { entry: 'pg/lib/index.js', args: ['up'] })).toEqual([
       { name: 'pg/lib/index.js up', program: join(folder, 'node_modules/pg/lib/index.js'), args: ['up'] },
     ])
-    expect(() => readMigrations(folder, { entry: 'knex/cli.js' })).toThrow('there is no program at knex/cli.js')
+    expect(() => readMigrations(folder, { entry: 'knex/cli.js' })).toThrow(
+      trialError('config', 'program', 'knex/cli.js'),
+    )
   })
 
   it('create extensions and rows with random keys, and programs get what the service gets', async () => {
