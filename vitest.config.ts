@@ -11,6 +11,8 @@ export default defineConfig({
   },
   test: {
     include: ['test/**/*.test.ts'],
+    // See test/long.ts.
+    tags: [{ name: 'long', description: 'run by `npm run test:long`, not by `npm test`' }],
     isolate: false,
     pool: 'threads',
     // The main thread has little to do. By default it keeps a processor for itself.

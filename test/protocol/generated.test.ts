@@ -3,11 +3,13 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { LONG } from '../long.ts'
 
 // KAFKA_SCHEMAS names the folder with messages/ and records/ of Kafka 4.3.1, which is not part of this repository.
+// `.ci/run` sets it, and fails without the folder.
 const schemas = process.env['KAFKA_SCHEMAS']
 
-it.skipIf(schemas === undefined)('is what the generator makes of the schemas', () => {
+it.skipIf(schemas === undefined)('is what the generator makes of the schemas', LONG, () => {
   const folder = mkdtempSync(join(tmpdir(), 'protocol-'))
   try {
     execFileSync(process.execPath, ['scripts/generate-protocol.mjs', schemas!, folder])

@@ -8,21 +8,21 @@ import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
 import tokens from './tokens.json' with { type: 'json' }
+import { oneIn } from '../long.ts'
 
-/** Every tenth is tried each time; `RELEASED_TOKENS=all` runs all. */
-const EVERY = process.env.RELEASED_TOKENS === 'all' ? 1 : 10
+it('the release has left its tokens', () => expect(tokens.length).toBeGreaterThanOrEqual(100))
 
-it('released tokens show the anomaly recorded beside them', async () => {
-  expect(tokens.length).toBeGreaterThanOrEqual(100)
-  for (const { token, anomaly } of tokens.filter((_, index) => index % EVERY === 0)) {
+oneIn(20).each(tokens.map(({ token, anomaly }, index) => [index, anomaly, token] as const))(
+  'released token %i shows %s',
+  async (_, anomaly, token) => {
     const { plan } = await resolveToken(token, WORKLOADS)
     const { findings } = await runExcused(plan, findWorkload(plan.workload)!, {})
     expect(
       findings.map(finding => finding.anomaly),
       token,
     ).toContain(anomaly)
-  }
-})
+  },
+)
 
 it('only plan files of the released version keep its timing of heartbeats', () => {
   const backsOff = (path: string) => readPlanFile(path).plan.cluster.server.backsOffHeartbeats

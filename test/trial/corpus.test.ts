@@ -5,12 +5,13 @@
 import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { corpusFiles, type Expectation } from '../../src/cli/commands/corpus.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import type { Digests } from '../../src/trial/trial-result.ts'
 import { findWorkload } from '../../workloads/index.ts'
+import { shares } from '../long.ts'
 
 interface Printed extends Expectation {
   readonly name: string
@@ -25,30 +26,45 @@ const plans = corpusFiles(FOLDER).map(path => ({
   name: path.slice(FOLDER.length + 1).replace('.trial.json', ''),
 }))
 
-/** Runs the whole corpus while this process runs it plan by plan. The command fails when one verdict is wrong. */
-const other = promisify(execFile)(process.execPath, [MAIN, 'corpus', 'run', '--dir', FOLDER, '--json'])
-  .catch((error: Error & { readonly stdout: string }) => {
-    if (error.stdout === '') throw error
-    return error
+/** Runs the plans in another process. The command fails when one verdict is wrong. */
+async function runElsewhere(names: readonly string[]): Promise<Map<string, Printed>> {
+  const args = [MAIN, 'corpus', 'run', ...names, '--dir', FOLDER, '--json']
+  const { stdout } = await promisify(execFile)(process.execPath, args).catch(
+    (error: Error & { readonly stdout: string }) => {
+      if (error.stdout === '') throw error
+      return error
+    },
+  )
+  return new Map((JSON.parse(stdout) as readonly Printed[]).map(plan => [plan.name, plan]))
+}
+
+it('the corpus has its plans', () => expect(plans.length).toBeGreaterThan(100))
+
+for (const [share, options] of shares(plans, 10)) {
+  describe(`${share.length} plans of the corpus`, options, () => {
+    const digests = new Map<string, Digests>()
+    let other: Promise<Map<string, Printed>>
+
+    // Not awaited: the other process works while this one runs the plans, too.
+    beforeAll(() => {
+      other = runElsewhere(share.map(({ name }) => name))
+      other.catch(() => undefined)
+    })
+
+    for (const { name, plan } of share) {
+      it(`${name} runs`, async () => {
+        digests.set(
+          name,
+          (await runTrial(plan, findWorkload(plan.workload)!, { checkers: [], coverage: false })).digests,
+        )
+      })
+    }
+
+    for (const { name, note, expect: expected } of share) {
+      it(`${name}: ${note ?? 'no note'}`, async () => {
+        expect(expected, 'says what it must give').toBeDefined()
+        expect((await other).get(name)).toEqual({ name, ok: true, ...expected, digests: digests.get(name) })
+      })
+    }
   })
-  .then(({ stdout }) => new Map((JSON.parse(stdout) as readonly Printed[]).map(plan => [plan.name, plan])))
-other.catch(() => undefined)
-
-describe('the corpus', () => {
-  const digests = new Map<string, Digests>()
-
-  it('has its plans', () => expect(plans.length).toBeGreaterThan(100))
-
-  for (const { name, plan } of plans) {
-    it(`${name} runs`, async () => {
-      digests.set(name, (await runTrial(plan, findWorkload(plan.workload)!, { checkers: [], coverage: false })).digests)
-    })
-  }
-
-  for (const { name, note, expect: expected } of plans) {
-    it(`${name}: ${note ?? 'no note'}`, async () => {
-      expect(expected, 'says what it must give').toBeDefined()
-      expect((await other).get(name)).toEqual({ name, ok: true, ...expected, digests: digests.get(name) })
-    })
-  }
-})
+}

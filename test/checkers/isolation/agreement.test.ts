@@ -3,7 +3,7 @@
  * histories come from simulated databases at every level. Both must always agree: the checker reports every impossible
  * history, and no possible history.
  */
-import { describe, expect, it } from 'vitest'
+import { describe, expect } from 'vitest'
 import type { CheckResult } from '../../../checkers/contract.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'
 import { checkListAppend } from '../../../checkers/isolation/list-append-checker.ts'
@@ -12,6 +12,7 @@ import { STRICT } from '../history-fixture.ts'
 import { isSerializable, isSnapshotIsolated } from './brute-force.ts'
 import { KeyedRandom } from './seeded.ts'
 import { type Level, simulate } from './simulated-database.ts'
+import { itScaled } from '../../long.ts'
 
 const LEVELS: readonly Level[] = ['strict', 'serializable', 'snapshot', 'read-committed', 'broken']
 const EACH = Number(process.env['ISOLATION_HISTORIES'] ?? 10_000) / LEVELS.length
@@ -22,9 +23,9 @@ function check(operations: readonly Operation[], consistencyModel: string): Chec
 }
 
 describe.each(LEVELS)('a %s database', level => {
-  it('is judged as the definitions judge it', () => {
+  itScaled('is judged as the definitions judge it', EACH, count => {
     const seen = { serializable: 0, strict: 0, not: 0 }
-    for (let seed = 1; seed <= EACH; seed++) {
+    for (let seed = 1; seed <= count; seed++) {
       const random = new KeyedRandom(seed)
       const operations = simulate(
         {
@@ -57,8 +58,8 @@ describe.each(LEVELS)('a %s database', level => {
       else seen.not++
     }
     expect(seen.strict).toBeGreaterThan(0)
-    if (level === 'strict') expect(seen.strict).toBe(EACH)
+    if (level === 'strict') expect(seen.strict).toBe(count)
     else if (level === 'serializable') expect(seen.serializable).toBeGreaterThan(0)
-    else expect(seen.not).toBeGreaterThan(EACH / 50)
+    else expect(seen.not).toBeGreaterThan(count / 50)
   })
 })

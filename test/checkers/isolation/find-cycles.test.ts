@@ -19,6 +19,7 @@ import {
 } from '../../../checkers/isolation/dependency-graph.ts'
 import { findCycles } from '../../../checkers/isolation/find-cycles.ts'
 import { KeyedRandom } from './seeded.ts'
+import { oneIn } from '../../long.ts'
 
 interface Edge {
   readonly from: number
@@ -87,7 +88,7 @@ function forbidden(model: string, anomaly: string): boolean {
 const COUNT = Number(process.env['ISOLATION_HISTORIES'] ?? 6_000)
 
 describe('cycles of random graphs', () => {
-  it.each([
+  oneIn(4).each([
     ['of data edges', [WW, WR, RW, RW]],
     ['with session order', [WW, WR, RW, PROCESS]],
     ['with all edges', [WW, WR, RW, RW, PROCESS, REALTIME, REALTIME]],

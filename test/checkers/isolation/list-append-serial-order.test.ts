@@ -9,6 +9,7 @@ import type { Json, Operation } from '../../../src/history/operation.ts'
 import { isSerializable } from './brute-force.ts'
 import { KeyedRandom } from './seeded.ts'
 import { type Level, simulate } from './simulated-database.ts'
+import { itScaled } from '../../long.ts'
 
 function isProven(operations: readonly Operation[]): boolean {
   const history = new ListAppendHistory()
@@ -20,14 +21,13 @@ function isProven(operations: readonly Operation[]): boolean {
 const COUNT = Number(process.env['ISOLATION_HISTORIES'] ?? 10_000) / 5
 
 describe('a serial order', () => {
-  it.each<Level>(['strict', 'serializable', 'snapshot', 'read-committed', 'broken'])(
-    'is found exactly where there is one: %s',
-    level => {
+  for (const level of ['strict', 'serializable', 'snapshot', 'read-committed', 'broken'] satisfies Level[]) {
+    itScaled(`is found exactly where there is one: ${level}`, COUNT, count => {
       const seen = new Map([
         [true, 0],
         [false, 0],
       ])
-      for (let seed = 1; seed <= COUNT; seed++) {
+      for (let seed = 1; seed <= count; seed++) {
         const random = new KeyedRandom(seed)
         const operations = simulate(
           {
@@ -49,10 +49,10 @@ describe('a serial order', () => {
           )
         seen.set(exists, seen.get(exists)! + 1)
       }
-      expect(seen.get(true)).toBeGreaterThan(COUNT / 50)
-      if (level !== 'strict') expect(seen.get(false)).toBeGreaterThan(COUNT / 50)
-    },
-  )
+      expect(seen.get(true)).toBeGreaterThan(count / 50)
+      if (level !== 'strict') expect(seen.get(false)).toBeGreaterThan(count / 50)
+    })
+  }
 
   it('is found in long histories of many clients, some of whose transactions fail or get no answer', () => {
     for (let seed = 1; seed <= 10; seed++) {

@@ -2,20 +2,21 @@
  * Compares the register checker with the definitions of isolation levels, on small random histories of simulated
  * databases. Both must always agree.
  */
-import { describe, expect, it } from 'vitest'
+import { describe, expect } from 'vitest'
 import { VERSION_ORDERS } from '../../../checkers/isolation/register-versions.ts'
 import { isSerializable, isSnapshotIsolated } from './brute-force.ts'
 import { KeyedRandom } from './seeded.ts'
 import { type Level, simulate } from './simulated-database.ts'
 import { registerOperations } from './transaction-fixture.ts'
+import { itScaled } from '../../long.ts'
 
 const LEVELS: readonly Level[] = ['strict', 'serializable', 'snapshot', 'read-committed', 'broken']
 const EACH = Number(process.env['ISOLATION_HISTORIES'] ?? 5_000) / LEVELS.length
 
 describe.each(LEVELS)('registers of a %s database', level => {
-  it('are judged as the definitions judge them', () => {
+  itScaled('are judged as the definitions judge them', EACH, count => {
     let impossible = 0
-    for (let seed = 1; seed <= EACH; seed++) {
+    for (let seed = 1; seed <= count; seed++) {
       const random = new KeyedRandom(seed + 1_000_000)
       const operations = simulate(
         {

@@ -3,11 +3,12 @@
  * operation, and a valid order. By default 100 000 histories over all models. `LINEARIZABILITY_HISTORIES=1000000` tests
  * more, and `LINEARIZABILITY_SEED` selects others.
  */
-import { expect, it } from 'vitest'
+import { expect } from 'vitest'
 import { checkLinearizability } from '../../../checkers/linearizability/check-linearizability.ts'
 import type { Operation } from '../../../src/history/operation.ts'
 import { cutAt, faultOf, firstImpossible, intervalsOf, isLinearizable } from './brute-force.ts'
 import { type Family, smallHistory } from './small-histories.ts'
+import { itScaled } from '../../long.ts'
 
 /** Total over all families. */
 export const HISTORIES = Number(process.env['LINEARIZABILITY_HISTORIES'] ?? 100_000)
@@ -42,9 +43,9 @@ function disagreement(family: Family, history: readonly Operation[], seen: Map<s
 }
 
 /** Defines a test for each family. Two test files share the families, so that they can run in parallel. */
-export function itAgrees(families: readonly Family[], each: number): void {
+export function itAgrees(families: readonly Family[], count: number): void {
   for (const family of families) {
-    it(family.name, () => {
+    itScaled(family.name, count, each => {
       const seen = new Map<string, number>()
       for (let i = 0; i < each; i++) {
         const history = smallHistory(family, SEED * 1_000_003 + i)
