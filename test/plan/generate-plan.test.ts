@@ -10,7 +10,7 @@ import { DEFAULT_GENERATE_OPTIONS, PROFILE_NAMES } from '../../src/plan/generate
 import { generatePlan, settleBoundMs } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { lossyBudget } from '../../src/trial/plan-guarantees.ts'
+import { lossyBudget } from '../../src/backend/plan-guarantees.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { SMALL, WORKLOAD_NAMES, drawn, drawnPlans, problemsOf } from './fixture.ts'
 

@@ -7,7 +7,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
-import { guaranteeConfigOf } from '../../src/trial/plan-guarantees.ts'
+import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { offsets } from '../../workloads/offsets.ts'
 

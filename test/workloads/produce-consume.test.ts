@@ -12,7 +12,7 @@ import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/g
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { guaranteeConfigOf } from '../../src/trial/plan-guarantees.ts'
+import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 

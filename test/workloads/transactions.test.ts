@@ -9,7 +9,7 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
-import { guaranteeConfigOf } from '../../src/trial/plan-guarantees.ts'
+import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { transactions } from '../../workloads/transactions.ts'
 

@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync, rmSync, writeFileSync, writeSync } from
 import { join } from 'node:path'
 import type { Plan } from '../../plan/plan.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
-import { StoredSession } from '../../trial/input/stored-session.ts'
+import { StoredSession } from './stored-session.ts'
 
 /** Bytes of inputs that are written at once. */
 const PART = 1 << 16

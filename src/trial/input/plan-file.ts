@@ -6,7 +6,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
 import { planProblem } from './plan-problems.ts'
 import { migratedPlan, RELEASED_BUILD } from '../released/migrate-plan.ts'
-import { StoredSession } from './stored-session.ts'
+import { StoredSession } from '../../backend/served/stored-session.ts'
 import type { Digests } from '../trial-result.ts'
 
 export interface PlanFile {

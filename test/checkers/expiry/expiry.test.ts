@@ -8,7 +8,7 @@ import { committedOffsetsChecker } from '../../../checkers/linearizability/commi
 import type { Json, Operation } from '../../../src/history/operation.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
-import { guaranteeConfigOf } from '../../../src/trial/plan-guarantees.ts'
+import { guaranteeConfigOf } from '../../../src/backend/plan-guarantees.ts'
 import { offsets } from '../../../workloads/offsets.ts'
 
 /** An operation that succeeds at once. */

@@ -9,7 +9,7 @@ import type { SessionInput } from '../../../src/plan/served-session.ts'
 import { servedPlan } from '../../../src/backend/served/served-plan.ts'
 import { SessionRecorder } from '../../../src/backend/served/session-recorder.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
-import { StoredSession } from '../../../src/trial/input/stored-session.ts'
+import { StoredSession } from '../../../src/backend/served/stored-session.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'trial-session-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

@@ -4,7 +4,7 @@ import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../../src/
 import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import { readPlanFile } from '../../../../src/trial/input/plan-file.ts'
-import { expiryOf } from '../../../../src/trial/plan-guarantees.ts'
+import { expiryOf } from '../../../../src/backend/plan-guarantees.ts'
 import { runExcused } from '../../../../src/trial/attribution/attribute-findings.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
 

@@ -7,7 +7,7 @@ import type { OperationDraft } from '../../src/config/workload.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
-import { permittedLogStart } from '../../src/trial/plan-guarantees.ts'
+import { permittedLogStart } from '../../src/backend/plan-guarantees.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 
 const drawn = generatePlan('permitted-log-start', { ...DEFAULT_GENERATE_OPTIONS, families: [] }, produceConsume)

@@ -7,7 +7,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { FaultAction } from '../../src/nemesis/fault.ts'
 import type { Plan } from '../../src/plan/plan.ts'
-import { guaranteeConfigOf, lossyBudget, permittedLogStart } from '../../src/trial/plan-guarantees.ts'
+import { guaranteeConfigOf, lossyBudget, permittedLogStart } from '../../src/backend/plan-guarantees.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 
 const base = generatePlan(
