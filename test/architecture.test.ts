@@ -50,8 +50,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'postgres',
     'sim',
   ],
-  trial: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'wire'],
-  serve: ['base', 'env', 'config', 'protocol', 'sim', 'nemesis', 'plan', 'workloads', 'wire', 'trial'],
+  backend: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'wire'],
+  trial: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'backend'],
   reports: ['base', 'env', 'trace', 'history', 'checkers', 'plan', 'nemesis'],
   artifacts: [
     'base',
@@ -63,6 +63,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'checkers',
     'plan',
     'workloads',
+    'backend',
     'trial',
     'reports',
   ],
@@ -82,7 +83,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'plan',
     'trial',
     'artifacts',
-    'serve',
+    'backend',
   ],
   index: ['base', 'config', 'history', 'checkers', 'workloads', 'trial'],
 }

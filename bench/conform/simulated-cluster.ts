@@ -4,6 +4,7 @@
 import { msToUs } from '../../src/base/time.ts'
 import { BROKER_PORT, CONTROLLER_PORT } from '../../src/config/cluster.ts'
 import type { Env } from '../../src/env/env.ts'
+import { SERVED } from '../../src/backend/served/served-backend.ts'
 import { World } from '../../src/backend/simulated/world.ts'
 import type { Address } from '../../src/wire/addresses.ts'
 import { GatewayConnection } from '../../src/wire/gateway-connection.ts'
@@ -24,7 +25,8 @@ export class SimulatedCluster implements Cluster {
 
   constructor(setup: Setup) {
     const { servers, server } = (this.setup = setup)
-    this.world = new World({ ...PLAN, cluster: { ...PLAN.cluster, servers, server } }, { observers: [] })
+    const plan = { ...PLAN, cluster: { ...PLAN.cluster, servers, server } }
+    this.world = new World(plan, { backend: SERVED, observers: [], epochMs: PLAN.served!.epochMs })
     this.world.startServers()
     this.world.addOutsideClient(CLIENT)
     this.world.machine(CLIENT).start(env => (this.client = env))

@@ -12,6 +12,7 @@ import { ColumnarTrace } from '../trace/columnar-trace.ts'
 import { buildTimeline } from '../trace/timeline/build-timeline.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
 import { runExcused } from '../trial/attribution/attribute-findings.ts'
+import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import { DRAIN_HOST } from '../backend/reserved-hosts.ts'
 import { sameReason } from '../trial/same-failure.ts'
 import { firstBad, type TrialResult } from '../trial/trial-result.ts'
@@ -35,15 +36,14 @@ const MOST_EVENTS = 300
 const BEFORE_US = 2_000_000
 const AFTER_US = 3_000_000
 
-/** @returns undefined when the run has no finding or real clients, or nothing can be left out */
+/** @returns undefined when the run has no finding, its backend cannot vary plans, or nothing can be left out */
 export async function runWhatIf(
   run: TracedRun,
   workload: Workload,
   budget: WhatIfBudget = WHAT_IF_BUDGET,
 ): Promise<WhatIf | undefined> {
   const { finding, result } = run
-  // Real clients would have sent other requests.
-  if (finding === undefined || run.plan.served !== undefined) return undefined
+  if (finding === undefined || !canVaryPlans(backendOf(run.plan))) return undefined
   const variants: Variant[] = []
   const untried: string[] = []
   let spent = 0

@@ -9,8 +9,8 @@ import { describeAction } from './describe-fault.ts'
 import { EventWaits, type Happening, type Wait } from './event-waits.ts'
 import { Exposure } from './exposure.ts'
 import { actionOf, definitionOf, eventsOf, type Fault, type FaultAction, losesData } from './fault.ts'
-import { type Outcome, Refusal, StrikeContext } from './faults/strike.ts'
-import type { ClusterView, WorldPort } from './ports.ts'
+import { type Outcome, Refusal, refuse, StrikeContext } from './faults/strike.ts'
+import type { Capability, ClusterView, WorldPort } from './ports.ts'
 import { recordedText } from './recorded-text.ts'
 import { reportedWorld } from './reported-world.ts'
 import { type FiredFault, StruckFaults } from './struck-faults.ts'
@@ -154,6 +154,8 @@ export class Nemesis implements Observer {
     const { id, when, until, permanent } = fault
     const world = reportedWorld(this.world, id)
     const action = actionOf(fault)
+    const missing = definitionOf(action.kind).needs.find(need => !world.capabilities.includes(need))
+    if (missing !== undefined) refuse(`the backend lacks the capability '${missing}'`)
     const followed = 'at' in when ? undefined : when.since
     const scene: Scene = {
       view,
@@ -163,7 +165,7 @@ export class Nemesis implements Observer {
       exposed: this.exposed,
       struck: this.struck.hostsOf(followed)[0],
     }
-    const context = new StrikeContext(world, scene, {
+    const context = new StrikeContext<Capability>(world, scene, {
       survival: this.survival,
       losesData: losesData(action),
       revive: host => this.revive(host, world),
@@ -229,7 +231,7 @@ export class Nemesis implements Observer {
     for (const id of this.healers.keys()) this.heal(id)
     for (const host of [...this.world.hosts, ...this.world.clients]) {
       if (this.permanent.has(host)) continue
-      const machine = this.world.machine(host)
+      const machine = this.world.process(host)
       if (machine.isPaused) machine.resume()
       this.start(host, this.world)
     }

@@ -1,6 +1,6 @@
 /**
- * The two ports of the nemesis: `WorldPort` is what it may do to machines, the network and the configuration,
- * `ClusterView` what it may know of the cluster. The nemesis never imports the simulator or a broker.
+ * The ports of the nemesis: `WorldPort` is what it may do to processes, the network, disks, clocks and the
+ * configuration, `ClusterView` what it may know of the cluster. The nemesis never imports the simulator or a broker.
  */
 import type { Micros, Millis } from '../base/time.ts'
 import type { ServerConfig } from '../config/cluster.ts'
@@ -60,21 +60,23 @@ export interface DiskPort {
   spoil(path: string): void
 }
 
-export interface MachinePort {
+export interface ProcessState {
   readonly isRunning: boolean
   readonly isPaused: boolean
+}
+
+export interface ProcessPort extends ProcessState {
   crashProcess(): void
   crashMachine(): void
   pause(): void
   resume(): void
-  /** Holds the next thread at a pause point; with `eachUs` every thread, for that long. Returns how to end that. */
-  stall(point: string, eachUs: Micros | undefined): () => void
   /** Replaces the disk with index `only` by an empty one; without it, all disks. */
   replaceDisk(only?: number): void
-  readonly disk: DiskPort
-  /** `disk` and the others: a broker has a log directory on each. */
-  readonly disks: readonly DiskPort[]
-  readonly clock: ClockPort
+}
+
+export interface ThreadsPort {
+  /** Holds the next thread at a pause point; with `eachUs` every thread, for that long. Returns how to end that. */
+  stall(point: string, eachUs: Micros | undefined): () => void
 }
 
 export interface ClockPort {
@@ -99,25 +101,8 @@ export interface LeaderMove {
   readonly replicas: readonly string[]
 }
 
-export interface WorldPort {
-  /** Virtual time. */
-  readonly now: Micros
-  readonly hosts: readonly string[]
-  readonly clients: readonly string[]
-  machine(host: string): MachinePort
-  /** Does the host stand for a client outside the simulation? Its process cannot be stopped. Absent: no host does. */
-  isOutside?(host: string): boolean
-  /** The rack of a server. A server without a rack counts as a rack of its own. */
-  rackOf(host: string): string
-  readonly network: NetworkPort
-  schedule(delay: Micros, callback: () => void): void
-  /** Starts the server or client of a host (again). No-op when it runs. */
-  startServer(host: string): void
-  /** Begins a controlled shutdown; calls back when the process has stopped. */
-  shutdownServer(host: string, stopped: () => void): void
-  /** Settings that a server starts with from now on, over those of the plan. */
-  reconfigure(host: string, server: Partial<ServerConfig>): void
-  // Requests of an administrator:
+/** Requests of an administrator. */
+export interface AdminPort {
   /** Raises metadata.version. */
   updateMetadataVersion(level: number): void
   /** Configures a topic, in the order of the calls; null: the default again. */
@@ -132,6 +117,44 @@ export interface WorldPort {
   readonly canChangeVoters: boolean
   /** Changes the voters of the metadata quorum, in order. */
   changeVoters(changes: readonly VoterChange[]): void
+}
+
+/** The ports through which faults act, by the capability that a backend must have for them. */
+interface Ports {
+  process(host: string): ProcessPort
+  readonly network: NetworkPort
+  /** A broker has a log directory on each. */
+  disks(host: string): readonly DiskPort[]
+  clock(host: string): ClockPort
+  threads(host: string): ThreadsPort
+  readonly admin: AdminPort
+}
+
+export const CAPABILITIES = ['process', 'network', 'disks', 'clock', 'threads', 'admin'] as const
+export type Capability = (typeof CAPABILITIES)[number]
+
+/** The world with the ports of these capabilities, and no others. */
+export type WorldPort<C extends Capability = Capability> = CommonPort & Pick<Ports, C>
+
+/** What every backend has. */
+export interface CommonPort {
+  readonly capabilities: readonly Capability[]
+  /** Virtual time. */
+  readonly now: Micros
+  readonly hosts: readonly string[]
+  readonly clients: readonly string[]
+  machine(host: string): ProcessState
+  /** Does the host stand for a client outside the simulation? Its process cannot be stopped. Absent: no host does. */
+  isOutside?(host: string): boolean
+  /** The rack of a server. A server without a rack counts as a rack of its own. */
+  rackOf(host: string): string
+  schedule(delay: Micros, callback: () => void): void
+  /** Starts the server or client of a host (again). No-op when it runs. */
+  startServer(host: string): void
+  /** Begins a controlled shutdown; calls back when the process has stopped. */
+  shutdownServer(host: string, stopped: () => void): void
+  /** Settings that a server starts with from now on, over those of the plan. */
+  reconfigure(host: string, server: Partial<ServerConfig>): void
   /** Do file systems have checksums of their own? Then damaged files cannot be read. */
   readonly checksFiles: boolean
   /** Reports that a log of this host is damaged where no CRC of Kafka covers it. */

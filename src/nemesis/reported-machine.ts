@@ -4,7 +4,7 @@
  */
 import type { Micros, Millis } from '../base/time.ts'
 import type { FaultEffect } from '../env/observations/fault-effects.ts'
-import type { ClockPort, DiskPort, MachinePort } from './ports.ts'
+import type { ClockPort, DiskPort, ProcessPort, ThreadsPort, WorldPort } from './ports.ts'
 
 /** An effect without the id of its fault. */
 type EffectOf<E> = E extends FaultEffect ? Omit<E, 'fault'> : never
@@ -14,151 +14,78 @@ export type Disturb = <T>(node: string, effect: EffectOf<FaultEffect>, change: (
 
 type How<K extends FaultEffect['kind']> = Extract<FaultEffect, { readonly kind: K; readonly how: string }>['how']
 
-export class ReportedMachine implements MachinePort {
-  readonly clock: ClockPort
-  private readonly host: string
-  private readonly machine: MachinePort
-  private readonly disturb: Disturb
-
-  constructor(host: string, machine: MachinePort, disturb: Disturb) {
-    this.host = host
-    this.machine = machine
-    this.disturb = disturb
-    this.clock = this.reportedClock()
-  }
-
-  get isRunning(): boolean {
-    return this.machine.isRunning
-  }
-
-  get isPaused(): boolean {
-    return this.machine.isPaused
-  }
-
-  get disk(): DiskPort {
-    return this.disks[0]!
-  }
-
-  get disks(): readonly DiskPort[] {
-    return this.machine.disks.map((disk, slot) => new ReportedDisk(this.host, slot + 1, disk, this.disturb))
-  }
-
-  crashProcess(): void {
-    if (this.isRunning) this.report('killed', () => this.machine.crashProcess())
-  }
-
-  crashMachine(): void {
-    this.report('power-cut', () => this.machine.crashMachine())
-  }
-
-  pause(): void {
-    this.report('paused', () => this.machine.pause())
-  }
-
-  resume(): void {
-    this.report('resumed', () => this.machine.resume())
-  }
-
-  stall(point: string, eachUs: Micros | undefined): () => void {
-    const end = this.disturb(this.host, { kind: 'host-disturbed', how: 'stalled' }, () =>
-      this.machine.stall(point, eachUs),
-    )
-    return () => this.report('released', end)
-  }
-
-  /**
-   * `only`: index of the disk; absent: all disks. Every replaced disk is reported before the first is replaced. Since
-   * `disturb` makes a report and then calls `change`, the calls are nested: each `change` makes the next report, and
-   * the innermost one replaces the disks.
-   */
-  replaceDisk(only?: number): void {
-    const replaced = this.machine.disks.flatMap((_, slot) => (only === undefined || only === slot ? [slot + 1] : []))
-    let replace = (): void => this.machine.replaceDisk(only)
-    for (const disk of replaced.reverse()) {
-      const next = replace
-      replace = () => this.disturb(this.host, { kind: 'disk-replaced', disk }, next)
-    }
-    replace()
-  }
-
-  private report(how: How<'host-disturbed'>, change: () => void): void {
-    this.disturb(this.host, { kind: 'host-disturbed', how }, change)
-  }
-
-  private reportedClock(): ClockPort {
-    const { clock } = this.machine
-    const report = (aheadMs: Millis, driftPpm: number, change: () => void): void =>
-      this.disturb(this.host, { kind: 'clock-disturbed', aheadMs, driftPpm }, change)
-    return {
-      get aheadMs() {
-        return clock.aheadMs
-      },
-      get driftPpm() {
-        return clock.driftPpm
-      },
-      step: ms => report(clock.aheadMs + Math.round(ms), clock.driftPpm, () => clock.step(ms)),
-      setDriftPpm: ppm => report(clock.aheadMs, ppm, () => clock.setDriftPpm(ppm)),
-    }
+export function reportedProcess(world: WorldPort, host: string, disturb: Disturb): ProcessPort {
+  const process = world.process(host)
+  const report = (how: How<'host-disturbed'>, change: () => void): void =>
+    disturb(host, { kind: 'host-disturbed', how }, change)
+  return {
+    get isRunning() {
+      return process.isRunning
+    },
+    get isPaused() {
+      return process.isPaused
+    },
+    crashProcess: () => (process.isRunning ? report('killed', () => process.crashProcess()) : undefined),
+    crashMachine: () => report('power-cut', () => process.crashMachine()),
+    pause: () => report('paused', () => process.pause()),
+    resume: () => report('resumed', () => process.resume()),
+    // Every replaced disk is reported before the first is replaced. Since `disturb` makes a report and then calls
+    // `change`, the calls are nested: each `change` makes the next report, and the innermost one replaces the disks.
+    replaceDisk(only) {
+      const replaced = world.disks(host).flatMap((_, slot) => (only === undefined || only === slot ? [slot + 1] : []))
+      let replace = (): void => process.replaceDisk(only)
+      for (const disk of replaced.reverse()) {
+        const next = replace
+        replace = () => disturb(host, { kind: 'disk-replaced', disk }, next)
+      }
+      replace()
+    },
   }
 }
 
-class ReportedDisk implements DiskPort {
-  readonly id: string
-  private readonly host: string
-  private readonly number: number
-  private readonly disk: DiskPort
-  private readonly disturb: Disturb
-
-  constructor(host: string, number: number, disk: DiskPort, disturb: Disturb) {
-    this.id = disk.id
-    this.host = host
-    this.number = number
-    this.disk = disk
-    this.disturb = disturb
+export function reportedThreads(threads: ThreadsPort, host: string, disturb: Disturb): ThreadsPort {
+  return {
+    stall(point, eachUs) {
+      const end = disturb(host, { kind: 'host-disturbed', how: 'stalled' }, () => threads.stall(point, eachUs))
+      return () => disturb(host, { kind: 'host-disturbed', how: 'released' }, end)
+    },
   }
+}
 
-  setFull(on: boolean): void {
-    this.report(on ? 'full' : 'works-again', 0, () => this.disk.setFull(on))
+export function reportedClock(clock: ClockPort, host: string, disturb: Disturb): ClockPort {
+  const report = (aheadMs: Millis, driftPpm: number, change: () => void): void =>
+    disturb(host, { kind: 'clock-disturbed', aheadMs, driftPpm }, change)
+  return {
+    get aheadMs() {
+      return clock.aheadMs
+    },
+    get driftPpm() {
+      return clock.driftPpm
+    },
+    step: ms => report(clock.aheadMs + Math.round(ms), clock.driftPpm, () => clock.step(ms)),
+    setDriftPpm: ppm => report(clock.aheadMs, ppm, () => clock.setDriftPpm(ppm)),
   }
+}
 
-  setFailingSync(on: boolean): void {
-    this.report(on ? 'fsync-fails' : 'works-again', 0, () => this.disk.setFailingSync(on))
-  }
-
-  setFailing(on: boolean): void {
-    this.report(on ? 'fails' : 'works-again', 0, () => this.disk.setFailing(on))
-  }
-
-  failWrites(fails: (path: string) => boolean): () => void {
-    const end = this.report('write-fails', 0, () => this.disk.failWrites(fails))
-    return () => this.report('works-again', 0, end)
-  }
-
-  slowSync(extraUs: Micros): void {
-    this.report(extraUs > 0 ? 'slow' : 'works-again', extraUs, () => this.disk.slowSync(extraUs))
-  }
-
-  files(): readonly string[] {
-    return this.disk.files()
-  }
-
-  read(path: string): Uint8Array {
-    return this.disk.read(path)
-  }
-
-  damage(path: string, position: number, bytes: Uint8Array): void {
-    this.reportDamage(path, position, () => this.disk.damage(path, position, bytes))
-  }
-
-  spoil(path: string): void {
-    this.reportDamage(path, -1, () => this.disk.spoil(path))
-  }
-
-  private report<T>(how: How<'disk-disturbed'>, extraUs: Micros, change: () => T): T {
-    return this.disturb(this.host, { kind: 'disk-disturbed', disk: this.number, how, extraUs }, change)
-  }
-
-  private reportDamage(path: string, position: number, change: () => void): void {
-    this.disturb(this.host, { kind: 'file-damaged', disk: this.number, path, position }, change)
+/** `number`: counts the disks of the host from 1. */
+export function reportedDisk(disk: DiskPort, host: string, number: number, disturb: Disturb): DiskPort {
+  const report = <T>(how: How<'disk-disturbed'>, extraUs: Micros, change: () => T): T =>
+    disturb(host, { kind: 'disk-disturbed', disk: number, how, extraUs }, change)
+  const reportDamage = (path: string, position: number, change: () => void): void =>
+    disturb(host, { kind: 'file-damaged', disk: number, path, position }, change)
+  return {
+    id: disk.id,
+    setFull: on => report(on ? 'full' : 'works-again', 0, () => disk.setFull(on)),
+    setFailingSync: on => report(on ? 'fsync-fails' : 'works-again', 0, () => disk.setFailingSync(on)),
+    setFailing: on => report(on ? 'fails' : 'works-again', 0, () => disk.setFailing(on)),
+    failWrites(fails) {
+      const end = report('write-fails', 0, () => disk.failWrites(fails))
+      return () => report('works-again', 0, end)
+    },
+    slowSync: extraUs => report(extraUs > 0 ? 'slow' : 'works-again', extraUs, () => disk.slowSync(extraUs)),
+    files: () => disk.files(),
+    read: path => disk.read(path),
+    damage: (path, position, bytes) => reportDamage(path, position, () => disk.damage(path, position, bytes)),
+    spoil: path => reportDamage(path, -1, () => disk.spoil(path)),
   }
 }

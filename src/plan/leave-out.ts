@@ -6,9 +6,12 @@
  *   buggify    rare but legal choices are not forced
  *   triggers   faults that wait for an event happen at drawn times of the fault phase instead
  *   follow-ups the plan stays, but no monitor guides the search (src/trial/follow)
+ *
+ * Also removes the faults that a backend cannot inject.
  */
 import { below, draw32 } from '../base/random.ts'
-import type { Fault } from '../nemesis/fault.ts'
+import { definitionOf, type Fault } from '../nemesis/fault.ts'
+import type { Capability } from '../nemesis/ports.ts'
 import type { Plan } from './plan.ts'
 
 export const MEANS = ['pct', 'buggify', 'triggers', 'follow-ups'] as const
@@ -29,6 +32,17 @@ export function leaveOut(plan: Plan, means: Means): Plan {
     case 'follow-ups':
       return plan
   }
+}
+
+/** Omits the faults that need other capabilities, and those that count events from an omitted fault. */
+export function withinCapabilities(plan: Plan, capabilities: readonly Capability[]): Plan {
+  const fits = ({ action }: Fault): boolean => definitionOf(action.kind).needs.every(one => capabilities.includes(one))
+  const omitted = new Set(plan.faults.filter(fault => fault.isMoment !== true && !fits(fault)))
+  // The loop also visits the faults that it adds.
+  for (const { id } of omitted)
+    for (const fault of plan.faults)
+      if (fault.until?.since === id || ('on' in fault.when && fault.when.since === id)) omitted.add(fault)
+  return omitted.size === 0 ? plan : { ...plan, faults: plan.faults.filter(fault => !omitted.has(fault)) }
 }
 
 function atATime(fault: Fault, { rootKey, timing }: Plan): Fault {

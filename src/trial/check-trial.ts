@@ -129,7 +129,7 @@ export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], d
     trial,
     results.map(result => withClientHints(trial, result)),
   )
-  const isServed = trial.plan.served !== undefined
+  const isServed = trial.backend.hasRealClients
   return {
     verdict,
     results,

@@ -10,7 +10,7 @@ import type { World } from '../backend/simulated/world.ts'
 /** @returns a future that completes when every topic exists */
 export function createTopics(world: World, plan: Plan, bootstrapServers: readonly string[]): Future<void> {
   const ready = new Future<void>()
-  world.addClient(SETUP_HOST)
+  world.simulation.addMachine(SETUP_HOST)
   world.runClient(SETUP_HOST, function* (env) {
     const { server } = plan.cluster
     const admin = new Admin(env, {

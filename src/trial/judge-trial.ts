@@ -1,13 +1,12 @@
 /**
- * From a seed to a judged trial: draws the plan, runs it, excuses known behaviour of Kafka, follows what only monitors
- * have seen, and shrinks a failure.
+ * From a drawn plan to a judged trial: fits the plan to the backend, runs it, excuses known behaviour of Kafka, follows
+ * what only monitors have seen, and shrinks a failure.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import type { FollowUpBounds } from '../plan/follow-up/follow-up-plan.ts'
-import type { GenerateOptions } from '../plan/generate-options.ts'
-import { generatePlan } from '../plan/generate-plan.ts'
-import { leaveOut, type Means } from '../plan/leave-out.ts'
+import { leaveOut, type Means, withinCapabilities } from '../plan/leave-out.ts'
 import type { Plan } from '../plan/plan.ts'
 import { runExcused } from './attribution/attribute-findings.ts'
 import { isDue, type Pace } from './follow/follow-pace.ts'
@@ -37,18 +36,10 @@ export interface Judged {
   readonly followUps: number
 }
 
-export async function judgeSeed(
-  seed: string,
-  options: GenerateOptions,
-  workload: Workload,
-  judge: JudgeOptions,
-): Promise<Judged> {
-  return judgePlan(generatePlan(seed, options, workload), workload, judge)
-}
-
 export async function judgePlan(drawn: Plan, workload: Workload, judge: JudgeOptions): Promise<Judged> {
   const { without, select = firstBad, pace } = judge
-  const plan = without === undefined ? drawn : leaveOut(drawn, without)
+  const possible = withinCapabilities(drawn, backendOf(drawn, judge).capabilities)
+  const plan = without === undefined ? possible : leaveOut(possible, without)
   const result = await runExcused(plan, workload, { ...judge, guides: pace !== undefined })
   const trial = { plan, workload, result }
   const finding = select(result)
@@ -72,6 +63,6 @@ export async function judgePlan(drawn: Plan, workload: Workload, judge: JudgeOpt
 
 async function follow(trial: FinishedTrial, violations: readonly Finding[], judge: JudgeOptions): Promise<Followed> {
   const { followWithin: bounds } = judge
-  if (bounds === undefined) return { executions: 0, failed: undefined }
+  if (bounds === undefined || !canVaryPlans(backendOf(trial.plan, judge))) return { executions: 0, failed: undefined }
   return followViolations(trial, violations, { ...judge, bounds })
 }

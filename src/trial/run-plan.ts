@@ -14,6 +14,7 @@
  */
 import type { DrainResult, FinishedRun, Workload } from '../../workloads/contract.ts'
 import { ClientSettings } from '../../workloads/user/scripts/client-settings.ts'
+import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import { invariant } from '../base/assert.ts'
 import { partitionForId } from '../base/java-hash.ts'
 import { partitionName } from '../base/partition-name.ts'
@@ -65,6 +66,7 @@ export async function runUnmasked(plan: Plan, workload: Workload, options: RunOp
   if (workload.isAsync !== true) return runPlan(plan, workload, options)
   const { trace: _trace, observers: _observers, ...unobserved } = options
   const result = await runWithAsyncClients(plan, workload, options)
+  if (!canVaryPlans(backendOf(plan, options))) return result
   return attributeToClients(plan, result, other => runUnmasked(other, workload, unobserved))
 }
 
@@ -91,14 +93,14 @@ export async function runControl(
   plan: Plan,
   workload: Workload,
   given: ReadonlyMap<string, unknown> = new Map(),
-  { progress, observers = [] }: Pick<RunOptions, 'progress' | 'observers'> = {},
+  { backend, progress, observers = [] }: Pick<RunOptions, 'backend' | 'progress' | 'observers'> = {},
 ): Promise<FinishedRun> {
   // Nothing of the trial that asks for this run may stay in the thread.
   workload.ended?.()
   await workload.prepare?.()
   try {
     const options = { checkers: [], coverage: false, observers, ...(progress === undefined ? {} : { progress }) }
-    const trial = new RunningTrial(plan, workload, options)
+    const trial = new RunningTrial(plan, workload, { ...options, backend })
     for (const [key, value] of given) trial.outside.set(key, value)
     return finishedRun(trial, await finishAsync(runSteps(trial)))
   } finally {
@@ -161,7 +163,7 @@ function* endTrial(trial: RunningTrial): Steps<Recovery> {
   const recovery = yield* recover(trial)
   rejectOutsideWait(trial)
   if (recovery.drain?.complete === true) yield* awaitAgreement(trial)
-  trial.completeHistory(recovery.drain)
+  trial.driver.completeHistory?.(recovery.drain)
   return recovery
 }
 
@@ -186,10 +188,7 @@ function* runFaultPhase(trial: RunningTrial): Steps<void> {
   const start = simulation.now
   trial.startFaults()
   clients.startAll(world)
-  for (const input of plan.served?.inputs ?? []) {
-    yield { simulation, until: start + input[0] }
-    trial.outsideClients.apply(input)
-  }
+  for (const at of trial.driver.replayInputs?.() ?? []) yield { simulation, until: start + at }
   const end = Math.max(simulation.now, start + plan.timing.chaosUs)
   if (plan.timing.endsWhenIdle !== true) return yield { simulation, until: end }
   const lastAt = plan.operations.reduce((last, { at }) => Math.max(last, at), 0)
@@ -205,7 +204,7 @@ function* recover(trial: RunningTrial): Steps<Recovery> {
   trial.nemesis?.healAll()
   simulation.calm()
   // Repeats the latest client quotas, because a delayed copy of an earlier change may still arrive.
-  world.lookAfterQuotas()
+  world.admin.lookAfterQuotas()
   const healedAt = simulation.now
   const deadline = healedAt + settleUs
   stopClients.complete()
@@ -265,7 +264,7 @@ interface Drain {
 function startDrain(trial: RunningTrial): Drain {
   const { plan, topics, workload, world, recorder, outside } = trial
   const drain: Drain = { result: new Future<DrainResult>(), unread: [] }
-  world.addClient(DRAIN_HOST)
+  world.simulation.addMachine(DRAIN_HOST)
   world.runClient(DRAIN_HOST, function* (env) {
     drain.env = env
     drain.result.complete(

@@ -3,23 +3,23 @@
  * the cluster from outside.
  */
 import { type SelectedCheckers, selectCheckers } from '../../checkers/index.ts'
-import { type GuaranteeSet, guaranteesFor } from '../../checkers/guarantees.ts'
+import type { GuaranteeSet } from '../../checkers/guarantees.ts'
 import { Invariants } from '../../checkers/invariants/invariants.ts'
 import { LostMarkers } from '../../checkers/liveness/lost-markers.ts'
 import { recreatedTopics } from '../../workloads/clients/topic-incarnations.ts'
-import type { DrainResult, Workload } from '../../workloads/contract.ts'
+import type { Workload } from '../../workloads/contract.ts'
+import { type Backend, backendOf, type Driver } from '../backend/backend.ts'
+import type { World, WorldOptions } from '../backend/simulated/world.ts'
 import { Future } from '../base/task.ts'
 import type { Micros } from '../base/time.ts'
 import { DEFAULT_SERVER_CONFIG } from '../config/cluster.ts'
 import type { TopicSpec } from '../config/workload.ts'
-import { isInternalTopic } from '../coordinator/internal-topics.ts'
 import type { Observation, Observer } from '../env/observation.ts'
 import { HistoryRecorder } from '../history/history-recorder.ts'
 import { ObservedCluster } from '../nemesis/cluster-view.ts'
-import { Nemesis, type SurvivalBudget } from '../nemesis/nemesis.ts'
+import { Nemesis } from '../nemesis/nemesis.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Simulation } from '../sim/simulation.ts'
-import type { TraceSink } from '../trace/trace.ts'
 import { AbandonedTransactions } from './users/abandoned-transactions.ts'
 import { ClientProcesses } from './client-processes.ts'
 import { ClientEvents } from './users/client-events.ts'
@@ -28,20 +28,14 @@ import { FaultCoverage } from './coverage/fault-coverage.ts'
 import type { LateFixes } from './attribution/late-fixes.ts'
 import { LogEnds } from './users/log-ends.ts'
 import { LostBatches } from './users/lost-batches.ts'
-import { OutsideClients } from '../backend/served/outside-clients.ts'
-import { guaranteeConfigOf, lossyBudget } from '../backend/plan-guarantees.ts'
-import { ObservedTopics } from '../backend/served/observed-topics.ts'
 import { SituationRecorder } from './coverage/situations.ts'
-import { SessionGuarantees } from '../backend/served/session-guarantees.ts'
 import { ServiceCoverage } from './coverage/service-coverage.ts'
-import { sessionHistory, withOwed } from '../backend/served/session-history.ts'
-import { World } from '../backend/simulated/world.ts'
-import { SessionTap } from '../wire/tap/session-tap.ts'
 
-export interface RunOptions {
+export interface RunOptions extends Pick<WorldOptions, 'trace' | 'flip'> {
+  /** Absent: the backend of the plan. */
+  readonly backend?: Backend | undefined
   /** Names of checkers to run; absent: all. */
   readonly checkers?: readonly string[]
-  readonly trace?: TraceSink
   readonly observers?: readonly Observer[]
   /** Observes this run and also its control runs (control-runs.ts), to see that virtual time advances. */
   readonly progress?: Observer
@@ -53,13 +47,13 @@ export interface RunOptions {
   readonly guides?: boolean
   /** Fixes that are switched on in the middle of this run. */
   readonly lateFixes?: LateFixes
-  /** For tests of the digest: inverts one bit of the n-th frame hash, disk write or draw. */
-  readonly flip?: { readonly kind: 'frame' | 'disk' | 'draw'; readonly nth: number }
 }
 
 export class RunningTrial {
   readonly plan: Plan
   readonly workload: Workload
+  readonly backend: Backend
+  readonly driver: Driver
   readonly guarantees: GuaranteeSet
   readonly checkers: SelectedCheckers
   readonly situations: SituationRecorder | undefined
@@ -86,12 +80,6 @@ export class RunningTrial {
   /** Only with users' clients. */
   readonly lostBatches = new LostBatches()
   readonly world: World
-  /** Clients of a cluster that `trial serve` runs, or ran. */
-  readonly outsideClients: OutsideClients
-  private readonly observedTopics: ObservedTopics
-  private readonly sessionTap: SessionTap
-  /** What a served cluster owes; undefined for others. */
-  readonly session: SessionGuarantees | undefined
   /** Topics that clients delete and create again. */
   readonly recreated: ReadonlySet<string>
   /** Undefined until the fault phase begins. */
@@ -101,16 +89,14 @@ export class RunningTrial {
   constructor(plan: Plan, workload: Workload, options: RunOptions) {
     this.plan = plan
     this.workload = workload
+    this.backend = backendOf(plan, options)
     const servers = plan.cluster.servers.map(({ host }) => host)
     this.situations = options.situations === true ? new SituationRecorder(servers) : undefined
     this.coverage = new Coverage(this.situations)
-    this.recorder = new HistoryRecorder(() => this.simulation.now, plan.served !== undefined)
+    this.recorder = new HistoryRecorder(() => this.simulation.now, this.backend.hasRealClients)
     this.view = new ObservedCluster(plan.cluster.servers)
-    this.observedTopics = new ObservedTopics(plan.cluster.server)
-    this.sessionTap = new SessionTap(this.recorder, this.observedTopics)
-    this.session =
-      plan.served === undefined ? undefined : new SessionGuarantees(plan, this.observedTopics, () => this.nemesis)
-    this.guarantees = this.session ?? guaranteesFor(guaranteeConfigOf(plan))
+    this.driver = this.backend.driverFor(this)
+    this.guarantees = this.driver.guarantees
     this.checkers = selectCheckers(options.checkers ?? ['all'])
     this.invariants = this.createInvariants(options.guides === true)
     this.recreated = recreatedTopics(plan.operations)
@@ -119,7 +105,8 @@ export class RunningTrial {
       outside: this.outside,
       logEnds: () => logEnds.all,
     })
-    this.world = new World(plan, {
+    this.world = this.driver.createWorld({
+      backend: this.backend,
       observers: [
         ...(options.coverage === false ? [] : this.coverageObservers()),
         this.view,
@@ -127,7 +114,6 @@ export class RunningTrial {
         this.clients,
         this.nemesisObserver(),
         this.lostMarkers,
-        ...(plan.served === undefined ? [] : [this.observedTopics]),
         this.groupDeletionObserver(),
         ...(workload.isAsync === true
           ? [logEnds, this.clientEvents, this.abandonedTransactions, this.lostBatches]
@@ -138,11 +124,6 @@ export class RunningTrial {
       ...(options.trace === undefined ? {} : { trace: options.trace }),
       lateFixes: options.lateFixes,
       ...(options.flip === undefined ? {} : { flip: options.flip }),
-    })
-    this.outsideClients = new OutsideClients(this.world, this.sessionTap.tap, {
-      strike: action => this.nemesis?.strikeNow(action),
-      add: faults => this.nemesis?.add(faults),
-      heal: host => this.nemesis?.healLasting(host),
     })
     this.world.observeFault = (phase, id, fault, text, recorded): void => {
       this.recorder.fault(phase, id, recorded)
@@ -156,54 +137,19 @@ export class RunningTrial {
 
   /** Begins the fault phase: the times of faults count from now. */
   startFaults(): void {
-    const { plan, world, view, observedTopics } = this
-    const beyond = plan.beyondBudget
-    const budget: SurvivalBudget =
-      plan.served === undefined
-        ? { maxLossy: lossyBudget(plan), beyond }
-        : {
-            // Clients may create a weaker topic at any time.
-            get maxLossy() {
-              return plan.cluster.server.eligibleLeaderReplicasEnable ? observedTopics.fewestCopies - 1 : 0
-            },
-            beyond,
-          }
+    const { plan, world, view, driver } = this
     this.faultsBeganAt = world.now
     this.situations?.begin(world.now, plan.timing.chaosUs)
-    this.nemesis = new Nemesis(world, view, plan.faults, budget)
+    this.nemesis = new Nemesis(world, view, plan.faults, driver)
     this.nemesis.activate()
   }
 
-  /** Call when everything has ended, before the history is judged. `drain` undefined: it did not end in time. */
-  completeHistory(drain: DrainResult | undefined): void {
-    const { session, recorder, observedTopics } = this
-    if (session === undefined) return
-    this.sessionTap.finish()
-    recorder.rewrite(recorded => {
-      const history = sessionHistory(recorded, observedTopics)
-      // The history does not show when records expire, so the monitor `log-start` judges what was removed.
-      const names = this.topics.map(({ name }) => name)
-      const owed = session.groupTopics(names, history, drain?.logStart ?? {})
-      return withOwed(owed, drain?.complete === true, history)
-    })
-  }
-
-  /** The topics of the plan. Of a served cluster: all that clients outside have created by now. */
   get topics(): readonly TopicSpec[] {
-    if (this.plan.served === undefined) return this.plan.topics
-    const partitions = new Map<string, number>()
-    for (const { topic } of this.view.partitions())
-      if (!isInternalTopic(topic)) partitions.set(topic, (partitions.get(topic) ?? 0) + 1)
-    return [...partitions].map(([name, count]) => ({
-      name,
-      partitions: count,
-      replicationFactor: this.view.replicasOf(name, 0).length,
-      configs: {},
-    }))
+    return this.driver.topics
   }
 
   guaranteesOf(topic: string): GuaranteeSet {
-    return this.session?.ofTopic(topic) ?? this.guarantees
+    return this.driver.guaranteesOf?.(topic) ?? this.guarantees
   }
 
   readonly isRunning = (host: string): boolean => this.simulation.machine(host).isRunning
@@ -219,13 +165,13 @@ export class RunningTrial {
   }
 
   private createInvariants(hasGuides: boolean): Invariants {
-    const { guarantees, checkers, session } = this
+    const { guarantees, checkers, driver } = this
     const { servers, server } = this.plan.cluster
     return new Invariants(
       {
         guarantees,
         uncleanElections: topic => this.guaranteesOf(topic).config.uncleanLeaderElection,
-        ...(session === undefined ? {} : { guaranteesOf: topic => session.ofTopic(topic) }),
+        ...(driver.guaranteesOf === undefined ? {} : { guaranteesOf: driver.guaranteesOf }),
         servers,
         hasLostMarker: partition => this.lostMarkers.partitions.includes(partition),
         producersExpire: server.producerIdExpirationMs < DEFAULT_SERVER_CONFIG.producerIdExpirationMs,
@@ -252,7 +198,7 @@ export class RunningTrial {
   private nemesisObserver(): Observer {
     return {
       // Faults of a served session are not known before it ends.
-      wants: kind => this.plan.served !== undefined || Nemesis.wants(kind, this.plan.faults),
+      wants: kind => this.backend.hasRealClients || Nemesis.wants(kind, this.plan.faults),
       observe: (event: Observation, node: string) => this.nemesis?.observe(event, node),
     }
   }

@@ -4,6 +4,7 @@
  */
 import type { Finding } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import type { Element } from '../plan/shrink/elements.ts'
 import { withExplicitChoices } from '../plan/explicit-choices.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -100,6 +101,7 @@ function sizeBefore({ plan, result }: Pick<FailedTrial, 'plan' | 'result'>): Pla
 }
 
 export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureOptions): Promise<Failure> {
+  if (!canVaryPlans(backendOf(failed.plan, options))) return unshrunk(failed)
   const { finding, followed } = failed
   const before = sizeBefore(failed)
   // `runExcused` looks for known behaviour of Kafka. A finding that the configuration allows needs no such excuse.

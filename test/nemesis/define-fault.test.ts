@@ -25,6 +25,7 @@ describe('a definition', () => {
   const fields = { target: isTarget, durationUs: isCount }
   const whole = {
     family: 'crash',
+    needs: ['process'],
     summary: 'a host sleeps',
     describe: () => 'it sleeps',
     schedule: 'apart',
@@ -36,11 +37,24 @@ describe('a definition', () => {
 
   it('is complete, or does not compile', () => {
     expect(defineFault('sleep', fields, whole)).toEqual({ kind: 'sleep', fields, ...whole })
-    for (const part of ['family', 'summary', 'describe', 'schedule', 'weight', 'draw', 'strike', 'cost'] as const) {
+    for (const part of [
+      'family',
+      'needs',
+      'summary',
+      'describe',
+      'schedule',
+      'weight',
+      'draw',
+      'strike',
+      'cost',
+    ] as const) {
       const { [part]: _, ...rest } = whole
       // @ts-expect-error One part is missing.
       defineFault('sleep', fields, rest)
     }
+    defineFault('sleep', fields, { ...whole, strike: ({ world }) => ({ hosts: [], heal: world.process('a').resume }) })
+    // @ts-expect-error The fault has not declared that it needs disks.
+    defineFault('sleep', fields, { ...whole, strike: ({ world }) => ({ hosts: world.disks('a')[0]!.files() }) })
     // @ts-expect-error There is no such family.
     defineFault('sleep', fields, { ...whole, family: 'night' })
     // @ts-expect-error No duration is drawn.

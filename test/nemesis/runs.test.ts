@@ -7,7 +7,7 @@ import { NO_COORDINATORS } from '../../src/nemesis/draw-action.ts'
 import { faultSchedule } from '../../src/nemesis/draw-faults.ts'
 import { FAULT_KINDS, type Fault, type FaultKind, type TriggerEvent } from '../../src/nemesis/fault.ts'
 import { Nemesis } from '../../src/nemesis/nemesis.ts'
-import type { ClusterView, WorldPort } from '../../src/nemesis/ports.ts'
+import { CAPABILITIES, type ClusterView, type WorldPort } from '../../src/nemesis/ports.ts'
 
 /** A world in which nothing but connections breaks, at once. */
 function breaking(faults: readonly Fault[]) {
@@ -15,6 +15,7 @@ function breaking(faults: readonly Fault[]) {
   const world = {
     hosts: ['broker-1', 'broker-2'],
     clients: [],
+    capabilities: CAPABILITIES,
     network: { breakConnections: () => 0 },
     schedule: (delay: number, callback: () => void) => later.push({ delay, callback }),
     observeFault: () => undefined,
@@ -83,7 +84,9 @@ test('one that is halved is over earlier', () => {
   const world = {
     hosts: ['broker-1'],
     clients: [],
-    machine: () => ({ isRunning: true, isPaused: false, pause: () => undefined, resume: () => undefined }),
+    capabilities: CAPABILITIES,
+    machine: () => ({ isRunning: true, isPaused: false }),
+    process: () => ({ isPaused: false, pause: () => undefined }),
     schedule: (delay: number, callback: () => void) => (delay > 0 ? heals.push(delay) : callback()),
     observeFault: () => undefined,
   } as unknown as WorldPort
@@ -105,7 +108,9 @@ test('one may be over with an occurrence, but not with one before it struck', ()
   const world = {
     hosts: ['broker-1'],
     clients: [],
-    machine: () => ({ isRunning: true, isPaused: false, pause: () => undefined, resume: () => undefined }),
+    capabilities: CAPABILITIES,
+    machine: () => ({ isRunning: true, isPaused: false }),
+    process: () => ({ isPaused: false, pause: () => undefined }),
     schedule: (delay: number, callback: () => void) => (delay < 1_000 ? later.push(callback) : 0),
     observeFault: (phase: string) => heals.push(phase),
   } as unknown as WorldPort

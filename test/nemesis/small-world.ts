@@ -7,7 +7,7 @@ import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import { ObservedCluster } from '../../src/nemesis/cluster-view.ts'
 import type { Fault, FaultAction, Target } from '../../src/nemesis/fault.ts'
 import { Nemesis, type SurvivalBudget } from '../../src/nemesis/nemesis.ts'
-import type { LeaderMove, WorldPort } from '../../src/nemesis/ports.ts'
+import { type AdminPort, CAPABILITIES, type LeaderMove, type WorldPort } from '../../src/nemesis/ports.ts'
 import type { Simulation } from '../../src/sim/simulation.ts'
 import type { TraceSink } from '../../src/trace/trace.ts'
 import { PORT, request, world } from '../sim/world.ts'
@@ -26,7 +26,9 @@ export function fault(action: FaultAction, o: Partial<Fault> = {}): Fault {
 
 export const at = (host: string): Target => ({ host })
 
-export class SmallWorld implements WorldPort {
+export class SmallWorld implements WorldPort, AdminPort {
+  readonly capabilities = CAPABILITIES
+  readonly admin = this
   readonly hosts = SERVERS.map(({ host }) => host)
   readonly clients = ['client-1']
   readonly simulation: Simulation
@@ -64,6 +66,11 @@ export class SmallWorld implements WorldPort {
   machine(host: string) {
     return this.simulation.machine(host)
   }
+
+  readonly process = this.machine
+  readonly threads = this.machine
+  readonly disks = (host: string) => this.machine(host).disks
+  readonly clock = (host: string) => this.machine(host).clock
 
   /** Brokers 1 and 2 share a rack. */
   rackOf(host: string): string {

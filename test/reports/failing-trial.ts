@@ -5,7 +5,8 @@
 import { type TracedRun, traceRun } from '../../src/artifacts/failure-report.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { judgeSeed } from '../../src/trial/judge-trial.ts'
+import { generatePlan } from '../../src/plan/generate-plan.ts'
+import { judgePlan } from '../../src/trial/judge-trial.ts'
 import type { Failure } from '../../src/trial/shrink-failure.ts'
 import { findWorkload } from '../../workloads/index.ts'
 
@@ -28,7 +29,8 @@ const workload = findWorkload(OPTIONS.workload)!
 
 async function find(): Promise<FailingTrial> {
   for (let index = 0; index < 60; index++) {
-    const { failure } = await judgeSeed(trialSeed('d', index), OPTIONS, workload, { shrinkBudget: 60 })
+    const drawn = generatePlan(trialSeed('d', index), OPTIONS, workload)
+    const { failure } = await judgePlan(drawn, workload, { shrinkBudget: 60 })
     if (failure === undefined || failure.after.operations === failure.before.operations) continue
     const { plan, token, finding, before, after, executions, cutShort, remaining } = failure
     const run = await traceRun(

@@ -10,7 +10,8 @@ import { chainLines } from '../../src/cli/commands/why.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
-import { judgeSeed } from '../../src/trial/judge-trial.ts'
+import { generatePlan } from '../../src/plan/generate-plan.ts'
+import { judgePlan } from '../../src/trial/judge-trial.ts'
 import { chainTo } from '../../src/trace/timeline/chain.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { findWorkload } from '../../workloads/index.ts'
@@ -140,7 +141,8 @@ describe('the chain to what broke', () => {
       faultRate: 'high' as const,
       chaosMs: 3_000,
     }
-    const { failure } = await judgeSeed(trialSeed('own-28', 0), options, careless as Workload, { shrinkBudget: 5 })
+    const drawn = generatePlan(trialSeed('own-28', 0), options, careless as Workload)
+    const { failure } = await judgePlan(drawn, careless as Workload, { shrinkBudget: 5 })
     const { plan, token, finding, before, after, executions, cutShort, remaining } = failure!
     const run = await traceRun(
       { plan, token, finding, before, after, executions, cutShort, remaining },

@@ -6,6 +6,8 @@ import { PLAN_FORMAT, type Plan } from '../../src/plan/plan.ts'
 import type { SessionInput } from '../../src/plan/served-session.ts'
 import type { Draft } from '../../src/protocol/codec.ts'
 import { decodeResponse, encodeFrame } from '../../src/protocol/frame-bytes.ts'
+import type { OutsideClients } from '../../src/backend/served/outside-clients.ts'
+import { outsideClientsOf } from '../../src/backend/served/served-backend.ts'
 import { runPlan, runServed } from '../../src/trial/run-plan.ts'
 import type { RunningTrial } from '../../src/trial/running-trial.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
@@ -104,10 +106,10 @@ export class Session {
     }
   }
 
-  input(input: Rest<SessionInput>, socket?: Parameters<RunningTrial['outsideClients']['apply']>[1]): void {
+  input(input: Rest<SessionInput>, socket?: Parameters<OutsideClients['apply']>[1]): void {
     const dated = [this.length, ...input] as unknown as SessionInput
     this.inputs.push(dated)
-    this.trial.outsideClients.apply(dated, socket)
+    outsideClientsOf(this.trial).apply(dated, socket)
   }
 }
 

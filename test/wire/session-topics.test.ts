@@ -24,7 +24,7 @@ it.each([
   ['one broker', '2'],
 ])('a topic counts as compacted when this is the default of %s', async (_, broker) => {
   await runSession({}, session => {
-    const cleanupOf = (topic: string): string | undefined => session.trial.session!.ofTopic(topic)?.config.cleanup
+    const cleanupOf = (topic: string): string | undefined => session.trial.driver.guaranteesOf!(topic)?.config.cleanup
     createTopic(session, 'orders')
     createTopic(session, 'deleted', { configs: { 'cleanup.policy': 'delete' } })
     expect(cleanupOf('orders')).toBe('delete')
@@ -36,7 +36,7 @@ it.each([
 
 it('a setting of one broker allows no unclean election, because controllers ignore it', async () => {
   await runSession({}, session => {
-    const isUnclean = (): boolean => session.trial.session!.ofTopic('orders')!.config.uncleanLeaderElection
+    const isUnclean = (): boolean => session.trial.driver.guaranteesOf!('orders')!.config.uncleanLeaderElection
     createTopic(session, 'orders')
     setOnBroker(session, '2', 'unclean.leader.election.enable', 'true')
     expect(isUnclean()).toBe(false)

@@ -1,6 +1,6 @@
 /** The state of a served cluster, as the control port shows it. */
 import { brokersOf, controllersOf } from '../../config/cluster.ts'
-import type { RunningTrial } from '../../trial/running-trial.ts'
+import type { DrivenTrial } from '../backend.ts'
 
 export type MachineState = 'up' | 'starting' | 'paused' | 'down'
 
@@ -22,7 +22,7 @@ export interface ClusterState {
   readonly faults: readonly { readonly hosts: readonly string[]; readonly text: string }[]
 }
 
-export function stateOf(trial: RunningTrial, addressOf: (host: string) => string): ClusterState {
+export function stateOf(trial: DrivenTrial, addressOf: (host: string) => string): ClusterState {
   const { view, world, nemesis, plan } = trial
   const brokers = brokersOf(plan.cluster).map(({ host }) => ({
     host,
@@ -53,7 +53,7 @@ export function stateOf(trial: RunningTrial, addressOf: (host: string) => string
   }
 }
 
-function stateOfMachine({ world }: RunningTrial, host: string, isUnfenced: boolean): MachineState {
+function stateOfMachine({ world }: DrivenTrial, host: string, isUnfenced: boolean): MachineState {
   const machine = world.machine(host)
   if (!machine.isRunning) return 'down'
   if (machine.isPaused) return 'paused'

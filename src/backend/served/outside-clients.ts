@@ -4,7 +4,7 @@
  */
 import { BROKER_PORT } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
-import type { Fault, FaultAction } from '../../nemesis/fault.ts'
+import type { Nemesis } from '../../nemesis/nemesis.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
 import { type AddressOf } from '../../wire/addresses.ts'
 import { type ClientSocket, GatewayConnection } from '../../wire/gateway-connection.ts'
@@ -17,31 +17,19 @@ const NAMELESS = 'unnamed'
 
 const NO_ADDRESSES: AddressOf = () => undefined
 
-export interface OutsideFaults {
-  strike(action: FaultAction): void
-  add(faults: readonly Fault[]): void
-  /** `host`: ends only the faults there. */
-  heal(host: string | undefined): void
-}
-
 export class OutsideClients {
   private readonly world: World
   private readonly tap: Tap
-  private readonly faults: OutsideFaults
+  private readonly nemesis: () => Nemesis | undefined
   private readonly connections = new Map<number, GatewayConnection>()
   private readonly machines = new Map<string, Env>()
   /** Where clients reach the brokers; only while the cluster is served. */
   addressOf: AddressOf = NO_ADDRESSES
 
-  constructor(world: World, tap: Tap, faults: OutsideFaults) {
+  constructor(world: World, tap: Tap, nemesis: () => Nemesis | undefined) {
     this.world = world
     this.tap = tap
-    this.faults = faults
-  }
-
-  /** True once a client has sent a request. */
-  get hasClients(): boolean {
-    return this.machines.size > 0
+    this.nemesis = nemesis
   }
 
   /** `socketOf`: the client's end of a new connection; absent in a replay. */
@@ -56,11 +44,11 @@ export class OutsideClients {
         this.connections.get(input[2])?.close()
         return void this.connections.delete(input[2])
       case 'fault':
-        return this.faults.strike(input[2])
+        return this.nemesis()?.strikeNow(input[2])
       case 'faults':
-        return this.faults.add(input[2])
+        return this.nemesis()?.add(input[2])
       case 'heal':
-        return this.faults.heal(input[2])
+        return this.nemesis()?.healLasting(input[2])
       case 'clock':
         return this.world.simulation.stepClocks(input[2])
       case 'end':

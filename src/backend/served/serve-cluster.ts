@@ -5,8 +5,8 @@ import type { Micros } from '../../base/time.ts'
 import { BROKER_PORT, brokersOf, controllersOf } from '../../config/cluster.ts'
 import { askedFault } from '../../nemesis/asked-fault.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
-import type { RunningTrial } from '../../trial/running-trial.ts'
 import { type ClientSocket, isBadRequest } from '../../wire/gateway-connection.ts'
+import type { DrivenTrial } from '../backend.ts'
 import { BrokerPort, LOOPBACK } from './broker-port.ts'
 import { Authentication } from '../../wire/sasl/authentication.ts'
 import type { Users } from '../../wire/sasl/exchange.ts'
@@ -15,6 +15,7 @@ import type { Controlled, Struck } from './control-port.ts'
 import { type DrawnFaults, drawFaults, partUs } from './drawn-faults.ts'
 import { LiveClock } from './live-clock.ts'
 import { RequestGate } from './request-gate.ts'
+import { outsideClientsOf } from './served-backend.ts'
 
 /** The wall clocks of the cluster are set when they are off by more, for example after this machine has slept. */
 const CLOCK_ERROR_MS = 1_000
@@ -35,7 +36,7 @@ export interface ServeOptions {
 }
 
 export class ServedCluster implements Controlled {
-  readonly trial: RunningTrial
+  readonly trial: DrivenTrial
   private readonly options: ServeOptions
   private readonly clock: LiveClock
   private readonly start: Micros
@@ -45,12 +46,12 @@ export class ServedCluster implements Controlled {
   /** Parts of the session for which faults were drawn. */
   private parts = 0
 
-  constructor(trial: RunningTrial, options: ServeOptions) {
+  constructor(trial: DrivenTrial, options: ServeOptions) {
     const { firstPort, onError } = options
     this.trial = trial
     this.options = options
-    this.start = trial.simulation.now
-    this.clock = new LiveClock(trial.simulation, {
+    this.start = trial.world.now
+    this.clock = new LiveClock(trial.world.simulation, {
       turned: () => {
         this.setClocks()
         this.followBrokers()
@@ -60,7 +61,7 @@ export class ServedCluster implements Controlled {
     })
     const brokers = brokersOf(trial.plan.cluster)
     const portOf = new Map(brokers.map(({ nodeId }, index) => [nodeId, firstPort + index]))
-    trial.outsideClients.addressOf = nodeId => {
+    outsideClientsOf(trial).addressOf = nodeId => {
       const port = portOf.get(nodeId)
       return port === undefined ? undefined : { host: LOOPBACK, port }
     }
@@ -109,9 +110,9 @@ export class ServedCluster implements Controlled {
   /** Passes something from outside on, and records it. No-op once the session is over. */
   input(input: Rest<SessionInput>, socket?: ClientSocket): void {
     this.clock.enter(() => {
-      const dated = [this.trial.simulation.now - this.start, ...input] as unknown as SessionInput
+      const dated = [this.trial.world.now - this.start, ...input] as unknown as SessionInput
       this.options.record(dated)
-      this.trial.outsideClients.apply(dated, socket)
+      outsideClientsOf(this.trial).apply(dated, socket)
     })
   }
 
@@ -157,7 +158,7 @@ export class ServedCluster implements Controlled {
 
   private followBrokers(): void {
     for (const [host, port] of this.ports) {
-      const { process, isPowered } = this.trial.simulation.machine(host)
+      const { process, isPowered } = this.trial.world.simulation.machine(host)
       // A machine without power does not refuse connections, it is silent.
       port.set(!isPowered || process?.network.acceptor(BROKER_PORT) !== undefined)
     }
@@ -166,13 +167,13 @@ export class ServedCluster implements Controlled {
   private drawFaults(): void {
     const { options, trial, start } = this
     const { server } = trial.plan.cluster
-    if (options.faults === undefined || trial.simulation.now < start + this.parts * partUs(server)) return
+    if (options.faults === undefined || trial.world.now < start + this.parts * partUs(server)) return
     const voters = controllersOf(trial.plan.cluster).length
-    this.input(['faults', drawFaults(options.faults, this.parts++, { server, voters, topics: trial.topics })])
+    this.input(['faults', drawFaults(options.faults, this.parts++, { server, voters, topics: trial.driver.topics })])
   }
 
   private setClocks(): void {
-    const behindMs = Date.now() - this.trial.simulation.wallClock
+    const behindMs = Date.now() - this.trial.world.simulation.wallClock
     if (behindMs > CLOCK_ERROR_MS) this.input(['clock', behindMs])
   }
 }

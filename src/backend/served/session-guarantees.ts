@@ -7,8 +7,7 @@ import type { OwedTopics } from '../../../checkers/kafka-log/owed-by-topic.ts'
 import { controllersOf } from '../../config/cluster.ts'
 import type { Json, Operation } from '../../history/operation.ts'
 import { losesData } from '../../nemesis/fault.ts'
-import type { Nemesis } from '../../nemesis/nemesis.ts'
-import type { Plan } from '../../plan/plan.ts'
+import type { DrivenTrial } from '../backend.ts'
 import type { ObservedTopics, TopicSettings } from './observed-topics.ts'
 
 type Writers = Pick<GuaranteeConfig, 'acks' | 'idempotence'>
@@ -17,18 +16,16 @@ const STRONGEST: Writers = { acks: -1, idempotence: true }
 
 /** The guarantees of the cluster itself, for its groups, transactions and metadata. They follow the faults. */
 export class SessionGuarantees implements GuaranteeSet {
-  private readonly plan: Plan
+  private readonly trial: DrivenTrial
   private readonly topics: ObservedTopics
-  private readonly nemesis: () => Nemesis | undefined
 
-  constructor(plan: Plan, topics: ObservedTopics, nemesis: () => Nemesis | undefined) {
-    this.plan = plan
+  constructor(trial: DrivenTrial, topics: ObservedTopics) {
+    this.trial = trial
     this.topics = topics
-    this.nemesis = nemesis
   }
 
   get config(): GuaranteeConfig {
-    const { server } = this.plan.cluster
+    const { server } = this.trial.plan.cluster
     return this.configOf({
       replicationFactor: Math.min(server.offsetsTopicReplicationFactor, server.transactionStateLogReplicationFactor),
       minInsyncReplicas: Math.min(server.minInsyncReplicas, server.transactionStateLogMinIsr),
@@ -73,8 +70,7 @@ export class SessionGuarantees implements GuaranteeSet {
   }
 
   private configOf(topic: TopicSettings, writers = STRONGEST): GuaranteeConfig {
-    const { cluster } = this.plan
-    const nemesis = this.nemesis()
+    const { plan, nemesis } = this.trial
     const struck = nemesis?.struck.actions ?? []
     return {
       ...writers,
@@ -87,10 +83,10 @@ export class SessionGuarantees implements GuaranteeSet {
       maxInFlight: 5,
       // Polls of read_uncommitted readers are marked where it matters.
       isolation: 'read_committed',
-      followerReads: cluster.server.rackAwareReplicaSelector,
+      followerReads: plan.cluster.server.rackAwareReplicaSelector,
       lossyCrashes: nemesis?.mostUnclean ?? 0,
-      eligibleLeaderReplicas: cluster.server.eligibleLeaderReplicasEnable,
-      voters: controllersOf(cluster).length,
+      eligibleLeaderReplicas: plan.cluster.server.eligibleLeaderReplicasEnable,
+      voters: controllersOf(plan.cluster).length,
       lossyVoterCrashes: struck.filter(losesData).length,
       clocksDisagree: struck.some(({ kind }) => kind.startsWith('clock-')),
     }

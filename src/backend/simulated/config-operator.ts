@@ -19,13 +19,8 @@ export type ConfigChange =
   | { readonly clientId: string | null; readonly name: string; readonly value: number | null }
   | ReplicaMove
 
-/** Takes changes from `changes` until it is empty, then calls `done`. The caller may add changes meanwhile. */
-export function* alterConfigs(
-  env: Env,
-  bootstrapServers: readonly string[],
-  changes: ConfigChange[],
-  done: () => void,
-): Task<void> {
+/** Takes changes from `changes` until it is empty. The caller may add changes meanwhile. */
+export function* alterConfigs(env: Env, bootstrapServers: readonly string[], changes: ConfigChange[]): Task<void> {
   const admin = new Admin(env, {
     ...DEFAULT_ADMIN_CONFIG,
     clientId: 'operator',
@@ -62,5 +57,4 @@ export function* alterConfigs(
     }
   }
   admin.close()
-  done()
 }

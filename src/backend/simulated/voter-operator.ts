@@ -16,6 +16,14 @@ import { RpcClient } from '../../rpc/rpc-client.ts'
 
 const BACKOFF_MS = 50
 const MOST_ATTEMPTS = 60
+const RPC_CONFIG = {
+  clientId: 'operator',
+  requestTimeoutMs: 1_000,
+  connectionSetupTimeoutMs: 500,
+  maxInFlight: 1,
+  reconnectBackoffMs: BACKOFF_MS,
+  reconnectBackoffMaxMs: BACKOFF_MS,
+}
 
 export interface VoterChange {
   readonly how: 'add' | 'remove'
@@ -25,20 +33,8 @@ export interface VoterChange {
 }
 
 /** `kafka-features.sh upgrade`: retries until the active controller succeeds, or stops after `MOST_ATTEMPTS`. */
-export function* updateMetadataVersion(
-  env: Env,
-  controllers: readonly string[],
-  level: number,
-  done: () => void,
-): Task<void> {
-  const rpc = new RpcClient(env, {
-    clientId: 'operator',
-    requestTimeoutMs: 1_000,
-    connectionSetupTimeoutMs: 500,
-    maxInFlight: 1,
-    reconnectBackoffMs: BACKOFF_MS,
-    reconnectBackoffMaxMs: BACKOFF_MS,
-  })
+export function* updateMetadataVersion(env: Env, controllers: readonly string[], level: number): Task<void> {
+  const rpc = new RpcClient(env, RPC_CONFIG)
   // Upgrade type 1 permits only a higher level (FeatureUpdate.UpgradeType.UPGRADE).
   const body = {
     timeoutMs: 1_000,
@@ -57,25 +53,16 @@ export function* updateMetadataVersion(
     }
     yield* env.sleep(msToUs(BACKOFF_MS)).wait()
   }
-  done()
 }
 
-/** Makes the changes one after another, and calls `done` after the last. Repeats each change without a limit. */
+/** Makes the changes one after another. Repeats each change without a limit. */
 export function* changeVoters(
   env: Env,
   controllers: readonly string[],
   clusterId: string,
   changes: readonly VoterChange[],
-  done: () => void,
 ): Task<void> {
-  const rpc = new RpcClient(env, {
-    clientId: 'operator',
-    requestTimeoutMs: 1_000,
-    connectionSetupTimeoutMs: 500,
-    maxInFlight: 1,
-    reconnectBackoffMs: BACKOFF_MS,
-    reconnectBackoffMaxMs: BACKOFF_MS,
-  })
+  const rpc = new RpcClient(env, RPC_CONFIG)
   for (const { how, id, host, directoryId } of changes) {
     const body =
       how === 'add'
@@ -105,5 +92,4 @@ export function* changeVoters(
     }
     env.observe({ kind: 'mark', name: how === 'add' ? 'voter-added' : 'voter-removed' })
   }
-  done()
 }

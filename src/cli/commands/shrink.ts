@@ -9,6 +9,7 @@ import { homeOf } from '../../artifacts/reproduce-lines.ts'
 import { runWhatIf } from '../../artifacts/what-if.ts'
 import { DEFAULT_OUT, planFileOf, prepareOut, prepareReport, toJson } from '../../artifacts/write-artifacts.ts'
 import { checkWritable, writeWhole } from '../../artifacts/write-file.ts'
+import { backendOf } from '../../backend/backend.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { runExcused } from '../../trial/attribution/attribute-findings.ts'
@@ -61,7 +62,7 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Pr
   const shrinkBudget = wholeNumber('--shrink-budget', flags.shrinkBudget, 1, 1_000_000)
   const { workloads, file: configFile, config } = await loadWorkloads(flags)
   const { plan, workload } = await findReproduction(runNamed(input, flags.out, config), workloads)
-  if (plan.served !== undefined)
+  if (backendOf(plan).hasRealClients)
     throw new TrialError(
       'usage',
       'a session of real clients cannot be shrunk: they would have sent other requests',

@@ -11,6 +11,7 @@ const fields = { clientId: isNullOr(isText), name: isOneOf(...QUOTA_NAMES), valu
 
 export const alterClientQuota = defineFault('alter-client-quota', fields, {
   family: 'config',
+  needs: ['admin'],
   summary: 'an administrator limits what clients may send, read, request or create, and lifts the limit again',
   describe: ({ clientId, name, value }, { lasting }) =>
     `${name} of ${clientId ?? 'every client'} is set to ${value} ${lasting}`,
@@ -26,8 +27,8 @@ export const alterClientQuota = defineFault('alter-client-quota', fields, {
   }),
 
   strike({ world }, { clientId, name, value }) {
-    world.alterClientQuota(clientId, name, value)
-    return { hosts: [], heal: () => world.alterClientQuota(clientId, name, null) }
+    world.admin.alterClientQuota(clientId, name, value)
+    return { hosts: [], heal: () => world.admin.alterClientQuota(clientId, name, null) }
   },
   cost: () => HARMLESS,
 })

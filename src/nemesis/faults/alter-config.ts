@@ -8,6 +8,7 @@ const fields = { topic: isText, name: isText, value: isText, former: isNullOr(is
 
 export const alterConfig = defineFault('alter-config', fields, {
   family: 'config',
+  needs: ['admin'],
   summary:
     'an administrator changes min.insync.replicas or the retention of a topic that is in use, and changes it back',
   describe: ({ topic, name, value }, { lasting }) => `${name} of ${topic} is set to ${value} ${lasting}`,
@@ -24,8 +25,8 @@ export const alterConfig = defineFault('alter-config', fields, {
   }),
 
   strike({ world }, { topic, name, value, former }) {
-    world.alterConfig(topic, name, value)
-    return { hosts: [], heal: () => world.alterConfig(topic, name, former) }
+    world.admin.alterConfig(topic, name, value)
+    return { hosts: [], heal: () => world.admin.alterConfig(topic, name, former) }
   },
   cost: () => HARMLESS,
 })

@@ -19,6 +19,7 @@ const stepFields = { target: isTarget, stepMs: isNumberWithin(-MOST_STEP_MS, MOS
 
 export const clockStep = defineFault('clock-step', stepFields, {
   family: 'clock',
+  needs: ['clock'],
   summary: 'the wall clock of a host steps forward or back',
   describe: (action, { target, lasting }) => `wall clock of ${target} steps ${describeStep(action.stepMs)} ${lasting}`,
 
@@ -28,7 +29,7 @@ export const clockStep = defineFault('clock-step', stepFields, {
 
   strike(context, action) {
     const host = context.hostOf(action.target)
-    const { clock } = context.world.machine(host)
+    const clock = context.world.clock(host)
     clock.step(action.stepMs)
     return { hosts: [host], heal: () => clock.step(-action.stepMs) }
   },
@@ -43,6 +44,7 @@ const driftFields = { target: isTarget, driftPpm: isDrift, durationUs: isCount }
 /** A clock that has run fast or slow keeps the difference when it runs at the right speed again. */
 export const clockDrift = defineFault('clock-drift', driftFields, {
   family: 'clock',
+  needs: ['clock'],
   summary: 'the clocks of a host run fast or slow',
   describe: ({ driftPpm }, { target, lasting }) =>
     `clocks of ${target} run ${Math.abs(driftPpm)} ppm too ${driftPpm < 0 ? 'slow' : 'fast'} ${lasting}`,
@@ -57,7 +59,7 @@ export const clockDrift = defineFault('clock-drift', driftFields, {
 
   strike(context, { target, driftPpm }) {
     const host = context.hostOf(target)
-    const { clock } = context.world.machine(host)
+    const clock = context.world.clock(host)
     clock.setDriftPpm(driftPpm)
     return { hosts: [host], heal: () => clock.setDriftPpm(0) }
   },
@@ -68,6 +70,7 @@ const strobeFields = { ...stepFields, periodUs: isWholeWithin(1) }
 
 export const clockStrobe = defineFault('clock-strobe', strobeFields, {
   family: 'clock',
+  needs: ['clock'],
   summary: 'the wall clock of a host steps back and forth',
   describe: (action, { target, lasting }) => {
     const period = duration(action.periodUs)
@@ -86,7 +89,7 @@ export const clockStrobe = defineFault('clock-strobe', strobeFields, {
   strike(context, action) {
     const { world } = context
     const host = context.hostOf(action.target)
-    const { clock } = world.machine(host)
+    const clock = world.clock(host)
     let isOver = false
     let isAway = false
     const toggle = (): void => {

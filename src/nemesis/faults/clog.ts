@@ -9,6 +9,7 @@ const fields = { from: isTarget, to: isTarget, durationUs: isCount }
 
 export const clog = defineFault('clog', fields, {
   family: 'partition',
+  needs: ['network'],
   summary: 'messages from one host to another are held up, and arrive late but in order',
   describe: ({ from, to, durationUs }, { nameOf, struck = `${nameOf(from)} to ${nameOf(to)}` }) =>
     durationUs >= UNTIL_HEALED

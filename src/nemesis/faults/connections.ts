@@ -12,6 +12,7 @@ const breakFields = { target: isTarget, lateUs: isOptional(isCount) }
 
 export const breakConnections = defineFault('break', breakFields, {
   family: 'network',
+  needs: ['network'],
   summary: 'the connections of a host are reset; messages on their way may still arrive, late',
   describe: ({ lateUs }, { target }) =>
     `connections of ${target} are reset` +
@@ -34,6 +35,7 @@ const halfOpenFields = { target: isTarget }
 /** Connections that are dead although both ends take them for open, as after a firewall has lost its state. */
 export const halfOpen = defineFault('half-open', halfOpenFields, {
   family: 'network',
+  needs: ['network'],
   summary: 'the connections of a host stop delivering messages, and neither end notices',
   describe: (_, { target }) => `connections of ${target} stop delivering messages, and neither end notices`,
 

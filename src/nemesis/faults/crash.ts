@@ -10,6 +10,7 @@ const fields = { machine: isFlag, target: isTarget, durationUs: isCount }
 
 export const crash = defineFault('crash', fields, {
   family: 'crash',
+  needs: ['process'],
   summary:
     'a process is killed (page cache kept) or a machine loses power (each file loses a suffix of its unsynced writes)',
   describe: ({ machine }, { target, lasting, restart }) =>
@@ -30,8 +31,8 @@ export const crash = defineFault('crash', fields, {
     if (machine) context.refuseLoneVoter([host])
     context.requireBudget([host])
     context.markUnclean(host)
-    if (machine) context.world.machine(host).crashMachine()
-    else context.world.machine(host).crashProcess()
+    if (machine) context.world.process(host).crashMachine()
+    else context.world.process(host).crashProcess()
     return { hosts: [host], heal: () => context.revive(host) }
   },
   cost: ({ machine }) => (machine ? ONE_LOSS : ONE_CRASH),

@@ -25,6 +25,7 @@ const bitFlipFields = { ...fields, covered: isFlag }
 
 export const bitFlip = defineFault('bit-flip', bitFlipFields, {
   family: 'disk',
+  needs: ['process', 'disks'],
   summary:
     'one bit of a stored batch changes, until the disk is replaced; what the CRC does not cover only beyond the budget',
   describe: ({ covered, durationUs }, { target }) =>
@@ -47,6 +48,7 @@ export const bitFlip = defineFault('bit-flip', bitFlipFields, {
 
 export const misdirectedWrite = defineFault('misdirected-write', fields, {
   family: 'disk',
+  needs: ['process', 'disks'],
   summary: 'a valid batch overwrites another one, until the disk is replaced; only beyond the budget',
   describe: ({ durationUs }, { target }) =>
     `a batch on the disk of ${target} is overwritten by another one; ${replaced(durationUs)}`,
@@ -71,6 +73,7 @@ export const misdirectedWrite = defineFault('misdirected-write', fields, {
 
 export const badSector = defineFault('bad-sector', fields, {
   family: 'disk',
+  needs: ['process', 'disks'],
   summary: 'a log file cannot be read any more (latent sector error), until the disk is replaced',
   describe: ({ durationUs }, { target }) =>
     `a log file on the disk of ${target} becomes unreadable; ${replaced(durationUs)}`,
@@ -107,7 +110,7 @@ type Damage = { readonly position: number; readonly bytes: Uint8Array; readonly 
  * file system has checksums (`--mend served-beyond-crc`).
  */
 function damageDisk(
-  context: StrikeContext,
+  context: StrikeContext<'process' | 'disks'>,
   action: Action,
   isNoticed: boolean,
   damageOf: (stored: Stored) => Damage | undefined,
@@ -134,9 +137,9 @@ function damageDisk(
 }
 
 /** Replaces the damaged disk, unless another fault has done so already: the data on the new disk may be needed. */
-function replaceMedium(context: StrikeContext, host: string, damagedId: string): void {
-  const machine = context.world.machine(host)
-  if (!machine.disks.some(({ id }) => id === damagedId)) return
+function replaceMedium(context: StrikeContext<'process' | 'disks'>, host: string, damagedId: string): void {
+  const machine = context.world.process(host)
+  if (!context.world.disks(host).some(({ id }) => id === damagedId)) return
   if (machine.isPaused) machine.resume()
   machine.crashProcess()
   machine.replaceDisk()
@@ -150,15 +153,15 @@ interface LogFile {
 }
 
 /** A log file of the target's partition on that host; if there is none, a log file of any partition. */
-function pickFile({ view, world }: StrikeContext, host: string, { target, pick: chosen }: Action): LogFile | undefined {
-  const { topic, partition } = partitionOf(target, view)
-  const all = world
-    .machine(host)
-    .disks.flatMap(disk => disk.files().map(path => ({ disk, path })))
+function pickFile(context: StrikeContext<'disks'>, host: string, action: Action): LogFile | undefined {
+  const { topic, partition } = partitionOf(action.target, context.view)
+  const all = context.world
+    .disks(host)
+    .flatMap(disk => disk.files().map(path => ({ disk, path })))
     .filter(({ path }) => path.endsWith('.log') && !path.includes('__cluster_metadata'))
   const own = all.filter(({ path }) => path.includes(`/${topic}-${partition}/`))
   const files = own.length > 0 ? own : all
-  return files[chosen % Math.max(1, files.length)]
+  return files[action.pick % Math.max(1, files.length)]
 }
 
 /** The partition of a log file. The folder of a log that is moved or deleted has a suffix. */

@@ -8,6 +8,7 @@ import type { Arbitrary } from 'fast-check'
 import type { Micros } from '../../base/time.ts'
 import type { Check, Checked } from '../../base/value-checks.ts'
 import type { FieldSources } from '../draw-fields.ts'
+import type { Capability } from '../ports.ts'
 import type { Target } from '../target.ts'
 import type { Outcome, StrikeContext } from './strike.ts'
 
@@ -59,8 +60,10 @@ export interface Cost {
   readonly uncleanStops: 'none' | 'one' | 'all'
 }
 
-interface Rules<K extends string, F extends FieldChecks> {
+interface Rules<K extends string, F extends FieldChecks, C extends Capability = Capability> {
   readonly family: FaultFamily
+  /** What a backend must be capable of. The fault gets the ports of these capabilities, and no others. */
+  readonly needs: readonly C[]
   /** Names the fault, for `trial list faults` and `trial explain`. */
   readonly summary: string
   /** What the fault does, as a clause that follows `at 1.5 s,`. */
@@ -79,7 +82,7 @@ interface Rules<K extends string, F extends FieldChecks> {
    */
   draw(sources: FieldSources): DrawnFields<F>
   /** Applies the fault to the world, and returns how to undo it. */
-  strike(context: StrikeContext, action: ActionFor<K, F>): Outcome
+  strike(context: StrikeContext<NoInfer<C>>, action: ActionFor<K, F>): Outcome
   cost(action: ActionFor<K, F>): Cost
 }
 
@@ -89,10 +92,10 @@ export interface FaultDefinition<K extends string, F extends FieldChecks> extend
 }
 
 /** The type of the actions follows from the fields. */
-export function defineFault<const K extends string, F extends FieldChecks>(
+export function defineFault<const K extends string, F extends FieldChecks, C extends Capability>(
   kind: K,
   fields: F,
-  rules: Rules<K, F>,
+  rules: Rules<K, F, C>,
 ): FaultDefinition<K, F> {
   return { kind, fields, ...rules }
 }

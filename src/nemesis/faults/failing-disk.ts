@@ -14,6 +14,7 @@ const fields = { target: isTarget, durationUs: isCount }
 
 export const diskFull = defineFault('disk-full', fields, {
   family: 'disk',
+  needs: ['disks'],
   summary: 'writes that need room fail; the process dies of it, and stays down until there is room',
   describe: (_, { target, lasting }) => `the disk of ${target} is full ${lasting}`,
 
@@ -27,6 +28,7 @@ export const diskFull = defineFault('disk-full', fields, {
 
 export const fsyncError = defineFault('fsync-error', fields, {
   family: 'disk',
+  needs: ['disks'],
   summary: 'every fsync fails and makes nothing durable; the process dies of it',
   describe: (_, { target, lasting }) => `fsync fails on ${target} ${lasting}`,
 
@@ -42,6 +44,7 @@ const slowFields = { ...fields, extraUs: isCount }
 
 export const diskSlow = defineFault('disk-slow', slowFields, {
   family: 'disk',
+  needs: ['disks'],
   summary: 'every fsync takes longer',
   describe: ({ extraUs }, { target, lasting }) => `fsync on ${target} takes ${duration(extraUs)} longer ${lasting}`,
 
@@ -51,20 +54,20 @@ export const diskSlow = defineFault('disk-slow', slowFields, {
 
   strike(context, { target, extraUs }) {
     const host = context.hostOf(target)
-    const { disk } = context.world.machine(host)
+    const disk = context.world.disks(host)[0]!
     disk.slowSync(extraUs)
     return { hosts: [host], heal: () => disk.slowSync(0) }
   },
   cost: () => HARMLESS,
 })
 
-function failDisk(context: StrikeContext, target: Target, set: (disk: DiskPort, isOn: boolean) => void): Outcome {
+function failDisk(context: StrikeContext<'disks'>, at: Target, set: (disk: DiskPort, on: boolean) => void): Outcome {
   const { world, survival } = context
-  const host = context.runningHost(target)
+  const host = context.runningHost(at)
   if (!world.hosts.includes(host)) refuse('a client keeps nothing on its disk')
   context.requireBudget([host])
   const mark = context.markUnclean(host)
-  const { disk } = world.machine(host)
+  const disk = world.disks(host)[0]!
   set(disk, true)
   return {
     hosts: [host],

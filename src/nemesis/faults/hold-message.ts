@@ -28,6 +28,7 @@ const PEER_WORDS = { brokers: 'a broker', controllers: 'a controller', clients: 
 
 export const holdMessage = defineFault('hold-message', fields, {
   family: 'network',
+  needs: ['network'],
   summary: 'one request or response is held up, with what follows on its connection; other connections go on',
   describe: ({ isSender, peers, apiKeys, isResponse }, { target, lasting }) => {
     const message = `${apiKeys.map(apiName).join(' or ')} ${isResponse ? 'response' : 'request'}`

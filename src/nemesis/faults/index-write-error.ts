@@ -20,6 +20,7 @@ const fields = { target: isTarget, index: isOneOf(...INDEX_NAMES), endsWithKill:
 
 export const indexWriteError = defineFault('index-write-error', fields, {
   family: 'disk',
+  needs: ['process', 'disks'],
   summary: 'one write to an index fails after its batch is in the log; the broker goes on until it is restarted',
   describe: ({ index, endsWithKill }, { target, lasting }) =>
     `${lasting}, ${target} is set to fail one write to ${index === 'offset' ? 'an' : 'a'} ${index} index; ` +
@@ -47,7 +48,7 @@ export const indexWriteError = defineFault('index-write-error', fields, {
       restarting = context.survival.markUntilRestart(host)
       return true
     }
-    const ends = context.world.machine(host).disks.map(disk => disk.failWrites(fails))
+    const ends = context.world.disks(host).map(disk => disk.failWrites(fails))
     return {
       hosts: [host],
       heal: () => {
@@ -61,8 +62,8 @@ export const indexWriteError = defineFault('index-write-error', fields, {
   cost: () => ONE_CRASH,
 })
 
-function restartBroker({ world, revive }: StrikeContext, host: string, isKilled: boolean): void {
-  const machine = world.machine(host)
+function restartBroker({ world, revive }: StrikeContext<'process'>, host: string, isKilled: boolean): void {
+  const machine = world.process(host)
   if (!machine.isRunning) return revive(host)
   if (machine.isPaused) machine.resume()
   if (!isKilled) return world.shutdownServer(host, () => revive(host))

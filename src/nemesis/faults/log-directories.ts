@@ -5,7 +5,7 @@
  */
 import { isCount } from '../../base/value-checks.ts'
 import { pick } from '../draw-fields.ts'
-import type { DiskPort, MachinePort } from '../ports.ts'
+import type { DiskPort, ProcessPort } from '../ports.ts'
 import { isTarget, partitionOf, type Target } from '../target.ts'
 import { defineFault, ONE_CRASH, ONE_LOSS } from './define-fault.ts'
 import { type Outcome, refuse, type StrikeContext } from './strike.ts'
@@ -14,6 +14,7 @@ const fields = { target: isTarget, pick: isCount, durationUs: isCount }
 
 export const logDirError = defineFault('log-dir-error', fields, {
   family: 'disk',
+  needs: ['process', 'disks'],
   summary: 'one of several log directories of a broker fails (KIP-858), and its replicas are offline until a restart',
   describe: (_, { target, struck = `a log directory of ${target}`, lasting }) => `${struck} fails ${lasting}`,
 
@@ -27,6 +28,7 @@ export const logDirError = defineFault('log-dir-error', fields, {
 
 export const logDirFull = defineFault('log-dir-full', fields, {
   family: 'disk',
+  needs: ['process', 'disks'],
   summary: 'one of several log directories of a broker is full, and goes offline',
   describe: (_, { target, struck = `a log directory of ${target}`, lasting }) => `${struck} is full ${lasting}`,
 
@@ -40,6 +42,7 @@ export const logDirFull = defineFault('log-dir-full', fields, {
 
 export const replaceLogDir = defineFault('replace-log-dir', fields, {
   family: 'disk',
+  needs: ['process', 'disks'],
   summary: 'a broker comes back with one of several log directories empty',
   describe: (_, { target, struck = `a log directory of ${target}`, lasting }) =>
     `${struck} is replaced by an empty one, and the broker is down ${lasting}`,
@@ -65,7 +68,7 @@ interface LogDirAction {
 }
 
 function failLogDir(
-  context: StrikeContext,
+  context: StrikeContext<'process' | 'disks'>,
   action: LogDirAction,
   set: (disk: DiskPort, isOn: boolean) => void,
 ): Outcome {
@@ -73,12 +76,12 @@ function failLogDir(
   context.requireBudget([host])
   // Nothing is lost, but the next start of the broker counts as one after a crash.
   const restarting = context.survival.markUntilRestart(host)
-  set(machine.disks[slot]!, true)
+  set(context.world.disks(host)[slot]!, true)
   return {
     hosts: [host],
     ...namesOf(host, slot),
     heal: () => {
-      set(machine.disks[slot]!, false)
+      set(context.world.disks(host)[slot]!, false)
       restarting()
       if (!machine.isRunning) return context.revive(host)
       if (machine.isPaused) machine.resume()
@@ -89,7 +92,7 @@ function failLogDir(
 
 interface LogDir {
   readonly host: string
-  readonly machine: MachinePort
+  readonly machine: ProcessPort
   readonly slot: number
 }
 
@@ -97,17 +100,17 @@ interface LogDir {
  * The log directory that holds the target's partition. If that is the first directory, or the broker has no such
  * replica: any directory but the first.
  */
-function findLogDir(context: StrikeContext, { target, pick: chosen }: LogDirAction): LogDir {
+function findLogDir(context: StrikeContext<'process' | 'disks'>, { target, pick: chosen }: LogDirAction): LogDir {
   const host = context.runningHost(target)
-  const machine = context.world.machine(host)
-  if (machine.disks.length < 2) refuse('it has no second log directory')
+  const [machine, disks] = [context.world.process(host), context.world.disks(host)]
+  if (disks.length < 2) refuse('it has no second log directory')
   const { topic, partition } = partitionOf(target, context.view)
-  const own = slotOf(machine, topic, partition)
-  return { host, machine, slot: own > 0 ? own : 1 + (chosen % (machine.disks.length - 1)) }
+  const own = slotOf(disks, topic, partition)
+  return { host, machine, slot: own > 0 ? own : 1 + (chosen % (disks.length - 1)) }
 }
 
 /** Which log directory has the replica; -1: none. */
-export function slotOf({ disks }: MachinePort, topic: string, partition: number): number {
+export function slotOf(disks: readonly DiskPort[], topic: string, partition: number): number {
   return disks.findIndex(disk => disk.files().some(path => path.includes(`/${topic}-${partition}/`)))
 }
 

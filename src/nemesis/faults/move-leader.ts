@@ -14,6 +14,7 @@ const fields = { target: isTarget, scope: isOneOf('partition', 'all') }
 
 export const moveLeader = defineFault('move-leader', fields, {
   family: 'config',
+  needs: ['admin'],
   summary: 'an administrator makes an in-sync replica the preferred leader, and has it elected',
   describe: ({ scope }, { target }) =>
     `an administrator has ${target} elected as leader${scope === 'all' ? ' wherever it is in sync' : ''}`,
@@ -34,7 +35,7 @@ export const moveLeader = defineFault('move-leader', fields, {
       },
     )
     if (moves.length === 0) refuse('it is not an in-sync follower')
-    world.moveLeaders(controller, moves)
+    world.admin.moveLeaders(controller, moves)
     const names = moves.map(({ topic, partition }) => partitionName(topic, partition))
     return { hosts: [host], recordedName: `${names.join(', ')} to ${host}` }
   },

@@ -11,6 +11,7 @@ const fields = { target: isTarget, pick: isCount }
 
 export const moveReplica = defineFault('move-replica', fields, {
   family: 'config',
+  needs: ['disks', 'admin'],
   summary: 'an administrator moves a replica to another log directory of its broker (KIP-113)',
   describe: (_, { target, struck = `a replica on ${target} to another log directory` }) =>
     `an administrator moves ${struck}`,
@@ -22,14 +23,13 @@ export const moveReplica = defineFault('move-replica', fields, {
   strike(context, { target, pick: chosen }) {
     const { world, view } = context
     const host = context.hostOf(target)
-    const machine = world.machine(host)
-    const { disks } = machine
+    const disks = world.disks(host)
     if (disks.length < 2) refuse('it has no second log directory')
     const { topic, partition } = partitionOf(target, view)
-    const from = slotOf(machine, topic, partition)
+    const from = slotOf(disks, topic, partition)
     if (from < 0) refuse(`it has no replica of ${topic}-${partition}`)
     const to = (from + 1 + (chosen % (disks.length - 1))) % disks.length
-    world.moveReplica(host, topic, partition, disks[to]!.id)
+    world.admin.moveReplica(host, topic, partition, disks[to]!.id)
     return {
       hosts: [host],
       name: `${topic}-${partition} on ${host} to log directory ${to + 1}`,

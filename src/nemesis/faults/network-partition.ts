@@ -26,6 +26,7 @@ const fields = {
 
 export const networkPartition = defineFault('partition', fields, {
   family: 'partition',
+  needs: ['network'],
   summary: "hosts are cut into groups, in any of Jepsen's shapes, both ways or one way; messages are held or lost",
   describe: ({ shape, direction }, { struck, target, lasting }) =>
     `network partition around ${struck ?? describeGroup(shape, target)} ${lasting}${describeBlocked(shape, direction)}`,
@@ -57,7 +58,7 @@ export const networkPartition = defineFault('partition', fields, {
   cost: () => HARMLESS,
 })
 
-function leadersOf({ view }: StrikeContext): readonly string[] {
+function leadersOf({ view }: StrikeContext<never>): readonly string[] {
   const leaders = view.partitions().map(({ topic, partition }) => view.leaderOf(topic, partition))
   return [...new Set(leaders.filter(leader => leader !== undefined))].sort()
 }

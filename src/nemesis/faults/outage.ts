@@ -10,6 +10,7 @@ const fields = { scope: isOneOf('rack', 'all'), pick: isCount, machine: isFlag, 
 
 export const outage = defineFault('outage', fields, {
   family: 'crash',
+  needs: ['process'],
   summary: 'a rack, or every server, goes down at the same moment; processes only, or power',
   describe: ({ scope, machine }, { struck = scope === 'all' ? 'every server' : 'all servers of a rack', lasting }) =>
     machine
@@ -34,15 +35,15 @@ export const outage = defineFault('outage', fields, {
     context.requireBudget(hosts)
     for (const host of hosts) {
       context.markUnclean(host)
-      if (machine) world.machine(host).crashMachine()
-      else world.machine(host).crashProcess()
+      if (machine) world.process(host).crashMachine()
+      else world.process(host).crashProcess()
     }
     return { hosts, name: listed(hosts), heal: () => hosts.forEach(host => context.revive(host)) }
   },
   cost: ({ machine }) => ({ losesData: machine, uncleanStops: 'all' }),
 })
 
-function hostsOfRack({ world }: StrikeContext, chosen: number): readonly string[] {
+function hostsOfRack({ world }: StrikeContext<never>, chosen: number): readonly string[] {
   const racks = [...new Set(world.hosts.map(host => world.rackOf(host)))]
   const rack = racks[chosen % Math.max(1, racks.length)]
   return world.hosts.filter(host => world.rackOf(host) === rack)

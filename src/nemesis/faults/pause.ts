@@ -7,6 +7,7 @@ const fields = { target: isTarget, durationUs: isCount }
 
 export const pause = defineFault('pause', fields, {
   family: 'crash',
+  needs: ['process'],
   summary: 'a process stands still, as in a long garbage collection, and goes on with stale state',
   describe: (_, { target, lasting }) => `${target} is paused ${lasting}`,
 
@@ -16,7 +17,7 @@ export const pause = defineFault('pause', fields, {
 
   strike(context, { target }) {
     const host = context.runningHost(target)
-    const machine = context.world.machine(host)
+    const machine = context.world.process(host)
     machine.pause()
     return { hosts: [host], heal: () => (machine.isPaused ? machine.resume() : undefined) }
   },

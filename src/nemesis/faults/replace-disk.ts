@@ -8,6 +8,7 @@ const fields = { target: isTarget, durationUs: isCount }
 
 export const replaceDisk = defineFault('replace-disk', fields, {
   family: 'disk',
+  needs: ['process'],
   summary: 'a broker comes back with an empty disk; never a quorum voter',
   describe: (_, { target, restart }) => `${target} crashes, gets an empty disk ${restart}`,
 
@@ -21,7 +22,7 @@ export const replaceDisk = defineFault('replace-disk', fields, {
     if (context.view.controllers.includes(host)) refuse('a quorum voter keeps its disk')
     context.requireBudget([host])
     context.survival.replaced(host)
-    const machine = context.world.machine(host)
+    const machine = context.world.process(host)
     machine.crashProcess()
     machine.replaceDisk()
     return { hosts: [host], heal: () => context.revive(host) }

@@ -7,6 +7,7 @@ const fields = { target: isTarget, durationUs: isCount }
 
 export const restart = defineFault('restart', fields, {
   family: 'crash',
+  needs: ['process'],
   summary: 'controlled shutdown and start',
   describe: (_, words) => `${words.target} shuts down in a controlled way ${words.restart}`,
 

@@ -23,6 +23,7 @@ const fields = { target: isTarget, server: isPartOfServerConfig, metadataVersion
 
 export const rollingRestart = defineFault('rolling-restart', fields, {
   family: 'rolling',
+  needs: ['process', 'admin'],
   summary: 'every server in turn restarts with another configuration or release; then the metadata version is raised',
   describe: ({ server, metadataVersion }, { target }) => {
     const settings = Object.entries(server).map(([name, value]) => `${name} ${value}`)
@@ -60,12 +61,12 @@ interface Change {
 const MOST_PAUSES = 10
 
 class RollingRestart {
-  private readonly context: StrikeContext
+  private readonly context: StrikeContext<'admin'>
   private readonly change: Change
   private readonly order: readonly string[]
   private isComplete = true
 
-  constructor(context: StrikeContext, change: Change) {
+  constructor(context: StrikeContext<'admin'>, change: Change) {
     const { hosts } = context.world
     const from = hosts.indexOf(change.first)
     this.context = context
@@ -97,7 +98,7 @@ class RollingRestart {
 
   private finish(): void {
     const { metadataVersion } = this.change
-    if (this.isComplete && metadataVersion > 0) this.context.world.updateMetadataVersion(metadataVersion)
+    if (this.isComplete && metadataVersion > 0) this.context.world.admin.updateMetadataVersion(metadataVersion)
   }
 
   private awaitReturn(host: string, index: number, pauses: number): void {

@@ -9,6 +9,7 @@ const fields = { target: isTarget, extraUs: isCount, durationUs: isCount }
 
 export const slow = defineFault('slow', fields, {
   family: 'network',
+  needs: ['network'],
   summary: 'messages to and from a host take longer',
   describe: ({ extraUs }, { target, lasting }) =>
     `messages to and from ${target} take ${duration(extraUs)} longer ${lasting}`,

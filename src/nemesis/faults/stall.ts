@@ -19,6 +19,7 @@ const fields = {
 
 export const stall = defineFault('stall', fields, {
   family: 'crash',
+  needs: ['threads'],
   summary: 'one thread stands still between two steps, while the rest of its process goes on',
   describe: ({ point, eachUs, durationUs }, { target, lasting }) =>
     eachUs === undefined || eachUs >= durationUs
@@ -36,7 +37,7 @@ export const stall = defineFault('stall', fields, {
   // The host may be down: the stall then waits for the next process.
   strike(context, { target, point, eachUs }) {
     const host = context.hostOf(target)
-    return { hosts: [host], heal: context.world.machine(host).stall(point, eachUs) }
+    return { hosts: [host], heal: context.world.threads(host).stall(point, eachUs) }
   },
   cost: () => HARMLESS,
 })

@@ -3,7 +3,7 @@
  * many brokers may fail at a time before the guarantees no longer hold). A strike that cannot be done now calls
  * `refuse` before it has changed anything; the fault is then counted as skipped.
  */
-import type { ClusterView, WorldPort } from '../ports.ts'
+import type { Capability, ClusterView, WorldPort } from '../ports.ts'
 import type { Survival, UncleanBroker } from '../survival.ts'
 import { findTarget, type Scene, type Target } from '../target.ts'
 
@@ -33,8 +33,8 @@ interface StrikeRules {
   readonly isOver: () => boolean
 }
 
-export class StrikeContext {
-  readonly world: WorldPort
+export class StrikeContext<C extends Capability> {
+  readonly world: WorldPort<C>
   readonly view: ClusterView
   readonly survival: Survival
   /** Starts a host again, unless another fault has stopped it for good meanwhile. */
@@ -44,7 +44,7 @@ export class StrikeContext {
   private readonly scene: Scene
   private readonly losesData: boolean
 
-  constructor(world: WorldPort, scene: Scene, rules: StrikeRules) {
+  constructor(world: WorldPort<C>, scene: Scene, rules: StrikeRules) {
     this.world = world
     this.view = scene.view
     this.scene = scene

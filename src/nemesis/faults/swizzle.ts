@@ -21,6 +21,7 @@ const fields = {
 
 export const swizzle = defineFault('swizzle', fields, {
   family: 'partition',
+  needs: ['network'],
   summary: 'servers are cut off one after another and come back one after another, in another order',
   describe: ({ hosts, spacingUs, inTurn }, { struck = `${hosts} servers` }) =>
     inTurn === true
@@ -77,7 +78,7 @@ function cutOffFor({ pick: chosen, inTurn }: { pick: number; inTurn?: boolean },
 }
 
 /** Cuts a host off from all others. Returns a function that reconnects it; further calls do nothing. */
-function isolate(context: StrikeContext, host: string): () => void {
+function isolate(context: StrikeContext<'network'>, host: string): () => void {
   const { network } = context.world
   const others = context.othersThan(host)
   for (const other of others) {

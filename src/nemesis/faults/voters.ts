@@ -17,6 +17,7 @@ const fields = { target: isTarget, durationUs: isCount }
 
 export const removeVoter = defineFault('remove-voter', fields, {
   family: 'membership',
+  needs: ['disks', 'admin'],
   summary: 'a voter of the metadata quorum is removed, and added again later (KIP-853)',
   describe: (_, { target, lasting }) => `${target} is removed from the voters of the metadata quorum ${lasting}`,
 
@@ -27,11 +28,11 @@ export const removeVoter = defineFault('remove-voter', fields, {
   strike(context, { target, durationUs }) {
     const { world } = context
     const host = expendableVoter(context, target)
-    world.changeVoters([{ how: 'remove', host, directoryId: world.machine(host).disk.id }])
+    world.admin.changeVoters([{ how: 'remove', host, directoryId: world.disks(host)[0]!.id }])
     /** Adds the voter again. While a change of the voters is in progress, tries again after each `durationUs`. */
     const addAgain = (): void => {
-      if (!world.canChangeVoters) return world.schedule(durationUs, addAgain)
-      world.changeVoters([{ how: 'add', host, directoryId: world.machine(host).disk.id }])
+      if (!world.admin.canChangeVoters) return world.schedule(durationUs, addAgain)
+      world.admin.changeVoters([{ how: 'add', host, directoryId: world.disks(host)[0]!.id }])
     }
     return { hosts: [host], heal: addAgain }
   },
@@ -40,6 +41,7 @@ export const removeVoter = defineFault('remove-voter', fields, {
 
 export const replaceVoter = defineFault('replace-voter', fields, {
   family: 'membership',
+  needs: ['process', 'disks', 'admin'],
   summary:
     'a voter of the metadata quorum gets an empty disk, is removed, and added again with its new directory (KIP-853)',
   describe: (_, { target, restart }) =>
@@ -55,13 +57,13 @@ export const replaceVoter = defineFault('replace-voter', fields, {
     // The disk of a controller that is also a broker holds replicas, too. Their records may be on no other disk.
     if (view.brokers.includes(host)) refuse('a broker keeps its disk')
     context.requireRunning(host)
-    const machine = world.machine(host)
-    const formerId = machine.disk.id
+    const machine = world.process(host)
+    const formerId = world.disks(host)[0]!.id
     machine.crashProcess()
     machine.replaceDisk()
-    world.changeVoters([
+    world.admin.changeVoters([
       { how: 'remove', host, directoryId: formerId },
-      { how: 'add', host, directoryId: machine.disk.id },
+      { how: 'add', host, directoryId: world.disks(host)[0]!.id },
     ])
     return { hosts: [host], heal: () => context.revive(host) }
   },
@@ -69,11 +71,11 @@ export const replaceVoter = defineFault('replace-voter', fields, {
   cost: () => HARMLESS,
 })
 
-function expendableVoter(context: StrikeContext, target: Target): string {
+function expendableVoter(context: StrikeContext<'admin'>, target: Target): string {
   const { world, view } = context
   const host = context.find(target)
   if (host === undefined || !view.voters.has(host)) return refuse('no such voter now')
   if (view.voters.size < 3) refuse('too few voters to do without one')
-  if (!world.canChangeVoters) refuse('the voters are configured, or being changed')
+  if (!world.admin.canChangeVoters) refuse('the voters are configured, or being changed')
   return host
 }

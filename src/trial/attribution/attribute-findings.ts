@@ -10,6 +10,7 @@ import { MechanismRecorder } from '../../../checkers/known-behaviour/mechanism-r
 import type { Mechanisms } from '../../../checkers/known-behaviour/mechanisms.ts'
 import { offsetsOf } from '../../../checkers/known-behaviour/subjects.ts'
 import type { Workload } from '../../../workloads/contract.ts'
+import { backendOf } from '../../backend/backend.ts'
 import type { MendId } from '../../config/mends.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { furtherSubjects } from './finding-subjects.ts'
@@ -56,7 +57,7 @@ export async function excuseRun(
   options: ExcusedRunOptions = {},
 ): Promise<TrialResult> {
   const { result } = run
-  if (result.verdict !== 'invalid') return result
+  if (result.verdict !== 'invalid' || !backendOf(run.plan, options).isDeterministic) return result
   const findings = await new Attribution(workload, options).attribute({ ...run, fixes: [] })
   if (findings.some(({ status }) => status === 'bad')) return { ...result, findings }
   // A known issue that stops the drain also explains why checkers lack the end of the history, but no other doubt.

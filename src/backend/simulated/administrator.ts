@@ -1,0 +1,118 @@
+/** Sends the requests of an administrator that faults ask for, each kind from a client machine of its own. */
+import type { Task } from '../../base/task.ts'
+import { msToUs } from '../../base/time.ts'
+import { brokersOf, type ClusterConfig, controllersOf } from '../../config/cluster.ts'
+import type { Env } from '../../env/env.ts'
+import type { AdminPort, LeaderMove, VoterChange } from '../../nemesis/ports.ts'
+import type { Simulation } from '../../sim/simulation.ts'
+import { CONFIG_HOST, ELECTION_HOST, OPERATOR_HOST, RELEASE_HOST } from '../reserved-hosts.ts'
+import { alterConfigs, type ConfigChange } from './config-operator.ts'
+import { LeaderOperator } from './leader-operator.ts'
+import { changeVoters, updateMetadataVersion } from './voter-operator.ts'
+
+export class Administrator implements AdminPort {
+  private readonly simulation: Simulation
+  private readonly cluster: ClusterConfig
+  private readonly controllers: readonly string[]
+  /** The machines that were added, each with whether its operator is at work. */
+  private readonly isBusy = new Map<string, boolean>()
+  /** Changes of topics, quotas and replicas that the administrator has yet to request. */
+  private readonly configChanges: ConfigChange[] = []
+  /** Requested quotas, each with its latest value. */
+  private readonly quotas = new Map<string, ConfigChange>()
+  private leaderOperator: LeaderOperator | undefined = undefined
+
+  constructor(simulation: Simulation, cluster: ClusterConfig) {
+    this.simulation = simulation
+    this.cluster = cluster
+    this.controllers = controllersOf(cluster).map(({ host }) => host)
+    if (cluster.initialVoters?.length === 0) return
+    simulation.addMachine(OPERATOR_HOST)
+    this.isBusy.set(OPERATOR_HOST, false)
+  }
+
+  updateMetadataVersion(level: number): void {
+    this.operate(RELEASE_HOST, env => updateMetadataVersion(env, this.controllers, level))
+  }
+
+  alterConfig(topic: string, name: string, value: string | null): void {
+    this.ask({ topic, name, value })
+  }
+
+  alterClientQuota(clientId: string | null, name: string, value: number | null): void {
+    this.quotas.set(`${clientId}/${name}`, { clientId, name, value })
+    this.ask({ clientId, name, value })
+  }
+
+  moveReplica(host: string, topic: string, partition: number, directoryId: string): void {
+    this.ask({ brokerId: this.idOf(host), topic, partition, logDir: `/${directoryId}` })
+  }
+
+  moveLeaders(controller: string, moves: readonly LeaderMove[]): void {
+    if (this.leaderOperator === undefined) {
+      this.simulation.addMachine(ELECTION_HOST)
+      this.simulation.machine(ELECTION_HOST).start(env => (this.leaderOperator = new LeaderOperator(env)))
+    }
+    const orders = moves.map(move => ({ ...move, replicas: move.replicas.map(host => this.idOf(host)) }))
+    this.leaderOperator!.move(controller, orders)
+  }
+
+  get canChangeVoters(): boolean {
+    return this.isBusy.get(OPERATOR_HOST) === false
+  }
+
+  changeVoters(changes: readonly VoterChange[]): void {
+    const withIds = changes.map(change => ({ ...change, id: this.idOf(change.host) }))
+    const { clusterId } = this.cluster
+    this.operate(OPERATOR_HOST, env => changeVoters(env, this.controllers, clusterId, withIds))
+  }
+
+  /**
+   * Called after healing. A broker that was partitioned may still hold a duplicate of an earlier quota change, and
+   * forward it to the controller after a later change was acknowledged. The administrator therefore repeats the latest
+   * values, the last time when no such duplicate can remain.
+   */
+  lookAfterQuotas(): void {
+    if (this.quotas.size === 0) return
+    for (const sessions of [1, 3]) {
+      this.simulation.schedule(sessions * msToUs(this.cluster.server.brokerSessionTimeoutMs), () => {
+        for (const change of this.quotas.values()) this.ask(change)
+      })
+    }
+  }
+
+  private ask(change: ConfigChange): void {
+    this.configChanges.push(change)
+    this.alterConfigs()
+  }
+
+  private alterConfigs(): void {
+    if (this.configChanges.length === 0) return
+    const brokers = brokersOf(this.cluster).map(({ host }) => host)
+    // More changes may be requested while the operator is stopping.
+    const again = (): void => this.alterConfigs()
+    this.operate(CONFIG_HOST, env => alterConfigs(env, brokers, this.configChanges), again)
+  }
+
+  /** Runs a task as the process of a machine, unless one is at work there. The process stops when the task is done. */
+  private operate(host: string, task: (env: Env) => Task<void>, stopped?: () => void): void {
+    const { simulation, isBusy } = this
+    if (isBusy.get(host) === true) return
+    if (!isBusy.has(host)) simulation.addMachine(host)
+    isBusy.set(host, true)
+    const machine = simulation.machine(host)
+    function* run(env: Env): Task<void> {
+      yield* task(env)
+      simulation.schedule(1, () => {
+        machine.stop()
+        isBusy.set(host, false)
+        stopped?.()
+      })
+    }
+    machine.start(env => env.spawn('operator', run(env)))
+  }
+
+  private idOf(host: string): number {
+    return this.cluster.servers.find(server => server.host === host)!.nodeId
+  }
+}
