@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
+import { RELEASES } from '../../src/trial/released/releases.ts'
 import { emptyFolder, removeFolders, trial, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -38,17 +39,21 @@ it('saves a corpus with which a later campaign begins, and merges a shard that h
   expect(linesIn(cwd, 'later.jsonl').map(isKnown)).toEqual([false, true])
 }, 120_000)
 
-it('learns by default only in a campaign of more than two blocks', async () => {
+it('learns only on request or with a corpus, however long the campaign is', async () => {
   const cwd = emptyFolder()
-  const requests = [
-    ['--seeds', '1000'],
-    ['--seeds', '1001'],
-    ['--until-failure'],
-    ['--time', '1m', '--search', 'random'],
-  ]
+  const requests = [['--seeds', '1001'], ['--until-failure'], ['--search', 'learning'], ['--save-corpus', 'c.json']]
   const outcomes = await trials(requests.map(flags => ({ cwd, args: ['run', '--print-config', ...flags] })))
   const searches = outcomes.map(({ stdout }) => (JSON.parse(stdout) as { search: string }).search)
-  expect(searches).toEqual(['random', 'learning', 'learning', 'random'])
+  expect(searches).toEqual(['random', 'random', 'learning', 'learning'])
+})
+
+it('resumes a campaign with the search that it began with', async () => {
+  const cwd = emptyFolder()
+  const request = { names: ['bank'], flags: { seed: 's', time: '1h', search: 'learning' }, hasDefaultSeeds: true }
+  const first = { campaignFormat: 1, build: RELEASES.at(-1)!.build, ...request }
+  writeFileSync(join(cwd, 'campaign-0123456789ab.jsonl'), `${JSON.stringify(first)}\n`)
+  const { stdout } = await trial(cwd, 'run', '--resume', '--out', '.', '--print-config')
+  expect(JSON.parse(stdout)).toMatchObject({ baseSeed: 's', search: 'learning' })
 })
 
 it.each([

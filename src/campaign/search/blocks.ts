@@ -6,8 +6,6 @@ export const SEARCHES = ['learning', 'random'] as const
 export type Search = (typeof SEARCHES)[number]
 
 export const BLOCK_TRIALS = 500
-/** A campaign of up to two blocks has little to learn from, and could hardly be divided among shards. */
-const MOST_RANDOM_TRIALS = 2 * BLOCK_TRIALS
 
 export interface Shard {
   /** From 0. */
@@ -16,10 +14,6 @@ export interface Shard {
 }
 
 export const WHOLE: Shard = { index: 0, of: 1 }
-
-export function defaultSearch(trials: number): Search {
-  return trials > MOST_RANDOM_TRIALS ? 'learning' : 'random'
-}
 
 const unitOf = (search: Search): number => (search === 'learning' ? BLOCK_TRIALS : 1)
 

@@ -38,7 +38,7 @@ export function defineRun(command: Command): void {
     .option('-x, --max-failures <N>', 'stop after N failing trials')
     .option('--jobs <N>', 'worker threads, a number or a percentage of the processors; default: all')
     .option('--shard <I/N>', 'run the I-th of N parts of the same campaign')
-    .option('--search <KIND>', 'learning or random; default: learning, but random for up to 1000 trials')
+    .option('--search <KIND>', 'random or learning; default: random, but learning with a corpus')
     .option('--corpus <FILE>', 'plans of an earlier campaign, with which the search that learns begins')
     .option('--save-corpus <FILE>', 'write the plans that have reached the rarest situations')
     .addOption(

@@ -14,7 +14,7 @@ import type { GenerateOptions } from '../../plan/generate-options.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { defaultJobs } from '../../campaign/campaign.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
-import { defaultSearch, type Search, SEARCHES, type Shard, trialsOfShard, WHOLE } from '../../campaign/search/blocks.ts'
+import { type Search, SEARCHES, type Shard, trialsOfShard, WHOLE } from '../../campaign/search/blocks.ts'
 import type { Recipe } from '../../campaign/search/knowledge.ts'
 import type { ClusterBugFlags } from '../cluster-bug-option.ts'
 import type { CommonFlags } from '../command-context.ts'
@@ -128,7 +128,7 @@ function requestOf(
   const { workloads, isOwn } = chooseWorkloads(names, flags.workload, loaded)
   const baseSeed = baseSeedOf(flags.seed)
   const trials = trialsOf(flags, hasDefaultSeeds)
-  const search = searchOf(flags, trials)
+  const search = searchOf(flags)
   const corpus = flags.corpus === undefined ? [] : readCorpus(flags.corpus, flags.corpus === flags.saveCorpus)
   return {
     flags,
@@ -192,9 +192,9 @@ function trialsOf(flags: RunFlags, hasDefaultSeeds: boolean): number {
   return isUnlimited ? Number.POSITIVE_INFINITY : wholeNumber('--seeds', flags.seeds, 0, 1_000_000_000)
 }
 
-function searchOf({ search, corpus, saveCorpus }: RunFlags, trials: number): Search {
+function searchOf({ search, corpus, saveCorpus }: RunFlags): Search {
   const hasCorpus = corpus !== undefined || saveCorpus !== undefined
-  if (search === undefined) return hasCorpus ? 'learning' : defaultSearch(trials)
+  if (search === undefined) return hasCorpus ? 'learning' : 'random'
   if (search === 'random' && hasCorpus)
     throw new TrialError('usage', 'a random search has no corpus', 'leave out --search random, or the corpus')
   return oneOf('search', search, SEARCHES)
