@@ -22,6 +22,8 @@ export {
 } from '../src/protocol/records/record-batch.ts'
 export { runCampaign } from '../src/campaign/campaign.ts'
 export { measureGuarantees } from '../src/campaign/guarantees.ts'
+export { inProcessExecutor } from '../src/campaign/executors/in-process-executor.ts'
+export { threadExecutor } from '../src/campaign/executors/thread-executor.ts'
 export { WorkerPool } from '../src/campaign/executors/worker-pool.ts'
 export { runPlan, runTrial } from '../src/trial/run-plan.ts'
 export { findWorkload, WORKLOADS } from '../workloads/index.ts'

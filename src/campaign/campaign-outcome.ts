@@ -1,7 +1,6 @@
 /** The result of a finished campaign, as the summary on the terminal and the reporters receive it. */
 import type { ReportedFailure } from '../artifacts/report-failure.ts'
 import type { CampaignTotals } from './campaign.ts'
-import { NOT_FAILING } from '../cli/cluster-bug-option.ts'
 import type { CampaignName, Ending } from './trial-record.ts'
 
 export interface CampaignOutcome {
@@ -40,6 +39,8 @@ export const allFound = ({ failures, clusterBugs }: CampaignOutcome): readonly D
 
 export const trialsWith = (found: readonly DistinctFailure[]): number =>
   found.reduce((sum, { others }) => sum + 1 + others.length, 0)
+
+export const NOT_FAILING = 'a cluster bug fails a run only with --fail-on-cluster-bug'
 
 /** One sentence about the cluster bugs of a campaign, if it has any. */
 export function clusterBugLines({ clusterBugs, totals }: CampaignOutcome): readonly string[] {

@@ -12,19 +12,33 @@ import { missedFloors } from '../trial/coverage/coverage.ts'
 import { reasonOf } from '../trial/same-failure.ts'
 import type { Failure } from '../trial/shrink-failure.ts'
 import { type ExitCode, exitCodeOf } from '../base/exit-code.ts'
-import type { Output } from '../cli/output.ts'
-import type { Reporter } from '../cli/reporters/reporter.ts'
 import type { CampaignOutcome } from './campaign-outcome.ts'
-import { campaignNameOf, type CampaignRequest, isShardWithoutBlock, plannedTrials } from '../cli/run/run-request.ts'
+import { campaignNameOf, type CampaignRequest, isShardWithoutBlock, plannedTrials } from './campaign-request.ts'
 import { CampaignState } from './campaign-state.ts'
 import { CampaignTally } from './campaign-tally.ts'
 import { progressLine } from './progress-line.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
 
+export interface TrialListener {
+  /** A trial has finished. The report of its failure, if it gets one, is already written. */
+  onResult?(trial: TrialRecord, campaign: CampaignName): void
+  /** Called before the report of a failure is written, but not for a failure that equals an earlier one. */
+  onFailure?(failure: ReportedFailure): void
+}
+
+export interface CampaignOutput {
+  line(text: string): void
+  progress(text: string): void
+  warn(sentence: string): void
+  error(error: unknown, verbose: boolean): void
+  /** Reports the error of `write` instead of throwing it. @returns false after an error */
+  attempt(write: () => unknown): boolean
+}
+
 export class CampaignRecord {
   private readonly request: CampaignRequest
-  private readonly reporters: readonly Reporter[]
-  private readonly output: Output
+  private readonly reporters: readonly TrialListener[]
+  private readonly output: CampaignOutput
   private readonly isVerbose: boolean
   private readonly startedAt = Date.now()
   private readonly tally: CampaignTally
@@ -36,8 +50,13 @@ export class CampaignRecord {
   /** Why the campaign has given up after its first trials. */
   private hopeless: string | undefined
 
-  constructor(request: CampaignRequest, reporters: readonly Reporter[], output: Output, isVerbose: boolean) {
-    const { stored, toResume, writesReports, flags } = request
+  constructor(
+    request: CampaignRequest,
+    reporters: readonly TrialListener[],
+    output: CampaignOutput,
+    isVerbose: boolean,
+  ) {
+    const { stored, toResume, writesReports, out } = request
     this.request = request
     this.reporters = reporters
     this.output = output
@@ -45,7 +64,7 @@ export class CampaignRecord {
     this.tally = new CampaignTally(request.unknown === 'fail', isShardWithoutBlock(request))
     this.campaign = campaignNameOf(request)
     for (const trial of stored?.trials ?? []) this.pass(trial)
-    this.state = writesReports ? new CampaignState(flags.out, toResume, stored, output) : undefined
+    this.state = writesReports ? new CampaignState(out, toResume, stored, text => output.warn(text)) : undefined
   }
 
   add(summary: TrialSummary): void {
@@ -145,11 +164,11 @@ export class CampaignRecord {
 
   /** Runs a failing plan once more for its report. The text goes to the reporters before the files are written. */
   private async report(failed: Failure, workloadName: string): Promise<Omit<FoundFailure, 'reason' | 'isRepeated'>> {
-    const { flags, configFile, workloads, checkers, writesReports, keepsTraces } = this.request
+    const { out, configFile, workloads, checkers, writesReports, keepsTraces } = this.request
     const workload = workloads.find(({ name }) => name === workloadName)!
     let error: ExitCode | undefined
     const { failure, write }: FailureReport = await reportFailure(failed, workload, {
-      out: flags.out,
+      out,
       write: writesReports,
       trace: keepsTraces,
       home: homeOf(workload, configFile),

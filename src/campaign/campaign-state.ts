@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import { writeTo } from '../artifacts/descriptors.ts'
 import { isSystemError, reasonOf } from '../artifacts/write-file.ts'
 import { buildId } from '../trial/build-id.ts'
-import type { Output } from '../cli/output.ts'
 import { type CampaignName, readRecord, type TrialRecord, valueOf } from './trial-record.ts'
 
 const NAME = /^campaign-[0-9a-f]{12}\.jsonl$/
@@ -84,7 +83,7 @@ function completeLines(path: string): string[] {
 
 export class CampaignState {
   private readonly path: string
-  private readonly output: Output
+  private readonly warn: (sentence: string) => void
   private readonly startedAt: number
   private descriptor: number | undefined
 
@@ -93,9 +92,9 @@ export class CampaignState {
     out: string,
     request: Omit<StoredRequest, 'campaignFormat' | 'build'>,
     stored: StoredCampaign | undefined,
-    output: Output,
+    warn: (sentence: string) => void,
   ) {
-    this.output = output
+    this.warn = warn
     this.startedAt = Date.now() - (stored?.elapsedMs ?? 0)
     this.path = stored?.path ?? join(out, `campaign-${randomBytes(6).toString('hex')}.jsonl`)
     this.attempt(() => {
@@ -132,7 +131,7 @@ export class CampaignState {
       write()
     } catch (error) {
       if (!isSystemError(error)) throw error
-      this.output.warn(`this campaign cannot be resumed after a kill: ${reasonOf(error)}`)
+      this.warn(`this campaign cannot be resumed after a kill: ${reasonOf(error)}`)
       this.close(true)
     }
   }

@@ -7,7 +7,6 @@ import { WORKLOADS } from '../../workloads/index.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { sourceStack } from '../base/source-stack.ts'
 import { TrialError } from '../base/trial-error.ts'
-import type { Observer } from '../env/observation.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
 import { planOfJob } from './jobs.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
@@ -22,13 +21,17 @@ import { firstBad, type TrialResult } from '../trial/trial-result.ts'
 /** Callbacks from a running trial to its campaign. */
 export interface TrialHost {
   /** Called before a failure is shrunk. Returns false when it equals an earlier failure, and so need not be shrunk. */
-  readonly onFailure: (summary: TrialSummary) => boolean | Promise<boolean>
+  readonly onFailure: (summary: TrialSummary) => Promise<boolean>
   /** Called before each execution of a smaller plan, with the number of executions including this one. */
   readonly onExecution: (executions: number) => void
+  /** True stops shrinking. */
+  readonly isInterrupted?: () => boolean
+  /** Called as long as virtual time advances, so that an executor can tell a trial that hangs. */
+  readonly onProgress?: () => void
 }
 
 /** For trials without a campaign around them. */
-const SHRINK_ALL: TrialHost = { onFailure: () => true, onExecution: () => {} }
+const SHRINK_ALL: TrialHost = { onFailure: async () => true, onExecution: () => {} }
 
 /** `own`: workloads that were given as objects. */
 export async function createTrialRunner(
@@ -49,14 +52,16 @@ export async function createTrialRunner(
       )
     return workload
   }
-  const { witnesses, interrupted, progress } = options
+  const { witnesses } = options
+  const { isInterrupted, onProgress } = host
   const judge: JudgeOptions = {
     shrinkBudget: options.shrinkBudget,
     onExecution: host.onExecution,
     failOnClusterBug: options.failOnClusterBug === true,
     situations: options.search === 'learning',
-    ...(interrupted === undefined ? {} : { isInterrupted: () => Atomics.load(new Int32Array(interrupted), 0) === 1 }),
-    ...(progress === undefined ? {} : { progress: progressObserver(progress) }),
+    ...(isInterrupted === undefined ? {} : { isInterrupted }),
+    // The servers append to the metadata log in every trial, as long as virtual time advances.
+    ...(onProgress === undefined ? {} : { progress: { wants: kind => kind === 'raft-append', observe: onProgress } }),
     ...(options.checkers === undefined ? {} : { checkers: options.checkers }),
     ...(options.without === undefined ? {} : { without: options.without }),
     ...(options.follows === true ? { followWithin: boundsOf(options.generate) } : {}),
@@ -73,15 +78,6 @@ export async function createTrialRunner(
       judge,
       host,
     })
-}
-
-/**
- * Raises the counter from which thread-executor.ts detects a trial that hangs. It counts appends to the metadata log, because
- * the servers make them in every trial as long as virtual time advances.
- */
-function progressObserver(progress: SharedArrayBuffer): Observer {
-  const steps = new Int32Array(progress)
-  return { wants: kind => kind === 'raft-append', observe: () => void Atomics.add(steps, 0, 1) }
 }
 
 async function runJob(

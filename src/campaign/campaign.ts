@@ -1,8 +1,7 @@
 /**
- * Campaigns: run many seeds on worker threads. Summaries arrive in the order in which trials finish, and are reported
- * at once. After an interrupt no trial starts any more, and trials on worker threads have some seconds to finish (see
- * thread-executor.ts). Each trial depends only on the options and its index, never on the number of workers, also in the
- * search that learns (src/campaign/search).
+ * Campaigns: run many seeds on an executor. Summaries arrive in the order in which trials finish, and are reported at
+ * once. After an interrupt no trial starts any more, and trials on worker threads have some seconds to finish. Each
+ * trial depends only on the options and its index, never on the number of workers, also in the learning search.
  */
 import { availableParallelism } from 'node:os'
 import type { PlaceCounts, Verdict } from '../../checkers/contract.ts'
@@ -19,9 +18,11 @@ import type { Search, Shard } from './search/blocks.ts'
 import type { Recipe } from './search/knowledge.ts'
 import type { Reached } from '../trial/coverage/situations.ts'
 import type { Failure } from '../trial/shrink-failure.ts'
-import { type CampaignHost, runJobs } from './executors/thread-executor.ts'
+import type { CampaignHost, Executor } from './executors/executor.ts'
+import { inProcessExecutor } from './executors/in-process-executor.ts'
+import { threadExecutor } from './executors/thread-executor.ts'
 import { SeedQueue } from './seed-queue.ts'
-import { WorkerPool } from './executors/worker-pool.ts'
+import type { WorkerPool } from './executors/worker-pool.ts'
 
 export interface CampaignJob {
   readonly index: number
@@ -31,7 +32,7 @@ export interface CampaignJob {
   readonly descent?: Descent
 }
 
-/** Options that a worker gets once, before its first job. */
+/** Options that a worker gets once, before its first job. Plain data. */
 export interface WorkerOptions {
   readonly generate: GenerateOptions
   /** Absent: `random`. */
@@ -53,10 +54,6 @@ export interface WorkerOptions {
   readonly failOnClusterBug?: boolean
   /** With `follows`: monitors that are not among the checkers run as guides, and are followed at this pace. */
   readonly pace?: Pace
-  /** One int32, which becomes 1 when the campaign is interrupted: shrinking then stops. */
-  readonly interrupted?: SharedArrayBuffer
-  /** One int32 of this worker, which rises as long as virtual time advances. */
-  readonly progress?: SharedArrayBuffer
 }
 
 export interface TrialSummary extends CampaignJob {
@@ -208,7 +205,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignTot
   const seeds = new SeedQueue(options, totals)
   const host: CampaignHost = {
     nextJob: () => seeds.next(),
-    onFailure: summary => seeds.isNewFailure(summary),
+    onFailure: async summary => seeds.isNewFailure(summary),
     onShrinking: (job, executions) => options.onShrinking?.(job, executions),
     onResult: summary => {
       addToTotals(totals, summary)
@@ -217,63 +214,30 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignTot
     },
   }
   const { signal } = options
-  const interrupted = new SharedArrayBuffer(4)
-  const interrupt = (): void => {
-    Atomics.store(new Int32Array(interrupted), 0, 1)
-    seeds.wake()
-  }
-  signal?.addEventListener('abort', interrupt)
-  const workerOptions = workerOptionsOf(options, interrupted)
-  // Code that runs from source (our own tests) has no compiled worker. Own workloads contain functions, which cannot be
-  // sent to a worker.
-  const isHere = options.ownWorkloads !== undefined || !IS_COMPILED
-  const run = isHere ? runHere(workerOptions, host, options.ownWorkloads) : runOnWorkers(options, workerOptions, host)
+  const wake = (): void => seeds.wake()
+  signal?.addEventListener('abort', wake)
   // Several campaigns may share one signal.
-  await run.finally(() => signal?.removeEventListener('abort', interrupt))
+  await executorOf(options)(workerOptionsOf(options), host, signal).finally(() =>
+    signal?.removeEventListener('abort', wake),
+  )
   if (seeds.learning !== undefined) options.onCorpus?.(seeds.learning.corpus())
   return totals
 }
 
-async function runOnWorkers(options: CampaignOptions, workerOptions: WorkerOptions, host: CampaignHost): Promise<void> {
-  const { signal } = options
-  const count = Math.min(Math.max(1, options.jobs), options.trials)
-  const pool = options.pool ?? new WorkerPool()
-  try {
-    await Promise.all(
-      Array.from({ length: count }, (_, place) =>
-        runJobs({ pool, place, options: workerOptions, host, ...(signal === undefined ? {} : { signal }) }),
-      ),
-    )
-  } finally {
-    if (options.pool === undefined) await pool.close()
-  }
-}
-
-/** Runs all trials in this thread, one at a time. */
-async function runHere(
-  options: WorkerOptions,
-  host: CampaignHost,
-  ownWorkloads: readonly Workload[] | undefined,
-): Promise<void> {
-  const { createTrialRunner } = await import('./campaign-trial.ts')
-  let job = await host.nextJob()
-  const onExecution = (executions: number): void => host.onShrinking(job!, executions)
-  const runner = await createTrialRunner(options, ownWorkloads, { onFailure: host.onFailure, onExecution })
-  for (; job !== undefined; job = await host.nextJob()) {
-    host.onResult(await runner(job))
-    // Let Node handle signals and output, which wait while a trial runs in this thread.
-    await new Promise(resolve => setImmediate(resolve))
-  }
+function executorOf({ ownWorkloads, jobs, trials, pool }: CampaignOptions): Executor {
+  // Code that runs from source (our own tests) has no compiled worker. Own workloads contain functions, which cannot be
+  // sent to a worker.
+  if (ownWorkloads !== undefined || !IS_COMPILED) return inProcessExecutor(ownWorkloads)
+  return threadExecutor(Math.min(Math.max(1, jobs), trials), pool)
 }
 
 /** The part of the options that workers need, as plain data. */
-function workerOptionsOf(options: CampaignOptions, interrupted: SharedArrayBuffer): WorkerOptions {
+function workerOptionsOf(options: CampaignOptions): WorkerOptions {
   const { generate, shrinkBudget, verifyEvery, checkers, configFile, witnesses, without, search } = options
   return {
     generate,
     shrinkBudget,
     verifyEvery,
-    interrupted,
     ...(search === undefined ? {} : { search }),
     ...(checkers === undefined ? {} : { checkers }),
     ...(configFile === undefined ? {} : { configFile }),

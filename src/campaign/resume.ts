@@ -1,5 +1,4 @@
 /** `--resume`: finds the interrupted campaign that the command line means, and its settings. */
-import type { Command } from 'commander'
 import { buildId } from '../trial/build-id.ts'
 import { releaseOfBuild } from '../trial/released/releases.ts'
 import { storedCampaigns, type StoredCampaign } from './campaign-state.ts'
@@ -30,15 +29,15 @@ type Flags = Readonly<Record<string, unknown>>
 
 /**
  * The latest campaign in `out` from this build or a release that has the workloads and the settings of this command
- * line; undefined: there is none. Settings in `FREE` may differ.
+ * line; undefined: there is none. `given`: the names of those settings. Those in `FREE` may differ.
  */
 export function findCampaign(
-  command: Command,
+  given: readonly string[],
   names: readonly string[],
   flags: Flags,
   out: string,
 ): StoredCampaign | undefined {
-  const fixed = givenNames(command).filter(name => !FREE.has(name) && !OF_THIS_CALL.has(name))
+  const fixed = given.filter(name => !FREE.has(name) && !OF_THIS_CALL.has(name))
   const isMeant = ({ request }: StoredCampaign): boolean =>
     (request.build === buildId() || releaseOfBuild(request.build) !== undefined) &&
     (names.length === 0 || isSame(names, request.names)) &&
@@ -47,13 +46,9 @@ export function findCampaign(
 }
 
 /** The settings of the interrupted campaign, except those that this command line gives. */
-export function resumedFlags<F extends object>(command: Command, flags: F, { request }: StoredCampaign): F {
-  const given = new Set(givenNames(command))
-  const stored = Object.entries(request.flags).filter(([name]) => !OF_THIS_CALL.has(name) && !given.has(name))
+export function resumedFlags<F extends object>(given: readonly string[], flags: F, { request }: StoredCampaign): F {
+  const stored = Object.entries(request.flags).filter(([name]) => !OF_THIS_CALL.has(name) && !given.includes(name))
   return { ...flags, ...Object.fromEntries(stored) }
 }
-
-const givenNames = (command: Command): string[] =>
-  command.options.map(option => option.attributeName()).filter(name => command.getOptionValueSource(name) === 'cli')
 
 const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)

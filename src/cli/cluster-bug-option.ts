@@ -3,6 +3,7 @@ import { Option } from 'commander'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import type { Verdict } from '../../checkers/contract.ts'
+import { NOT_FAILING } from '../campaign/campaign-outcome.ts'
 import type { Output } from './output.ts'
 
 export interface ClusterBugFlags {
@@ -11,8 +12,6 @@ export interface ClusterBugFlags {
 
 export const clusterBugOption = (): Option =>
   new Option('--fail-on-cluster-bug', 'fail when the simulated servers break a rule beside your own code, too')
-
-export const NOT_FAILING = 'a cluster bug fails a run only with --fail-on-cluster-bug'
 
 /** The verdict that decides the exit code of a single run. Says so if that is not the verdict of the run. */
 export function decidingVerdict(result: TrialResult, failsOnClusterBug: boolean, output: Output): Verdict {

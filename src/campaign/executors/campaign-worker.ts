@@ -4,7 +4,8 @@ import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
 import { createTrialRunner, type TrialHost } from '../campaign-trial.ts'
 
 export type ToWorker =
-  | { readonly options: WorkerOptions }
+  /** Shared, since a busy thread reads no messages: `interrupted` becomes 1, `progress` rises with virtual time. */
+  | { readonly options: WorkerOptions; readonly interrupted: Int32Array; readonly progress: Int32Array }
   | { readonly job: CampaignJob }
   /** Reply to `failed`. */
   | { readonly mayShrink: boolean }
@@ -34,7 +35,11 @@ async function handle(message: ToWorker): Promise<void> {
   if ('mayShrink' in message) return decide?.(message.mayShrink)
   if ('job' in message) return send({ result: await run!(message.job) })
   // `[]`: workloads that a caller passes as objects have functions, which cannot be sent to a worker.
-  run = await createTrialRunner(message.options, [], host)
+  run = await createTrialRunner(message.options, [], {
+    ...host,
+    isInterrupted: () => Atomics.load(message.interrupted, 0) === 1,
+    onProgress: () => void Atomics.add(message.progress, 0, 1),
+  })
   send('ready')
 }
 

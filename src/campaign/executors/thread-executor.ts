@@ -1,31 +1,23 @@
 /**
- * Keeps one worker thread busy with the trials of a campaign. When the worker dies or hangs, its trial is given up and
- * the worker replaced; a failure that it was shrinking is kept as it was found.
+ * Keeps worker threads busy with the trials of a campaign. When a worker dies or hangs, its trial is given up and the
+ * worker replaced; a failure that it was shrinking is kept as it was found.
  */
 import { readFileSync } from 'node:fs'
 import type { Worker } from 'node:worker_threads'
 import { sourceStack } from '../../base/source-stack.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
 import type { FromWorker, ToWorker } from './campaign-worker.ts'
-import type { WorkerPool } from './worker-pool.ts'
+import type { CampaignHost, Executor } from './executor.ts'
+import { WorkerPool } from './worker-pool.ts'
 
-/** What the worker loops need from their campaign. */
-export interface CampaignHost {
-  /** May wait for trials of other workers. */
-  readonly nextJob: () => Promise<CampaignJob | undefined>
-  /** Called with a failing trial before it is shrunk. False: it need not be shrunk. */
-  readonly onFailure: (summary: TrialSummary) => boolean
-  readonly onShrinking: (job: CampaignJob, executions: number) => void
-  readonly onResult: (summary: TrialSummary) => void
-}
-
-export interface JobLoop {
+interface JobLoop {
   readonly pool: WorkerPool
   /** Number of the worker's place in the pool. */
   readonly place: number
   readonly options: WorkerOptions
   readonly host: CampaignHost
-  readonly signal?: AbortSignal
+  /** Shared with the workers: see `ToWorker`. */
+  readonly interrupted: Int32Array
 }
 
 /**
@@ -45,8 +37,7 @@ const LOOK_EVERY_MS = 250
 
 /** Measures for how long the virtual time of a worker has stood still. */
 class Progress {
-  readonly shared = new SharedArrayBuffer(4)
-  private readonly steps = new Int32Array(this.shared)
+  readonly steps = new Int32Array(new SharedArrayBuffer(4))
   private seen = 0
   private started = Date.now()
   private since = Date.now()
@@ -69,9 +60,25 @@ class Progress {
   }
 }
 
-/** Runs jobs until there are none. Rejects when a worker cannot be set up. */
-export function runJobs(loop: JobLoop): Promise<void> {
-  return new Promise((resolve, reject) => new WorkerLoop(loop, resolve, reject).launch())
+/** `kept`: threads to use and to keep running; absent: the executor starts threads and ends them. */
+export function threadExecutor(threads: number, kept?: WorkerPool): Executor {
+  return async (options, host, signal) => {
+    const pool = kept ?? new WorkerPool()
+    const interrupted = new Int32Array(new SharedArrayBuffer(4))
+    const interrupt = (): void => void Atomics.store(interrupted, 0, 1)
+    const runAt = (place: number): Promise<void> =>
+      new Promise((resolve, reject) =>
+        new WorkerLoop({ pool, place, options, host, interrupted }, resolve, reject).launch(),
+      )
+    signal?.addEventListener('abort', interrupt)
+    if (signal?.aborted === true) interrupt()
+    try {
+      await Promise.all(Array.from({ length: threads }, (_, place) => runAt(place)))
+    } finally {
+      signal?.removeEventListener('abort', interrupt)
+      if (kept === undefined) await pool.close()
+    }
+  }
 }
 
 class WorkerLoop {
@@ -95,14 +102,14 @@ class WorkerLoop {
   }
 
   launch(): void {
-    const { pool, place, options } = this.loop
+    const { pool, place, options, interrupted } = this.loop
     this.job = undefined
     this.progress = new Progress()
     this.watchdog = setInterval(this.look, LOOK_EVERY_MS)
     this.worker = pool.at(place)
     this.worker.on('message', this.onMessage)
     this.worker.on('error', this.onError)
-    this.send({ options: { ...options, progress: this.progress.shared } })
+    this.send({ options, interrupted, progress: this.progress.steps })
   }
 
   private readonly onMessage = (message: FromWorker): void => {
@@ -111,7 +118,9 @@ class WorkerLoop {
     if ('executions' in message) host.onShrinking(this.job!, message.executions)
     else if ('failed' in message) {
       this.failed = message.failed
-      this.send({ mayShrink: host.onFailure(message.failed) })
+      // The worker may be replaced before the response comes.
+      const { worker } = this
+      host.onFailure(message.failed).then(mayShrink => this.send({ mayShrink }, worker), this.fail)
     } else {
       const { result } = message
       if ((result.failure ?? result.clusterBug) === undefined) this.slowestMs = Math.max(this.slowestMs, result.wallMs)
@@ -123,13 +132,17 @@ class WorkerLoop {
   private readonly onError = (error: Error): void => {
     if (this.job !== undefined) return this.giveUp('the worker died', sourceStack(error, readFileSync))
     // Without a job, the set-up of the worker has failed. A new worker would fail, too.
+    this.fail(error)
+  }
+
+  private readonly fail = (error: unknown): void => {
     this.leave()
     void this.discard().then(() => this.reject(error), this.reject)
   }
 
   private readonly look = (): void => {
     const stillMs = this.progress.stillMs()
-    if (this.loop.signal?.aborted !== true) {
+    if (Atomics.load(this.loop.interrupted, 0) === 0) {
       if (this.job !== undefined && stillMs >= Math.max(HANGS_AFTER_MS, this.progress.ranMs))
         this.giveUp(
           `virtual time has stood still for ${Math.floor(stillMs / 1000)} s: does a client run in a loop that ` +
@@ -150,7 +163,7 @@ class WorkerLoop {
 
   private sendNextJob(): void {
     this.failed = this.job = undefined
-    this.loop.host.nextJob().then(job => this.begin(job), this.reject)
+    this.loop.host.nextJob().then(job => this.begin(job), this.fail)
   }
 
   private begin(job: CampaignJob | undefined): void {
@@ -181,8 +194,8 @@ class WorkerLoop {
     return this.loop.pool.discard(this.loop.place)
   }
 
-  private send(message: ToWorker): void {
-    this.worker.postMessage(message)
+  private send(message: ToWorker, worker = this.worker): void {
+    worker.postMessage(message)
   }
 }
 

@@ -18,7 +18,7 @@ import { onInterrupt } from '../interrupt.ts'
 import type { Output } from '../output.ts'
 import { createReporters, isReporter, REPORTER_NAMES } from '../reporters/index.ts'
 import { CampaignRecord } from '../../campaign/campaign-record.ts'
-import { type CampaignRequest, campaignRequestOf, type RunFlags } from '../run/run-request.ts'
+import { type RunRequest, runRequestOf, type RunFlags } from '../run/run-request.ts'
 import { pruneCampaigns } from '../../campaign/campaign-state.ts'
 import { writeCorpus } from '../../campaign/corpus-file.ts'
 import { printOutcome } from '../run/print-outcome.ts'
@@ -94,7 +94,7 @@ async function run(command: Command, names: readonly string[], given: RunFlags, 
   // True in a process that `--watch` has started.
   const isWatched = seedOfWatch() !== undefined
   if (given.watch === true && !isWatched) return watchRuns(given.config, output)
-  const request = await campaignRequestOf(command, names, given)
+  const request = await runRequestOf(command, names, given)
   // The environment and the config file may also set `watch`.
   if (request.flags.watch === true && !isWatched) return watchRuns(given.config, output)
   const { flags, workloads, baseSeed, generate, writesReports } = request
@@ -126,11 +126,7 @@ async function run(command: Command, names: readonly string[], given: RunFlags, 
 }
 
 /** @returns the corpus for a later campaign */
-async function runTrials(
-  request: CampaignRequest,
-  record: CampaignRecord,
-  signal: AbortSignal,
-): Promise<readonly Recipe[]> {
+async function runTrials(request: RunRequest, record: CampaignRecord, signal: AbortSignal): Promise<readonly Recipe[]> {
   const { generate, shrinkBudget, verifyEvery, baseSeed, trials, jobs, timeMs, maxFailures } = request
   const { workloads, shard, checkers, configFile, stored, search, corpus } = request
   let learned = corpus

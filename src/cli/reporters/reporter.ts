@@ -1,9 +1,8 @@
 /** The interface of the reporters of a campaign. `index.ts` lists all reporters. */
-import type { ReportedFailure } from '../../artifacts/report-failure.ts'
 import { writeWhole } from '../../artifacts/write-file.ts'
 import type { Output } from '../output.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
-import type { CampaignName, TrialRecord } from '../../campaign/trial-record.ts'
+import type { TrialListener } from '../../campaign/campaign-record.ts'
 
 export interface ReporterDefinition {
   /** As in `--reporter NAME` or `--reporter NAME=PATH`. */
@@ -17,15 +16,11 @@ export interface Destination {
   readonly path: string | undefined
 }
 
-export interface Reporter {
+export interface Reporter extends TrialListener {
   /** True for a reporter that writes a file at the end, after everything is printed. */
   readonly isFile?: boolean
   /** True for a reporter that prints a format for programs: standard output must then contain no other text. */
   readonly isData?: boolean
-  /** A trial has finished. The report of its failure, if it gets one, is already written. */
-  onResult?(trial: TrialRecord, campaign: CampaignName): void
-  /** Called before the report of a failure is written, but not for a failure that equals an earlier one. */
-  onFailure?(failure: ReportedFailure): void
   onEnd?(outcome: CampaignOutcome): void
   /** Called after the summary is printed, for output that must be last on the screen. */
   afterSummary?(outcome: CampaignOutcome): void

@@ -7,12 +7,13 @@ import { BLOCK_TRIALS } from '../../campaign/search/blocks.ts'
 import { packageVersion } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
-import { type CampaignRequest, isShardWithoutBlock } from './run-request.ts'
+import { isShardWithoutBlock } from '../../campaign/campaign-request.ts'
+import type { RunRequest } from './run-request.ts'
 
 const MOST_LISTED = 1_000
 
 /** `--print-config`. */
-export function printConfig(request: CampaignRequest, output: Output): ExitCode {
+export function printConfig(request: RunRequest, output: Output): ExitCode {
   const { workloads, baseSeed, trials, timeMs, jobs, shard, checkers, shrinkBudget, verifyEvery, generate } = request
   const settings = {
     workloads: workloads.map(({ name }) => name),
@@ -26,7 +27,7 @@ export function printConfig(request: CampaignRequest, output: Output): ExitCode 
     shrinkBudget,
     verifyEvery,
     generate,
-    out: request.flags.out,
+    out: request.out,
     configFile: request.configFile ?? null,
   }
   output.line(JSON.stringify(settings, null, 2))
@@ -34,7 +35,7 @@ export function printConfig(request: CampaignRequest, output: Output): ExitCode 
 }
 
 /** `--list`. */
-export function listTrials(request: CampaignRequest, output: Output): ExitCode {
+export function listTrials(request: RunRequest, output: Output): ExitCode {
   const { workloads, generate, search } = request
   let listed = 0
   for (const job of plannedJobs({ ...request, workloads: workloads.map(({ name }) => name) })) {
@@ -56,7 +57,7 @@ export function listTrials(request: CampaignRequest, output: Output): ExitCode {
 }
 
 /** The lines above a campaign: what is needed to run the same one again. */
-export function printHeader(request: CampaignRequest, output: Output): void {
+export function printHeader(request: RunRequest, output: Output): void {
   const { baseSeed, trials, workloads, isOwn, jobs, shard, generate, configFile, flags, stored } = request
   const count = Number.isFinite(trials) ? `${trials} trials` : 'until stopped'
   const part = shard === undefined ? '' : `; shard ${shard.index + 1} of ${shard.of}`
@@ -90,7 +91,7 @@ export function printHeader(request: CampaignRequest, output: Output): void {
     )
 }
 
-function printSearch(request: CampaignRequest, output: Output): void {
+function printSearch(request: RunRequest, output: Output): void {
   const { corpus, flags } = request
   const start = flags.corpus === undefined ? '' : `, beginning with ${corpus.length} plans of '${flags.corpus}'`
   output.note(`the search learns in blocks of ${BLOCK_TRIALS} trials${start}`)

@@ -3,19 +3,16 @@
  * turned into the options of a campaign.
  */
 import { execFileSync } from 'node:child_process'
-import { createHash, randomBytes } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import type { Command } from 'commander'
 import { selectCheckers } from '../../../checkers/index.ts'
-import type { Workload } from '../../../workloads/contract.ts'
 import { decodeFile } from '../../base/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import type { GenerateOptions } from '../../plan/generate-options.ts'
-import { buildId } from '../../trial/build-id.ts'
+import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 import { defaultJobs } from '../../campaign/campaign.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
-import { type Search, SEARCHES, type Shard, trialsOfShard, WHOLE } from '../../campaign/search/blocks.ts'
-import type { Recipe } from '../../campaign/search/knowledge.ts'
+import { type Search, SEARCHES, type Shard } from '../../campaign/search/blocks.ts'
 import type { ClusterBugFlags } from '../cluster-bug-option.ts'
 import type { CommonFlags } from '../command-context.ts'
 import { type LoadedConfig, loadWorkloads } from '../load-workloads.ts'
@@ -25,9 +22,7 @@ import { readCorpus } from '../../campaign/corpus-file.ts'
 import { seedOfWatch } from './watch-runs.ts'
 import { mergeSettings } from '../settings.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
-import type { StoredCampaign, StoredRequest } from '../../campaign/campaign-state.ts'
 import { findCampaign, resumedFlags } from '../../campaign/resume.ts'
-import type { CampaignName } from '../../campaign/trial-record.ts'
 
 export interface RunFlags extends CommonFlags, GenerateFlags, ClusterBugFlags {
   /** Names of workloads with commas between them; only a setting, because the command line has arguments for it. */
@@ -63,58 +58,25 @@ export interface RunFlags extends CommonFlags, GenerateFlags, ClusterBugFlags {
 
 export const UNKNOWN_MEANINGS = ['fail', 'warn', 'ignore'] as const
 
-export interface CampaignRequest {
+export interface RunRequest extends CampaignRequest {
   /** The merged flags. */
   readonly flags: RunFlags
-  readonly configFile: string | undefined
-  readonly workloads: readonly Workload[]
   /** True if only the workloads of the config file run, because no workload was named. */
   readonly isOwn: boolean
-  readonly generate: GenerateOptions
-  /** Infinity: until the campaign is stopped. */
-  readonly trials: number
-  /** 0: no limit. */
-  readonly timeMs: number
-  /** 0: no limit. */
-  readonly maxFailures: number
-  readonly baseSeed: string
-  readonly shard: Shard | undefined
-  readonly search: Search
-  /** The plans of `--corpus` that belong to the workloads of this campaign. */
-  readonly corpus: readonly Recipe[]
-  readonly jobs: number
-  /** Undefined: all. */
-  readonly checkers: readonly string[] | undefined
-  /** Required counts of marks (`--require-marks`). */
-  readonly floors: MarkCounts
-  /** The meaning of a trial without a verdict. */
-  readonly unknown: (typeof UNKNOWN_MEANINGS)[number]
-  readonly writesReports: boolean
-  readonly keepsTraces: boolean
-  readonly shrinkBudget: number
-  /** Every k-th trial runs twice, and its digests are compared; 0: no trial. */
-  readonly verifyEvery: number
-  /** Stored in the file of the campaign, so that `--resume` can continue it. */
-  readonly toResume: Omit<StoredRequest, 'campaignFormat' | 'build'>
-  /** The interrupted campaign that `--resume` continues; undefined: a new campaign. */
-  readonly stored: StoredCampaign | undefined
 }
 
 /** @throws TrialError('usage' | 'config' | 'input') about the first flag with an invalid value */
-export async function campaignRequestOf(
-  command: Command,
-  names: readonly string[],
-  given: RunFlags,
-): Promise<CampaignRequest> {
+export async function runRequestOf(command: Command, names: readonly string[], given: RunFlags): Promise<RunRequest> {
   const loaded = await loadWorkloads(given)
   const merged = mergeSettings(command, given, loaded.config, process.env)
-  const stored = merged.resume === true ? findCampaign(command, names, { ...withSeed(merged) }, merged.out) : undefined
   const isDefault = (name: string): boolean => command.getOptionValueSource(name) !== 'cli'
+  const typed = command.options.map(option => option.attributeName()).filter(name => !isDefault(name))
+  const stored = merged.resume === true ? findCampaign(typed, names, { ...withSeed(merged) }, merged.out) : undefined
   // `--until-failure` on the command line overrides a number of trials in the settings; two settings both hold.
   const areBothSet = merged.untilFailure === true && isDefault('untilFailure') && merged.seeds !== given.seeds
   if (stored === undefined) return requestOf(merged, names, loaded, isDefault('seeds') && !areBothSet)
   const { request } = stored
-  const flags = resumedFlags(command, merged, stored)
+  const flags = resumedFlags(typed, merged, stored)
   const hasDefaultSeeds = request.hasDefaultSeeds && isDefault('seeds')
   return { ...requestOf(flags, request.names, await loadWorkloads(flags), hasDefaultSeeds), stored }
 }
@@ -124,7 +86,7 @@ function requestOf(
   names: readonly string[],
   loaded: LoadedConfig,
   hasDefaultSeeds: boolean,
-): CampaignRequest {
+): RunRequest {
   const { workloads, isOwn } = chooseWorkloads(names, flags.workload, loaded)
   const baseSeed = baseSeedOf(flags.seed)
   const trials = trialsOf(flags, hasDefaultSeeds)
@@ -132,6 +94,7 @@ function requestOf(
   const corpus = flags.corpus === undefined ? [] : readCorpus(flags.corpus, flags.corpus === flags.saveCorpus)
   return {
     flags,
+    out: flags.out,
     configFile: loaded.file,
     workloads,
     isOwn,
@@ -153,31 +116,6 @@ function requestOf(
     verifyEvery: verifyEveryOf(flags.verifyDeterminism),
     toResume: { names, flags: { ...flags, seed: baseSeed, search }, hasDefaultSeeds },
     stored: undefined,
-  }
-}
-
-/** Trials of the whole campaign or of its shard, including those that ran before `--resume`; null: until stopped. */
-export function plannedTrials({ trials, search, shard = WHOLE }: CampaignRequest): number | null {
-  return Number.isFinite(trials) ? trialsOfShard(trials, search, shard) : null
-}
-
-/** The search that learns has fewer blocks than there are shards, and this shard gets none. That is no error. */
-export function isShardWithoutBlock(request: CampaignRequest): boolean {
-  return request.search === 'learning' && request.trials > 0 && plannedTrials(request) === 0
-}
-
-export function campaignNameOf(request: CampaignRequest): CampaignName {
-  const { baseSeed, trials, shard, workloads, generate, checkers = null, search, corpus } = request
-  const isLearning = search === 'learning'
-  const names = workloads.map(({ name }) => name)
-  const settings = JSON.stringify([names, generate, checkers, ...(isLearning ? [search, corpus] : [])])
-  return {
-    baseSeed,
-    settings: createHash('sha256').update(settings).digest('hex').slice(0, 12),
-    trials: Number.isFinite(trials) ? trials : null,
-    shard: shard === undefined ? null : `${shard.index + 1}/${shard.of}`,
-    build: buildId(),
-    ...(isLearning ? { search } : {}),
   }
 }
 

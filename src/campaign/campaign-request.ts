@@ -1,0 +1,70 @@
+/** What a user has asked of a campaign, checked, and what follows from it. */
+import { createHash } from 'node:crypto'
+import type { Workload } from '../../workloads/contract.ts'
+import type { GenerateOptions } from '../plan/generate-options.ts'
+import { buildId } from '../trial/build-id.ts'
+import type { MarkCounts } from '../trial/coverage/coverage.ts'
+import type { StoredCampaign, StoredRequest } from './campaign-state.ts'
+import { type Search, type Shard, trialsOfShard, WHOLE } from './search/blocks.ts'
+import type { Recipe } from './search/knowledge.ts'
+import type { CampaignName } from './trial-record.ts'
+
+export interface CampaignRequest {
+  /** Folder of reports. */
+  readonly out: string
+  readonly configFile: string | undefined
+  readonly workloads: readonly Workload[]
+  readonly generate: GenerateOptions
+  /** Infinity: until the campaign is stopped. */
+  readonly trials: number
+  /** 0: no limit. */
+  readonly timeMs: number
+  /** 0: no limit. */
+  readonly maxFailures: number
+  readonly baseSeed: string
+  readonly shard: Shard | undefined
+  readonly search: Search
+  /** The plans of `--corpus` that belong to the workloads of this campaign. */
+  readonly corpus: readonly Recipe[]
+  readonly jobs: number
+  /** Undefined: all. */
+  readonly checkers: readonly string[] | undefined
+  /** Required counts of marks (`--require-marks`). */
+  readonly floors: MarkCounts
+  /** The meaning of a trial without a verdict. */
+  readonly unknown: 'fail' | 'warn' | 'ignore'
+  readonly writesReports: boolean
+  readonly keepsTraces: boolean
+  readonly shrinkBudget: number
+  /** Every k-th trial runs twice, and its digests are compared; 0: no trial. */
+  readonly verifyEvery: number
+  /** Stored in the file of the campaign, so that `--resume` can continue it. */
+  readonly toResume: Omit<StoredRequest, 'campaignFormat' | 'build'>
+  /** The interrupted campaign that `--resume` continues; undefined: a new campaign. */
+  readonly stored: StoredCampaign | undefined
+}
+
+/** Trials of the whole campaign or of its shard, including those that ran before `--resume`; null: until stopped. */
+export function plannedTrials({ trials, search, shard = WHOLE }: CampaignRequest): number | null {
+  return Number.isFinite(trials) ? trialsOfShard(trials, search, shard) : null
+}
+
+/** The search that learns has fewer blocks than there are shards, and this shard gets none. That is no error. */
+export function isShardWithoutBlock(request: CampaignRequest): boolean {
+  return request.search === 'learning' && request.trials > 0 && plannedTrials(request) === 0
+}
+
+export function campaignNameOf(request: CampaignRequest): CampaignName {
+  const { baseSeed, trials, shard, workloads, generate, checkers = null, search, corpus } = request
+  const isLearning = search === 'learning'
+  const names = workloads.map(({ name }) => name)
+  const settings = JSON.stringify([names, generate, checkers, ...(isLearning ? [search, corpus] : [])])
+  return {
+    baseSeed,
+    settings: createHash('sha256').update(settings).digest('hex').slice(0, 12),
+    trials: Number.isFinite(trials) ? trials : null,
+    shard: shard === undefined ? null : `${shard.index + 1}/${shard.of}`,
+    build: buildId(),
+    ...(isLearning ? { search } : {}),
+  }
+}
