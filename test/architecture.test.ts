@@ -53,39 +53,27 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   backend: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'wire'],
   trial: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'backend'],
   reports: ['base', 'env', 'trace', 'history', 'checkers', 'plan', 'nemesis'],
-  artifacts: [
-    'base',
-    'config',
-    'protocol',
-    'trace',
-    'sim',
-    'history',
-    'checkers',
-    'plan',
-    'workloads',
-    'backend',
-    'trial',
-    'reports',
-  ],
-  vitest: ['base', 'checkers', 'workloads', 'reports', 'plan', 'trial', 'artifacts'],
+  artifacts: ['base', 'trace', 'history', 'checkers', 'plan', 'workloads', 'backend', 'trial', 'reports'],
+  campaign: ['base', 'config', 'nemesis', 'checkers', 'workloads', 'plan', 'trial', 'artifacts'],
+  vitest: ['base', 'checkers', 'workloads', 'reports', 'plan', 'trial', 'artifacts', 'campaign'],
   cli: [
     'base',
-    'env',
     'config',
-    'protocol',
     'trace',
     'sim',
     'history',
     'nemesis',
     'checkers',
     'workloads',
+    'service',
     'reports',
     'plan',
+    'backend',
     'trial',
     'artifacts',
-    'backend',
+    'campaign',
   ],
-  index: ['base', 'config', 'history', 'checkers', 'workloads', 'trial'],
+  index: ['base', 'config', 'history', 'checkers', 'workloads', 'service', 'trial'],
 }
 
 function filesBelow(folder: string): string[] {
@@ -148,6 +136,15 @@ describe('the folders', () => {
 
 describe('a file', () => {
   const MOST_LINES = 400
+  /** Lists of entries are looked up, not read from top to bottom, so they may have any length. */
+  const CATALOGUES = [
+    'checkers/catalogue/',
+    'src/campaign/guarantee-rows.ts',
+    'src/config/broker-configs.ts',
+    'src/config/defects/',
+    'src/config/mends.ts',
+    'src/plan/token/typical-settings.ts',
+  ]
   const WIDE = 140
   /** Links and templates may be wide: of 1 000 lines this many. */
   const MOST_WIDE_LINES = 1.5
@@ -161,10 +158,11 @@ describe('a file', () => {
   })
 
   it('can be read at a sitting', () => {
-    const long = files.filter(
-      path => !path.includes('/generated/') && readFileSync(join(ROOT, path), 'utf8').split('\n').length > MOST_LINES,
-    )
+    const long = files
+      .filter(path => !path.includes('/generated/') && !CATALOGUES.some(start => path.startsWith(start)))
+      .filter(path => readFileSync(join(ROOT, path), 'utf8').split('\n').length > MOST_LINES)
     expect(long).toEqual([])
+    expect(CATALOGUES.filter(start => !files.some(path => path.startsWith(start)))).toEqual([])
   })
 
   it('says first what it is for', () => {
