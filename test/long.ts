@@ -2,7 +2,7 @@
  * Divides the tests between two commands: `npm run test:long` runs those with the tag `long`, `npm test` all others.
  * `npx vitest run FILE` runs both kinds. A sweep always leaves the same share to `npm test`.
  */
-import { it, type TestOptions } from 'vitest'
+import { describe, it, type TestOptions } from 'vitest'
 
 /** Options of a slow `it` or `describe`. */
 export const LONG: TestOptions = { tags: ['long'] }
@@ -15,12 +15,16 @@ export function shares<T>(cases: readonly T[], n: number): readonly (readonly [r
   ]
 }
 
-/** `oneIn(4).each(cases)(name, body)` is `it.each`, of which `npm test` runs a quarter. */
-export function oneIn(n: number): Pick<typeof it, 'each'> {
-  const each = (cases: readonly unknown[]) => (name: string, body: () => void) => {
-    for (const [share, options] of shares(cases, n)) it.each(share)(name, options, body)
+interface Sweep extends Pick<typeof it, 'each'> {
+  readonly describe: Pick<typeof describe, 'each'>
+}
+
+/** `oneIn(4).each` is `it.each`, and `oneIn(4).describe.each` is `describe.each`, of which `npm test` runs a quarter. */
+export function oneIn(n: number): Sweep {
+  const eachOf = (kind: Pick<typeof it, 'each'>) => (cases: readonly unknown[]) => (name: string, body: () => void) => {
+    for (const [share, options] of shares(cases, n)) kind.each(share)(name, options, body)
   }
-  return { each } as Pick<typeof it, 'each'>
+  return { each: eachOf(it), describe: { each: eachOf(describe) } } as Sweep
 }
 
 /** A test that generates `count` cases and judges them together. `npm test` runs it with a tenth of that count. */

@@ -11,6 +11,7 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { sizeOf } from '../../src/trial/shrink-failure.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { tracedPlan } from '../trace/traced-plan.ts'
+import { LONG } from '../long.ts'
 
 /** Two crashes of leaders lose a record, because replicas truncate to their high watermark. */
 const failing = () => tracedPlan('kip-101-truncation-to-high-watermark')
@@ -55,7 +56,7 @@ describe('runs without a part of the plan', () => {
     expect(failurePage(run, again)).toBe(failurePage(run, whatIf))
   })
 
-  it('end with the budget, and the rest is named', async () => {
+  it('end with the budget, and the rest is named', LONG, async () => {
     const run = await failing()
     const { eventCount } = run.result.digests
     const two = (await runWhatIf(run, workload, { runs: 2, events: Number.POSITIVE_INFINITY }))!
@@ -66,7 +67,7 @@ describe('runs without a part of the plan', () => {
     expect(one.variants.length).toBe(1)
   })
 
-  it("show whether a user's own check still fails", async () => {
+  it("show whether a user's own check still fails", LONG, async () => {
     const plan = generatePlan('x', { ...DEFAULT_GENERATE_OPTIONS, workload: 'copier', families: [] }, copier)
     const size = sizeOf(plan, 0)
     const run = await traceRun(
@@ -89,7 +90,7 @@ describe('runs without a part of the plan', () => {
     ])
   })
 
-  it('are not made for a run that passes', async () => {
+  it('are not made for a run that passes', LONG, async () => {
     const run = await failing()
     expect(await runWhatIf({ ...run, finding: undefined }, workload)).toBeUndefined()
   })

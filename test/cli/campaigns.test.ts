@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { emptyFolder, ENTRY, MAIN, removeFolders, trial } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -52,7 +53,7 @@ async function cutShort(cwd: string, signal: NodeJS.Signals, count: number, args
   })
 }
 
-describe('a campaign that is killed', () => {
+describe('a campaign that is killed', LONG, () => {
   const cwd = folder()
   const lines = join(cwd, 'lines.jsonl')
   let finished: Record<string, unknown>[]
@@ -105,7 +106,7 @@ describe('a campaign that is interrupted', () => {
   }, 120_000)
 })
 
-describe('shards', () => {
+describe('shards', LONG, () => {
   it('give one summary and one exit code; a missing one is named', async () => {
     const cwd = folder()
     const shard = (index: number) =>
@@ -125,7 +126,7 @@ describe('shards', () => {
   }, 120_000)
 })
 
-it('runs services in the time zone of containers, whatever that of the machine', async () => {
+it('runs services in the time zone of containers, whatever that of the machine', LONG, async () => {
   const cwd = emptyFolder()
   writeFileSync(
     join(cwd, 'trial.config.ts'),
@@ -139,4 +140,4 @@ export default { workloads: [defineService({ name: 'zoned', entry: './zoned.cjs'
   if (TZ === undefined) delete process.env['TZ']
   else process.env['TZ'] = TZ
   expect(stdout).toContain('offset 0')
-}, 60_000)
+})

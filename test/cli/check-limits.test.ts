@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { did, jsonl, type Line } from './histories.ts'
 import { emptyFolder, interruptedTrial, removeFolders, trial, trials } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -12,7 +13,7 @@ const open = Array.from({ length: 64 }, (_, at): Line => [at + 1, 'invoke', 'cas
 const reads = Array.from({ length: 120 }, (_, at) => did(0, 'read', null, (at * 3) % 8)).flat()
 
 describe('trial check', () => {
-  it('ends in time with what is known', async () => {
+  it('ends in time with what is known', LONG, async () => {
     const cwd = emptyFolder()
     writeFileSync(join(cwd, 'hard.jsonl'), jsonl(...did(0, 'write', 0, 0), ...open, ...reads))
     // No operation writes 99, so the read is impossible, whichever of the 64 operations took effect.
@@ -38,7 +39,7 @@ describe('trial check', () => {
     expect(a!.code).toBe(2)
   })
 
-  it('writes what is known when it is interrupted', async () => {
+  it('writes what is known when it is interrupted', LONG, async () => {
     const cwd = emptyFolder()
     const hard = jsonl(...did(0, 'write', 0, 0), ...open, ...reads).replace('\n', '\n'.repeat(2 << 20))
     const { code, stdout } = await interruptedTrial(

@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { CYCLE, KNOSSOS, STALE } from './histories.ts'
 import { emptyFolder, removeFolders, trial, trials } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
 describe('trial check', () => {
-  it('writes a page, and prints JSON', async () => {
+  it('writes a page, and prints JSON', LONG, async () => {
     const cwd = emptyFolder()
     writeFileSync(join(cwd, 'stale.jsonl'), STALE.replaceAll('"value":2', '"value":"<script>"'))
     writeFileSync(join(cwd, 'cycle.edn'), CYCLE)

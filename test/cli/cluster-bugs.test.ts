@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, expect, it, vi } from 'vitest'
 import { emptyFolder, ENTRY, type Outcome, removeFolders, trial, trials } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -34,7 +35,7 @@ writeFileSync(
 
 const RUN = '--defect KAFKA-13790 --fault-rate high --seed a --jobs 1 --no-shrink'
 
-it('is told apart in every reporter, and stops neither the run nor --until-failure', async () => {
+it('is told apart in every reporter, and stops neither the run nor --until-failure', LONG, async () => {
   const names = ['json', 'jsonl', 'junit', 'markdown', 'github', 'agent', 'html', 'line']
   const reporters = ['pretty', ...names.map(name => `${name}=out.${name}`)].join(',')
   const run = await trial(folder, ...`run right ${RUN} --until-failure --seeds 2 --reporter ${reporters}`.split(' '))
@@ -59,9 +60,9 @@ it('is told apart in every reporter, and stops neither the run nor --until-failu
   )
   expect(outcomes.map(({ code }) => code)).toEqual([0, 1, 0, 1])
   for (const { stdout } of outcomes) expect(stdout).toMatch(/^NOT YOUR CODE reign-restarted/m)
-}, 240_000)
+})
 
-it("fails on request, and hides no finding about the user's code", async () => {
+it("fails on request, and hides no finding about the user's code", LONG, async () => {
   const rest = `${RUN} --seeds 2 --report never --reporter json`
   const outcomes = await each(`run right ${rest} --profile strict --checkers invariants`, `run wrong ${rest}`)
   expect(outcomes.map(({ code }) => code)).toEqual([1, 1])
@@ -73,7 +74,7 @@ it("fails on request, and hides no finding about the user's code", async () => {
     failures: [{ anomaly: 'lost-order' }],
     anomalies: { 'reign-restarted:bad': expect.any(Number) },
   })
-}, 240_000)
+})
 
 it('is a warning in a test suite, unless that asks for a failure', async () => {
   const { runTrials } = await import(pathToFileURL(join(ENTRY, '../vitest/index.js')).href)

@@ -13,6 +13,7 @@ import { drawn } from '../plan/fixture.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
 import { speakerConfig } from './speaker.ts'
 import { type Outcome, emptyFolder, filesIn, removeFolders, trials } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -50,7 +51,7 @@ describe('trial list', () => {
 })
 
 describe('trial explain', () => {
-  it('knows anomalies, defects, faults and exit codes', async () => {
+  it('knows anomalies, defects, faults and exit codes', LONG, async () => {
     const [anomaly, defect, fault, exit] = await all(
       cwd,
       ['explain', 'lost-write'],
@@ -67,7 +68,7 @@ describe('trial explain', () => {
     expect(exit.stdout).toBe(`exit code 3: ${EXIT_CODE_MEANINGS[3]}\n`)
   })
 
-  it('tells what a token holds', async () => {
+  it('tells what a token holds', LONG, async () => {
     const plan = drawn(0, { brokers: 3, operations: 30 })
     const token = encodeToken({ plan, witnessBits: 0, eventBits: 0, historyBits: 0, buildBits: 0 })
     const [explained] = await all(cwd, ['explain', token])
@@ -109,7 +110,7 @@ describe('trial check', () => {
     .map(([process, type, f, value], index) => `${JSON.stringify({ index, time: index, process, type, f, value })}\n`)
     .join('')
 
-  it('judges a history by the configuration given', async () => {
+  it('judges a history by the configuration given', LONG, async () => {
     writeFileSync(join(cwd, 'lost.jsonl'), lost)
     writeFileSync(join(cwd, 'fine.jsonl'), lost.replace('[[0,1],[2,3]]', '[[0,1],[1,2],[2,3]]'))
     const [bad, fine, allowed, json] = await all(
@@ -135,7 +136,7 @@ describe('trial check', () => {
 })
 
 describe('trial run', () => {
-  it('--list and --print-config run nothing, and say the same for the same seed', async () => {
+  it('--list and --print-config run nothing, and say the same for the same seed', LONG, async () => {
     const folder = emptyFolder()
     const [a, b, config, none] = await all(
       folder,
@@ -157,7 +158,7 @@ describe('trial run', () => {
 })
 
 describe('the choice of trials', () => {
-  it('is the same in --list as in the run: shards, workloads of the config file, names, all', async () => {
+  it('is the same in --list as in the run: shards, workloads of the config file, names, all', LONG, async () => {
     const folder = emptyFolder()
     const list: readonly string[] = ['run', '--list', '--seeds', '5', '--seed', 'x']
     const shipped = await all(
@@ -190,11 +191,11 @@ describe('the choice of trials', () => {
       [...WORKLOADS.map(({ name }) => name), 'speaker'],
       ['bank', 'offsets', 'bank'],
     ])
-  }, 120_000)
+  })
 })
 
 describe('help', () => {
-  it('lists every exit code', async () => {
+  it('lists every exit code', LONG, async () => {
     const [help] = await all(cwd, ['--help'])
     const { code, stdout } = help
     expect(code).toBe(0)

@@ -4,11 +4,12 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { CYCLE, did, jsonl } from './histories.ts'
 import { emptyFolder, filesIn, removeFolders, trials } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
 describe('trial convert', () => {
-  it('writes what it read, in the other format', async () => {
+  it('writes what it read, in the other format', LONG, async () => {
     const cwd = emptyFolder()
     writeFileSync(join(cwd, 'cycle.edn'), CYCLE)
     const [there, back, again] = await trials(

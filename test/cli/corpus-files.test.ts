@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { SMALL } from '../plan/fixture.ts'
 import { emptyFolder, filesIn, removeFolders, trials } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -35,7 +36,7 @@ describe('trial corpus add', () => {
 describe('trial corpus run', () => {
   const QUIET = { operations: [], faults: [], timing: { startUs: 0, chaosUs: 1_000, settleUs: 60_000_000 } }
 
-  it('takes missing lists of an expectation as empty, and names a field that is wrong', async () => {
+  it('takes missing lists of an expectation as empty, and names a field that is wrong', LONG, async () => {
     const cwd = emptyFolder()
     const expectations = [{ verdict: 'valid' }, { verdict: 'invalid' }, { verdict: 'valid', known: 'duplicate' }, null]
     const [met, missed, noList, noObject] = await trials(
@@ -52,25 +53,29 @@ describe('trial corpus run', () => {
 })
 
 describe('trial corpus prune', () => {
-  it('moves away what is no plan, under a name that is free, and leaves plans of workloads that are not here', async () => {
-    const cwd = emptyFolder()
-    const files = {
-      'bad.trial.json': 'cut o',
-      'bad.trial.json.unreadable': 'earlier',
-      'good.trial.json': planFile({}),
-      'own.trial.json': planFile({ workload: 'mine' }),
-    }
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text)
-    const [pruned] = await trials([{ cwd, args: ['corpus', 'prune', '--dir', '.'] }])
-    expect(pruned!.stdout).toMatch(
-      /^bad\.trial\.json: renamed to bad\.trial\.json\.unreadable-2: .*\nown\.trial\.json: left as it is: workload 'mine' .*--config.*\n$/,
-    )
-    expect(existsSync(join(cwd, 'bad.trial.json'))).toBe(false)
-    expect(filesIn(cwd).map(name => readFileSync(join(cwd, name), 'utf8'))).toEqual([
-      'earlier',
-      'cut o',
-      files['good.trial.json'],
-      files['own.trial.json'],
-    ])
-  })
+  it(
+    'moves away what is no plan, under a name that is free, and leaves plans of workloads that are not here',
+    LONG,
+    async () => {
+      const cwd = emptyFolder()
+      const files = {
+        'bad.trial.json': 'cut o',
+        'bad.trial.json.unreadable': 'earlier',
+        'good.trial.json': planFile({}),
+        'own.trial.json': planFile({ workload: 'mine' }),
+      }
+      for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text)
+      const [pruned] = await trials([{ cwd, args: ['corpus', 'prune', '--dir', '.'] }])
+      expect(pruned!.stdout).toMatch(
+        /^bad\.trial\.json: renamed to bad\.trial\.json\.unreadable-2: .*\nown\.trial\.json: left as it is: workload 'mine' .*--config.*\n$/,
+      )
+      expect(existsSync(join(cwd, 'bad.trial.json'))).toBe(false)
+      expect(filesIn(cwd).map(name => readFileSync(join(cwd, name), 'utf8'))).toEqual([
+        'earlier',
+        'cut o',
+        files['good.trial.json'],
+        files['own.trial.json'],
+      ])
+    },
+  )
 })

@@ -4,12 +4,13 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { emptyFolder, removeFolders, trial } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
-it('writes a config file that runs, and a workflow', async () => {
+it('writes a config file that runs, and a workflow', LONG, async () => {
   const cwd = emptyFolder()
   mkdirSync(join(cwd, 'node_modules'))
   symlinkSync(ROOT, join(cwd, 'node_modules/kafka-trial'))
@@ -24,7 +25,7 @@ it('writes a config file that runs, and a workflow', async () => {
     code: 0,
     stdout: expect.stringMatching(/^\w+ billing: /),
   })
-}, 120_000)
+})
 
 it('keeps existing files, and says that the package is not installed', async () => {
   const cwd = emptyFolder()
@@ -63,7 +64,7 @@ function project(handler: string): string {
   return cwd
 }
 
-it('writes a config file for the service of the project, and tries it', async () => {
+it('writes a config file for the service of the project, and tries it', LONG, async () => {
   const cwd = project("await producer.send({ topic: 'bills', messages: [{ value: `bill for ${order.orderId}` }] })")
   expect(await trial(cwd, 'init')).toMatchObject({
     code: 0,
@@ -74,13 +75,13 @@ it('writes a config file for the service of the project, and tries it', async ()
   expect(readFileSync(join(cwd, 'trial.config.ts'), 'utf8')).toContain(
     "feeds: [{ name: 'orders', value: id => JSON.stringify({ orderId: id }) }]",
   )
-}, 240_000)
+})
 
-it('shows what a service printed that does not work yet', async () => {
+it('shows what a service printed that does not work yet', LONG, async () => {
   const cwd = project("console.log('no tax rate for', order.country)")
   const { stdout } = await trial(cwd, 'init')
   expect(stdout).toContain('it does not work yet: ')
   expect(stdout).toMatch(/\nnext: correct trial\.config\.ts/)
   expect(stdout).toMatch(/\nthe service printed at last:\n[\s\S]*\n {2}no tax rate for DE\n/)
   expect(await trial(project(''), 'init', '--no-try')).toMatchObject({ stdout: expect.not.stringContaining('tried') })
-}, 240_000)
+})

@@ -6,6 +6,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { emptyFolder, ENTRY, filesIn, inShell, type Outcome, removeFolders } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -41,27 +42,31 @@ function folder(): string {
 const CUT = (command: string): string => `{ ${command}; echo $? > code; } | head -1`
 
 describe('a full disk', () => {
-  it('at standard output: what was found goes to standard error, and the exit code is 74 unless there is worse', async () => {
-    const cwd = folder()
-    const [valid, invalid, help] = await Promise.all([
-      inShell(cwd, 'trial check valid.jsonl --model register > /dev/full'),
-      inShell(cwd, 'trial check invalid.jsonl --model register > /dev/full'),
-      inShell(cwd, 'trial --help > /dev/full'),
-    ])
-    expect(valid).toEqual({
-      code: 74,
-      stdout: '',
-      stderr: expect.stringMatching(
-        /^error: cannot write standard output; the rest follows here: ENOSPC.*\nvalid: 2 operations/,
-      ),
-    })
-    expect(invalid).toEqual({
-      code: 1,
-      stdout: '',
-      stderr: expect.stringMatching(/\ninvalid: 2 operations[\s\S]*nonlinearizable/),
-    })
-    expect(help).toEqual({ code: 74, stdout: '', stderr: expect.stringContaining('Usage: ') })
-  })
+  it(
+    'at standard output: what was found goes to standard error, and the exit code is 74 unless there is worse',
+    LONG,
+    async () => {
+      const cwd = folder()
+      const [valid, invalid, help] = await Promise.all([
+        inShell(cwd, 'trial check valid.jsonl --model register > /dev/full'),
+        inShell(cwd, 'trial check invalid.jsonl --model register > /dev/full'),
+        inShell(cwd, 'trial --help > /dev/full'),
+      ])
+      expect(valid).toEqual({
+        code: 74,
+        stdout: '',
+        stderr: expect.stringMatching(
+          /^error: cannot write standard output; the rest follows here: ENOSPC.*\nvalid: 2 operations/,
+        ),
+      })
+      expect(invalid).toEqual({
+        code: 1,
+        stdout: '',
+        stderr: expect.stringMatching(/\ninvalid: 2 operations[\s\S]*nonlinearizable/),
+      })
+      expect(help).toEqual({ code: 74, stdout: '', stderr: expect.stringContaining('Usage: ') })
+    },
+  )
 
   it('that takes half of a text does not pass for one that took it all', async () => {
     const cwd = folder()
@@ -70,7 +75,7 @@ describe('a full disk', () => {
     expect(stderr).toContain('EFBIG')
   })
 
-  it('for reports and reporters: the campaign ends, all is printed, and nothing is left by halves', async () => {
+  it('for reports and reporters: the campaign ends, all is printed, and nothing is left by halves', LONG, async () => {
     const cwd = folder()
     const flags = `${QUICK} --reporter pretty json=results.json jsonl=lines.jsonl --out out`
     const [fine, doomed] = [
@@ -94,7 +99,7 @@ describe('a full disk', () => {
 })
 
 describe('a reader that goes away', () => {
-  it('ends nothing: the report is written, and the exit code is that of the run', async () => {
+  it('ends nothing: the report is written, and the exit code is that of the run', LONG, async () => {
     const cwd = folder()
     const campaign = await inShell(cwd, CUT(`trial run doomed ${QUICK} --out out --reporter pretty json=results.json`))
     expect(campaign).toMatchObject({ code: 0, stderr: '', stdout: expect.stringMatching(/^kafka-trial .*\n$/) })

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { emptyFolder, removeFolders, trials } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -49,7 +50,7 @@ describe("Maelstrom's histories", () => {
     ])
   })
 
-  it('convert keeps keys that are text, and keys that are numbers', async () => {
+  it('convert keeps keys that are text, and keys that are numbers', LONG, async () => {
     const result = '{8 [], "9" [[0 0]]}'
     const cwd = folderWith({ 'a.edn': edn(send(0), poll(` ${result}`), poll(' {"7" []}')) })
     await trials(

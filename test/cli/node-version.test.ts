@@ -1,14 +1,15 @@
 /** Tests which versions of Node are refused, by a Node that pretends. `npm run check:nodes` tries a real old one. */
 import { spawnSync } from 'node:child_process'
-import { expect, it } from 'vitest'
+import { expect } from 'vitest'
 import { ENTRY } from './run-cli.ts'
+import { oneIn } from '../long.ts'
 
 function runAs(version: string, ...args: readonly string[]) {
   const pretend = `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`
   return spawnSync(process.execPath, ['--import', pretend, ...args], { encoding: 'utf8' })
 }
 
-it.each([
+oneIn(6).each([
   ['20.18.3', 64],
   ['20.19.0', 0],
   ['21.7.3', 64],

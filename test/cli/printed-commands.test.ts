@@ -19,6 +19,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { emptyFolder, type Outcome, paste, removeFolders, trial } from './run-cli.ts'
 import { QUICK, speakerConfig } from './speaker.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -46,7 +47,7 @@ const folderOf = ({ stdout }: Outcome): string => /^ +report +(.*)\/report.html$
 const vitest = (cwd: string, ...args: readonly string[]): Promise<Outcome> =>
   paste(cwd, `node node_modules/vitest/vitest.mjs run ${args.join(' ')}`)
 
-describe('in a project', () => {
+describe('in a project', LONG, () => {
   const cwd = project()
   const config = 'my configs/speaker.ts'
   let found: Outcome
@@ -114,7 +115,7 @@ describe('in a project', () => {
   })
 })
 
-describe('in a test suite', () => {
+describe('in a test suite', LONG, () => {
   const cwd = project()
   const suite = (options: string): string => `
 import { test } from 'vitest'
@@ -162,21 +163,25 @@ describe('in a clone', () => {
     })
   })
 
-  it('a command is called as the user calls it: by npx, which links the clone into a folder of its own, or by its file', async () => {
-    const bin = join(emptyFolder(), 'node_modules/.bin')
-    mkdirSync(bin, { recursive: true })
-    symlinkSync(join(ROOT, 'dist/src/cli/main.js'), join(bin, 'trial'))
-    const [byNpx, elsewhere, byFile] = [
-      await paste(ROOT, `node ${bin}/trial explain KIP-101`),
-      await paste(tmpdir(), `node ${bin}/trial explain KIP-101`),
-      await paste(ROOT, 'node dist/src/cli/main.js explain KIP-101'),
-    ]
-    expect(byNpx.stdout).toContain('Switch it on: npx trial run --defect KIP-101')
-    expect(elsewhere.stdout).toMatch(/Switch it on: node \S+\/\.bin\/trial run --defect KIP-101/)
-    expect(byFile.stdout).toContain('Switch it on: node dist/src/cli/main.js run --defect KIP-101')
-  })
+  it(
+    'a command is called as the user calls it: by npx, which links the clone into a folder of its own, or by its file',
+    LONG,
+    async () => {
+      const bin = join(emptyFolder(), 'node_modules/.bin')
+      mkdirSync(bin, { recursive: true })
+      symlinkSync(join(ROOT, 'dist/src/cli/main.js'), join(bin, 'trial'))
+      const [byNpx, elsewhere, byFile] = [
+        await paste(ROOT, `node ${bin}/trial explain KIP-101`),
+        await paste(tmpdir(), `node ${bin}/trial explain KIP-101`),
+        await paste(ROOT, 'node dist/src/cli/main.js explain KIP-101'),
+      ]
+      expect(byNpx.stdout).toContain('Switch it on: npx trial run --defect KIP-101')
+      expect(elsewhere.stdout).toMatch(/Switch it on: node \S+\/\.bin\/trial run --defect KIP-101/)
+      expect(byFile.stdout).toContain('Switch it on: node dist/src/cli/main.js run --defect KIP-101')
+    },
+  )
 
-  it('help, hints and explanations name commands that exist', async () => {
+  it('help, hints and explanations name commands that exist', LONG, async () => {
     const cwd = emptyFolder()
     const [help, wrong, explained] = [
       await trial(cwd, 'run', '--help'),

@@ -8,6 +8,7 @@ import { gunzipSync } from 'node:zlib'
 import type { ReportModel } from '../../reports/report-model.ts'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type Outcome, emptyFolder, filesIn, removeFolders, trial, trials } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -83,7 +84,7 @@ describe('a healthy campaign', () => {
   })
 })
 
-describe('a failure', () => {
+describe('a failure', LONG, () => {
   const cwd = emptyFolder()
   let outcome: Outcome
   let results: Results

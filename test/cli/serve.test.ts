@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { emptyFolder, inShell, MAIN, removeFolders, trial } from './run-cli.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -19,7 +20,7 @@ const command = (code: string): readonly string[] => [
 ]
 const runsIn = (folder: string): string[] => readdirSync(join(folder, 'reports/runs')).sort()
 
-it('runs a command with the addresses, passes its output and exit code on, and keeps the session', async () => {
+it('runs a command with the addresses, passes its output and exit code on, and keeps the session', LONG, async () => {
   const folder = emptyFolder()
   const code = `
     console.log(process.env.KAFKA_BOOTSTRAP_SERVERS.split(',').length)
@@ -41,9 +42,9 @@ it('runs a command with the addresses, passes its output and exit code on, and k
   expect((await trial(folder, 'check', 'reports/runs/seed-x')).code).toBe(2)
   expect((await trial(folder, 'trace', 'latest')).stdout).toContain('broker-1 crashes')
   expect((await trial(folder, 'shrink', 'latest')).stderr).toContain('a session of real clients cannot be shrunk')
-}, 120_000)
+})
 
-it('ends with one sentence when something is wrong', async () => {
+it('ends with one sentence when something is wrong', LONG, async () => {
   const folder = emptyFolder()
   const taken = createServer().listen(0, '127.0.0.1')
   await new Promise(resolve => taken.once('listening', resolve))
@@ -66,7 +67,7 @@ it('ends with one sentence when something is wrong', async () => {
   taken.close()
   // Only the command that ran has left a session.
   expect(runsIn(folder).length).toBe(2)
-}, 120_000)
+})
 
 it('runs until Ctrl-C, and a second one leaves a session that can be judged later', async () => {
   const folder = emptyFolder()
@@ -109,7 +110,7 @@ const LARGE_REQUEST = `
   const socket = require('node:net').connect(port, host, () => socket.write(request))
   socket.on('data', () => socket.destroy())`
 
-it('keeps the only copy of a session when the disk is too full for its report', async () => {
+it('keeps the only copy of a session when the disk is too full for its report', LONG, async () => {
   const folder = emptyFolder()
   writeFileSync(join(folder, 'client.cjs'), LARGE_REQUEST)
   const outcomes = ['100 whole', '40 cut'].map(async limit => {
@@ -125,4 +126,4 @@ it('keeps the only copy of a session when the disk is too full for its report', 
   const [whole, cut] = await Promise.all(outcomes)
   expect(whole).not.toContain('incomplete')
   expect(cut).toContain('the record of the session is incomplete')
-}, 120_000)
+})

@@ -11,11 +11,12 @@ import { type Plain, withPlaceholders } from '../../bench/conform/placeholders.t
 import { readRecording } from '../../bench/conform/recording.ts'
 import { simulate } from '../../bench/conform/simulated-side.ts'
 import { conversationOf, THEMES } from '../../bench/conform/themes.ts'
+import { oneIn } from '../long.ts'
 
 const recorded = (file: string) => [...readRecording(fileURLToPath(new URL(file, import.meta.url)))]
 const RECORDED = recorded('kafka-4.3.1.json.gz')
 
-it.each(THEMES.map(({ name }) => name))('answers conversations about %s as Kafka did', async theme => {
+oneIn(5).each(THEMES.map(({ name }) => name))('answers conversations about %s as Kafka did', async theme => {
   const own = RECORDED.filter(([seed]) => conversationOf(seed).theme === theme)
   expect(own.length).toBeGreaterThan(40)
   const differences: string[] = []

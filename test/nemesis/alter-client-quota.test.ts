@@ -12,6 +12,7 @@ import { runPlan } from '../../src/trial/run-plan.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { fault, SmallWorld } from './small-world.ts'
+import { LONG, oneIn } from '../long.ts'
 
 const MS = 1_000
 const REBALANCE = WORKLOADS.find(({ name }) => name === 'rebalance')!
@@ -59,7 +60,7 @@ describe('a plan in which clients are limited', () => {
     expect(quotas.length).toBeLessThan(60)
   })
 
-  it('limits members of groups, and all is well when it is lifted', () => {
+  it('limits members of groups, and all is well when it is lifted', LONG, () => {
     const groups = Array.from({ length: 120 }, (_, index) =>
       generatePlan(`quotas-${index}`, { ...DEFAULT_GENERATE_OPTIONS, workload: 'rebalance' }, REBALANCE),
     )
@@ -78,7 +79,7 @@ describe('a plan in which clients are limited', () => {
     }
   })
 
-  it.each([
+  oneIn(3).each([
     ['producer_byte_rate', 'produce-throttled'],
     ['consumer_byte_rate', 'fetch-throttled'],
     ['request_percentage', 'request-throttled'],

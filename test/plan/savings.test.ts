@@ -6,6 +6,7 @@ import { needsEmptyRecords } from '../../src/plan/savings.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { drawn, SMALL } from './fixture.ts'
+import { LONG } from '../long.ts'
 
 const plansOf = (workload: string): Plan[] => Array.from({ length: 60 }, (_, index) => drawn(index, { workload }))
 const closeUps = (plans: Plan[]): number => plans.filter(({ swarm }) => swarm.includes('close-up')).length
@@ -43,7 +44,7 @@ function secondsOf(faults: readonly Omit<Fault, 'id'>[], { endsWhenIdle = true, 
   return virtualUs / 1e6
 }
 
-test('a trial ends early only if its plan says so, and not before its operations and faults are over', () => {
+test('a trial ends early only if its plan says so, and not before its operations and faults are over', LONG, () => {
   const idle = secondsOf([])
   expect(secondsOf([], { endsWhenIdle: false }) - idle).toBeGreaterThan(4)
   const afterAppend = { on: { kind: 'raft-append' }, nth: 1, after: 3_000_000 } as const

@@ -7,6 +7,7 @@ import { MESSAGE_TABLES } from '../../src/protocol/generated/tables.ts'
 import { murmur2 } from '../../src/protocol/murmur2.ts'
 import { type FieldTable, type MessageTable, within } from '../../src/protocol/schema.ts'
 import { uuidFromBytes, uuidToBytes, ZERO_UUID } from '../../src/protocol/uuid.ts'
+import { LONG } from '../long.ts'
 
 const INTEGERS: Record<string, [number, number]> = {
   int8: [-128, 127],
@@ -70,7 +71,7 @@ describe('message codec', () => {
     expect(checked).toBeGreaterThan(2_000)
   })
 
-  it('answers mutated and truncated bytes with a DecodeError or a message, nothing else', () => {
+  it('answers mutated and truncated bytes with a DecodeError or a message, nothing else', LONG, () => {
     let refused = 0
     for (const table of MESSAGE_TABLES) {
       const { name } = table

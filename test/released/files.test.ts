@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { emptyFolder, removeFolders, trial } from '../cli/run-cli.ts'
 import { judgeRegister } from './program.ts'
+import { LONG } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -15,7 +16,7 @@ const HERE = fileURLToPath(new URL('.', import.meta.url))
 const cwd = emptyFolder()
 cpSync(join(HERE, 'run-folder'), join(cwd, 'run-folder'), { recursive: true })
 
-it('a run folder is replayed, explained and rendered, and its history is checked', async () => {
+it('a run folder is replayed, explained and rendered, and its history is checked', LONG, async () => {
   const replayed = await trial(cwd, 'replay', 'run-folder', '--no-report')
   expect(replayed).toMatchObject({ code: 1, stdout: expect.stringContaining('FAIL duplicate ') })
   const explained = await trial(cwd, 'explain', 't3-17V9SSDHGCR0740584G7MQKDGTWKT800000004ZR1Y82-WDH')
@@ -32,7 +33,7 @@ it('a config file gives its workloads', async () => {
   expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining('1 trials: 1 valid') })
 })
 
-it('a token of a workload of their own finds its plan, and names the rule that was corrected', async () => {
+it('a token of a workload of their own finds its plan, and names the rule that was corrected', LONG, async () => {
   const config = join(HERE, 'own-workload/trial.config.ts')
   const token = 't3-2C4WG01P001MQKD6CTTTFT4QFNJBSZJ020T-AKG'
   const replayed = await trial(cwd, 'replay', token, '--config', config, '--no-report')

@@ -19,9 +19,10 @@ import { request } from '../sim/world.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { failingTrial } from './failing-trial.ts'
+import { LONG } from '../long.ts'
 
 describe('the report of a failing trial', () => {
-  it('tells the verdict in six parts', async () => {
+  it('tells the verdict in six parts', LONG, async () => {
     const {
       failure: { finding },
       run: {
@@ -47,7 +48,7 @@ describe('the report of a failing trial', () => {
     expect(verdict.howSure.join(' ')).toContain('run 2 times')
   })
 
-  it('tells how to see it again', async () => {
+  it('tells how to see it again', LONG, async () => {
     const {
       run: { model, token, result },
     } = await failingTrial()
@@ -64,7 +65,7 @@ describe('the report of a failing trial', () => {
     expect(model.reproduce.vitest).toContain(`replayToken('${token}'`)
   })
 
-  it('tells what is left of the plan', async () => {
+  it('tells what is left of the plan', LONG, async () => {
     const {
       failure,
       run: { model, plan },
@@ -83,7 +84,7 @@ describe('the report of a failing trial', () => {
     expect(elementsOf(plan).length).toBeGreaterThanOrEqual(model.story.remaining.length)
   })
 
-  it('draws hosts that exist, messages in order, and logs with their batches', async () => {
+  it('draws hosts that exist, messages in order, and logs with their batches', LONG, async () => {
     const {
       run: {
         model: { diagram, partitions },
@@ -108,7 +109,7 @@ describe('the report of a failing trial', () => {
         expect(logStart <= highWatermark && highWatermark <= end).toBe(true)
   })
 
-  it('lists the history without empty polls, and the environment', async () => {
+  it('lists the history without empty polls, and the environment', LONG, async () => {
     const {
       run: { model, result },
     } = await failingTrial()
@@ -122,7 +123,7 @@ describe('the report of a failing trial', () => {
     expect(model.guarantees).toEqual(result.owed)
   })
 
-  it('holds nothing of the machine or the clock, and is the same each time', async () => {
+  it('holds nothing of the machine or the clock, and is the same each time', LONG, async () => {
     const {
       failure,
       run: { model, plan, token, result },
@@ -139,7 +140,7 @@ describe('the report of a failing trial', () => {
       expect(text).not.toContain(own)
   })
 
-  it('is refused when the run is another one', async () => {
+  it('is refused when the run is another one', LONG, async () => {
     const {
       failure: { plan, finding, before, after },
       run,

@@ -5,6 +5,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
+import { oneIn } from '../long.ts'
 
 const QUIET: Plan = {
   ...readPlanFile('test/corpus/corruption-outside-crc.trial.json').plan,
@@ -23,7 +24,7 @@ const ELSEWHERE: readonly BuggifySite[] = ['few-epochs', 'cached-controller']
 describe('a forced choice', () => {
   const plain = runPlan(QUIET, produceConsume, {})
 
-  it.each(BUGGIFY_SITES.map(({ id }) => id as BuggifySite).filter(id => !ELSEWHERE.includes(id)))('%s', site => {
+  oneIn(4).each(BUGGIFY_SITES.map(({ id }) => id as BuggifySite).filter(id => !ELSEWHERE.includes(id)))('%s', site => {
     const isOfScheduler = site === 'stalled-threads'
     const result = runPlan({ ...(isOfScheduler ? INTERLEAVED : QUIET), buggify: [site] }, produceConsume, {})
     expect([result.verdict, result.drained]).toEqual(['valid', true])

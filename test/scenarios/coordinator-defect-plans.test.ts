@@ -8,6 +8,7 @@ import { expectationOf } from '../../src/cli/commands/corpus.ts'
 import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { findWorkload } from '../../workloads/index.ts'
+import { LONG } from '../long.ts'
 
 const SCENARIOS = [
   { defect: 'KAFKA-20031', file: 'kafka-20031-producer-id-twice', sees: 'lost-write' },
@@ -27,7 +28,7 @@ describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
     expect(expectationOf(result).anomalies).toContain(sees)
   })
 
-  test('switched off shows nothing', async () => {
+  test('switched off shows nothing', LONG, async () => {
     const result = await runExcused({ ...plan, defects: [] }, workload, {})
     expect([result.verdict, result.drained]).toEqual(['valid', true])
   })

@@ -3,12 +3,13 @@
  * faults. Instances and brokers crash, restart and pause, also for longer than every time-out. In the end, the output
  * must hold each input exactly once.
  */
-import { describe, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { below, draw32 } from '../../src/base/random.ts'
 import type { Task } from '../../src/base/task.ts'
 import type { ConsumerConfig } from '../../src/config/client.ts'
 import type { DefectId } from '../../src/config/defects.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
+import { LONG, oneIn } from '../long.ts'
 
 const PARTITIONS = 4
 const INSTANCES = ['client-2', 'client-3', 'client-4']
@@ -171,7 +172,7 @@ class CopyStorm {
 
 const SEEDS = (process.env['STORM_SEEDS'] ?? '3').split(',').map(Number)
 
-describe.each([
+oneIn(3).describe.each([
   { name: 'classic', config: {}, version: 2 },
   { name: 'classic, cooperative, TV1', config: { partitionAssignmentStrategy: ['cooperative-sticky'] }, version: 1 },
   { name: 'KIP-848', config: { groupProtocol: 'consumer' }, version: 2 },
@@ -184,7 +185,7 @@ describe.each([
   })
 })
 
-test('without the fence of KIP-447 an instance that hangs copies what others have copied meanwhile', () => {
+test('without the fence of KIP-447 an instance that hangs copies what others have copied meanwhile', LONG, () => {
   const { found, wanted } = new CopyStorm(2, { partitionAssignmentStrategy: ['cooperative-sticky'] }, 1, [
     'KIP-447',
   ]).run()

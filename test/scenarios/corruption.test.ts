@@ -11,6 +11,7 @@ import { runPlan } from '../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { SKIPPED } from '../nemesis/skip-reasons.ts'
+import { LONG, oneIn } from '../long.ts'
 
 const MS = 1_000
 const CONSUMER = 'corrupt-batch-refused-by-consumer'
@@ -57,7 +58,7 @@ const held = (pick: number): FaultAction => ({
 })
 
 describe('a bit that flips under the cover of the CRC', () => {
-  it.each([0, 2, 4, 8, 10])(
+  oneIn(5).each([0, 2, 4, 8, 10])(
     'stops the consumer until the disk is replaced, and no wrong record is read (pick %i)',
     pick => {
       const result = run([[1_500, flip(true, pick)]])
@@ -76,7 +77,7 @@ describe('a bit that flips under the cover of the CRC', () => {
     expect([result.verdict, result.drained]).toEqual(['valid', true])
   })
 
-  it('is not noticed by a consumer that does not look, which then reads what was never written', () => {
+  it('is not noticed by a consumer that does not look, which then reads what was never written', LONG, () => {
     const clients = QUIET.clients.map(client =>
       client.kind === 'consumer' ? { ...client, config: { ...client.config, checkCrcs: false } } : client,
     )
@@ -91,12 +92,12 @@ describe('beyond the cover of the CRC', () => {
     expect(run([[1_500, flip(false, 2)]], { beyondBudget: true }).verdict).toBe('invalid')
   })
 
-  it('a batch in the wrong place is served at its own offsets', () => {
+  it('a batch in the wrong place is served at its own offsets', LONG, () => {
     const verdicts = [0, 2, 6, 8].map(pick => run([[1_500, misdirect(pick)]], { beyondBudget: true }).verdict)
     expect(verdicts).toEqual(['invalid', 'invalid', 'invalid', 'invalid'])
   })
 
-  it('is more than any configuration survives, so that it does not happen by default', () => {
+  it('is more than any configuration survives, so that it does not happen by default', LONG, () => {
     const plan = {
       ...QUIET,
       faults: [flip(false, 2), misdirect(0)].map((action, id): Fault => ({ id, when: { at: 1_500 * MS }, action })),
@@ -117,9 +118,12 @@ describe('a log file that cannot be read', () => {
 })
 
 describe('a disk', () => {
-  it.each(['disk-full', 'fsync-error'] as const)('with %s costs the broker its process, and it comes back', kind => {
-    const result = run([[1_500, { kind, target: LEADER, durationUs: 2_000 * MS }]])
-    expect([result.verdict, result.drained]).toEqual(['valid', true])
-    expect(result.marks['unclean-broker-restart']).toBe(1)
-  })
+  oneIn(2).each(['disk-full', 'fsync-error'] as const)(
+    'with %s costs the broker its process, and it comes back',
+    kind => {
+      const result = run([[1_500, { kind, target: LEADER, durationUs: 2_000 * MS }]])
+      expect([result.verdict, result.drained]).toEqual(['valid', true])
+      expect(result.marks['unclean-broker-restart']).toBe(1)
+    },
+  )
 })

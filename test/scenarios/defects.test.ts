@@ -12,6 +12,7 @@ import { sizeOf } from '../../src/trial/shrink-failure.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
+import { LONG } from '../long.ts'
 
 const SCENARIOS = [
   { defect: 'KAFKA-7128', file: 'kafka-7128-isr-below-epoch-start', sees: 'unseen' },
@@ -51,11 +52,11 @@ describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
     expect(expectationOf(result).anomalies).toContain(sees)
   })
 
-  test('shows all checkers what the plan file says', async () => {
+  test('shows all checkers what the plan file says', LONG, async () => {
     expect(expectationOf(await runExcused(plan, produceConsume, {}))).toEqual(expected)
   })
 
-  test('switched off shows nothing', async () => {
+  test('switched off shows nothing', LONG, async () => {
     const result = await runExcused({ ...plan, defects: [] }, produceConsume, {})
     expect([result.verdict, result.drained, expectationOf(result).known]).toEqual(['valid', true, []])
   })

@@ -3,13 +3,14 @@
  * partitions, and take over those of crashed members. An application that copies exactly once still does so when one of
  * its instances crashes or hangs.
  */
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
 import type { TopicPartition } from '../../src/client/topic-partition.ts'
 import { nameOf } from '../../src/client/topic-partition.ts'
 import type { ConsumerConfig } from '../../src/config/client.ts'
 import type { ServerConfig } from '../../src/config/cluster.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
+import { oneIn } from '../long.ts'
 
 const SERVER: Partial<ServerConfig> = {
   groupInitialRebalanceDelayMs: 200,
@@ -45,7 +46,7 @@ function until(cluster: SmallCluster, what: string, isTrue: () => boolean, secon
   if (!isTrue()) throw new Error(`not within ${seconds} s: ${what}`)
 }
 
-describe.each<[string, Partial<ConsumerConfig>]>([
+oneIn(3).describe.each<[string, Partial<ConsumerConfig>]>([
   ['classic, eager', { groupProtocol: 'classic' }],
   ['classic, cooperative', { groupProtocol: 'classic', partitionAssignmentStrategy: ['cooperative-sticky'] }],
   ['KIP-848', { groupProtocol: 'consumer' }],

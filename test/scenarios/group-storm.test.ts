@@ -3,11 +3,12 @@
  * records arrive. In the end the group must be stable, each partition must have exactly one owner, and all offsets must
  * be committed. White-box monitors check the whole run.
  */
-import { describe, expect, test } from 'vitest'
+import { expect, test } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
 import type { ConsumerConfig } from '../../src/config/client.ts'
 import { draw32, below } from '../../src/base/random.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
+import { oneIn } from '../long.ts'
 
 const SERVER = {
   offsetsTopicNumPartitions: 2,
@@ -143,7 +144,7 @@ class Storm {
 
 const SEEDS = (process.env['STORM_SEEDS'] ?? '3,18').split(',').map(Number)
 
-describe.each([
+oneIn(5).describe.each([
   { name: 'classic, range', config: { partitionAssignmentStrategy: ['range'] }, isStatic: false },
   { name: 'classic, cooperative', config: { partitionAssignmentStrategy: ['cooperative-sticky'] }, isStatic: false },
   { name: 'classic, static members', config: { partitionAssignmentStrategy: ['range'] }, isStatic: true },

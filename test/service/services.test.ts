@@ -6,6 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { ServiceDefinition } from '../../src/service/definition.ts'
 import { defineService } from '../../src/index.ts'
 import { runTrials } from '../../src/vitest/index.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -39,16 +40,16 @@ describe('a service without a check', () => {
     expect(await outcome('drops')).toMatch(/never-handled +Record 100000\d .*orders/)
   })
 
-  it('is told which record it has handled twice, unless that is allowed', async () => {
+  it('is told which record it has handled twice, unless that is allowed', LONG, async () => {
     expect(await outcome('doubles')).toContain("accept it with `allowed: ['handled-twice']`")
     expect(await outcome('doubles', { allowed: ['handled-twice'] })).toBe('valid')
   })
 
-  it('may write a record back to its own topic, with all headers, to try again later', async () => {
+  it('may write a record back to its own topic, with all headers, to try again later', LONG, async () => {
     expect(await outcome('tries-again')).toBe('valid')
   })
 
-  it('proves nothing when it never got a record, and the reason is what it logged last', async () => {
+  it('proves nothing when it never got a record, and the reason is what it logged last', LONG, async () => {
     const text = await outcome('', { env: { KAFKA_BROKERS: '' } })
     expect(text).toContain('1 of 1 trials are undecided')
     expect(text).toMatch(/no service ever got a record: copier ended .*exit code 1: .*KAFKA_BROKERS is missing/)
@@ -59,52 +60,52 @@ describe('a service with TLS and SASL', () => {
   const login = (mechanism: string, password: string): Promise<string> =>
     outcome('', { env: { SASL: JSON.stringify({ mechanism, username: 'copier', password }) } })
 
-  it('logs in with any password for PLAIN, and with the one of trials for SCRAM', async () => {
+  it('logs in with any password for PLAIN, and with the one of trials for SCRAM', LONG, async () => {
     expect(await login('plain', 'mine')).toBe('valid')
     expect(await login('scram-sha-512', 'secret')).toBe('valid')
   })
 
-  it('is told which password SCRAM takes', async () => {
+  it('is told which password SCRAM takes', LONG, async () => {
     expect(await login('scram-sha-256', 'mine')).toContain("SCRAM with the password 'secret'")
   })
 })
 
 describe('what counts as handled', () => {
-  it('is not owed from before the group began, which is the default of kafkajs', async () => {
+  it('is not owed from before the group began, which is the default of kafkajs', LONG, async () => {
     expect(await outcome('begins-at-the-end', { records: [60, 60] })).toBe('valid')
   })
 
-  it('is no question to another system, which changes nothing there', async () => {
+  it('is no question to another system, which changes nothing there', LONG, async () => {
     expect(await outcome('only-asks')).toContain('the services left nothing that carries the id of a record')
   })
 
-  it('may be in a topic that `writes` does not name: the message says so', async () => {
+  it('may be in a topic that `writes` does not name: the message says so', LONG, async () => {
     expect(await outcome('', { writes: [] })).toMatch(/ bills\b.*`writes`/)
   })
 })
 
 describe('the end of a trial', () => {
-  it('waits for a handler that sleeps', async () => {
+  it('waits for a handler that sleeps', LONG, async () => {
     expect(await outcome('sleeps')).toBe('valid')
   })
 
-  it('kills a service that ignores SIGTERM', async () => {
+  it('kills a service that ignores SIGTERM', LONG, async () => {
     expect(await outcome('ignores-sigterm')).toBe('valid')
   })
 
-  it('waits until a service that has exited is started again', async () => {
+  it('waits until a service that has exited is started again', LONG, async () => {
     expect(await outcome('exits', { allowed: ['handled-twice'] })).toBe('valid')
     expect(await outcome('exits', { restart: 'on-failure', allowed: ['handled-twice'] })).toBe('valid')
   })
 
-  it('reports a service that is not started again, or that exits for ever, as one without progress', async () => {
+  it('reports a service that is not started again, or that exits for ever, as one without progress', LONG, async () => {
     for (const text of [await outcome('exits', { restart: 'never' }), await outcome('is-poisoned')]) {
       expect(text).toMatch(/no-progress +The services never read all records of orders-0/)
       expect(text).toMatch(/copier ended .*exit code/)
     }
   })
 
-  it('reports another program that dies at every start, unless it is never started again', async () => {
+  it('reports another program that dies at every start, unless it is never started again', LONG, async () => {
     const dies = { entry: './programs/copier.cjs', env: { KAFKA_BROKERS: '' } }
     const text = await outcome('', { services: { prices: dies } })
     expect(text).toMatch(/no-progress +The services did not stay up: all processes of prices ended with an error/)
@@ -113,7 +114,7 @@ describe('the end of a trial', () => {
   })
 })
 
-it('runs the modules of `preload` before the entry', async () => {
+it('runs the modules of `preload` before the entry', LONG, async () => {
   const first = join(out, 'first.cjs')
   writeFileSync(first, "process.env.KAFKA_BROKERS = 'broker-1:9092'")
   expect(await outcome('', { env: { KAFKA_BROKERS: '' }, preload: [first] })).toBe('valid')

@@ -1,5 +1,5 @@
 /** Tests a log on the simulated disk with many crashes: after each restart it must hold what was written. */
-import { describe, expect, it } from 'vitest'
+import { describe, expect } from 'vitest'
 import { below } from '../../src/base/random.ts'
 import type { Task } from '../../src/base/task.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
@@ -15,6 +15,7 @@ import type { Log } from '../../src/storage/log.ts'
 import { LogManager } from '../../src/storage/log-manager.ts'
 import { world } from '../sim/world.ts'
 import { sequenced, TOPIC_ID, topicConfig } from './log-fixture.ts'
+import { oneIn } from '../long.ts'
 
 const CONFIG = topicConfig({ segmentBytes: 400, indexIntervalBytes: 100 })
 const SERVER = {
@@ -109,7 +110,7 @@ function* life(env: Env, book: Book, logRecoveryMs: number): Task<void> {
 }
 
 describe('a log that is killed again and again', () => {
-  it.each([
+  oneIn(3).each([
     ['at once', 0],
     ['in the middle of its recovery, too', 6],
   ] as const)(

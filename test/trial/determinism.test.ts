@@ -14,6 +14,7 @@ import { type RunOptions, runPlan } from '../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
+import { LONG } from '../long.ts'
 
 interface Sample {
   readonly seed: string
@@ -40,7 +41,7 @@ function firstRun(sample: Sample): TrialResult {
 }
 
 describe('the same plan', () => {
-  it('gives the same digests again, watched by a trace, observers and no checkers at all', () => {
+  it('gives the same digests again, watched by a trace, observers and no checkers at all', LONG, () => {
     for (const sample of SAMPLES) {
       const expected = firstRun(sample)
       let events = 0
@@ -55,7 +56,7 @@ describe('the same plan', () => {
     }
   })
 
-  it('gives the same digests in another process', () => {
+  it('gives the same digests in another process', LONG, () => {
     const lines = execFileSync(
       process.execPath,
       [fileURLToPath(new URL('./digests.mjs', import.meta.url)), ...SAMPLES.map(nameOf)],
@@ -71,7 +72,7 @@ describe('the same plan', () => {
     )
   })
 
-  it('gives the same digests when every message is encoded and decoded', () => {
+  it('gives the same digests when every message is encoded and decoded', LONG, () => {
     for (const sample of SAMPLES.slice(0, 4)) {
       const bytes = run(sample, {}, { wire: 'bytes' })
       expect(bytes.digests, nameOf(sample)).toEqual(firstRun(sample).digests)
@@ -85,7 +86,7 @@ describe('the same plan', () => {
     expect(runPlan(copy, sample.workload).digests).toEqual(firstRun(sample).digests)
   })
 
-  it('gives another digest with another seed, and with another fault', () => {
+  it('gives another digest with another seed, and with another fault', LONG, () => {
     const [one, , two] = SAMPLES
     expect(firstRun(one!).digests.events).not.toBe(firstRun(two!).digests.events)
     const plan = planOf(one!)
@@ -106,7 +107,7 @@ describe('the event digest', () => {
     .filter(one => planOf(one).cluster.server.quorumKraftVersion === 0)
     .reduce((a, b) => (planOf(b).timing.chaosUs > planOf(a).timing.chaosUs ? b : a))
   for (const kind of ['frame', 'disk', 'draw'] as const) {
-    it(`changes when one ${kind} is flipped, early or late`, () => {
+    it(`changes when one ${kind} is flipped, early or late`, LONG, () => {
       const { digests } = firstRun(sample)
       const seen = new Set([digests.events])
       for (const nth of [1, 7, 60, 300]) {
@@ -120,11 +121,11 @@ describe('the event digest', () => {
     })
   }
 
-  it('does not change when what would be flipped never comes', () => {
+  it('does not change when what would be flipped never comes', LONG, () => {
     expect(run(sample, { flip: { kind: 'frame', nth: 100_000_000 } }).digests).toEqual(firstRun(sample).digests)
   })
 
-  it('has checkpoints that name the first difference', () => {
+  it('has checkpoints that name the first difference', LONG, () => {
     const { checkpoints } = firstRun(sample)
     const flipped = run(sample, { flip: { kind: 'frame', nth: 60 } })
     const differs = checkpoints.findIndex((checkpoint, index) => checkpoint !== flipped.checkpoints[index])

@@ -13,13 +13,14 @@ import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runPlan, runTrial } from '../../src/trial/run-plan.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { userActions } from '../../workloads/user-actions.ts'
+import { LONG } from '../long.ts'
 
 const { plan } = readPlanFile('test/corpus/known-forgotten-then-shortened.trial.json')
 const FORGOTTEN = 'producer-state-behind-log-start'
 const SHORTENED = 'KAFKA-5494-snapshot'
 
 describe('two known behaviours that lead to one anomaly', () => {
-  it('excuse it together, though neither mend alone removes it', async () => {
+  it('excuse it together, though neither mend alone removes it', LONG, async () => {
     const left = async (mends: readonly MendId[]): Promise<number> =>
       (await runTrial({ ...plan, mends }, userActions, {})).findings.filter(
         ({ anomaly, status }) => anomaly === 'duplicate' && status === 'bad',
@@ -58,7 +59,7 @@ it('a cluster that never comes up has failed, whatever was to happen then: three
   expect(run([]).verdict).toBe('valid')
 })
 
-it('what is known of a plan is known of what it shrinks to, by the same mend', async () => {
+it('what is known of a plan is known of what it shrinks to, by the same mend', LONG, async () => {
   const whole = readPlanFile('test/corpus/known-producer-snapshot.trial.json').plan
   const first = await runExcused(whole, userActions, {})
   const known = first.findings.find(({ status }) => status === 'known')!
@@ -70,7 +71,7 @@ it('what is known of a plan is known of what it shrinks to, by the same mend', a
   expect(after.operations).toBeLessThan(before.operations)
 })
 
-it("what is nobody's known behaviour does not shrink to what is", async () => {
+it("what is nobody's known behaviour does not shrink to what is", LONG, async () => {
   const whole = readPlanFile('test/corpus/known-producer-snapshot.trial.json').plan
   const first = await runTrial(whole, userActions, {})
   const bad = first.findings.find(({ status }) => status === 'bad')!

@@ -12,6 +12,7 @@ import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
 import { type Failure, shrinkFailure } from '../../src/trial/shrink-failure.ts'
 import { sameReason, shapeOf } from '../../src/trial/same-failure.ts'
 import { firstBad } from '../../src/trial/trial-result.ts'
+import { LONG } from '../long.ts'
 
 const S = 1_000_000
 const CRASH: Fault = {
@@ -40,7 +41,7 @@ async function shrunk(workload: Workload): Promise<Failure> {
 const both = [0, 1].map(partition => ({ topic: 'events', partition }))
 
 describe("a failure of a user's client that dies", () => {
-  it('is told with that fault, and with every partition that the script names', async () => {
+  it('is told with that fault, and with every partition that the script names', LONG, async () => {
     const { plan, finding, remaining } = await shrunk(
       defineWorkload({
         name: 'done-once',
@@ -64,31 +65,35 @@ describe("a failure of a user's client that dies", () => {
     expect(remaining.find(({ element }) => element.kind === 'fault')?.without).toBe('passes')
   })
 
-  it('is not taken for another one that needs no fault: a script that waits for records which are left out', async () => {
-    const { plan, finding } = await shrunk(
-      defineWorkload({
-        name: 'counts',
-        topics: [{ name: 'events', partitions: 1 }],
-        records: [8, 8],
-        clients: {
-          async reader(context: ScriptContext) {
-            const consumer = context.consumer()
-            consumer.assign([{ topic: 'events', partition: 0 }])
-            let seen = 0
-            while (!context.isStopping) seen += (await consumer.poll(100)).length
-            // The count is lost when the process crashes, and never reaches eight when records are left out of the plan.
-            if (context.incarnation === 0 && seen >= 8) await context.transaction(tx => tx.put('eight', 1))
+  it(
+    'is not taken for another one that needs no fault: a script that waits for records which are left out',
+    LONG,
+    async () => {
+      const { plan, finding } = await shrunk(
+        defineWorkload({
+          name: 'counts',
+          topics: [{ name: 'events', partitions: 1 }],
+          records: [8, 8],
+          clients: {
+            async reader(context: ScriptContext) {
+              const consumer = context.consumer()
+              consumer.assign([{ topic: 'events', partition: 0 }])
+              let seen = 0
+              while (!context.isStopping) seen += (await consumer.poll(100)).length
+              // The count is lost when the process crashes, and never reaches eight when records are left out of the plan.
+              if (context.incarnation === 0 && seen >= 8) await context.transaction(tx => tx.put('eight', 1))
+            },
           },
-        },
-        *check({ database }) {
-          if (!database.has('eight')) yield { anomaly: 'no-eight', title: 'Eight records were never counted.' }
-        },
-      }),
-    )
-    expect(finding.anomaly).toBe('no-eight')
-    expect(plan.faults.map(({ action }) => action.kind)).toEqual(['crash'])
-    expect(plan.operations.filter(({ f }) => f === 'send')).toHaveLength(8)
-  })
+          *check({ database }) {
+            if (!database.has('eight')) yield { anomaly: 'no-eight', title: 'Eight records were never counted.' }
+          },
+        }),
+      )
+      expect(finding.anomaly).toBe('no-eight')
+      expect(plan.faults.map(({ action }) => action.kind)).toEqual(['crash'])
+      expect(plan.operations.filter(({ f }) => f === 'send')).toHaveLength(8)
+    },
+  )
 })
 
 describe('two findings have the same reason', () => {

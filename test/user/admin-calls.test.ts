@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { defineWorkload, type JudgedTrial, type ScriptContext } from '../../src/index.ts'
 import { runTrials } from '../../src/vitest/index.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -51,7 +52,7 @@ describe('admin calls', () => {
     expect(log['orders-2']!.map(({ value }) => value)).toContain('added')
   })
 
-  it('delete a topic that producers write, and create it again', async () => {
+  it('delete a topic that producers write, and create it again', LONG, async () => {
     const log = await logOf(async context => {
       const admin = context.admin()
       await context.sleep(1_000)
@@ -69,7 +70,7 @@ describe('admin calls', () => {
     expect(log['orders-0']!.length).toBeGreaterThan(0)
   })
 
-  it('delete records and whole topics', async () => {
+  it('delete records and whole topics', LONG, async () => {
     const log = await logOf(async context => {
       const admin = context.admin()
       const producer = context.producer()
@@ -83,7 +84,7 @@ describe('admin calls', () => {
     expect(log).toEqual({ 'orders-0': [expect.objectContaining({ value: 'the last' })] })
   })
 
-  it('move the offsets of a group', async () => {
+  it('move the offsets of a group', LONG, async () => {
     let seen: unknown
     await logOf(async context => {
       const place = { topic: 'orders', partition: 0 }
@@ -108,14 +109,14 @@ describe('admin calls', () => {
     })
   })
 
-  it('are refused where the guarantees of the trial depend on them', async () => {
+  it('are refused where the guarantees of the trial depend on them', LONG, async () => {
     const run = logOf(async context => {
       await context.admin().alterConfigs('orders', { 'min.insync.replicas': '1' })
     })
     await expect(run).rejects.toThrow(/alterConfigs was given min.insync.replicas, on which the guarantees/)
   })
 
-  it('are no loss of Kafka either while brokers fail', async () => {
+  it('are no loss of Kafka either while brokers fail', LONG, async () => {
     await logOf(async context => {
       const admin = context.admin()
       const tries = async (call: () => Promise<void>): Promise<void> => call().catch(() => {})

@@ -17,6 +17,7 @@ import { trialSeed } from '../../src/plan/seed-random.ts'
 import { loadConfiguredWorkloads } from '../../src/trial/input/load-config.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { sizeOf } from '../../src/trial/shrink-failure.ts'
+import { LONG } from '../long.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -86,7 +87,7 @@ describe.each([
   ['trial.config.ts', true],
   ['trial.config.mjs', false],
 ])('the report of a workload in %s', (file, types) => {
-  it('tells the poll, the commit, and the crash before the write, each with its line', async () => {
+  it('tells the poll, the commit, and the crash before the write, each with its line', LONG, async () => {
     const { run, lineOf } = await traced(file, code(types))
     const told = run.story.map(({ text, source }) => [text, source])
     expect(told.slice(-4)).toEqual([

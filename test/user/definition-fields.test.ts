@@ -9,6 +9,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { type ConsumedRecord, defineWorkload, type JudgedTrial, type ScriptContext } from '../../src/index.ts'
 import { runTrials } from '../../src/vitest/index.ts'
 import { trialError } from '../trial-error.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -72,7 +73,7 @@ describe('consumer.run', () => {
       },
     })
 
-  it('handles each record, also of clients that die, and ends by itself', async () => {
+  it('handles each record, also of clients that die, and ends by itself', LONG, async () => {
     const options = { ...one, seeds: 4, families: ['crash'], chaosMs: 3_000 } as const
     expect(await runTrials({ workload: workload(billing(true)), ...options })).toMatchObject({
       valid: 4,
@@ -80,7 +81,7 @@ describe('consumer.run', () => {
     })
   })
 
-  it('leaves commits to the handler with enableAutoCommit: false', async () => {
+  it('leaves commits to the handler with enableAutoCommit: false', LONG, async () => {
     let committed: unknown
     const client = async (context: ScriptContext) => {
       await billing(false)(context)
@@ -128,7 +129,7 @@ describe('brokerConfig', () => {
       (error: Error) => error.message,
     )
 
-  it('gives brokers their settings under the names of server.properties', async () => {
+  it('gives brokers their settings under the names of server.properties', LONG, async () => {
     const check = { 'offsets.retention.check.interval.ms': '200' }
     expect(await trialWith({ 'offsets.retention.minutes': '0.02', ...check })).toContain('twice')
     expect(await trialWith({ 'offsets.retention.minutes': '10', ...check })).toBe('valid')

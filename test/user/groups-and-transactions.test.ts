@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { KafkaError, TransactionError, defineWorkload } from '../../src/index.ts'
 import { runTrials } from '../../src/vitest/index.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -101,7 +102,7 @@ it('copies in transactions, commits with its group, and learns of rebalances, co
   expect(totals.valid).toBe(1)
 })
 
-it('ends what a `read_committed` consumer may read at the first open transaction', async () => {
+it('ends what a `read_committed` consumer may read at the first open transaction', LONG, async () => {
   const ends: string[] = []
   const workload = defineWorkload({
     name: 'ends',

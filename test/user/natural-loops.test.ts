@@ -11,6 +11,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { defineWorkload, type FinishedTrial, type ScriptContext, type UserFinding } from '../../src/index.ts'
 import { loadConfig } from '../../src/trial/input/load-config.ts'
 import { runTrials } from '../../src/vitest/index.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -65,7 +66,7 @@ describe('a right consumer', () => {
     ).toMatchObject({ valid: 1 })
   })
 
-  it('may loop until it is to stop, and has read the tail by then, also when processes die', async () => {
+  it('may loop until it is to stop, and has read the tail by then, also when processes die', LONG, async () => {
     const billing: Client = async context => {
       const step = write(context)
       while (!context.isStopping) await step()
@@ -99,7 +100,7 @@ describe('a right consumer', () => {
     ).toMatchObject({ valid: 1 })
   })
 
-  it('may end with an error, as long as its supervisor starts it again', async () => {
+  it('may end with an error, as long as its supervisor starts it again', LONG, async () => {
     const billing: Client = async context => {
       // Its first life ends after the faults have healed, with everything still to be done.
       while (context.incarnation === 0 && !context.isStopping) await context.sleep(100)
@@ -117,7 +118,7 @@ describe('a right consumer', () => {
     expect(await runTrials({ workload, ...calm })).toMatchObject({ valid: 1, anomalies: { 'client-error:allowed': 1 } })
   })
 
-  it('is started again after the faults, also when they had ended it often', async () => {
+  it('is started again after the faults, also when they had ended it often', LONG, async () => {
     const billing: Client = async context => {
       if (context.incarnation < 5) throw new Error('no connection')
       while (context.incarnation === 5 && !context.isStopping) await context.sleep(100)
@@ -135,7 +136,7 @@ describe('a right consumer', () => {
     expect(await runTrials({ workload, ...calm, chaosMs: 4_000 })).toMatchObject({ valid: 1 })
   })
 
-  it('is given up after a few errors, which are no lack of progress', async () => {
+  it('is given up after a few errors, which are no lack of progress', LONG, async () => {
     let lives = 0
     const workload = defineWorkload({
       name: 'loop',
@@ -157,7 +158,7 @@ describe('a right consumer', () => {
     expect(lives).toBe(12)
   })
 
-  it('gets records without further fields, because it may store them whole', async () => {
+  it('gets records without further fields, because it may store them whole', LONG, async () => {
     const fields = new Set<string>()
     await trialOf({
       async billing(context) {
@@ -170,7 +171,7 @@ describe('a right consumer', () => {
     expect([...fields]).toEqual(['headers key leaderEpoch offset partition timestamp topic topicId value'])
   })
 
-  it('keeps in its database and its history what it wrote, not what it changed in memory later', async () => {
+  it('keeps in its database and its history what it wrote, not what it changed in memory later', LONG, async () => {
     const state = { counts: [1], at: new Date(0), names: new Set(['a']) }
     let [row, recorded]: unknown[] = []
     await trialOf(
@@ -197,7 +198,7 @@ describe('a right consumer', () => {
     expect([row, recorded]).toEqual([state, [[1], [1, 2]]])
   })
 
-  it('is shown in the manual', async () => {
+  it('is shown in the manual', LONG, async () => {
     const [, code] = /```ts\n([\s\S]*?)```/.exec(
       readFileSync(new URL('../../docs/your-own-workload.md', import.meta.url), 'utf8'),
     )!
@@ -212,7 +213,7 @@ describe('a right consumer', () => {
     ).toMatchObject({ valid: 2 })
   })
 
-  it('may make several calls at once, also out of a rebalance listener', async () => {
+  it('may make several calls at once, also out of a rebalance listener', LONG, async () => {
     const partitions = [0, 1].map(partition => ({ topic: 'orders', partition }))
     let positions: readonly number[] = []
     expect(
@@ -239,7 +240,7 @@ describe('a right consumer', () => {
 })
 
 describe('a trial proves nothing, and says why, when', () => {
-  it('the topic does not exist', async () => {
+  it('the topic does not exist', LONG, async () => {
     const reads =
       (topic: string | RegExp): Client =>
       async context => {
@@ -253,7 +254,7 @@ describe('a trial proves nothing, and says why, when', () => {
     expect(await messageOf(trialOf({ billing: reads(/order/) }))).toMatch(/no topic matches/)
   })
 
-  it('the topic does not exist, also where the check finds that nothing was written', async () => {
+  it('the topic does not exist, also where the check finds that nothing was written', LONG, async () => {
     const billing: Client = async context => {
       const consumer = context.consumer({ groupId: 'billing' })
       consumer.subscribe(['order'])
@@ -264,7 +265,7 @@ describe('a trial proves nothing, and says why, when', () => {
     )
   })
 
-  it('no client reads or does anything', async () => {
+  it('no client reads or does anything', LONG, async () => {
     expect(await messageOf(trialOf({ idle: async () => {} }))).toMatch(/no client did anything/)
     expect(
       await messageOf(
@@ -279,7 +280,7 @@ describe('a trial proves nothing, and says why, when', () => {
     ).toMatch(/no record was ever read/)
   })
 
-  it('a client goes on for ever and does not only read', async () => {
+  it('a client goes on for ever and does not only read', LONG, async () => {
     expect(
       await messageOf(
         trialOf({
@@ -295,22 +296,26 @@ describe('a trial proves nothing, and says why, when', () => {
     ).toMatch(/client 'shop' never returned: end its loop when `context.isStopping` is true/)
   })
 
-  it('a client is woken by a real timer, but not when it reads a file, for which virtual time waits', async () => {
-    const client =
-      (wait: () => Promise<unknown>): Client =>
-      async context => {
-        const step = write(context)
-        await step()
-        await wait()
-        while (!context.isStopping) await step()
-      }
-    const timer = client(() => new Promise(resolve => void setTimeout(resolve, 20)))
-    expect(await messageOf(trialOf({ timer }))).toMatch(/outside the simulation/)
-    const file = client(() => readFile(fileURLToPath(import.meta.url)))
-    expect(await trialOf({ file }, { check: allWritten })).toMatchObject({ valid: 1 })
-  })
+  it(
+    'a client is woken by a real timer, but not when it reads a file, for which virtual time waits',
+    LONG,
+    async () => {
+      const client =
+        (wait: () => Promise<unknown>): Client =>
+        async context => {
+          const step = write(context)
+          await step()
+          await wait()
+          while (!context.isStopping) await step()
+        }
+      const timer = client(() => new Promise(resolve => void setTimeout(resolve, 20)))
+      expect(await messageOf(trialOf({ timer }))).toMatch(/outside the simulation/)
+      const file = client(() => readFile(fileURLToPath(import.meta.url)))
+      expect(await trialOf({ file }, { check: allWritten })).toMatchObject({ valid: 1 })
+    },
+  )
 
-  it('but not when the check judges the log alone', async () => {
+  it('but not when the check judges the log alone', LONG, async () => {
     expect(
       await trialOf(
         { idle: async () => {} },

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { defineWorkload, type FinishedTrial, type ScriptContext } from '../../src/index.ts'
 import { runTrials } from '../../src/vitest/index.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -52,7 +53,7 @@ describe("records of a user's own producer", () => {
     ).toHaveLength(6)
   })
 
-  it('are three when only their ends differ, and when they are no text', async () => {
+  it('are three when only their ends differ, and when they are no text', LONG, async () => {
     const { log } = await finished(
       async context => {
         const producer = context.producer()
@@ -73,7 +74,7 @@ describe("records of a user's own producer", () => {
     ])
   })
 
-  it('may be copies that keep the headers of the original, in another topic or the same', async () => {
+  it('may be copies that keep the headers of the original, in another topic or the same', LONG, async () => {
     const { log } = await finished(
       async context => {
         const [consumer, producer] = [context.consumer({ groupId: 'copies' }), context.producer()]
@@ -94,7 +95,7 @@ describe("records of a user's own producer", () => {
     expect(Object.values(log).flat()).toHaveLength(6 + 2 + log['in-0']!.length)
   })
 
-  it('are not there when their transaction was aborted, or left open for longer than the trial', async () => {
+  it('are not there when their transaction was aborted, or left open for longer than the trial', LONG, async () => {
     const { log } = await finished(
       async context => {
         const producer = context.producer({ transactionalId: 'shop', transactionTimeoutMs: 600_000 })
@@ -115,7 +116,7 @@ describe("records of a user's own producer", () => {
     expect(log['events-0']!.map(({ value }) => value)).toEqual(['kept'])
   })
 
-  it('may be sent with acks=1 alone, which switches idempotence off as in Kafka', async () => {
+  it('may be sent with acks=1 alone, which switches idempotence off as in Kafka', LONG, async () => {
     const { log } = await finished(
       async context => {
         await context.producer({ acks: 1 }).send({ topic: 'events', value: 'a' })

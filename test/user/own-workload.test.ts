@@ -8,6 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { careless, eager, ordersToDatabase } from '../../examples/trial.config.ts'
 import { defineWorkload } from '../../src/index.ts'
 import { replayToken, runTrials } from '../../src/vitest/index.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -26,13 +27,17 @@ async function failureOf(run: Promise<unknown>): Promise<string> {
 const tokenIn = (message: string): string => /\bt5\w{40,}|[^\s']+\.trial\.json/.exec(message)?.[0] ?? ''
 
 describe('a consumer that keeps its offsets in its own database', () => {
-  it('is exactly once when result and offset are written in one transaction, on the seeds that catch the other two', async () => {
-    const totals = await runTrials({ workload: ordersToDatabase, ...CRASHES, seeds: 45, out })
-    // Kafka's own known duplicates reach no database twice here, but are counted by themselves.
-    expect([totals.trials, totals.invalid, totals.unknown]).toEqual([45, 0, 0])
-  })
+  it(
+    'is exactly once when result and offset are written in one transaction, on the seeds that catch the other two',
+    LONG,
+    async () => {
+      const totals = await runTrials({ workload: ordersToDatabase, ...CRASHES, seeds: 45, out })
+      // Kafka's own known duplicates reach no database twice here, but are counted by themselves.
+      expect([totals.trials, totals.invalid, totals.unknown]).toEqual([45, 0, 0])
+    },
+  )
 
-  it('loses an order when the offset is written first; the message has the token and the report', async () => {
+  it('loses an order when the offset is written first; the message has the token and the report', LONG, async () => {
     const message = await failureOf(runTrials({ workload: careless, ...CRASHES, seeds: 10, shrinkBudget: 5, out }))
     expect(message).toMatch(/^FAIL lost-order/)
     expect(message).toMatch(/client-3 crashes/)
@@ -47,7 +52,7 @@ describe('a consumer that keeps its offsets in its own database', () => {
     await expect(replayToken(token, { expect: 'lost-order' })).rejects.toThrow(/workload/)
   })
 
-  it('duplicates an order when the offset is written last', async () => {
+  it('duplicates an order when the offset is written last', LONG, async () => {
     const message = await failureOf(runTrials({ workload: eager, ...CRASHES, seeds: 10, shrinkBudget: 0, out }))
     expect(message).toMatch(/^FAIL duplicate-order/)
   })
@@ -92,12 +97,12 @@ describe("what a workload of one's own may do", () => {
     expect(seen).toEqual(['0 k hello y 1 1'])
   })
 
-  it('is undecided, and says why, when a script waits for something outside the simulation', async () => {
+  it('is undecided, and says why, when a script waits for something outside the simulation', LONG, async () => {
     const workload = defineWorkload({ name: 'waits', clients: { waits: () => new Promise(() => {}) } })
     expect(await failureOf(runTrials({ workload, ...one }))).toMatch(/waits for something outside the simulation/)
   })
 
-  it('fails when a script throws, and names the client, not Kafka', async () => {
+  it('fails when a script throws, and names the client, not Kafka', LONG, async () => {
     const workload = defineWorkload({
       name: 'throws',
       clients: { throws: () => Promise.reject(new Error('a bug of mine')) },
@@ -105,7 +110,7 @@ describe("what a workload of one's own may do", () => {
     expect(await failureOf(runTrials({ workload, ...one }))).toMatch(/client-error.*a bug of mine/)
   })
 
-  it('allows what the definition allows', async () => {
+  it('allows what the definition allows', LONG, async () => {
     const definition = {
       name: 'allows',
       clients: { idle: async () => {} },
@@ -128,7 +133,7 @@ describe("what a workload of one's own may do", () => {
     expect(() => defineWorkload({ name: 'odd', records: [5, 2], clients: { a: async () => {} } })).toThrow(/records/)
   })
 
-  it('fails a campaign that stays below a floor, and one of an unknown workload', async () => {
+  it('fails a campaign that stays below a floor, and one of an unknown workload', LONG, async () => {
     await expect(
       runTrials({ workload: 'produce-consume', ...one, requireMarks: { 'isr-shrink': 1_000_000 } }),
     ).rejects.toThrow(/coverage floor missed: isr-shrink/)

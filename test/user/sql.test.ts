@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { defineWorkload, type ScriptContext } from '../../src/index.ts'
 import { runTrials } from '../../src/vitest/index.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -40,7 +41,7 @@ it('keeps what clients wrote, and the check can query it', async () => {
   expect(written).toBe(logged)
 }, 120_000)
 
-it('names in the report the rows that a client wrote, with the line', async () => {
+it('names in the report the rows that a client wrote, with the line', LONG, async () => {
   const workload = defineWorkload({
     name: 'bills',
     schema,
@@ -55,13 +56,13 @@ it('names in the report the rows that a client wrote, with the line', async () =
   const text = readFileSync(join(out, String(report)), 'utf8')
   expect(text).toMatch(/writes bills\/\d+\/\d+: no row → /)
   expect(text).toContain('sql.test.ts:19')
-}, 120_000)
+})
 
-it('needs a schema without errors', async () => {
+it('needs a schema without errors', LONG, async () => {
   const run = (more: object): Promise<unknown> =>
     runTrials({ workload: defineWorkload({ name: 'bills', clients: { billing }, ...more }), ...calm })
   await expect(run({})).rejects.toThrow(/the workload has no SQL database/)
   await expect(run({ schema: 'CREATE TABEL x' })).rejects.toThrow(
     /the schema of workload 'bills' has an error: .*TABEL/,
   )
-}, 120_000)
+})

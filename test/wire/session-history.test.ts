@@ -10,6 +10,7 @@ import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { STRICT } from '../checkers/history-fixture.ts'
 import { createTopic, GroupMember, produce } from './clients.ts'
 import { runSession } from './served-session.ts'
+import { LONG } from '../long.ts'
 
 /** The values of completed operations, but for those of the drain, which reads everything at the end. */
 const completed = ({ history }: TrialResult, ...functions: readonly string[]): Json[] =>
@@ -42,7 +43,7 @@ it('follows the members of a group and what they commit', async () => {
   expect(check.finish(false, result.history).verdict).toBe('valid')
 })
 
-it('follows fetch sessions, and takes a jump for a seek', async () => {
+it('follows fetch sessions, and takes a jump for a seek', LONG, async () => {
   const result = await runSession({}, session => {
     createTopic(session, 'orders')
     const app = session.toLeader('orders')
@@ -74,7 +75,7 @@ it('follows fetch sessions, and takes a jump for a seek', async () => {
   expect(result.verdict).toBe('valid')
 })
 
-it('keeps the records of a topic apart from those of its predecessor', async () => {
+it('keeps the records of a topic apart from those of its predecessor', LONG, async () => {
   const result = await runSession({}, session => {
     for (const values of [['a', 'b'], ['a']]) {
       createTopic(session, 'orders')

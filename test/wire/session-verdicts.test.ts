@@ -9,6 +9,7 @@ import { sizeOf } from '../../src/trial/shrink-failure.ts'
 import { served } from '../../workloads/served.ts'
 import { createTopic, fetch, produce, sendBatch, TransactionalProducer } from './clients.ts'
 import { runSession, type Session } from './served-session.ts'
+import { LONG } from '../long.ts'
 
 /** The same from the history alone, as `trial check` judges it. */
 function judgedAgain({ history }: TrialResult): string {
@@ -58,7 +59,7 @@ describe('a session without faults', () => {
     ])
   })
 
-  it('is valid when records are equal, empty or tombstones', async () => {
+  it('is valid when records are equal, empty or tombstones', LONG, async () => {
     const result = await runSession({}, session => {
       createTopic(session, 'orders')
       const app = session.toLeader('orders')
@@ -74,7 +75,7 @@ describe('a session without faults', () => {
     expect(result.verdict).toBe('valid')
   })
 
-  it('is valid without any topic', async () => {
+  it('is valid without any topic', LONG, async () => {
     const result = await runSession({}, session => session.pass(1_000_000))
     expect(found(result)).toEqual([])
     expect(result.verdict).toBe('valid')
@@ -95,7 +96,7 @@ function loseLeader(session: Session, acks: number): void {
 }
 
 describe('an acknowledged record that is lost', () => {
-  it('is allowed with acks=1, and named', async () => {
+  it('is allowed with acks=1, and named', LONG, async () => {
     const result = await runSession({}, session => loseLeader(session, 1))
     expect(result.findings).toContainEqual(
       expect.objectContaining({
@@ -128,7 +129,7 @@ describe('an acknowledged record that is lost', () => {
     })
   })
 
-  it('is bad with acks=all when a defect loses it', async () => {
+  it('is bad with acks=all when a defect loses it', LONG, async () => {
     const result = await runSession({ defects: ['KIP-101'] }, session => {
       createTopic(session, 'orders')
       const [leader, next, last] = session.trial.view.replicasOf('orders', 0)
@@ -149,7 +150,7 @@ describe('an acknowledged record that is lost', () => {
 })
 
 describe('a record that lies twice in the log', () => {
-  it('is allowed for a producer without idempotence, which has sent it again', async () => {
+  it('is allowed for a producer without idempotence, which has sent it again', LONG, async () => {
     const result = await runSession({}, session => {
       createTopic(session, 'orders')
       const first = session.toLeader('orders')
@@ -168,7 +169,7 @@ describe('a record that lies twice in the log', () => {
 })
 
 describe('transactions', () => {
-  it('count as one, and aborted ones may be read only by read_uncommitted readers', async () => {
+  it('count as one, and aborted ones may be read only by read_uncommitted readers', LONG, async () => {
     const result = await runSession({}, session => {
       createTopic(session, 'orders')
       const leader = session.toLeader('orders')
@@ -200,7 +201,7 @@ describe('transactions', () => {
     ])
   })
 
-  it('are valid over topics with different guarantees', async () => {
+  it('are valid over topics with different guarantees', LONG, async () => {
     const result = await runSession({}, session => {
       createTopic(session, 'orders')
       createTopic(session, 'mails', { configs: { 'min.insync.replicas': 1 } })

@@ -15,6 +15,7 @@ import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { copyExactlyOnce, outboxWorkloads, rebalance } from '../../workloads/pipeline-workload.ts'
+import { oneIn } from '../long.ts'
 
 const ALL = [copyExactlyOnce, ...outboxWorkloads, rebalance]
 const planOf = (workload: Workload, index: number, families = DEFAULT_GENERATE_OPTIONS.families): Plan =>
@@ -139,7 +140,7 @@ describe.each(ALL.map(workload => [workload.name, workload] as const))('%s', (_,
     )
   })
 
-  it.each([11, 12])('trial %s under faults is valid', async index => {
+  oneIn(2).each([11, 12])('trial %s under faults is valid', async index => {
     const { findings } = await runExcused(planOf(workload, index), workload, {})
     expect(findings.filter(({ status }) => status === 'bad')).toEqual([])
   })

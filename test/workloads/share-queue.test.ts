@@ -9,6 +9,7 @@ import { trialSeed } from '../../src/plan/seed-random.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { shareQueue } from '../../workloads/share-queue.ts'
+import { LONG, oneIn } from '../long.ts'
 
 const planOf = (index: number, families = DEFAULT_GENERATE_OPTIONS.families) =>
   generatePlan(
@@ -40,7 +41,7 @@ it('hands every job to somebody, and poison no more than the limit allows', () =
   expect(poison.map(most)).toEqual(poison.map(() => limit))
 })
 
-it('shows KAFKA-19954 to clients alone, and nothing without it', () => {
+it('shows KAFKA-19954 to clients alone, and nothing without it', LONG, () => {
   const { plan } = readPlanFile('test/corpus/kafka-19954-batch-from-its-beginning.trial.json')
   const seen = (defects: typeof plan.defects) =>
     runPlan({ ...plan, defects }, shareQueue, { checkers: ['black-box'] })
@@ -51,6 +52,6 @@ it('shows KAFKA-19954 to clients alone, and nothing without it', () => {
   expect(seen([])).toEqual([])
 })
 
-it.each([2, 3, 4])('trial %s under faults is valid', index => {
+oneIn(3).each([2, 3, 4])('trial %s under faults is valid', index => {
   expect(runPlan(planOf(index), shareQueue).findings.filter(({ status }) => status === 'bad')).toEqual([])
 })

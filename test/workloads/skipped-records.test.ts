@@ -1,14 +1,15 @@
 /** Drawn plans reach the two ways in which Kafka skips records after a topic has changed, and are judged as known. */
-import { expect, it } from 'vitest'
+import { expect } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
 import { findWorkload } from '../../workloads/index.ts'
+import { oneIn } from '../long.ts'
 
 const MOST_PLANS = 100
 
-it.each([
+oneIn(2).each([
   ['rebalance', 'import job', 'recreated-topic-records-skipped', 'missing-output by offsets-by-name'],
   ['share-queue', 'partition added', 'added-partition-records-skipped', 'undelivered-record by KAFKA-20742'],
 ])('a plan of %s with "%s" reaches %s: %s', async (name, word, mark, known) => {

@@ -12,6 +12,7 @@ import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
 import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { transactions } from '../../workloads/transactions.ts'
+import { oneIn } from '../long.ts'
 
 const planOf = (index: number, families: Plan['swarm'] | undefined = undefined): Plan =>
   generatePlan(
@@ -95,7 +96,7 @@ describe('a trial without faults', () => {
   })
 })
 
-it.each([0, 1, 2, 3])('trial %s under faults is valid', async index => {
+oneIn(4).each([0, 1, 2, 3])('trial %s under faults is valid', async index => {
   const result = await runExcused(planOf(100 + index), transactions, {})
   expect(result.findings.filter(({ status }) => status === 'bad')).toEqual([])
 })

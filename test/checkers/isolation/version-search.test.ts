@@ -8,6 +8,7 @@ import type { Json, Operation } from '../../../src/history/operation.ts'
 import { type Axiom, satisfies } from './axioms.ts'
 import type { Order } from './brute-force.ts'
 import { registerOperations, registers, t, together } from './transaction-fixture.ts'
+import { LONG } from '../../long.ts'
 
 const RUNS = Number(process.env['ISOLATION_HISTORIES'] ?? 300)
 
@@ -83,7 +84,7 @@ const histories = drafts.map(all => {
 })
 
 describe('the verdict on registers', () => {
-  it('is that of the axioms, and rules out only models that do not hold', () => {
+  it('is that of the axioms, and rules out only models that do not hold', LONG, () => {
     const searched = new Set<string>()
     const valid = new Set<string>()
     fc.assert(

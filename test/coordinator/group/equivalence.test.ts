@@ -8,6 +8,7 @@ import { loadState } from '../../../src/coordinator/load-state.ts'
 import { GroupState } from '../../../src/coordinator/group/group-state.ts'
 import { GROUP_TOPIC } from '../../../src/coordinator/internal-topics.ts'
 import { Coordinator, form, joinNew, settled } from './group-fixture.ts'
+import { oneIn } from '../../long.ts'
 
 type Step = (coordinator: Coordinator) => void
 
@@ -112,7 +113,7 @@ test('after each of two hundred operations a replay of the log gives the state, 
   expect(coordinator.marks('offsets-expired')).toBeGreaterThan(0)
 })
 
-test.each(['before append', 'before commit', 'before answer'] as const)(
+oneIn(3).each(['before append', 'before commit', 'before answer'] as const)(
   'killed %s of each of two hundred operations: the next one has the committed prefix, and who asks again sees the ' +
     'same offsets in the end',
   boundary => {

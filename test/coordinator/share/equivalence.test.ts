@@ -18,6 +18,7 @@ import { metadataRecord } from '../../../src/protocol/metadata-records.ts'
 import { uuidFromDraws } from '../../../src/protocol/uuid.ts'
 import { FakeEnv } from '../../client/fake-env.ts'
 import { MemoryStateLogs } from '../memory-state-logs.ts'
+import { oneIn } from '../../long.ts'
 
 const TOPIC_ID = uuidFromDraws(1, 1, 1, 1)
 const PARTITIONS = [0, 1, 2]
@@ -169,7 +170,7 @@ test('after each of two hundred operations a replay of the log gives the state, 
   expect(bench.state.partitions.size).toBeGreaterThan(3)
 })
 
-test.each(['before append', 'before commit', 'before answer'] as const)(
+oneIn(3).each(['before append', 'before commit', 'before answer'] as const)(
   'killed %s of each of two hundred operations: the next one has the committed prefix, and who asks again finds the ' +
     'same states in the end',
   boundary => {

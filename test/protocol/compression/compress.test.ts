@@ -5,6 +5,7 @@ import { COMPRESSION_TYPES } from '../../../src/base/compression-type.ts'
 import type { Codec } from '../../../src/protocol/compression/compress.ts'
 import { compress, expand, MAX_EXPANDED_BYTES } from '../../../src/protocol/compression/compress.ts'
 import { DecodeError } from '../../../src/protocol/wire.ts'
+import { LONG } from '../../long.ts'
 
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
@@ -52,7 +53,7 @@ describe.each(COMPRESSION_TYPES.map((type, codec) => ({ type, codec })))('$type'
     )
   })
 
-  it('answers mutated, cut and arbitrary bytes with a DecodeError or with something bounded', () => {
+  it('answers mutated, cut and arbitrary bytes with a DecodeError or with something bounded', LONG, () => {
     if (type === 'none') return
     const small = compress(
       type,

@@ -9,13 +9,14 @@ import { emptyFolder, filesIn, removeFolders, trial, trials } from '../../cli/ru
 import { replayKnown, runQueue, service } from './program.ts'
 import { releasedProject } from './project.ts'
 import tokens from './tokens.json' with { type: 'json' }
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
 const cwd = releasedProject()
 const runAll = (...lines: readonly string[]) => trials(lines.map(line => ({ cwd, args: line.split(' ') })))
 
-it('tokens and plan files show their anomalies', async () => {
+it('tokens and plan files show their anomalies', LONG, async () => {
   const outcomes = await runAll(...tokens.map(({ run }) => `replay ${run} --no-report`))
   for (const [index, { what, anomaly }] of tokens.entries())
     expect(outcomes[index], what).toMatchObject({ code: 1, stdout: expect.stringMatching(`(FAIL|KNOWN) ${anomaly} `) })
@@ -27,7 +28,7 @@ it('a plan that needs the fault index-write-error shows its known issue, or name
   expect(stdout + stderr).toMatch(/known: aborted-read|corrected since: /)
 })
 
-it('a run folder is replayed, explained and rendered, and its history is checked', async () => {
+it('a run folder is replayed, explained and rendered, and its history is checked', LONG, async () => {
   const outcomes = await runAll(
     'replay runs/unseen --no-report',
     'why runs/unseen',
@@ -40,14 +41,14 @@ it('a run folder is replayed, explained and rendered, and its history is checked
   for (const index of [0, 2, 4, 5]) expect(outcomes[index]!.stdout).toContain('unseen')
 })
 
-it('a served session is replayed with the request of its client', async () => {
+it('a served session is replayed with the request of its client', LONG, async () => {
   const { code, stderr } = await trial(cwd, 'replay', 'runs/session', '--out', 'served', '--trace', 'off')
   expect(code, stderr).toBe(0)
   const history = filesIn(join(cwd, 'served')).find(path => path.endsWith('history.jsonl'))!
   expect(readFileSync(join(cwd, 'served', history), 'utf8')).toContain('order 1')
 })
 
-it('an interrupted campaign is resumed with its settings and its results', async () => {
+it('an interrupted campaign is resumed with its settings and its results', LONG, async () => {
   const { code, stdout, stderr } = await trial(
     cwd,
     ...'run --resume --out interrupted --seeds 4 --reporter json'.split(' '),
@@ -57,7 +58,7 @@ it('an interrupted campaign is resumed with its settings and its results', async
   expect(stderr).toMatch(/after 3 finished trials[\s\S]*06176e3/)
 })
 
-it('the corpus of regression plans and that of the search are read', async () => {
+it('the corpus of regression plans and that of the search are read', LONG, async () => {
   const [regressions, search] = await runAll(
     'corpus run --dir corpus --json',
     'run produce-consume --search learning --corpus search-corpus.json --seeds 1 --seed d --nodes 3 --sim-time 1s',
@@ -69,7 +70,7 @@ it('the corpus of regression plans and that of the search are read', async () =>
   expect(search!.code, search!.stderr).toBe(0)
 })
 
-it('a program that uses every export compiles and runs', async () => {
+it('a program that uses every export compiles and runs', LONG, async () => {
   expect(service.name).toBe('copiers')
   expect(await runQueue(emptyFolder())).toMatchObject({ trials: 1, valid: 1, known: 0 })
   const { run, anomaly } = tokens.find(({ what }) => what === 'known-deposed-coordinator-answers')!

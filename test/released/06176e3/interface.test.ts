@@ -8,6 +8,7 @@ import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { inShell, removeFolders, trial, trials } from '../../cli/run-cli.ts'
 import released from './interface.json' with { type: 'json' }
 import { releasedProject } from './project.ts'
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 afterEach(() => void vi.unstubAllEnvs())
@@ -62,14 +63,14 @@ it.each(['settings', 'environment'] as const)('the %s of `trial run` have their 
   expect(JSON.parse(stdout)).toMatchObject(printed)
 })
 
-it('TRIAL_PROFILE chooses a profile, and GITHUB_STEP_SUMMARY gets the summary', async () => {
+it('TRIAL_PROFILE chooses a profile, and GITHUB_STEP_SUMMARY gets the summary', LONG, async () => {
   const variables = 'TRIAL_PROFILE=quick GITHUB_STEP_SUMMARY=summary.md'
   const { code } = await inShell(cwd, `export ${variables}; trial run forgetful --seed a --no-shrink --report never`)
   expect(code).toBe(1)
   expect(readFileSync(join(cwd, 'summary.md'), 'utf8')).toMatch(/\b1 trials?\b[\s\S]*never-billed/)
 })
 
-it('a served command finds KAFKA_BOOTSTRAP_SERVERS and KAFKA_TRIAL_CONTROL', async () => {
+it('a served command finds KAFKA_BOOTSTRAP_SERVERS and KAFKA_TRIAL_CONTROL', LONG, async () => {
   const served = await trial(cwd, 'serve', '--port', '0', '--topic', 'orders:1', '--', process.execPath, 'client.cjs')
   expect(served.code, served.stderr).toBe(0)
 })

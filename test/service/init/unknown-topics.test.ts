@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { emptyFolder, removeFolders, trial, trials } from '../../cli/run-cli.ts'
+import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
@@ -25,10 +26,13 @@ const configIn = (cwd: string): string => readFileSync(join(cwd, 'trial.config.t
 const KAFKA = `const { Kafka } = require('kafkajs')
   const kafka = new Kafka({ brokers: process.env.KAFKA_BROKERS.split(','), logLevel: 0 })`
 
-it('takes topics and group from the requests of a service that has them in settings and creates no topic', async () => {
-  const cwd = project({
-    '.env.example': 'PARCEL_TOPIC=parcels\n',
-    'main.js': `${KAFKA}
+it(
+  'takes topics and group from the requests of a service that has them in settings and creates no topic',
+  LONG,
+  async () => {
+    const cwd = project({
+      '.env.example': 'PARCEL_TOPIC=parcels\n',
+      'main.js': `${KAFKA}
       const settings = new Map().set('in', process.env.PARCEL_TOPIC).set('out', 'labels').set('group', 'sorters')
       const consumer = kafka.consumer({ groupId: settings.get('group'), allowAutoTopicCreation: false })
       const producer = kafka.producer()
@@ -39,38 +43,39 @@ it('takes topics and group from the requests of a service that has them in setti
         await consumer.run({ eachMessage: ({ message }) => producer.send({ topic: settings.get('out'), messages: [message] }) })
       }
       main()`,
-  })
-  const { code, stdout } = await trial(cwd, 'init')
-  expect(configIn(cwd)).toContain("feeds: [{ name: 'parcels' }],")
-  expect(configIn(cwd)).toContain("writes: [{ name: 'labels' }],")
-  expect(stdout).toMatch(/\n +group +sorters /)
-  expect(stdout).toMatch(/topic labels: (\d+) of \1 records.*\nnext: \S.* run\n$/)
-  expect(code).toBe(0)
+    })
+    const { code, stdout } = await trial(cwd, 'init')
+    expect(configIn(cwd)).toContain("feeds: [{ name: 'parcels' }],")
+    expect(configIn(cwd)).toContain("writes: [{ name: 'labels' }],")
+    expect(stdout).toMatch(/\n +group +sorters /)
+    expect(stdout).toMatch(/topic labels: (\d+) of \1 records.*\nnext: \S.* run\n$/)
+    expect(code).toBe(0)
 
-  const config = configIn(cwd).replace(
-    "{ name: 'labels' }]",
-    "{ name: 'labels' }, { name: 'returns' }], records: [4, 4]",
-  )
-  writeFileSync(join(cwd, 'trial.config.ts'), config)
-  const run = await trial(
-    cwd,
-    ...'run --seed 1 --seeds 1 --jobs 1 --faults none --add-reporter json=run.json'.split(' '),
-  )
-  expect(run.stdout).toContain('topic returns: 0 of 4 records')
-  expect(JSON.parse(readFileSync(join(cwd, 'run.json'), 'utf8'))).toMatchObject({
-    valid: 1,
-    sideEffects: [
-      {
-        workload: 'parcels',
-        records: 4,
-        places: [
-          { place: 'topic labels', reached: 4 },
-          { place: 'topic returns', reached: 0, isRequired: false },
-        ],
-      },
-    ],
-  })
-}, 480_000)
+    const config = configIn(cwd).replace(
+      "{ name: 'labels' }]",
+      "{ name: 'labels' }, { name: 'returns' }], records: [4, 4]",
+    )
+    writeFileSync(join(cwd, 'trial.config.ts'), config)
+    const run = await trial(
+      cwd,
+      ...'run --seed 1 --seeds 1 --jobs 1 --faults none --add-reporter json=run.json'.split(' '),
+    )
+    expect(run.stdout).toContain('topic returns: 0 of 4 records')
+    expect(JSON.parse(readFileSync(join(cwd, 'run.json'), 'utf8'))).toMatchObject({
+      valid: 1,
+      sideEffects: [
+        {
+          workload: 'parcels',
+          records: 4,
+          places: [
+            { place: 'topic labels', reached: 4 },
+            { place: 'topic returns', reached: 0, isRequired: false },
+          ],
+        },
+      ],
+    })
+  },
+)
 
 it('shows what a service printed that subscribes to nothing, without the values of its .env', async () => {
   const cwd = project({
@@ -83,7 +88,7 @@ it('shows what a service printed that subscribes to nothing, without the values 
   expect(stdout).not.toContain('next:')
 }, 480_000)
 
-it('says what to write while no topic is known, and `trial run` does not pass', async () => {
+it('says what to write while no topic is known, and `trial run` does not pass', LONG, async () => {
   const projects = [
     { 'main.js': `${KAFKA}; kafka.consumer({ groupId: 'audit' }).subscribe({ topics: [/^tenant-/] })` },
     { 'main.js': `${KAFKA}; kafka.producer().send({ topic: 'jobs', messages: [] })` },
@@ -107,4 +112,4 @@ it('says what to write while no topic is known, and `trial run` does not pass', 
     expect(outcomes[2 * index]!.stdout).toMatch(/\n +feeds: \[\{ name: 'YOUR_TOPIC' \}\],\n$/)
     expect(outcomes[2 * index + 1]!.code).toBe(64)
   })
-}, 480_000)
+})

@@ -14,6 +14,7 @@ import { Recorder, world } from '../../sim/world.ts'
 import { FakeDisk } from '../fake-env.ts'
 import { TOPIC_ID, topicConfig } from '../log-fixture.ts'
 import { CompactedLog, contentsOf, keyed } from './compacted-log.ts'
+import { LONG } from '../../long.ts'
 
 /** Keeps a copy of the disk before every rename. */
 class WatchedDisk extends FakeDisk {
@@ -164,7 +165,7 @@ function* life(env: Env, book: Book): Task<void> {
   }
 }
 
-describe('a compacted log that is killed again and again', () => {
+describe('a compacted log that is killed again and again', LONG, () => {
   it('has the last value of every key, brings nothing back, and never shows what was not written', () => {
     const recorder = new Recorder()
     let loads = 0

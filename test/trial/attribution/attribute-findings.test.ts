@@ -10,6 +10,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { defineWorkload } from '../../../workloads/user/define-workload.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { served } from '../../../workloads/served.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 const statuses = ({ findings }: TrialResult, anomaly: string): readonly string[] => [
   ...new Set(findings.filter(one => one.anomaly === anomaly).map(({ status, known }) => known?.mend ?? status)),
@@ -43,11 +44,14 @@ const billing = (anomaly: string): Workload =>
     },
   })
 
-it.each(['never-billed', 'missing-output'])("a user's loss beside a late commit fails, named %s", async anomaly => {
-  const { plan } = readPlanFile('test/trial/plans/crash-after-late-commit.trial.json')
-  const result = await runExcused(plan, billing(anomaly), {})
-  expect([result.verdict, statuses(result, anomaly)]).toEqual(['invalid', ['bad']])
-})
+oneIn(2).each(['never-billed', 'missing-output'])(
+  "a user's loss beside a late commit fails, named %s",
+  async anomaly => {
+    const { plan } = readPlanFile('test/trial/plans/crash-after-late-commit.trial.json')
+    const result = await runExcused(plan, billing(anomaly), {})
+    expect([result.verdict, statuses(result, anomaly)]).toEqual(['invalid', ['bad']])
+  },
+)
 
 it('attributes a stale offset in a served session to the coordinator that read it', async () => {
   const { plan } = readPlanFile('test/trial/plans/stale-offset/repro.trial.json')
@@ -71,18 +75,18 @@ describe('a duplicate by KAFKA-14359', () => {
     return { ...plain, check: () => result(++runs === 1 ? first : later) }
   }
 
-  it('is known if the run with the fix is decided, and a failure if it is not', async () => {
+  it('is known if the run with the fix is decided, and a failure if it is not', LONG, async () => {
     const unknown = { verdict: 'unknown', reason: 'out of time' } as const
     expect(statuses(await runExcused(plan, checked({}, {}), {}), 'duplicate')).toEqual([FIX])
     expect(statuses(await runExcused(plan, checked({}, unknown), {}), 'duplicate')).toEqual(['bad'])
   })
 
-  it('leaves a trial unknown that another check could not decide', async () => {
+  it('leaves a trial unknown that another check could not decide', LONG, async () => {
     const result = await runExcused(plan, checked({ verdict: 'unknown', reason: 'out of time' }, {}), {})
     expect([result.verdict, statuses(result, 'duplicate')]).toEqual(['unknown', [FIX]])
   })
 
-  it('is a failure if the run with the fix is not read back to its end', async () => {
+  it('is a failure if the run with the fix is not read back to its end', LONG, async () => {
     let runs = 0
     const workload: Workload = {
       ...plain,
@@ -93,7 +97,7 @@ describe('a duplicate by KAFKA-14359', () => {
     expect(statuses(await runExcused(plan, workload, {}), 'duplicate')).toEqual(['bad'])
   })
 
-  it('is a failure if the run with the fix parts from the original before the fix acts', async () => {
+  it('is a failure if the run with the fix parts from the original before the fix acts', LONG, async () => {
     const processes = new Set<unknown>()
     const workload: Workload = {
       ...plain,
@@ -105,7 +109,7 @@ describe('a duplicate by KAFKA-14359', () => {
     expect(statuses(await runExcused(plan, workload, {}), 'duplicate')).toEqual(['bad'])
   })
 
-  it("explains a user's finding about that very record, and no other", async () => {
+  it("explains a user's finding about that very record, and no other", LONG, async () => {
     const duplicate = (await runTrial(plan, plain)).findings.find(({ anomaly }) => anomaly === 'duplicate')!
     const { key, offset } = duplicate
     const statusOf = async (records: Finding['records']): Promise<readonly string[]> => {
@@ -119,7 +123,7 @@ describe('a duplicate by KAFKA-14359', () => {
   })
 })
 
-it('a late fix leaves the run as it was until its time', async () => {
+it('a late fix leaves the run as it was until its time', LONG, async () => {
   const { plan } = readPlanFile('test/corpus/known-deposed-coordinator-keeps-members.trial.json')
   const workload = findWorkload(plan.workload)!
   const original = await runTrial(plan, workload)

@@ -5,6 +5,7 @@ import type { Plan } from '../../../../src/plan/plan.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
 import { drawn } from '../../fixture.ts'
+import { oneIn } from '../../../long.ts'
 
 const endOf = ({ faults }: Plan) => faults.find(({ isMoment }) => isMoment === true)
 
@@ -48,7 +49,7 @@ describe('a prelude', () => {
     expect(new Set(preludes({ chaosMs: 2_000 }).map(({ timing }) => timing.chaosUs))).toEqual(new Set([2_000_000]))
   })
 
-  it.each([
+  oneIn(3).each([
     ['leader', 'produce-consume'],
     ['coordinator', 'transactions'],
     ['controller', 'produce-consume'],
@@ -57,7 +58,7 @@ describe('a prelude', () => {
     expect(some(plans, plan => `late-answer-after-${role}-returned` in run(plan).marks)).toBe(true)
   })
 
-  it.each([
+  oneIn(5).each([
     ['a late request to shut down', 'KIP-380'],
     ['a quick succession of leaders', 'KIP-320'],
     ['a quick succession of controllers', 'KAFKA-12619'],

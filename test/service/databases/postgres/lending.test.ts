@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { createDatabase } from './sessions.ts'
 import { runWithDatabase } from './world.ts'
+import { LONG } from '../../../long.ts'
 
 let database: PostgresDatabase
 beforeAll(async () => {
@@ -20,7 +21,7 @@ const OTHERS = `
     for (const client of clients) client.release()
   }`
 
-describe('the harness', () => {
+describe('the harness', LONG, () => {
   it('sees no rows that a client has not committed', async () => {
     await runWithDatabase(
       database,
@@ -35,7 +36,7 @@ describe('the harness', () => {
   })
 })
 
-describe('a session', () => {
+describe('a session', LONG, () => {
   it('waits for an advisory lock of another session', async () => {
     const { lines } = await runWithDatabase(
       database,
