@@ -8,12 +8,11 @@ import { SERVED } from '../../src/backend/served/served-backend.ts'
 import { World } from '../../src/backend/simulated/world.ts'
 import type { Address } from '../../src/wire/addresses.ts'
 import { GatewayConnection } from '../../src/wire/gateway-connection.ts'
-import type { ConnectionTap } from '../../src/wire/tap/tap.ts'
+import { ConnectionTap } from '../../src/wire/tap/tap.ts'
 import { type Cluster, type Expected, PLAN, type Setup, type Socket } from './cluster.ts'
 import type { SocketEvents } from './cluster.ts'
 
 const CLIENT = 'client-conform'
-const NO_TAP: ConnectionTap = { request() {}, response() {}, closed() {} }
 const SPREAD_MS = 20
 const SHUTDOWN_MS = 60_000
 
@@ -46,7 +45,7 @@ export class SimulatedCluster implements Cluster {
   connect(broker: number, events: SocketEvents): Socket {
     const { host, port } = this.addressOf(broker)
     const gateway = new GatewayConnection({
-      connect: () => ({ connection: this.client.network.connect(host, port), tap: NO_TAP }),
+      connect: () => ({ connection: this.client.network.connect(host, port), tap: new ConnectionTap() }),
       addressOf: () => undefined,
       socket: { write: bytes => events.received(bytes), end: () => events.closed() },
     })

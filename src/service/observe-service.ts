@@ -2,7 +2,6 @@
  * Observes one process of a user's service: what it logs, and what it exchanges with brokers, with the line of its
  * code.
  */
-import type { Frame } from '../env/network.ts'
 import { POSTGRES_PORT } from './databases/postgres/server.ts'
 import type { Address, ByteTap, OutsideCall } from './node/life.ts'
 import { ObservedService } from '../wire/tap/service/observed-service.ts'
@@ -35,10 +34,9 @@ export function observeService(
   const requested = REQUESTED_TOPICS.in(outside)
   let statements = 0
   return {
-    /** Follows a connection beside another tap. */
-    follow(broker: string, other: ConnectionTap): ConnectionTap {
-      const both = bothTaps(other, service.follow(broker))
-      return requested === undefined ? both : bothTaps(both, noteTopics(requested, topicOf))
+    follow(broker: string, tap: ConnectionTap): ConnectionTap {
+      service.follow(broker, tap)
+      return requested === undefined ? tap : tap.subscribe(undefined, noteTopics(requested, topicOf))
     },
     called({ method, url, body }: OutsideCall): void {
       if (env.isTraced) env.observe({ kind: 'service-called', method, url, body: body.slice(0, LONGEST), source: null })
@@ -54,27 +52,6 @@ export function observeService(
     followSqlite: () => observeSqlite(env, line, () => ++statements),
     wrote(text: string): void {
       env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line() : null })
-    },
-  }
-}
-
-function bothTaps(first: ConnectionTap, second: ConnectionTap): ConnectionTap {
-  return {
-    request(frame: Frame) {
-      first.request(frame)
-      second.request(frame)
-    },
-    sent() {
-      first.sent?.()
-      second.sent?.()
-    },
-    response(frame: Frame) {
-      first.response(frame)
-      second.response(frame)
-    },
-    closed() {
-      first.closed()
-      second.closed()
     },
   }
 }

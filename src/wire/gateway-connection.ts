@@ -110,7 +110,7 @@ export class GatewayConnection {
     const { tap, connection } = this.inside!
     tap.request(frame)
     connection.send(frame)
-    tap.sent?.()
+    tap.sent()
   }
 
   private respond(frame: Frame): void {

@@ -7,6 +7,7 @@ import { ErrorCode } from '../../src/protocol/errors.ts'
 import { buildBatch, stampOffsets } from '../../src/protocol/records/record-batch.ts'
 import { encodeAssignment } from '../../src/client/group/consumer-protocol.ts'
 import { ObservedService } from '../../src/wire/tap/service/observed-service.ts'
+import { ConnectionTap } from '../../src/wire/tap/tap.ts'
 
 const MEMBER = { groupId: 'billing', memberId: 'm-1' }
 const ORDERS = { topic: 'orders', partition: 0 }
@@ -20,13 +21,13 @@ class Talk {
     const observe = (event: Observation): number => this.seen.push(event)
     const env = { isTraced, cause: -1, observe } as unknown as Env
     const service = new ObservedService({ env, topicOf: () => undefined, line })
-    this.connection = service.follow('broker-1')
+    this.connection = service.follow('broker-1', new ConnectionTap())
   }
 
   ask(apiKey: number, request: object, response: object): this {
     const frame = { apiKey, apiVersion: 5, correlationId: ++this.count, clientId: 'billing' }
     this.connection.request({ ...frame, isResponse: false, body: request })
-    this.connection.sent?.()
+    this.connection.sent()
     this.connection.response({ ...frame, isResponse: true, body: response })
     return this
   }

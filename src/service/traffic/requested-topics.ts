@@ -1,16 +1,7 @@
 /** Notes which topics and groups the requests of a service name. `trial init` learns from them what the source hides. */
 import { decodeSubscription } from '../../client/group/consumer-protocol.ts'
-import type { Frame } from '../../env/network.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
-import type {
-  ConsumerGroupHeartbeatRequest,
-  FetchRequest,
-  JoinGroupRequest,
-  MetadataRequest,
-  ProduceRequest,
-} from '../../protocol/generated/types.ts'
-import { DecodeError } from '../../protocol/wire.ts'
-import type { ConnectionTap } from '../../wire/tap/tap.ts'
+import { unlessMalformed } from '../../wire/tap/decode.ts'
+import type { Subscriber } from '../../wire/tap/tap.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
 
 /** A run that is given these fills them. */
@@ -37,36 +28,23 @@ export const noRequestedTopics = (): RequestedTopics => ({
 export function noteTopics(
   { reads, writes, lookedUp, groups }: RequestedTopics,
   topicOf: (id: string) => string | undefined,
-): ConnectionTap {
+): Subscriber {
   const add = (into: Set<string>, name: string | null | undefined, id?: string): void => {
     const known = name || (id === undefined ? undefined : topicOf(id))
     if (known) into.add(known)
   }
-  const request = ({ apiKey, body }: Frame): void => {
-    if (apiKey === ApiKey.Metadata) for (const { name } of (body as MetadataRequest).topics ?? []) add(lookedUp, name)
-    else if (apiKey === ApiKey.Fetch)
-      for (const { topic, topicId } of (body as FetchRequest).topics) add(reads, topic, topicId)
-    else if (apiKey === ApiKey.Produce)
-      for (const { name, topicId } of (body as ProduceRequest).topicData) add(writes, name, topicId)
-    else if (apiKey === ApiKey.JoinGroup) {
-      const { groupId, protocols } = body as JoinGroupRequest
+  return {
+    metadata: ({ request }) => request.topics?.forEach(({ name }) => add(lookedUp, name)),
+    fetch: ({ request }) => request.topics.forEach(({ topic, topicId }) => add(reads, topic, topicId)),
+    produce: ({ request }) => request.topicData.forEach(({ name, topicId }) => add(writes, name, topicId)),
+    joinGroup({ request: { groupId, protocols } }) {
       add(groups, groupId)
-      for (const { metadata } of protocols) for (const topic of subscribedIn(metadata)) add(reads, topic)
-    } else if (apiKey === ApiKey.ConsumerGroupHeartbeat) {
-      const { groupId, subscribedTopicNames } = body as ConsumerGroupHeartbeatRequest
+      for (const { metadata } of protocols)
+        for (const topic of unlessMalformed(() => decodeSubscription(metadata))?.topics ?? []) add(reads, topic)
+    },
+    consumerGroupHeartbeat({ request: { groupId, subscribedTopicNames } }) {
       add(groups, groupId)
       for (const topic of subscribedTopicNames ?? []) add(reads, topic)
-    }
-  }
-  return { request, response() {}, closed() {} }
-}
-
-/** Empty for what is no subscription of a consumer. */
-function subscribedIn(metadata: Uint8Array): readonly string[] {
-  try {
-    return decodeSubscription(metadata).topics
-  } catch (error) {
-    if (error instanceof DecodeError || error instanceof RangeError) return []
-    throw error
+    },
   }
 }

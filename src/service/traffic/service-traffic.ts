@@ -10,7 +10,7 @@ import type { Env } from '../../env/env.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { FetchOffsets } from '../../wire/tap/fetch-sessions.ts'
 import { LogNames } from '../../wire/tap/log-names.ts'
-import type { ConnectionTap } from '../../wire/tap/tap.ts'
+import { ConnectionTap } from '../../wire/tap/tap.ts'
 import type { LogEnd } from '../../../workloads/contract.ts'
 import { CLIENT_SETTINGS, ClientSettings } from '../../../workloads/user/scripts/client-settings.ts'
 import { BrokerConnection } from './broker-connection.ts'
@@ -18,6 +18,7 @@ import type { Sight } from './client-libraries.ts'
 import { Blockages, type UnreadPartition } from './client-stalls.ts'
 import { KeylessRetries } from './keyless-retries.ts'
 import { SeenRecords } from './seen-records.ts'
+import { noteSettings } from './wire-settings.ts'
 import { optionalKey, type Outside, OutsideKey } from '../../../workloads/outside.ts'
 
 /** Longer than clients wait between two attempts. */
@@ -115,7 +116,7 @@ export class ServiceTraffic {
   follow(program: string, env: Env, broker: string): ConnectionTap {
     const connection = new BrokerConnection(this, program, env, broker)
     this.connections.add(connection)
-    return connection
+    return new ConnectionTap().subscribe(undefined, noteSettings(this.settings, env), connection)
   }
 
   closed(connection: BrokerConnection): void {
@@ -313,7 +314,7 @@ export class ServiceTraffic {
   /** All logs that have records. */
   private logs(): (LogEnd & { readonly log: string })[] {
     return [...this.ends()].flatMap(end => {
-      const log = this.names.partition({ name: end.topic, topicId: end.topicId }, end.partition)
+      const log = this.names.partition({ name: end.topic, topicId: end.topicId, partition: end.partition })
       return end.offset === 0 || log === undefined ? [] : [{ ...end, log }]
     })
   }

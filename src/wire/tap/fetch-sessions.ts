@@ -3,7 +3,7 @@
  * since the one before.
  */
 import type { FetchRequest } from '../../protocol/generated/types.ts'
-import type { LogNames } from './log-names.ts'
+import { type LogNames, namedPartition } from './log-names.ts'
 
 /** By log: the offset from which the client reads. */
 export type FetchOffsets = Map<string, number>
@@ -22,15 +22,15 @@ export class FetchSessions {
   offsetsOf(broker: string, { sessionId, sessionEpoch, topics, forgottenTopicsData }: FetchRequest): FetchOffsets {
     // Epoch 0 begins a session, and -1 ends it.
     const offsets = (sessionEpoch > 0 ? this.sessions.get(`${broker} ${sessionId}`) : undefined) ?? new Map()
-    for (const topic of forgottenTopicsData) {
-      for (const partition of topic.partitions) {
-        const log = this.names.partition({ name: topic.topic, topicId: topic.topicId }, partition)
+    for (const { topic: name, topicId, partitions } of forgottenTopicsData) {
+      for (const partition of partitions) {
+        const log = this.names.partition(namedPartition({ name, topicId }, partition))
         if (log !== undefined) offsets.delete(log)
       }
     }
-    for (const topic of topics) {
-      for (const { partition, fetchOffset } of topic.partitions) {
-        const log = this.names.partition({ name: topic.topic, topicId: topic.topicId }, partition)
+    for (const { topic: name, topicId, partitions } of topics) {
+      for (const { partition, fetchOffset } of partitions) {
+        const log = this.names.partition(namedPartition({ name, topicId }, partition))
         if (log !== undefined) offsets.set(log, fetchOffset)
       }
     }

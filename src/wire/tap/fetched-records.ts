@@ -3,14 +3,15 @@
  * that its isolation level hides. The offsets that it asks for are its position, so a jump is a seek.
  */
 import { CompletedFetch, CorruptBatchError } from '../../client/completed-fetch.ts'
-import type { Frame } from '../../env/network.ts'
 import type { Json } from '../../history/operation.ts'
 import { recordName } from '../../history/record-name.ts'
-import type { FetchRequest, FetchResponse, FetchResponsePartitionData } from '../../protocol/generated/types.ts'
+import type { FetchResponsePartitionData } from '../../protocol/generated/types.ts'
 import { batchPositions, isTransactionalOf } from '../../protocol/records/record-batch.ts'
+import type { Fetched } from './decode.ts'
 import { type FetchOffsets, FetchSessions } from './fetch-sessions.ts'
 import type { LogNames } from './log-names.ts'
-import type { TakeResponse, TappedClient } from './tap.ts'
+import type { TappedClient } from './session-tap.ts'
+import type { Exchange, Subscriber } from './tap.ts'
 
 const READ_COMMITTED = 1
 
@@ -22,7 +23,7 @@ interface Polled {
   mayBeAborted: boolean
 }
 
-export class FetchedRecords {
+export class FetchedRecords implements Subscriber<TappedClient> {
   private readonly names: LogNames
   private readonly sessions: FetchSessions
   /** By connection and log: the offset that follows what the client has got. */
@@ -33,44 +34,34 @@ export class FetchedRecords {
     this.sessions = new FetchSessions(names)
   }
 
-  fetch({ body }: Frame, client: TappedClient): TakeResponse {
-    const request = body as FetchRequest
+  read({ request, onResponse }: Exchange<'read'>, client: TappedClient): void {
     const offsets = this.sessions.offsetsOf(client.broker, request)
-    return response => {
-      if (response === undefined) return
-      const { errorCode, sessionId } = response as FetchResponse
+    onResponse(({ errorCode, sessionId, fetched }) => {
       if (errorCode !== 0) return
       this.sessions.keep(client.broker, sessionId, offsets)
-      this.record(client, this.read(response as FetchResponse, request, offsets, client.connection))
-    }
+      this.record(client, this.poll(fetched, request.isolationLevel === READ_COMMITTED, offsets, client.connection))
+    })
   }
 
   /** The client has left: its next connection is another reader. */
-  forget({ connection }: TappedClient): void {
+  closed({ connection }: TappedClient): void {
     this.positions.delete(connection)
   }
 
-  private read(
-    { responses }: FetchResponse,
-    { isolationLevel }: FetchRequest,
-    offsets: FetchOffsets,
-    connection: string,
-  ): Polled {
+  private poll(fetched: readonly Fetched[], readCommitted: boolean, offsets: FetchOffsets, connection: string): Polled {
     const polled: Polled = { records: {}, sought: {}, mayBeAborted: false }
     let positions = this.positions.get(connection)
     if (positions === undefined) this.positions.set(connection, (positions = new Map()))
-    for (const topic of responses) {
-      for (const data of topic.partitions) {
-        if (data.records === null || data.records.length === 0) continue
-        const log = this.names.partition({ name: topic.topic, topicId: topic.topicId }, data.partitionIndex)
-        const from = log === undefined ? undefined : offsets.get(log)
-        if (log === undefined || from === undefined) continue
-        const { records, next } = recordsFrom(data, from, isolationLevel === READ_COMMITTED)
-        if (positions.get(log) !== from) polled.sought[log] = from
-        positions.set(log, next)
-        if (records.length > 0) polled.records[log] = records
-        polled.mayBeAborted ||= isolationLevel !== READ_COMMITTED && hasTransactions(data.records)
-      }
+    for (const { data, ...partition } of fetched) {
+      if (data.records === null || data.records.length === 0) continue
+      const log = this.names.partition(partition)
+      const from = log === undefined ? undefined : offsets.get(log)
+      if (log === undefined || from === undefined) continue
+      const { records, next } = recordsFrom(data, from, readCommitted)
+      if (positions.get(log) !== from) polled.sought[log] = from
+      positions.set(log, next)
+      if (records.length > 0) polled.records[log] = records
+      polled.mayBeAborted ||= !readCommitted && hasTransactions(data.records)
     }
     return polled
   }

@@ -19,9 +19,19 @@ export interface NamedTopic {
   readonly topicId: string
 }
 
+export interface NamedPartition extends NamedTopic {
+  readonly partition: number
+}
+
+/** Older versions of an API have no topic id, and newer ones no name. */
+export const namedPartition = (
+  { name = '', topicId = ZERO_UUID }: Partial<NamedTopic>,
+  partition: number,
+): NamedPartition => ({ name, topicId, partition })
+
 /** A partition as a request and its response name it: by the id of its topic, or by its name. */
-export const wireName = ({ name, topicId = ZERO_UUID }: Partial<NamedTopic>, index: number): string =>
-  partitionName(topicId === ZERO_UUID ? (name ?? '') : topicId, index)
+export const wireName = ({ name, topicId, partition }: NamedPartition): string =>
+  partitionName(topicId === ZERO_UUID ? name : topicId, partition)
 
 export class LogNames {
   private readonly ids: TopicIds
@@ -31,16 +41,11 @@ export class LogNames {
   }
 
   /** Undefined for a topic that never existed. */
-  topic({ name, topicId }: NamedTopic): string | undefined {
+  partition({ name, topicId, partition }: NamedPartition): string | undefined {
     const known = topicId === ZERO_UUID ? name : this.ids.nameOf(topicId)
     if (known === undefined) return undefined
     const id = topicId === ZERO_UUID ? this.ids.idOf(known) : topicId
-    return id === undefined ? undefined : `${known}@${id}`
-  }
-
-  partition(topic: NamedTopic, index: number): string | undefined {
-    const name = this.topic(topic)
-    return name === undefined ? undefined : partitionName(name, index)
+    return id === undefined ? undefined : partitionName(`${known}@${id}`, partition)
   }
 
   isRecreated({ name, topicId }: NamedTopic): boolean {

@@ -5,14 +5,8 @@
  * - of another producer: those with the same content, when the client knows that the earlier attempt has failed.
  */
 import { mixBytes } from '../../base/random.ts'
-import type { Frame } from '../../env/network.ts'
 import { recordName } from '../../history/record-name.ts'
 import { ErrorCode, isRetriable } from '../../protocol/errors.ts'
-import type {
-  ProduceRequest,
-  ProduceResponse,
-  ProduceResponsePartitionProduceResponse,
-} from '../../protocol/generated/types.ts'
 import {
   baseSequenceOf,
   batchPositions,
@@ -22,11 +16,12 @@ import {
   producerIdOf,
   readRecords,
 } from '../../protocol/records/record-batch.ts'
-import { DecodeError } from '../../protocol/wire.ts'
 import { refusesBeforeAppend } from '../../client/send-result.ts'
-import { type LogNames, wireName } from './log-names.ts'
+import { unlessMalformed, type WriteResult, type Written } from './decode.ts'
+import type { LogNames } from './log-names.ts'
 import { recordSends, SentBatch } from './sent-batch.ts'
-import type { TakeResponse, TappedClient } from './tap.ts'
+import type { TappedClient } from './session-tap.ts'
+import type { Exchange, Subscriber } from './tap.ts'
 import { producerName, type Transactions } from './transactions.ts'
 
 /** A producer has at most five batches in flight to a partition, so it repeats none that is older. */
@@ -52,7 +47,7 @@ interface Target {
   readonly acks: number
 }
 
-export class SentRecords {
+export class SentRecords implements Subscriber<TappedClient> {
   private readonly names: LogNames
   private readonly transactions: Transactions
   /** By producer and partition: the newest batches. */
@@ -64,25 +59,19 @@ export class SentRecords {
     this.transactions = transactions
   }
 
-  produce({ body }: Frame, client: TappedClient): TakeResponse | undefined {
-    const { topicData, acks } = body as ProduceRequest
-    const sent = new Map<string, SentBatch[]>()
-    for (const topic of topicData) {
-      for (const { index, records } of topic.partitionData) {
-        const log = this.names.partition(topic, index)
-        if (log === undefined || records === null) continue
-        sent.set(
-          wireName(topic, index),
-          batchPositions(records).flatMap(at => this.batchAt(records, at, { client, log, acks }) ?? []),
-        )
-      }
+  write({ request: { partitions, acks }, onResponse, onLost }: Exchange<'write'>, client: TappedClient): void {
+    const sent = new Map<Written, SentBatch[]>()
+    for (const written of partitions) {
+      const { records } = written
+      const log = this.names.partition(written)
+      if (log === undefined || records === null) continue
+      const batches = batchPositions(records).flatMap(at => this.batchAt(records, at, { client, log, acks }) ?? [])
+      sent.set(written, batches)
+      onLost(() => batches.forEach(batch => batch.loseAnswer()))
     }
-    // The broker sends no response.
-    if (acks === 0) return undefined
-    return response => {
-      if (response === undefined) for (const batches of sent.values()) for (const batch of batches) batch.loseAnswer()
-      else this.answer(response as ProduceResponse, sent)
-    }
+    onResponse(results => {
+      for (const result of results) for (const batch of sent.get(result.written) ?? []) this.settle(batch, result)
+    })
   }
 
   /** Nothing follows any more. */
@@ -91,15 +80,7 @@ export class SentRecords {
     this.open.clear()
   }
 
-  private answer({ responses }: ProduceResponse, sent: ReadonlyMap<string, readonly SentBatch[]>): void {
-    for (const topic of responses) {
-      for (const partition of topic.partitionResponses) {
-        for (const batch of sent.get(wireName(topic, partition.index)) ?? []) this.settle(batch, partition)
-      }
-    }
-  }
-
-  private settle(batch: SentBatch, { errorCode, baseOffset }: ProduceResponsePartitionProduceResponse): void {
+  private settle(batch: SentBatch, { errorCode, baseOffset }: WriteResult): void {
     // The log has the batch already, from an earlier attempt, and its offset is forgotten.
     if (errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) batch.acknowledge(null)
     else if (errorCode === 0) batch.acknowledge(baseOffset < 0 ? null : baseOffset)
@@ -123,7 +104,7 @@ export class SentRecords {
       earlier.isGivenUp = false
       return earlier
     }
-    const names = namesOf(records, at)
+    const names = unlessMalformed(() => readRecords(records, at).map(recordName))
     if (names === undefined) return undefined
     const outcome =
       producer !== undefined && isTransactionalOf(records, at)
@@ -148,12 +129,3 @@ const producerKey = (records: Uint8Array, at: number): string =>
 /** 64 bits, because equal hashes of different batches would hide one of them. */
 const contentHash = (records: Uint8Array, at: number): string =>
   [1, 2].map(seed => mixBytes(seed, records, at + CONTENT_START, at + batchSizeOf(records, at)).toString(36)).join(' ')
-
-function namesOf(records: Uint8Array, at: number): string[] | undefined {
-  try {
-    return readRecords(records, at).map(recordName)
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined
-    throw error
-  }
-}

@@ -1,32 +1,101 @@
-/** What passes between clients outside and the cluster, for a history that checkers can judge. */
+/**
+ * The one tap between clients outside and the brokers. It pairs the requests of a connection with their responses, and
+ * tells its subscribers: the history of a served session (session-tap.ts), the observations of a service (service/).
+ */
 import type { Frame } from '../../env/network.ts'
-import type { ClientHistory } from '../../history/history-recorder.ts'
+import { ApiKey, type RequestOf, type ResponseOf } from '../../protocol/api-keys.ts'
+import { type Decoded, type DecodedMessages, DECODERS } from './decode.ts'
 
-/** Follows one connection. */
-export interface ConnectionTap {
-  request(frame: Frame): void
-  /** The request of the last call of `request` is on its way. */
-  sent?(): void
-  response(frame: Frame): void
-  /** The connection has ended: requests without a response have an unknown outcome. */
-  closed(): void
+type Apis = typeof ApiKey
+
+/** Each API as it is on the wire, under its name (`endTxn`), and what decode.ts makes of some. */
+type Messages = DecodedMessages & {
+  [Name in keyof Apis as Uncapitalize<Name>]: { request: RequestOf<Apis[Name]>; response: ResponseOf<Apis[Name]> }
 }
 
-/** `client`: the machine that stands for the client inside the simulation. */
+/** A request that is about to be sent. */
+export interface Exchange<Name extends keyof Messages = keyof Messages> {
+  readonly apiKey: number
+  readonly request: Messages[Name]['request']
+  /** False for Produce with acks=0: then no listener is called. */
+  readonly expectsResponse: boolean
+  readonly onResponse: (listener: (response: Messages[Name]['response']) => void) => void
+  /** The connection has ended without a response: the outcome is unknown. */
+  readonly onLost: (listener: () => void) => void
+}
+
+/** Has a method for each kind of request that concerns it. `Context`: what it knows about the connection. */
+export type Subscriber<Context = unknown> = {
+  [Name in keyof Messages]?: (exchange: Exchange<Name>, context: Context) => void
+} & {
+  /** Every request, before the method for its kind. */
+  any?(exchange: Exchange, context: Context): void
+  /** The latest request is on its way. */
+  sent?(context: Context): void
+  closed?(context: Context): void
+}
+
+/** Opens the tap of a connection. `client`: the machine that stands for the client inside the simulation. */
 export type Tap = (client: string, broker: string) => ConnectionTap
 
-/** The client's end of a connection. Clients with the same client id share a machine, but no connection. */
-export interface TappedClient {
-  /** Its machine. */
-  readonly host: string
-  /** Unique in a session. */
-  readonly connection: string
-  readonly broker: string
-  readonly history: ClientHistory
+const METHODS: ReadonlyMap<number, string> = new Map(
+  Object.entries(ApiKey).map(([name, key]) => [key, name[0]!.toLowerCase() + name.slice(1)]),
+)
+
+/** The API key of a frame decides the types, which only holds at run time. */
+type Untyped = { readonly [method: string]: ((exchange: object, context: unknown) => void) | undefined }
+type Decoders = { readonly [apiKey: number]: ((request: object) => Decoded<keyof DecodedMessages, object>) | undefined }
+
+interface Pending {
+  readonly correlationId: number
+  readonly onResponse: ((response: object) => void)[]
+  readonly onLost: (() => void)[]
 }
 
-/** Takes the body of the response, or undefined when the connection ended without one. */
-export type TakeResponse = (body: object | undefined) => void
+export class ConnectionTap {
+  private readonly subscriptions: { readonly subscriber: Subscriber<never>; readonly context: never }[] = []
+  /** Oldest first. A broker responds in this order, so a client may use a correlation id twice. */
+  private readonly pending: Pending[] = []
 
-/** Takes a request. Returns nothing if its response says nothing for the history. */
-export type TakeRequest = (frame: Frame, client: TappedClient) => TakeResponse | undefined
+  /** Subscribers learn of each request and response in the order in which they have subscribed. */
+  subscribe<Context>(context: Context, ...subscribers: Subscriber<Context>[]): this {
+    for (const subscriber of subscribers) this.subscriptions.push({ subscriber, context: context as never })
+    return this
+  }
+
+  request({ apiKey, correlationId, body }: Frame): void {
+    const pending: Pending = { correlationId, onResponse: [], onLost: [] }
+    const expectsResponse = apiKey !== ApiKey.Produce || !('acks' in body) || body.acks !== 0
+    if (expectsResponse) this.pending.push(pending)
+    const exchangeOf = (request: object, decode = (response: object) => response): object => {
+      let decoded: object | undefined
+      const onResponse = (listener: (response: object) => void) =>
+        pending.onResponse.push(response => listener((decoded ??= decode(response))))
+      return { apiKey, request, expectsResponse, onResponse, onLost: (lost: () => void) => pending.onLost.push(lost) }
+    }
+    const plain = exchangeOf(body)
+    const calls: [method: string, exchange: object][] = [
+      ['any', plain],
+      [METHODS.get(apiKey)!, plain],
+    ]
+    const decoded = (DECODERS as Decoders)[apiKey]?.(body)
+    if (decoded !== undefined) calls.push([decoded.kind, exchangeOf(decoded.request, decoded.response)])
+    for (const { subscriber, context } of this.subscriptions)
+      for (const [method, exchange] of calls) (subscriber as Untyped)[method]?.(exchange, context)
+  }
+
+  /** The request of the last call of `request` is on its way. */
+  sent(): void {
+    for (const { subscriber, context } of this.subscriptions) subscriber.sent?.(context)
+  }
+
+  response({ correlationId, body }: Frame): void {
+    const at = this.pending.findIndex(pending => pending.correlationId === correlationId)
+    if (at !== -1) for (const listener of this.pending.splice(at, 1)[0]!.onResponse) listener(body)
+  }
+
+  closed(): void {
+    for (const { onLost } of this.pending.splice(0)) for (const listener of onLost) listener()
+    for (const { subscriber, context } of this.subscriptions) subscriber.closed?.(context)
+  }
+}

@@ -5,7 +5,7 @@
 import type { Json } from '../../history/operation.ts'
 import type { RecordedOperation } from '../../history/history-recorder.ts'
 import { recordSends, type Outcome } from './sent-batch.ts'
-import type { TappedClient } from './tap.ts'
+import type { TappedClient } from './session-tap.ts'
 
 interface Part {
   readonly client: TappedClient

@@ -1,21 +1,11 @@
 /**
  * Transactional producers outside: their transactional ids, which of them were fenced, and what each transaction wrote.
  */
-import type { Frame } from '../../env/network.ts'
 import type { RecordedOperation } from '../../history/history-recorder.ts'
 import { ErrorCode, errorName, isRetriable } from '../../protocol/errors.ts'
-import type {
-  AddOffsetsToTxnRequest,
-  AddOffsetsToTxnResponse,
-  AddPartitionsToTxnRequest,
-  AddPartitionsToTxnResponse,
-  EndTxnRequest,
-  EndTxnResponse,
-  InitProducerIdRequest,
-  InitProducerIdResponse,
-} from '../../protocol/generated/types.ts'
 import type { Outcome } from './sent-batch.ts'
-import type { TakeResponse, TappedClient } from './tap.ts'
+import type { TappedClient } from './session-tap.ts'
+import type { Exchange, Subscriber } from './tap.ts'
 import { Transaction } from './transaction.ts'
 
 /** The name of a producer id and epoch in maps. */
@@ -40,49 +30,40 @@ const LOST_ID: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_EPOCH,
 ])
 
-export class Transactions {
+export class Transactions implements Subscriber<TappedClient> {
   private readonly producers = new Map<string, Producer>()
   private count = 0
 
-  initProducerId({ body }: Frame, client: TappedClient): TakeResponse | undefined {
-    const {
-      transactionalId,
-      transactionTimeoutMs: timeoutMs,
-      producerId,
-      producerEpoch,
-    } = body as InitProducerIdRequest
-    if (transactionalId === null) return undefined
+  initProducerId({ request, onResponse, onLost }: Exchange<'initProducerId'>, client: TappedClient): void {
+    const { transactionalId, transactionTimeoutMs: timeoutMs, producerId, producerEpoch } = request
+    if (transactionalId === null) return
     const before = this.producers.get(producerName(producerId, producerEpoch))
     const name = before?.name ?? `${client.host}/${++this.count}`
     const init = client.history.invoke('init-transactions', { transactionalId, producer: name, timeoutMs })
-    return response => {
-      if (response === undefined) return init.info('no answer')
-      const { errorCode, ...given } = response as InitProducerIdResponse
+    onLost(() => init.info('no answer'))
+    onResponse(({ errorCode, ...given }) => {
       if (errorCode !== 0) return init.fail(errorName(errorCode))
       init.ok(null)
       this.abortOthers(transactionalId)
       const current = producerName(given.producerId, given.producerEpoch)
       this.producers.set(current, { name, transactionalId, current, transaction: undefined, isFenced: false })
-    }
+    })
   }
 
   /** AddPartitionsToTxn of clients, which is version 3 at most: the transaction begins at its coordinator. */
-  addPartitions({ body }: Frame, client: TappedClient): TakeResponse {
-    const request = body as AddPartitionsToTxnRequest
+  addPartitionsToTxn({ request, onResponse }: Exchange<'addPartitionsToTxn'>, client: TappedClient): void {
     const key = producerName(request.v3AndBelowProducerId, request.v3AndBelowProducerEpoch)
     this.transactionOf(key, client)
-    return response => {
-      const topics = (response as AddPartitionsToTxnResponse | undefined)?.resultsByTopicV3AndBelow ?? []
+    onResponse(({ resultsByTopicV3AndBelow: topics }) => {
       for (const { resultsByPartition } of topics)
         for (const { partitionErrorCode } of resultsByPartition) this.noteError(key, client, partitionErrorCode)
-    }
+    })
   }
 
-  addOffsets({ body }: Frame, client: TappedClient): TakeResponse {
-    const { producerId, producerEpoch } = body as AddOffsetsToTxnRequest
-    const key = producerName(producerId, producerEpoch)
+  addOffsetsToTxn({ request, onResponse }: Exchange<'addOffsetsToTxn'>, client: TappedClient): void {
+    const key = producerName(request.producerId, request.producerEpoch)
     this.transactionOf(key, client)
-    return response => this.noteError(key, client, (response as AddOffsetsToTxnResponse | undefined)?.errorCode ?? 0)
+    onResponse(({ errorCode }) => this.noteError(key, client, errorCode))
   }
 
   /** Records that a producer sends in its transaction. */
@@ -105,15 +86,13 @@ export class Transactions {
     history.invoke('fenced', value).ok(value)
   }
 
-  endTransaction({ body }: Frame, client: TappedClient): TakeResponse {
-    const { producerId, producerEpoch, committed } = body as EndTxnRequest
+  endTxn({ request, onResponse }: Exchange<'endTxn'>, client: TappedClient): void {
+    const { producerId, producerEpoch, committed } = request
     const key = producerName(producerId, producerEpoch)
     const producer = this.producers.get(key)
     const transaction = producer?.transaction
     if (committed && transaction !== undefined) transaction.openCommits++
-    return response => {
-      if (response === undefined) return
-      const { errorCode, ...next } = response as EndTxnResponse
+    onResponse(({ errorCode, ...next }) => {
       // The coordinator may have committed all the same, and the client asks again.
       if (isRetriable(errorCode)) return
       if (committed && transaction !== undefined) transaction.openCommits--
@@ -129,7 +108,7 @@ export class Transactions {
         producer.current = producerName(next.producerId, next.producerEpoch)
         this.producers.set(producer.current, producer)
       }
-    }
+    })
   }
 
   /** Nothing follows any more. */

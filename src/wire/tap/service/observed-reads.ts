@@ -1,11 +1,12 @@
 /** What a service reads, and where its consumers begin or go on when their group has no offset for them. */
-import type { Frame } from '../../../env/network.ts'
 import { partitionName } from '../../../base/partition-name.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
-import type { FetchRequest, FetchResponse, OffsetFetchResponse } from '../../../protocol/generated/types.ts'
+import type { FetchRequest } from '../../../protocol/generated/types.ts'
 import { baseOffsetOf, batchPositions, isControlOf, lastOffsetOf } from '../../../protocol/records/record-batch.ts'
+import type { Fetched } from '../decode.ts'
 import { type FetchOffsets, FetchSessions } from '../fetch-sessions.ts'
-import type { TakeResponse } from '../tap.ts'
+import { type NamedPartition, namedPartition } from '../log-names.ts'
+import type { Exchange, Subscriber } from '../tap.ts'
 import type { ServiceContext } from './observed-service.ts'
 
 interface FetchedSpan {
@@ -15,7 +16,7 @@ interface FetchedSpan {
   readonly lastOffset: number
 }
 
-export class ObservedReads {
+export class ObservedReads implements Subscriber<string> {
   private readonly context: ServiceContext
   private readonly sessions: FetchSessions
   /**
@@ -26,42 +27,42 @@ export class ObservedReads {
 
   constructor(context: ServiceContext) {
     this.context = context
-    this.sessions = new FetchSessions({
-      partition: (topic, index) => partitionName(context.topic(topic), index),
-    })
+    this.sessions = new FetchSessions({ partition: named => this.nameOf(named) })
   }
 
-  fetch({ body }: Frame, broker: string): TakeResponse {
-    const request = body as FetchRequest
+  read({ request, onResponse }: Exchange<'read'>, broker: string): void {
     const offsets = new Map(this.sessions.offsetsOf(broker, request))
     if (this.lostPositions.size > 0) this.observeResets(request)
     const source = this.context.line()
-    return response => {
-      const { errorCode, sessionId } = response as FetchResponse
+    onResponse(({ errorCode, sessionId, fetched }) => {
       if (errorCode !== 0) return
       this.sessions.keep(broker, sessionId, offsets)
-      this.take(response as FetchResponse, offsets, source)
-    }
+      this.take(fetched, offsets, source)
+    })
   }
 
-  /** OffsetFetch: from where the members of a group go on. */
-  committed(): TakeResponse {
-    return response => {
-      const { topics, groups } = response as OffsetFetchResponse
+  /** From where the members of a group go on. */
+  offsetFetch({ onResponse }: Exchange<'offsetFetch'>): void {
+    onResponse(({ topics, groups }) => {
       for (const topic of [...topics, ...groups.flatMap(group => group.topics)]) {
         for (const { partitionIndex, committedOffset, errorCode } of topic.partitions) {
-          const name = partitionName(this.context.topic(topic), partitionIndex)
+          const name = this.nameOf(namedPartition(topic, partitionIndex))
           if (errorCode === 0 && committedOffset < 0) this.lostPositions.set(name, -1)
           else this.lostPositions.delete(name)
         }
       }
-    }
+    })
+  }
+
+  private nameOf(named: NamedPartition): string {
+    const { topic, partition } = this.context.partition(named)
+    return partitionName(topic, partition)
   }
 
   private observeResets({ topics }: FetchRequest): void {
-    for (const named of topics) {
-      const topic = this.context.topic({ name: named.topic, topicId: named.topicId })
-      for (const { partition, fetchOffset: to } of named.partitions) {
+    for (const { topic: name, topicId, partitions } of topics) {
+      for (const { partition, fetchOffset: to } of partitions) {
+        const { topic } = this.context.partition(namedPartition({ name, topicId }, partition))
         const from = this.lostPositions.get(partitionName(topic, partition))
         // A client may ask again for the offset that was out of range.
         if (from === undefined || from === to) continue
@@ -72,19 +73,16 @@ export class ObservedReads {
     }
   }
 
-  private take({ responses }: FetchResponse, offsets: FetchOffsets, source: string | null): void {
+  private take(fetched: readonly Fetched[], offsets: FetchOffsets, source: string | null): void {
     const { env } = this.context
     const partitions: FetchedSpan[] = []
-    for (const answered of responses) {
-      const topic = this.context.topic({ name: answered.topic, topicId: answered.topicId })
-      for (const { partitionIndex: partition, errorCode, records } of answered.partitions) {
-        const name = partitionName(topic, partition)
-        const from = offsets.get(name) ?? 0
-        if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.lostPositions.set(name, from)
-        if (records === null || !env.isTraced) continue
-        const span = spanFrom(records, from)
-        if (span !== undefined) partitions.push({ topic, partition, ...span })
-      }
+    for (const { data, ...named } of fetched) {
+      const name = this.nameOf(named)
+      const from = offsets.get(name) ?? 0
+      if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) this.lostPositions.set(name, from)
+      if (data.records === null || !env.isTraced) continue
+      const span = spanFrom(data.records, from)
+      if (span !== undefined) partitions.push({ ...this.context.partition(named), ...span })
     }
     if (partitions.length > 0) env.observe({ kind: 'client-polled', partitions, source, isFetched: true })
   }

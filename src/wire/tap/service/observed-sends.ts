@@ -1,7 +1,5 @@
 /** Produce requests of a service. */
-import type { Frame } from '../../../env/network.ts'
 import { ErrorCode, errorName } from '../../../protocol/errors.ts'
-import type { ProduceRequest, ProduceResponse } from '../../../protocol/generated/types.ts'
 import {
   baseSequenceOf,
   batchPositions,
@@ -10,9 +8,8 @@ import {
   recordCountOf,
 } from '../../../protocol/records/record-batch.ts'
 import { recordText } from '../../../protocol/records/record-text.ts'
-import { DecodeError } from '../../../protocol/wire.ts'
-import { wireName } from '../log-names.ts'
-import type { TakeResponse } from '../tap.ts'
+import { unlessMalformed, type WriteResult, type Written } from '../decode.ts'
+import type { Exchange, Subscriber } from '../tap.ts'
 import type { ServiceContext } from './observed-service.ts'
 
 interface SentBatch {
@@ -29,7 +26,7 @@ interface Attempts {
   errorCode: number
 }
 
-export class ObservedSends {
+export class ObservedSends implements Subscriber<string> {
   private readonly context: ServiceContext
   private count = 0
   /** Batches of idempotent producers without a success, by producer, sequence and partition. */
@@ -39,40 +36,39 @@ export class ObservedSends {
     this.context = context
   }
 
-  produce({ body }: Frame): TakeResponse | undefined {
-    const { topicData, acks } = body as ProduceRequest
-    const sent = new Map<string, SentBatch>()
-    for (const topic of topicData) {
-      for (const { index, records } of topic.partitionData) {
-        if (records === null || batchPositions(records).length === 0) continue
-        sent.set(wireName(topic, index), {
-          topic: this.context.topic(topic),
-          partition: index,
-          count: recordCountOf(records, 0),
-          producerId: producerIdOf(records, 0),
-          baseSequence: baseSequenceOf(records, 0),
-        })
-      }
+  write({ request: { partitions }, onResponse }: Exchange<'write'>): void {
+    const sent = new Map<Written, SentBatch>()
+    for (const written of partitions) {
+      const { records } = written
+      if (records === null || batchPositions(records).length === 0) continue
+      sent.set(written, {
+        ...this.context.partition(written),
+        count: recordCountOf(records, 0),
+        producerId: producerIdOf(records, 0),
+        baseSequence: baseSequenceOf(records, 0),
+      })
     }
     const source = this.context.line()
     const id = this.count++
-    this.observeSent(id, body as ProduceRequest, source)
+    this.observeSent(id, partitions, source)
     for (const batch of sent.values()) this.observeRetry(batch)
-    // The broker sends no response.
-    if (acks === 0) return undefined
-    return response => this.answered(id, sent, response as ProduceResponse, source)
+    onResponse(results => {
+      for (const result of results) {
+        const batch = sent.get(result.written)
+        if (batch === undefined) continue
+        this.settle(batch, result.errorCode)
+        if (this.context.env.isTraced) this.observeAnswer(id, batch, result, source)
+      }
+    })
   }
 
-  private observeSent(id: number, { topicData }: ProduceRequest, source: string | null): void {
+  private observeSent(id: number, partitions: readonly Written[], source: string | null): void {
     const { env } = this.context
     if (!env.isTraced) return
-    const batches = topicData.flatMap(topic =>
-      topic.partitionData.map(({ index, records }) => ({
-        topic: this.context.topic(topic),
-        partition: index,
-        records: records === null ? [] : batchPositions(records).flatMap(at => textsOf(records, at)),
-      })),
-    )
+    const batches = partitions.map(({ records, ...named }) => ({
+      ...this.context.partition(named),
+      records: records === null ? [] : batchPositions(records).flatMap(at => textsOf(records, at)),
+    }))
     env.cause = env.observe({ kind: 'service-sent', id, batches, source })
   }
 
@@ -100,22 +96,6 @@ export class ObservedSends {
     earlier.errorCode = ErrorCode.REQUEST_TIMED_OUT
   }
 
-  private answered(
-    id: number,
-    sent: ReadonlyMap<string, SentBatch>,
-    { responses }: ProduceResponse,
-    source: string | null,
-  ): void {
-    for (const response of responses) {
-      for (const { index, errorCode, baseOffset } of response.partitionResponses) {
-        const batch = sent.get(wireName(response, index))
-        if (batch === undefined) continue
-        this.settle(batch, errorCode)
-        if (this.context.env.isTraced) this.observeAnswer(id, batch, { errorCode, baseOffset }, source)
-      }
-    }
-  }
-
   private settle(batch: SentBatch, errorCode: number): void {
     const attempts = this.attempts.get(nameOf(batch))
     if (errorCode === 0 || errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) this.attempts.delete(nameOf(batch))
@@ -125,7 +105,7 @@ export class ObservedSends {
   private observeAnswer(
     id: number,
     { topic, partition, count }: SentBatch,
-    { errorCode, baseOffset }: { readonly errorCode: number; readonly baseOffset: number },
+    { errorCode, baseOffset }: WriteResult,
     source: string | null,
   ): void {
     const { env } = this.context
@@ -143,11 +123,5 @@ const nameOf = ({ producerId, baseSequence, topic, partition }: SentBatch): stri
   `${producerId} ${baseSequence} ${topic}-${partition}`
 
 /** Empty for bytes that are no records: the broker refuses them. */
-function textsOf(records: Uint8Array, at: number): string[] {
-  try {
-    return readRecords(records, at).map(({ key, value }) => recordText(key, value))
-  } catch (error) {
-    if (error instanceof DecodeError) return []
-    throw error
-  }
-}
+const textsOf = (records: Uint8Array, at: number): string[] =>
+  unlessMalformed(() => readRecords(records, at).map(({ key, value }) => recordText(key, value))) ?? []

@@ -1,15 +1,7 @@
 /** Transactions of a service. */
 import type { ObservationOf } from '../../../env/observation.ts'
-import type { Frame } from '../../../env/network.ts'
 import { ErrorCode, errorName, isRetriable } from '../../../protocol/errors.ts'
-import type {
-  AddPartitionsToTxnRequest,
-  EndTxnRequest,
-  EndTxnResponse,
-  InitProducerIdRequest,
-  InitProducerIdResponse,
-} from '../../../protocol/generated/types.ts'
-import type { TakeResponse } from '../tap.ts'
+import type { Exchange, Subscriber } from '../tap.ts'
 import type { ServiceContext } from './observed-service.ts'
 
 /** Errors after which a producer no longer owns its transactional id. */
@@ -21,7 +13,7 @@ interface Producer {
   readonly producerEpoch: number
 }
 
-export class ObservedTransactions {
+export class ObservedTransactions implements Subscriber<string> {
   private readonly context: ServiceContext
   /** Transactional ids with an open transaction. */
   private readonly open = new Set<string>()
@@ -30,19 +22,16 @@ export class ObservedTransactions {
     this.context = context
   }
 
-  initProducerId({ body }: Frame): TakeResponse | undefined {
-    const { transactionalId } = body as InitProducerIdRequest
-    if (transactionalId === null) return undefined
-    return response => {
-      const { errorCode, producerId, producerEpoch } = response as InitProducerIdResponse
+  initProducerId({ request: { transactionalId }, onResponse }: Exchange<'initProducerId'>): void {
+    if (transactionalId === null) return
+    onResponse(({ errorCode, producerId, producerEpoch }) => {
       if (errorCode !== 0) return
       this.open.delete(transactionalId)
       this.observe('initialized', { transactionalId, producerId, producerEpoch })
-    }
+    })
   }
 
-  begin({ body }: Frame): undefined {
-    const request = body as AddPartitionsToTxnRequest
+  addPartitionsToTxn({ request }: Exchange<'addPartitionsToTxn'>): void {
     const transactionalId = request.v3AndBelowTransactionalId
     if (this.open.has(transactionalId)) return
     this.open.add(transactionalId)
@@ -53,16 +42,14 @@ export class ObservedTransactions {
     })
   }
 
-  end({ body }: Frame): TakeResponse {
-    const { committed, ...producer } = body as EndTxnRequest
-    return response => {
-      const { errorCode } = response as EndTxnResponse
+  endTxn({ request: { committed, ...producer }, onResponse }: Exchange<'endTxn'>): void {
+    onResponse(({ errorCode }) => {
       // The client asks again.
       if (isRetriable(errorCode)) return
       this.open.delete(producer.transactionalId)
       if (errorCode === 0) this.observe(committed ? 'commit' : 'abort', producer)
       else this.observe(FENCED.has(errorCode) ? 'fenced' : 'fatal-error', producer, errorName(errorCode))
-    }
+    })
   }
 
   private observe(
