@@ -6,7 +6,7 @@
  * (ApiMessageType#responseHeaderVersion).
  */
 import type { Frame } from '../env/network.ts'
-import { apiDescription, ApiKey, isApiKey } from './api-keys.ts'
+import { apiDescription, ApiKey, isApiKey, type RequestOf } from './api-keys.ts'
 import { compiledMessage, messageTable } from './codec.ts'
 import type { CompiledMessage } from './compile-message.ts'
 import type { RequestHeader, ResponseHeader } from './generated/types.ts'
@@ -70,6 +70,11 @@ export function encodeFrame(frame: Frame): Uint8Array {
     throw new DecodeError(`measured ${writer.bytes.length} bytes, wrote ${writer.position}`)
   return writer.bytes
 }
+
+export type RequestFrame<Key extends ApiKey> = Frame & { readonly body: RequestOf<Key> }
+
+export const isRequest = <Key extends ApiKey>(frame: Frame, apiKey: Key): frame is RequestFrame<Key> =>
+  frame.apiKey === apiKey && !frame.isResponse
 
 /** Returns a reader for the payload of a frame, after checking its length. */
 function payloadOf(bytes: Uint8Array): Reader {

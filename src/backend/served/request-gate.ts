@@ -5,8 +5,7 @@
  */
 import type { Socket } from 'node:net'
 import { ApiKey } from '../../protocol/api-keys.ts'
-import { decodeRequest } from '../../protocol/frame-bytes.ts'
-import type { ProduceRequest } from '../../protocol/generated/types.ts'
+import { decodeRequest, isRequest } from '../../protocol/frame-bytes.ts'
 import { isBadRequest } from '../../wire/gateway-connection.ts'
 
 /**
@@ -64,7 +63,8 @@ export class RequestGate {
 function hasResponse(request: Uint8Array): boolean {
   try {
     if (new DataView(request.buffer, request.byteOffset).getInt16(API_KEY_AT) !== ApiKey.Produce) return true
-    return (decodeRequest(request).body as ProduceRequest).acks !== 0
+    const frame = decodeRequest(request)
+    return !isRequest(frame, ApiKey.Produce) || frame.body.acks !== 0
   } catch (error) {
     // The gateway closes the connection when it gets these bytes.
     if (isBadRequest(error)) return true

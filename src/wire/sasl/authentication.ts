@@ -5,8 +5,7 @@
 import type { Frame } from '../../env/network.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import { decodeRequest, encodeFrame } from '../../protocol/frame-bytes.ts'
-import type { SaslAuthenticateRequest, SaslHandshakeRequest } from '../../protocol/generated/types.ts'
+import { decodeRequest, encodeFrame, isRequest, type RequestFrame } from '../../protocol/frame-bytes.ts'
 import { FrameSplitter } from '../frame-splitter.ts'
 import { type Answer, AuthenticationError, type Exchange, type Users } from './exchange.ts'
 import { bearer, plain } from './plain.ts'
@@ -50,14 +49,15 @@ export class Authentication {
       return true
     }
     const apiKey = new DataView(bytes.buffer, bytes.byteOffset).getInt16(LENGTH_SIZE)
-    if (apiKey === ApiKey.SaslHandshake) this.handshake(decodeRequest(bytes))
-    else if (apiKey === ApiKey.SaslAuthenticate) this.authenticate(decodeRequest(bytes))
-    else return false
+    if (apiKey !== ApiKey.SaslHandshake && apiKey !== ApiKey.SaslAuthenticate) return false
+    const request = decodeRequest(bytes)
+    if (isRequest(request, ApiKey.SaslHandshake)) this.handshake(request)
+    else if (isRequest(request, ApiKey.SaslAuthenticate)) this.authenticate(request)
     return true
   }
 
-  private handshake(request: Frame): void {
-    const { mechanism } = request.body as SaslHandshakeRequest
+  private handshake(request: RequestFrame<typeof ApiKey.SaslHandshake>): void {
+    const { mechanism } = request.body
     const known = this.mechanisms()
     this.exchange = known.get(mechanism)?.()
     this.isBare = request.apiVersion === 0
@@ -66,7 +66,7 @@ export class Authentication {
     if (this.exchange === undefined) this.refuse(`SASL mechanism ${mechanism} is not supported`)
   }
 
-  private authenticate(request: Frame): void {
+  private authenticate(request: RequestFrame<typeof ApiKey.SaslAuthenticate>): void {
     if (this.exchange === undefined) {
       this.respond(request, {
         errorCode: ErrorCode.ILLEGAL_SASL_STATE,
@@ -74,7 +74,7 @@ export class Authentication {
       })
       return
     }
-    const answer = this.answerOf(this.exchange, (request.body as SaslAuthenticateRequest).authBytes)
+    const answer = this.answerOf(this.exchange, request.body.authBytes)
     if (answer instanceof AuthenticationError) {
       this.respond(request, { errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED, errorMessage: answer.message })
       this.refuse(answer.message)

@@ -3,14 +3,13 @@
  * tells its subscribers: the history of a served session (session-tap.ts), the observations of a service (service/).
  */
 import type { Frame } from '../../env/network.ts'
-import { ApiKey, type RequestOf, type ResponseOf } from '../../protocol/api-keys.ts'
+import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../protocol/api-keys.ts'
+import { isRequest } from '../../protocol/frame-bytes.ts'
 import { type Decoded, type DecodedMessages, DECODERS } from './decode.ts'
-
-type Apis = typeof ApiKey
 
 /** Each API as it is on the wire, under its name (`endTxn`), and what decode.ts makes of some. */
 type Messages = DecodedMessages & {
-  [Name in keyof Apis as Uncapitalize<Name>]: { request: RequestOf<Apis[Name]>; response: ResponseOf<Apis[Name]> }
+  [Name in ApiName as Uncapitalize<Name>]: { request: RequestOf<KeyOf<Name>>; response: ResponseOf<KeyOf<Name>> }
 }
 
 /** A request that is about to be sent. */
@@ -63,9 +62,10 @@ export class ConnectionTap {
     return this
   }
 
-  request({ apiKey, correlationId, body }: Frame): void {
+  request(frame: Frame): void {
+    const { apiKey, correlationId, body } = frame
     const pending: Pending = { correlationId, onResponse: [], onLost: [] }
-    const expectsResponse = apiKey !== ApiKey.Produce || !('acks' in body) || body.acks !== 0
+    const expectsResponse = !isRequest(frame, ApiKey.Produce) || frame.body.acks !== 0
     if (expectsResponse) this.pending.push(pending)
     const exchangeOf = (request: object, decode = (response: object) => response): object => {
       let decoded: object | undefined
