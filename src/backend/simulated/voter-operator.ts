@@ -47,7 +47,7 @@ export function* updateMetadataVersion(env: Env, controllers: readonly string[],
     const result = yield* rpc
       .send(controllers[attempt % controllers.length]!, CONTROLLER_PORT, ApiKey.UpdateFeatures, body)
       .wait()
-    if (result.ok && (result.body as { errorCode: number }).errorCode === ErrorCode.NONE) {
+    if (result.ok && result.body.errorCode === ErrorCode.NONE) {
       env.observe({ kind: 'mark', name: 'metadata-version-raised' })
       break
     }
@@ -84,7 +84,7 @@ export function* changeVoters(
           body,
         )
         .wait()
-      const code = result.ok ? (result.body as { errorCode: number }).errorCode : ErrorCode.REQUEST_TIMED_OUT
+      const code = result.ok ? result.body.errorCode : ErrorCode.REQUEST_TIMED_OUT
       // An earlier attempt may have succeeded although its response was lost.
       if (code === ErrorCode.NONE || code === (how === 'add' ? ErrorCode.DUPLICATE_VOTER : ErrorCode.VOTER_NOT_FOUND))
         break
