@@ -2,7 +2,7 @@
 /// <reference types="node" preserve="true" />
 import './base/require-node.ts'
 
-export { defineService } from './service/define-service.ts'
+export { defineService } from './service/workload/define-service.ts'
 export type {
   FedTopicDefinition,
   PostgresDefinition,
@@ -12,7 +12,13 @@ export type {
 } from './service/definition.ts'
 export { defineWorkload } from '../workloads/user/define-workload.ts'
 export type { WorkloadDefinition } from '../workloads/user/define-workload.ts'
-export type { FinishedTrial, JudgedTrial, LoggedRecord, UserFinding } from '../workloads/user/scripts/finished-trial.ts'
+export type {
+  FinishedTrial,
+  JudgedTrial,
+  LoggedRecord,
+  SqliteDatabase,
+  UserFinding,
+} from '../workloads/user/scripts/finished-trial.ts'
 export type { ScriptContext } from '../workloads/user/scripts/script-context.ts'
 export { KafkaError, TransactionError } from '../workloads/user/scripts/kafka-errors.ts'
 export type { AsyncAdmin } from '../workloads/user/scripts/async-admin.ts'
@@ -21,7 +27,6 @@ export type { ConsumedRecord } from '../workloads/user/scripts/consumed-record.t
 export type { AsyncShareConsumer, SharedRecord } from '../workloads/user/scripts/async-share-consumer.ts'
 export type { AsyncProducer, RecordToSend } from '../workloads/user/scripts/async-producer.ts'
 export type { DatabaseTransaction } from '../workloads/clients/external-database.ts'
-export type { SqliteDatabase } from './service/databases/sqlite/sqlite-databases.ts'
 export type { SqlRow, SqlTransaction, SqlValue } from '../workloads/clients/sql-database.ts'
 export type { Workload } from '../workloads/contract.ts'
 export { defineConfig } from './trial/input/load-config.ts'

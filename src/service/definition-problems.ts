@@ -5,7 +5,6 @@ import { GUARANTEES } from '../../checkers/guarantees.ts'
 import { closest } from '../base/closest.ts'
 import { shownValue as shown } from '../base/shown-value.ts'
 import { TrialError } from '../base/trial-error.ts'
-import { EXTENSIONS } from './databases/postgres/extensions.ts'
 import {
   checkName,
   checkRecordCount,
@@ -14,8 +13,14 @@ import {
   type Refuse,
 } from '../../workloads/user/scripts/definition-problems.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
-import type { FedTopicDefinition, PostgresDefinition, ProgramDefinition, ServiceDefinition } from './definition.ts'
-import { FIRST_ID, idsIn } from './verdict/traces.ts'
+import {
+  EXTENSIONS,
+  type FedTopicDefinition,
+  type PostgresDefinition,
+  type ProgramDefinition,
+  type ServiceDefinition,
+} from './definition.ts'
+import { FIRST_ID, idsIn } from './traces.ts'
 
 const PROGRAM_FIELDS = ['entry', 'args', 'preload', 'cwd', 'env', 'instances', 'restart']
 const FIELDS = [

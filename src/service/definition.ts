@@ -39,6 +39,22 @@ export interface MigrationCommand {
   readonly args?: readonly string[]
 }
 
+/** Those of PostgreSQL that a trial has. Each is also the name of its library. */
+export const EXTENSIONS: readonly string[] = [
+  'btree_gin',
+  'btree_gist',
+  'citext',
+  'cube',
+  'fuzzystrmatch',
+  'hstore',
+  'ltree',
+  'pg_trgm',
+  'pgcrypto',
+  'tablefunc',
+  'unaccent',
+  'uuid-ossp',
+]
+
 export interface PostgresDefinition {
   /**
    * Creates the tables, once for all trials: SQL, or files with SQL or programs for Node, relative to the file of the

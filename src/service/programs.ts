@@ -42,6 +42,8 @@ export interface StartOptions {
   readonly args: readonly string[]
   readonly preload: readonly string[]
   readonly environment: Readonly<Record<string, string>>
+  /** Files of modules that replace others, by the names of these. */
+  readonly standIns?: ReadonlyMap<string, string>
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Where a connection of a service leads. */
 import { BROKER_PORT } from '../config/cluster.ts'
-import type { Address } from './node/life.ts'
 import type { HostNames } from './programs.ts'
+import type { Address } from './runtime.ts'
 
 const LOCAL: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1', '0.0.0.0'])
 const HOSTS = /^(?:broker|controller|client)-\d+$|^postgres$/

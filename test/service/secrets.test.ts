@@ -9,7 +9,7 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { traceLines } from '../../src/trace/trace-lines.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
-import { defineService } from '../../src/service/define-service.ts'
+import { defineService } from '../../src/service/workload/define-service.ts'
 import { folder } from './node/programs.ts'
 
 afterEach(forgetSecrets)

@@ -1,5 +1,4 @@
 /** Says in plain lines what a config file assumes, and from which lines of the project. */
-import { EXTENSIONS } from '../../service/databases/migrations.ts'
 import type { System } from '../../service/init/find-addresses.ts'
 import type { FoundMigrations } from '../../service/init/find-migrations.ts'
 import { placeText } from '../../service/init/project.ts'
@@ -7,6 +6,7 @@ import type { FoundTopic } from '../../service/init/find-topics.ts'
 import { recordValue } from '../../service/init/record-value.ts'
 import type { SetVariable } from '../../service/init/service-environment.ts'
 import { CLIENTS, type FoundService } from '../../service/init/survey.ts'
+import { EXTENSIONS } from '../../service/definition.ts'
 
 const WIDTH = 10
 

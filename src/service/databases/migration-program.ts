@@ -3,11 +3,10 @@ import { TrialError } from '../../base/trial-error.ts'
 import { objectFrameCodec } from '../../protocol/frame-codec.ts'
 import type { PostgresDatabase } from './postgres/database.ts'
 import { PostgresServer } from './postgres/server.ts'
-import type { Life } from '../node/life.ts'
-import { startService } from '../node/service-process.ts'
 import { Simulation } from '../../sim/simulation.ts'
 import type { StartOptions } from '../programs.ts'
 import { POSTGRES } from '../routes.ts'
+import type { ServiceProcess, ServiceRuntime } from '../runtime.ts'
 
 const DATABASE = 'postgres'
 const PROGRAM = 'migrations'
@@ -22,10 +21,11 @@ const isNoCall = (line: string): boolean => !/^\s+at /.test(line)
  * @throws TrialError('config') when the program fails
  */
 export async function runMigrationProgram(
+  runtime: ServiceRuntime,
   database: PostgresDatabase | undefined,
   name: string,
   options: StartOptions,
-  starts?: (life: Life) => void,
+  starts?: (process: ServiceProcess) => void,
 ): Promise<void> {
   const lines: string[] = []
   let end: string | undefined
@@ -46,7 +46,7 @@ export async function runMigrationProgram(
   for (const host of [DATABASE, PROGRAM]) simulation.addMachine(host)
   if (database !== undefined) simulation.machine(DATABASE).start(env => void new PostgresServer(env, database, false))
   simulation.machine(PROGRAM).start(env => {
-    const life = startService(
+    const process = runtime.start(
       {
         env,
         trial: simulation,
@@ -59,7 +59,7 @@ export async function runMigrationProgram(
       },
       options,
     )
-    starts?.(life)
+    starts?.(process)
   })
   await simulation.runAsync(LONGEST_US, () => end !== undefined)
   if (end === 'exit code 0') return

@@ -13,8 +13,6 @@ export type Migration =
   /** A file that Node runs. */
   | { readonly name: string; readonly program: string; readonly args?: readonly string[] }
 
-export { EXTENSIONS } from './postgres/extensions.ts'
-
 /** The extensions that SQL creates, also within the text of a program; with those that a trial does not have. */
 export const extensionsIn = (text: string): readonly string[] =>
   [...text.matchAll(/create\s+extension\s+(?:if\s+not\s+exists\s+)?\\?"?(\w[\w-]*)/gi)].map(([, name]) =>

@@ -1,5 +1,5 @@
 /** Writes the text of a config file with `defineService`. */
-import { EXTENSIONS } from '../databases/migrations.ts'
+import { EXTENSIONS } from '../definition.ts'
 import type { FoundDatabase } from './find-database.ts'
 import type { FoundMigrations } from './find-migrations.ts'
 import { keyText, quoted, recordValue } from './record-value.ts'
@@ -62,6 +62,7 @@ export function draftConfig(
   ]
   return `/** Tests ${service.name} against crashes and other faults: \`npx trial run\`. */
 import { defineConfig, defineService } from 'kafka-trial'
+import { EXTENSIONS } from '../definition.ts'
 
 export default defineConfig({
   workloads: [

@@ -7,74 +7,9 @@ import { EventEmitter } from 'node:events'
 import { inspect } from 'node:util'
 import type { Micros } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
-import type { ConnectionTap } from '../../wire/tap/tap.ts'
 import { Handles } from './handles.ts'
-import type { ConnectionObserver } from '../databases/sqlite/connection.ts'
-import type { OpenedDatabase } from './sqlite/host.ts'
 import { noteDrained, noteRunning, type Runner } from './thread.ts'
-
-/** Where a connection leads: a host of the simulation and one of its ports. */
-export interface Address {
-  readonly host: string
-  readonly port: number
-}
-
-/** An HTTP request to a host for which no program of the trial stands. */
-export interface OutsideCall {
-  /** Whole, with the host: `https://api.example.com/v1/charges?id=3`. */
-  readonly url: string
-  readonly method: string
-  /** Names in lower case. */
-  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>
-  readonly body: string
-  /** When the request had arrived whole, on the monotonic clock of the calling machine. */
-  readonly time: Micros
-  /** The process that called: its host, and how often it had been started before. */
-  readonly host: string
-  readonly incarnation: number
-}
-
-export interface OutsideAnswer {
-  /** Default: 200. */
-  readonly status?: number
-  readonly headers?: Readonly<Record<string, string>>
-  /** Default: `{}`. */
-  readonly body?: string
-}
-
-/** Sees the bytes of one connection of the service. */
-export interface ByteTap {
-  /** Called before the bytes are on their way; calls `send` to send them. */
-  sends(bytes: Uint8Array, send: () => void): void
-  received(bytes: Uint8Array): void
-}
-
-/** What a service needs of its surroundings. */
-export interface Surroundings {
-  readonly env: Env
-  /** The same object for all processes of a trial. A thread runs one trial after the other. */
-  readonly trial: object
-  /**
-   * Code of the service has run: its promise jobs must run before virtual time goes on. Then it calls `drained`.
-   */
-  touched(drained: () => void): void
-  /** Virtual time stands still until this work of Node is done. */
-  hold<T>(work: Promise<T>): Promise<T>
-  /** Where a connection to this host name (or IP address) leads; undefined: to the world outside, which speaks HTTP. */
-  route(name: string, port: number): Address | undefined
-  /** The world outside got a call. Without an answer it responds with status 200 and the body `{}`. */
-  called?(call: OutsideCall): OutsideAnswer | undefined
-  /** Follows a connection to a broker; undefined: another protocol is spoken there. */
-  followBroker(host: string, port: number): ConnectionTap | undefined
-  /** Follows the bytes of a connection to any other host of the simulation, for traces. */
-  followBytes?(address: Address): ByteTap | undefined
-  /** Follows a connection to SQLite. */
-  followSqlite?(database: OpenedDatabase): ConnectionObserver | undefined
-  /** A line that the service has written. */
-  wrote(line: string): void
-  /** The process has ended by itself, for this reason. */
-  ended?(reason: string): void
-}
+import type { Surroundings } from '../runtime.ts'
 
 /** Signals that do nothing in a process without a listener. */
 const IGNORED: ReadonlySet<string> = new Set(['SIGCHLD', 'SIGCONT', 'SIGURG', 'SIGWINCH'])

@@ -7,27 +7,21 @@ import { dynamicCodeOf } from './builtins/dynamic-code.ts'
 import { globalsOf } from './builtins/globals.ts'
 import { threadStreamOf } from './builtins/log-thread.ts'
 import { lazy, partsOf } from './builtins/parts.ts'
-import type { ProcessOptions } from './builtins/process.ts'
 import { scopeOf } from './builtins/scope.ts'
-import { Life, type Surroundings } from './life.ts'
+import { Life } from './life.ts'
 import { ModuleLoader } from './modules/module-loader.ts'
 import { ModuleResolver } from './modules/module-resolver.ts'
 import { ModuleSources } from './modules/module-source.ts'
 import { sqliteOf } from './sqlite/modules.ts'
 import { enlist } from './thread.ts'
-
-export interface ServiceOptions extends ProcessOptions {
-  /** Modules that run before the program. */
-  readonly preload?: readonly string[] | undefined
-  /** Files of modules that replace others, by the names of these. */
-  readonly standIns?: ReadonlyMap<string, string>
-}
+import type { StartOptions } from '../programs.ts'
+import type { Surroundings } from '../runtime.ts'
 
 const resolver = new ModuleResolver()
 let sources: ModuleSources | undefined
 
 /** Starts the service. It ends with the process of `surroundings.env`. */
-export function startService(surroundings: Surroundings, options: ServiceOptions): Life {
+export function startService(surroundings: Surroundings, options: StartOptions): Life {
   const life = new Life(surroundings)
   // Traces name the lines that began what runs.
   life.keepsContext = surroundings.env.isTraced

@@ -7,14 +7,10 @@ import { type AsyncHook, createHook, executionAsyncResource } from 'node:async_h
 import { readFileSync } from 'node:fs'
 import { decodeLeniently } from '../../base/file-text.ts'
 import { isUserPath } from '../../../workloads/user/scripts/user-place.ts'
+import type { CodeLine } from '../runtime.ts'
 
 /** Deep enough for a call through libraries. */
 const DEEPEST = 100
-
-export interface CodeLine {
-  readonly path: string
-  readonly line: number
-}
 
 const begun = new WeakMap<object, CodeLine>()
 let hook: AsyncHook | undefined

@@ -7,7 +7,7 @@ import {
   producerIdOf,
   readRecords,
 } from '../../protocol/records/record-batch.ts'
-import { idsIn } from '../verdict/traces.ts'
+import { idsIn } from '../traces.ts'
 
 export interface AbortedTransaction {
   readonly producerId: number

@@ -14,7 +14,7 @@ import {
 import { DecodeError } from '../../protocol/wire.ts'
 import { breachAt } from '../../../workloads/user/scripts/cause-of-finding.ts'
 import type { FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
-import { idsIn } from '../verdict/traces.ts'
+import { idsIn } from '../traces.ts'
 
 /** By id its places, each under its name. */
 type Places = Map<number, Map<string, RecordPlace>>

@@ -1,7 +1,12 @@
 /** Judges a finished trial of services: by the user's check, or by the default check. */
 import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
 import type { History } from '../../history/operation.ts'
-import { judgeByUser, type Judging, type UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
+import {
+  judgeByUser,
+  type Judging,
+  type ServiceDatabases,
+  type UserFinding,
+} from '../../../workloads/user/scripts/finished-trial.ts'
 import { ClientBugs } from '../traffic/client-libraries.ts'
 import { findUnhandled, processedRecords, undeclaredNote } from './default-check.ts'
 import type { ServiceDefinition } from '../definition.ts'
@@ -10,7 +15,7 @@ import { COMPARISON } from './lost-results.ts'
 import { countPlaces } from './required-places.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
-import { TRACES } from './traces.ts'
+import { TRACES } from '../traces.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 
 /** @param entries the files that the programs start with, by their names */
@@ -19,7 +24,7 @@ export function judgeService(
   history: History,
   context: CheckContext,
   outside: ReadonlyOutside,
-  entries: ReadonlyMap<string, string>,
+  { entries, databases }: Pick<Observed, 'entries'> & { readonly databases: ServiceDatabases },
 ): CheckResult {
   const { name, requires = ['read-stays'], allowed = [] } = definition
   const undecided = (reason: string): CheckResult => {
@@ -56,6 +61,7 @@ export function judgeService(
       requires,
       allowed,
       written: traffic.writtenTopics,
+      databases,
       attribute: attribution(definition, stalls, { traffic, activity, entries }),
       ...(definition.check === undefined ? { breachesOf: breachesById(traffic) } : {}),
     },

@@ -5,7 +5,7 @@ import { type LeftTraces, sentIds } from './default-check.ts'
 import type { ServiceDefinition } from '../definition.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
-import { idsIn, type Trace, TRACES } from './traces.ts'
+import { idsIn, type Trace, TRACES } from '../traces.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 
 /** Configurations with which Kafka removes records by itself. */

@@ -5,12 +5,12 @@ import { join } from 'node:path'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
 import type { Env } from '../../../src/env/env.ts'
 import { objectFrameCodec } from '../../../src/protocol/frame-codec.ts'
-import type { OutsideAnswer, OutsideCall } from '../../../src/service/node/life.ts'
 import { startService } from '../../../src/service/node/service-process.ts'
 import type { ConnectionObserver } from '../../../src/service/databases/sqlite/connection.ts'
 import type { SimulationOptions } from '../../../src/sim/options.ts'
 import type { Simulation } from '../../../src/sim/simulation.ts'
 import { world } from '../../sim/world.ts'
+import type { OutsideAnswer, OutsideCall } from '../../../src/service/runtime.ts'
 
 export const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-node-'))
 // For programs that need packages. Made before the first program runs, because resolved names are remembered.
@@ -86,7 +86,7 @@ export function trial(sources: Readonly<Record<string, string>>, options: TrialO
             return options.answer?.(call)
           },
         },
-        { entry: entries[host]!, args: [], folder, environment: options.environment ?? {} },
+        { entry: entries[host]!, args: [], preload: [], folder, environment: options.environment ?? {} },
       )
     })
   for (const host of hosts) start(host)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Operation } from '../../../src/history/operation.ts'
 import { findUnhandled, type LeftTraces } from '../../../src/service/verdict/default-check.ts'
-import { idsIn, type Trace } from '../../../src/service/verdict/traces.ts'
+import { idsIn, type Trace } from '../../../src/service/traces.ts'
 
 const sent = (id: number, type: 'ok' | 'info'): Operation[] => {
   const common = { index: 0, time: 0, process: 0, f: 'send' }

@@ -5,7 +5,7 @@ import { baselinePlan } from '../../../src/trial/users/control-runs.ts'
 import { addPlaceCounts, placeCountsOf } from '../../../src/trial/users/place-counts.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
-import { defineService } from '../../../src/service/define-service.ts'
+import { defineService } from '../../../src/service/workload/define-service.ts'
 import { countPlaces, missedPlaces, requiredPlaces } from '../../../src/service/verdict/required-places.ts'
 
 const [SEEN, OK, NO, MAIL] = ['table seen', 'topic confirmed', 'topic failed', 'POST https://mail.example/send']

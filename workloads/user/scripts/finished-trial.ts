@@ -14,8 +14,6 @@ import type { SqlDatabase, SqlRow, SqlValue } from '../../clients/sql-database.t
 import { type PayloadOf, valueOf } from '../../clients/records.ts'
 import { breachAt, type Cause, causeOf, permittedBreaches } from './cause-of-finding.ts'
 import { consumed, type ConsumedRecord } from './consumed-record.ts'
-import { POSTGRES_DATABASE } from '../../../src/service/databases/postgres/postgres-host.ts'
-import { SQLITE_DATABASES, type SqliteDatabase } from '../../../src/service/databases/sqlite/sqlite-databases.ts'
 import { thrownAt } from './thrown-at.ts'
 import { logName } from '../../clients/topic-incarnations.ts'
 import { optionalKey, OutsideKey, type ReadonlyOutside } from '../../outside.ts'
@@ -50,6 +48,18 @@ export interface JudgedTrial extends FinishedTrial {
   sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]
   /** The SQLite files that services have opened: one for each machine and path. */
   readonly sqlite: readonly SqliteDatabase[]
+}
+
+/** One SQLite file on one machine, with what was committed at the end of the trial. */
+export interface SqliteDatabase {
+  /** The name of the service, or its key in `services`. */
+  readonly program: string
+  /** The machine, such as `client-3`. */
+  readonly host: string
+  /** Relative to the folder in which the process starts; of a file elsewhere, only the name. */
+  readonly file: string
+  /** Blobs come as text, and so do integers that are too large for a number. */
+  sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]
 }
 
 export interface UserFinding {
@@ -129,6 +139,13 @@ export class DrainedLog {
   }
 }
 
+/** The databases of a service, as the trial has left them. */
+export interface ServiceDatabases {
+  /** Undefined: the service has none. */
+  sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[] | undefined
+  readonly sqlite: readonly SqliteDatabase[]
+}
+
 export interface Judging {
   /** Name of the workload. */
   readonly name: string
@@ -138,6 +155,7 @@ export interface Judging {
   readonly allowed: readonly string[]
   /** Topics that the user's clients have written. */
   readonly written: ReadonlySet<string>
+  readonly databases?: ServiceDatabases
   /** For findings of which more is known than the offsets of their records: the breach that harmed each record. */
   readonly breachesOf?: (
     found: UserFinding,
@@ -169,7 +187,7 @@ export function judgeByUser(
   context: CheckContext,
   outside: ReadonlyOutside,
 ): UserJudgement {
-  const { name, check, requires, allowed, written, breachesOf, attribute } = judging
+  const { name, check, requires, allowed, written, databases, breachesOf, attribute } = judging
   const log = DRAINED_LOG.in(outside).records
   let hasSeenLog = false
   let hasSeenDatabase = false
@@ -188,13 +206,11 @@ export function judgeByUser(
     },
     sql(statement, values) {
       hasSeenDatabase = true
-      const postgres = POSTGRES_DATABASE.in(outside)
-      if (postgres !== undefined) return postgres.query(statement, values) as readonly SqlRow[]
-      return SQLITE_DATABASES.in(outside).only?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
+      return databases?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
     },
     get sqlite() {
       hasSeenDatabase = true
-      return SQLITE_DATABASES.in(outside).all
+      return databases?.sqlite ?? []
     },
   }
   const breaches = permittedBreaches(requires, context, log)

@@ -1,5 +1,4 @@
 /** A PostgreSQL with the tables of one workload. Each trial begins with the same content. */
-import { EXTENSIONS } from './extensions.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import type { Outside, PostgresProcess } from './process.ts'
 import { Processes, type ProcessesState, standingStill } from './processes.ts'
@@ -7,6 +6,7 @@ import { queryMessage } from './protocol.ts'
 import { type PostgresRow, type PostgresValue, rowsOf, statementMessages } from './rows.ts'
 import { Statements } from './statements.ts'
 import { CREATED_MS } from './data-directory.ts'
+import { EXTENSIONS } from '../../definition.ts'
 
 /** How many transactions can be open at once. */
 export const MOST_TRANSACTIONS = 6

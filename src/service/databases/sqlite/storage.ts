@@ -1,5 +1,4 @@
 /** Where SQLite keeps its files: on the disk of a simulated machine, or in memory. */
-import type { Overlay } from '../../node/builtins/fs/overlay.ts'
 
 export interface StoredFile {
   readonly size: number
@@ -68,26 +67,4 @@ export class MemoryStorage implements Storage {
   }
 
   sync(): void {}
-}
-
-/**
- * The files that a service also sees with `node:fs`. A file of the project is copied to the machine when it is opened.
- */
-export function machineStorage(overlay: Overlay): Storage {
-  return {
-    pathOf: name => overlay.pathOf(name),
-    open(path, isCreated) {
-      const kind = overlay.kindOf(path)
-      if (kind === 'directory' || (kind === undefined && !isCreated)) return undefined
-      if (kind === undefined) overlay.needFolder(path, 'open')
-      return overlay.own(path)
-    },
-    remove(path) {
-      overlay.remove(path)
-      // Removing a journal commits. A real system writes that within seconds, the simulated disk only when it is told
-      // to.
-      overlay.syncNow(path)
-    },
-    sync: path => overlay.syncNow(path),
-  }
 }

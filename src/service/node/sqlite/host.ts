@@ -3,14 +3,7 @@ import type { Life } from '../life.ts'
 import { Overlay } from '../builtins/fs/overlay.ts'
 import { Connection, type ConnectionObserver, type ConnectionOptions } from '../../databases/sqlite/connection.ts'
 import { Engine } from '../../databases/sqlite/engine.ts'
-import { machineStorage, type Storage } from '../../databases/sqlite/storage.ts'
-
-export interface OpenedDatabase {
-  /** Undefined: it is in memory. */
-  readonly path: string | undefined
-  /** Of the machine. It can be read after the end of the process. */
-  readonly storage: Storage
-}
+import type { Storage } from '../../databases/sqlite/storage.ts'
 
 export class SqliteHost {
   readonly life: Life
@@ -38,5 +31,25 @@ export class SqliteHost {
     const observe = (path: string | undefined): ConnectionObserver | undefined =>
       life.surroundings.followSqlite?.({ path, storage: engine.machine.storage })
     return new Connection(engine, source, { ...options, observe })
+  }
+}
+
+/** The files that a service also sees with `node:fs`. Opening a file of the project copies it to the machine. */
+export function machineStorage(overlay: Overlay): Storage {
+  return {
+    pathOf: name => overlay.pathOf(name),
+    open(path, isCreated) {
+      const kind = overlay.kindOf(path)
+      if (kind === 'directory' || (kind === undefined && !isCreated)) return undefined
+      if (kind === undefined) overlay.needFolder(path, 'open')
+      return overlay.own(path)
+    },
+    remove(path) {
+      overlay.remove(path)
+      // Removing a journal commits. A real system writes that within seconds, the simulated disk only when it is told
+      // to.
+      overlay.syncNow(path)
+    },
+    sync: path => overlay.syncNow(path),
   }
 }

@@ -6,11 +6,12 @@ import { afterAll, describe, expect, it, vi } from 'vitest'
 import { PACKAGE } from '../../../../src/base/package-folder.ts'
 import { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { loadPglite } from '../../../../src/service/databases/postgres/pglite-package.ts'
-import { PostgresHost } from '../../../../src/service/databases/postgres/postgres-host.ts'
+import { PostgresHost } from '../../../../src/service/databases/postgres-host.ts'
 import { readMigrations } from '../../../../src/service/databases/migrations.ts'
 import { runMigrationProgram } from '../../../../src/service/databases/migration-program.ts'
 import { startOptions } from '../../../../src/service/programs.ts'
 import { trialError } from '../../../trial-error.ts'
+import { inProcessNode } from '../../../../src/service/node/in-process-node.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-migrations-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -74,7 +75,7 @@ describe('migrations', () => {
     ]
     const service = { entry: 'main.js', cwd: 'sql', env: { OWN_URL: '{postgres}' } }
     const create = vi.spyOn(PostgresDatabase, 'create')
-    await new PostgresHost({ migrations, extensions: ['citext'] }, service, folder).prepare()
+    await new PostgresHost({ migrations, extensions: ['citext'] }, service, folder).prepare(inProcessNode)
     const database = await (create.mock.results[0]!.value as Promise<PostgresDatabase>)
     create.mockRestore()
     database.reset()
@@ -98,8 +99,8 @@ describe('migrations', () => {
     const bad = write('bad.cjs', 'create table bills (id int)')
     let refusal: unknown
     const database = await PostgresDatabase.create(await loadPglite(folder), async empty => {
-      await runMigrationProgram(empty, 'good.cjs', good)
-      refusal = await runMigrationProgram(empty, 'bad.cjs', bad).catch((error: unknown) => error)
+      await runMigrationProgram(inProcessNode, empty, 'good.cjs', good)
+      refusal = await runMigrationProgram(inProcessNode, empty, 'bad.cjs', bad).catch((error: unknown) => error)
     })
     expect(String(refusal)).toContain('the migration bad.cjs failed: exit code 1')
     const tables = [{ name: 'bills', primaryKey: ['id'], rows: [{ id: 7 }] }]

@@ -4,8 +4,9 @@
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { Duplex } from 'node:stream'
-import type { Address, Life } from '../../life.ts'
+import type { Life } from '../../life.ts'
 import type { Pipe, PipeEnd } from './pipe.ts'
+import type { Address } from '../../../runtime.ts'
 
 /** From the last byte of a request to the first of its answer. */
 const ANSWERS_AFTER_US = 5_000

@@ -6,7 +6,8 @@ import type { Micros } from '../../../../base/time.ts'
 import { type Chunk, chunkFrame, type CloseReason, type Connection } from '../../../../env/network.ts'
 import { GatewayConnection, isBadRequest } from '../../../../wire/gateway-connection.ts'
 import { Authentication } from '../../../../wire/sasl/authentication.ts'
-import type { Address, ByteTap, Life } from '../../life.ts'
+import type { Life } from '../../life.ts'
+import type { Address, ByteTap } from '../../../runtime.ts'
 
 export interface Pipe {
   readonly isOpen: boolean

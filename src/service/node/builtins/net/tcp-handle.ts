@@ -6,11 +6,12 @@ import { executionAsyncId } from 'node:async_hooks'
 import type { Socket } from 'node:net'
 import { msToUs } from '../../../../base/time.ts'
 import type { CloseReason, Connection } from '../../../../env/network.ts'
-import type { Address, Life } from '../../life.ts'
+import type { Life } from '../../life.ts'
 import { errnoOf, systemError } from '../system-error.ts'
 import { addressOf, nameOf } from './addresses.ts'
 import { ChunkPipe, openPipe, type Pipe, type PipeEnd } from './pipe.ts'
 import { connectOutside } from './outside.ts'
+import type { Address } from '../../../runtime.ts'
 
 /** What Node passes to `connect` and `shutdown`. */
 interface Request {

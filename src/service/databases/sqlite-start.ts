@@ -1,15 +1,14 @@
 /** The SQLite file with which each machine of a service begins: migrated once, and copied for every trial. */
-import { dirname, resolve } from 'node:path'
-import { TrialError } from '../../../base/trial-error.ts'
-import type { Life } from '../../node/life.ts'
-import { Overlay } from '../../node/builtins/fs/overlay.ts'
-import { DatabaseCopy, type DatabaseFiles, filesIn, putFiles } from './database-copy.ts'
-import { translating } from './result-codes.ts'
-import { machineStorage, type Storage } from './storage.ts'
-import type { ServiceDefinition, SqliteDefinition } from '../../definition.ts'
-import { readMigrations } from '../migrations.ts'
-import { runMigrationProgram } from '../migration-program.ts'
-import { type StartOptions, startOptions } from '../../programs.ts'
+import { resolve } from 'node:path'
+import { TrialError } from '../../base/trial-error.ts'
+import { DatabaseCopy, type DatabaseFiles, filesIn, putFiles } from './sqlite/database-copy.ts'
+import { translating } from './sqlite/result-codes.ts'
+import type { Storage } from './sqlite/storage.ts'
+import type { ServiceDefinition, SqliteDefinition } from '../definition.ts'
+import { readMigrations } from './migrations.ts'
+import { runMigrationProgram } from './migration-program.ts'
+import { type StartOptions, startOptions } from '../programs.ts'
+import type { ServiceProcess, ServiceRuntime } from '../runtime.ts'
 
 export class SqliteStart {
   private readonly definition: SqliteDefinition
@@ -36,28 +35,25 @@ export class SqliteStart {
   }
 
   /** @throws TrialError('config') when a migration fails */
-  async prepare(): Promise<void> {
-    if (this.definition.migrations !== undefined) this.files = await (this.migrating ??= this.migrate())
+  async prepare(runtime: ServiceRuntime): Promise<void> {
+    if (this.definition.migrations !== undefined) this.files = await (this.migrating ??= this.migrate(runtime))
   }
 
   /** Called before the program of a process runs. */
-  provide(life: Life): void {
-    if (this.disks.has(life.env.disk)) return
-    this.disks.add(life.env.disk)
-    this.put(life, this.files)
+  provide(process: ServiceProcess, disk: object): void {
+    if (this.disks.has(disk)) return
+    this.disks.add(disk)
+    this.put(process, this.files)
   }
 
-  /** Makes the folder, as a volume would be there. @param files undefined: the file of the project stays, if any */
-  private put(life: Life, files: DatabaseFiles | undefined): Storage {
-    const overlay = new Overlay(life, () => this.folder)
-    const storage = machineStorage(overlay)
-    overlay.makeDirectory(dirname(this.path))
-    overlay.syncNow(this.path)
+  /** @param files undefined: the file of the project stays, if any */
+  private put(process: ServiceProcess, files: DatabaseFiles | undefined): Storage {
+    const storage = process.volume(this.folder, this.path)
     if (files !== undefined) putFiles(storage, this.path, files)
     return storage
   }
 
-  private async migrate(): Promise<DatabaseFiles> {
+  private async migrate(runtime: ServiceRuntime): Promise<DatabaseFiles> {
     const { folder, path, options } = this
     let files: DatabaseFiles = new Map()
     for (const migration of readMigrations(folder, this.definition.migrations, options.folder)) {
@@ -66,12 +62,9 @@ export class SqliteStart {
         const before = files
         let storage: Storage | undefined
         const { name, program: entry, args = [] } = migration
-        await runMigrationProgram(
-          undefined,
-          name,
-          { ...options, entry, args },
-          life => (storage = this.put(life, before)),
-        )
+        await runMigrationProgram(runtime, undefined, name, { ...options, entry, args }, process => {
+          storage = this.put(process, before)
+        })
         files = filesIn(storage!, path)
       }
     }

@@ -2,11 +2,11 @@
  * What services leave outside themselves: records, rows of databases and calls to other systems. The default check
  * looks for the ids of the fed records in it.
  */
-import { partitionName } from '../../base/partition-name.ts'
-import { decodeUtf8 } from '../../base/utf8.ts'
-import type { ConsumerRecord } from '../../client/completed-fetch.ts'
-import type { OutsideCall } from '../node/life.ts'
-import { OutsideKey } from '../../../workloads/outside.ts'
+import { partitionName } from '../base/partition-name.ts'
+import { decodeUtf8 } from '../base/utf8.ts'
+import type { ConsumerRecord } from '../client/completed-fetch.ts'
+import { OutsideKey } from '../../workloads/outside.ts'
+import type { OutsideCall } from './runtime.ts'
 
 /**
  * The id in the value of a record is this plus the id of its send: seven digits, which rarely stand there by chance.

@@ -1,8 +1,8 @@
 /** Observes the statements that a service sends over one connection to PostgreSQL, and their results. */
-import type { Env } from '../../../env/env.ts'
-import { errorFields, type Message, splitMessages, textsOf } from './protocol.ts'
-import { rowsOf } from './rows.ts'
-import type { ByteTap } from '../../node/life.ts'
+import type { Env } from '../../env/env.ts'
+import { errorFields, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
+import { rowsOf } from './postgres/rows.ts'
+import type { ByteTap } from '../runtime.ts'
 
 /** Codes in the place of a protocol version: the client asks whether it may encrypt, and gets one byte. */
 const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])

@@ -2,15 +2,15 @@
  * The final drain of trials with services. Records that services have written are traces of their work. They are left
  * out of the history, which is about the records of the reference producers.
  */
-import type { Task } from '../base/task.ts'
-import { openTransactions } from '../../workloads/clients/end-transactions.ts'
-import type { PayloadOf, ReadRecord } from '../../workloads/clients/records.ts'
-import type { DrainContext, DrainResult } from '../../workloads/contract.ts'
-import { drainForUser } from '../../workloads/user/fed-topics.ts'
-import type { ServiceDefinition } from './definition.ts'
-import { SERVICE_ACTIVITY } from './service-activity.ts'
-import { TRAFFIC } from './traffic/service-traffic.ts'
-import { traceOf, TRACES } from './verdict/traces.ts'
+import type { Task } from '../../base/task.ts'
+import { openTransactions } from '../../../workloads/clients/end-transactions.ts'
+import type { PayloadOf, ReadRecord } from '../../../workloads/clients/records.ts'
+import type { DrainContext, DrainResult } from '../../../workloads/contract.ts'
+import { drainForUser } from '../../../workloads/user/fed-topics.ts'
+import type { ServiceDefinition } from '../definition.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { traceOf, TRACES } from '../traces.ts'
 
 export function* drainServices(
   context: DrainContext,

@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { defineService, type ServiceDefinition } from '../../../../src/index.ts'
-import { runTrials } from '../../../../src/vitest/index.ts'
+import { defineService, type ServiceDefinition } from '../../../src/index.ts'
+import { runTrials } from '../../../src/vitest/index.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
 
-const entry = '../../programs/booker.cjs'
+const entry = '../programs/booker.cjs'
 const file = 'data/books.db'
 
 /** @returns `valid`, or what was found */

@@ -1,25 +1,14 @@
 /** The SQLite files that the services of a trial have opened: their rows are traces, and checks can query them. */
-import { TrialError } from '../../../base/trial-error.ts'
-import { type Connection, quotedName } from './connection.ts'
-import { DatabaseCopy, filesIn } from './database-copy.ts'
-import { SqliteFailure, translating } from './result-codes.ts'
-import type { Storage } from './storage.ts'
-import { rowOf, type Value } from './values.ts'
-import type { SqlRow, SqlValue } from '../../../../workloads/clients/sql-database.ts'
-import { type Trace, TRACES } from '../../verdict/traces.ts'
-import { type Outside, OutsideKey } from '../../../../workloads/outside.ts'
-
-/** One SQLite file on one machine, with what was committed at the end of the trial. */
-export interface SqliteDatabase {
-  /** The name of the service, or its key in `services`. */
-  readonly program: string
-  /** The machine, such as `client-3`. */
-  readonly host: string
-  /** Relative to the folder in which the process starts; of a file elsewhere, only the name. */
-  readonly file: string
-  /** Blobs come as text, and so do integers that are too large for a number. */
-  sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]
-}
+import { TrialError } from '../../base/trial-error.ts'
+import { type Connection, quotedName } from './sqlite/connection.ts'
+import { DatabaseCopy, filesIn } from './sqlite/database-copy.ts'
+import { SqliteFailure, translating } from './sqlite/result-codes.ts'
+import type { Storage } from './sqlite/storage.ts'
+import { rowOf, type Value } from './sqlite/values.ts'
+import type { SqlRow, SqlValue } from '../../../workloads/clients/sql-database.ts'
+import { type Trace, TRACES } from '../traces.ts'
+import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
+import type { SqliteDatabase } from '../../../workloads/user/scripts/finished-trial.ts'
 
 interface OpenedFile extends Omit<SqliteDatabase, 'sql'> {
   readonly path: string

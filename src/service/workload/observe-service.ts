@@ -2,22 +2,22 @@
  * Observes one process of a user's service: what it logs, and what it exchanges with brokers, with the line of its
  * code.
  */
-import { POSTGRES_PORT } from './databases/postgres/server.ts'
-import type { Address, ByteTap, OutsideCall } from './node/life.ts'
-import { ObservedService } from '../wire/tap/service/observed-service.ts'
-import type { ConnectionTap } from '../wire/tap/tap.ts'
-import type { ClientContext } from '../../workloads/contract.ts'
-import { pathBelow } from '../../workloads/user/scripts/user-place.ts'
-import { observeSqlite } from './databases/sqlite/observed-sqlite.ts'
-import { ObservedStatements } from './databases/postgres/observed-statements.ts'
-import { noteTopics, REQUESTED_TOPICS } from './traffic/requested-topics.ts'
-import { type CodeLine, lineOfOperation, lineOnStack, watchLines } from './node/user-lines.ts'
+import { POSTGRES_PORT } from '../databases/postgres/server.ts'
+import { ObservedService } from '../../wire/tap/service/observed-service.ts'
+import type { ConnectionTap } from '../../wire/tap/tap.ts'
+import type { ClientContext } from '../../../workloads/contract.ts'
+import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
+import { observeSqlite } from '../databases/observed-sqlite.ts'
+import { ObservedStatements } from '../databases/observed-statements.ts'
+import { noteTopics, REQUESTED_TOPICS } from '../traffic/requested-topics.ts'
+import type { Address, ByteTap, CodeLine, OutsideCall, ServiceRuntime } from '../runtime.ts'
 
 /** Characters of a body that traces keep. */
 const LONGEST = 1_000
 
 /** @param folder paths of files begin here */
 export function observeService(
+  runtime: ServiceRuntime,
   { env, logEnds, outside }: Pick<ClientContext, 'env' | 'logEnds' | 'outside'>,
   folder: string,
 ) {
@@ -28,8 +28,7 @@ export function observeService(
   }
   const shown = (line: CodeLine | undefined): string | null =>
     line === undefined ? null : `${pathBelow(folder, line.path)}:${line.line}`
-  const line = (call?: RegExp): string | null => shown(lineOnStack() ?? lineOfOperation(call))
-  if (env.isTraced) watchLines()
+  const line = (call?: RegExp): string | null => shown(runtime.currentLine(call))
   const service = new ObservedService({ env, topicOf, line })
   const requested = REQUESTED_TOPICS.in(outside)
   let statements = 0

@@ -1,13 +1,13 @@
 /** Tests the topics of services: plans with tiny segments must not make leaders refuse the batches of a service. */
 import { expect, it } from 'vitest'
-import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import { generatePlan } from '../../src/plan/generate-plan.ts'
-import { defineService } from '../../src/service/define-service.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import { generatePlan } from '../../../src/plan/generate-plan.ts'
+import { defineService } from '../../../src/service/workload/define-service.ts'
 
 it('have segments that hold a batch, also where the plan has tiny ones', () => {
   const service = defineService({
     name: 'copier',
-    entry: './programs/copier.cjs',
+    entry: '../programs/copier.cjs',
     feeds: [{ name: 'orders' }],
     writes: [{ name: 'copies' }, { name: 'small', configs: { 'segment.bytes': '900' } }],
   })

@@ -1,10 +1,10 @@
 /** Observes the statements of one connection of a service to SQLite, and their results. */
 import { isUtf8 } from 'node:buffer'
-import type { Env } from '../../../env/env.ts'
-import type { Connection, StatementEnd } from './connection.ts'
-import { nameOf, SqliteFailure } from './result-codes.ts'
-import type { Statement } from './statement.ts'
-import { literalOf, rowOf, type Value } from './values.ts'
+import type { Env } from '../../env/env.ts'
+import type { Connection, StatementEnd } from './sqlite/connection.ts'
+import { nameOf, SqliteFailure } from './sqlite/result-codes.ts'
+import type { Statement } from './sqlite/statement.ts'
+import { literalOf, rowOf, type Value } from './sqlite/values.ts'
 import { shownValue } from './sqlite-databases.ts'
 
 const LONGEST = 400

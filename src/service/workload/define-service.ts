@@ -1,35 +1,45 @@
 /**
- * Workloads around a user's own service, which runs as it is (src/service). Reference producers fill the topics that it
+ * Workloads around a user's own service, which a runtime hosts as it is. Reference producers fill the topics that it
  * reads, and a check judges what it left behind.
  */
 import { resolve } from 'node:path'
 import type { Arbitrary } from 'fast-check'
-import { OUTSIDE_CLIENT_SETTINGS } from '../config/cluster.ts'
-import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../config/workload.ts'
-import type { Task } from '../base/task.ts'
-import { TrialError } from '../base/trial-error.ts'
-import { forgetProcesses } from './node/thread.ts'
-import { runClient } from '../../workloads/clients/client-script.ts'
-import type { PayloadOf } from '../../workloads/clients/records.ts'
-import type { ClientContext, Workload } from '../../workloads/contract.ts'
-import { consumerSpec, inTimeOrder } from '../../workloads/draft-parts.ts'
-import { drawSends, feederHosts, feederSpec, type UserTopic, userTopicSpec } from '../../workloads/user/fed-topics.ts'
-import { callingFolder } from '../../workloads/user/scripts/user-place.ts'
-import { readableCodecs } from './traffic/client-libraries.ts'
-import { checkServiceDefinition } from './definition-problems.ts'
-import type { ServiceDefinition } from './definition.ts'
+import { OUTSIDE_CLIENT_SETTINGS } from '../../config/cluster.ts'
+import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../config/workload.ts'
+import type { Task } from '../../base/task.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { runClient } from '../../../workloads/clients/client-script.ts'
+import type { PayloadOf } from '../../../workloads/clients/records.ts'
+import type { ClientContext, Workload } from '../../../workloads/contract.ts'
+import { consumerSpec, inTimeOrder } from '../../../workloads/draft-parts.ts'
+import {
+  drawSends,
+  feederHosts,
+  feederSpec,
+  type UserTopic,
+  userTopicSpec,
+} from '../../../workloads/user/fed-topics.ts'
+import { callingFolder } from '../../../workloads/user/scripts/user-place.ts'
+import { readableCodecs } from '../traffic/client-libraries.ts'
+import { checkServiceDefinition } from '../definition-problems.ts'
+import type { ServiceDefinition } from '../definition.ts'
 import { drainServices } from './drain-services.ts'
-import { judgeService } from './verdict/judge-service.ts'
-import { LostResults } from './verdict/lost-results.ts'
-import { POSTGRES_HOST, PostgresHost } from './databases/postgres/postgres-host.ts'
-import { HostNames, type Program, programsOf, startOptions } from './programs.ts'
+import { judgeService } from '../verdict/judge-service.ts'
+import { LostResults } from '../verdict/lost-results.ts'
+import { POSTGRES_DATABASE, POSTGRES_HOST, PostgresHost } from '../databases/postgres-host.ts'
+import { HostNames, type Program, programsOf, startOptions } from '../programs.ts'
 import { runService } from './run-service.ts'
-import { SQLITE_DATABASES } from './databases/sqlite/sqlite-databases.ts'
-import { SqliteStart } from './databases/sqlite/sqlite-start.ts'
-import { FIRST_ID } from './verdict/traces.ts'
-import { SERVICE_ACTIVITY } from './service-activity.ts'
-import { unwatchLines } from './node/user-lines.ts'
+import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
+import { SqliteStart } from '../databases/sqlite-start.ts'
+import { FIRST_ID } from '../traces.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import type { ServiceRuntime } from '../runtime.ts'
+import { inProcessNode } from '../node/in-process-node.ts'
+import type { ServiceDatabases } from '../../../workloads/user/scripts/finished-trial.ts'
+import type { ReadonlyOutside } from '../../../workloads/outside.ts'
+import type { SqlRow } from '../../../workloads/clients/sql-database.ts'
 
+const runtime: ServiceRuntime = inProcessNode
 const FEEDERS = 2
 const OTHER_VERSION = 'the plan was made with another version of the definition'
 
@@ -55,13 +65,10 @@ export function defineService(definition: ServiceDefinition): Workload {
     describes: definition.describes ?? 'a service of your own',
     draw: shape => draw(definition, programs, postgres, shape).map(drawn => ({ ...drawn, codecs })),
     async prepare() {
-      await postgres?.prepare()
-      await sqlite?.prepare()
+      await postgres?.prepare(runtime)
+      await sqlite?.prepare(runtime)
     },
-    ended() {
-      unwatchLines()
-      forgetProcesses()
-    },
+    ended: () => runtime.ended(),
     *client(context) {
       if (!context.operations.some(({ f }) => f === 'run')) {
         checkSends(definition, context)
@@ -84,7 +91,16 @@ export function defineService(definition: ServiceDefinition): Workload {
       return restart === 'always' || (restart === 'on-failure' && reason !== 'exit code 0')
     },
     ...(definition.check === undefined ? { compare: (trial, runs) => lostResults.compare(trial, runs) } : {}),
-    check: (history, context, outside) => judgeService(definition, history, context, outside, entries),
+    check: (history, context, outside) =>
+      judgeService(definition, history, context, outside, { entries, databases: databasesIn(outside) }),
+  }
+}
+
+function databasesIn(outside: ReadonlyOutside): ServiceDatabases {
+  const [postgres, sqlite] = [POSTGRES_DATABASE.in(outside), SQLITE_DATABASES.in(outside)]
+  return {
+    sql: (...query) => (postgres?.query(...query) as readonly SqlRow[] | undefined) ?? sqlite.only?.sql(...query),
+    sqlite: sqlite.all,
   }
 }
 
@@ -114,7 +130,7 @@ function runProgram(
   if (program === undefined)
     throw new TrialError('config', `service '${definition.name}' has no program '${run.script}'`, OTHER_VERSION)
   const brokers = spec.config.bootstrapServers ?? []
-  return runService(context, {
+  return runService(runtime, context, {
     name: program.name,
     ...startOptions(program.definition, folder, brokers, definition.postgres !== undefined),
     root: folder,

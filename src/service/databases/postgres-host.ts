@@ -1,19 +1,20 @@
 /** The PostgreSQL database of a service: a machine of the plan, which faults can strike like any client. */
-import type { ClientSpec, OperationDraft, WorkloadShape } from '../../../config/workload.ts'
-import { TrialError } from '../../../base/trial-error.ts'
-import { PostgresDatabase } from './database.ts'
-import { loadPglite } from './pglite-package.ts'
-import { PostgresError } from './rows.ts'
-import { PostgresServer } from './server.ts'
-import type { ClientContext } from '../../../../workloads/contract.ts'
-import { consumerSpec } from '../../../../workloads/draft-parts.ts'
-import type { PostgresDefinition, ProgramDefinition } from '../../definition.ts'
-import { EXTENSIONS, extensionsIn, readMigrations } from '../migrations.ts'
-import { runMigrationProgram } from '../migration-program.ts'
-import { startOptions } from '../../programs.ts'
-import { TRAFFIC } from '../../traffic/service-traffic.ts'
-import { TRACES } from '../../verdict/traces.ts'
-import { optionalKey, type Outside } from '../../../../workloads/outside.ts'
+import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { PostgresDatabase } from './postgres/database.ts'
+import { loadPglite } from './postgres/pglite-package.ts'
+import { PostgresError } from './postgres/rows.ts'
+import { PostgresServer } from './postgres/server.ts'
+import type { ClientContext } from '../../../workloads/contract.ts'
+import { consumerSpec } from '../../../workloads/draft-parts.ts'
+import { EXTENSIONS, type PostgresDefinition, type ProgramDefinition } from '../definition.ts'
+import { extensionsIn, readMigrations } from './migrations.ts'
+import { runMigrationProgram } from './migration-program.ts'
+import { startOptions } from '../programs.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { TRACES } from '../traces.ts'
+import { optionalKey, type Outside } from '../../../workloads/outside.ts'
+import type { ServiceRuntime } from '../runtime.ts'
 
 export const POSTGRES_HOST = 'postgres'
 
@@ -35,8 +36,8 @@ export class PostgresHost {
   }
 
   /** Starts the database and creates its tables, once for all trials. */
-  async prepare(): Promise<void> {
-    this.loaded = await (this.database ??= this.create())
+  async prepare(runtime: ServiceRuntime): Promise<void> {
+    this.loaded = await (this.database ??= this.create(runtime))
   }
 
   /** The database's part of a plan. */
@@ -71,7 +72,7 @@ export class PostgresHost {
     }
   }
 
-  private async create(): Promise<PostgresDatabase> {
+  private async create(runtime: ServiceRuntime): Promise<PostgresDatabase> {
     const { folder, definition } = this
     // Programs may check all variables of the service, also those that name brokers.
     const options = startOptions(this.service, folder, ['broker-1'], true)
@@ -82,7 +83,7 @@ export class PostgresHost {
         if ('sql' in migration) apply(database, migration)
         else {
           const { name, program, args = [] } = migration
-          await runMigrationProgram(database, name, { ...options, entry: program, args })
+          await runMigrationProgram(runtime, database, name, { ...options, entry: program, args })
         }
       }
     }

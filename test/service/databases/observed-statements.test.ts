@@ -1,10 +1,10 @@
 /** Tests that traces tell what a service asked of PostgreSQL, and what it got. */
 import { expect, it } from 'vitest'
-import type { Env } from '../../../../src/env/env.ts'
-import type { Observation } from '../../../../src/env/observation.ts'
-import { errorMessage, message, queryMessage } from '../../../../src/service/databases/postgres/protocol.ts'
-import { statementMessages } from '../../../../src/service/databases/postgres/rows.ts'
-import { ObservedStatements } from '../../../../src/service/databases/postgres/observed-statements.ts'
+import type { Env } from '../../../src/env/env.ts'
+import type { Observation } from '../../../src/env/observation.ts'
+import { errorMessage, message, queryMessage } from '../../../src/service/databases/postgres/protocol.ts'
+import { statementMessages } from '../../../src/service/databases/postgres/rows.ts'
+import { ObservedStatements } from '../../../src/service/databases/observed-statements.ts'
 
 const ENCRYPT = Buffer.from([0, 0, 0, 8, 4, 210, 22, 47])
 const START = Buffer.concat([Buffer.from([0, 0, 0, 17, 0, 3, 0, 0]), Buffer.from('user\0me\0\0')])

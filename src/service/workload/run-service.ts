@@ -2,21 +2,21 @@
  * Runs one process of a user's service. When the faults have healed and the services have nothing left to do, it gets
  * SIGTERM, as from an orchestrator, and is killed after a grace period.
  */
-import type { Task } from '../base/task.ts'
-import { msToUs } from '../base/time.ts'
-import { BROKER_PORT } from '../config/cluster.ts'
-import { startService } from './node/service-process.ts'
-import type { ClientContext } from '../../workloads/contract.ts'
-import { pathBelow } from '../../workloads/user/scripts/user-place.ts'
-import { showsAbortMarker, showsTimeout } from './traffic/client-libraries.ts'
+import type { Task } from '../../base/task.ts'
+import { msToUs } from '../../base/time.ts'
+import { BROKER_PORT } from '../../config/cluster.ts'
+import type { ClientContext } from '../../../workloads/contract.ts'
+import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
+import { showsAbortMarker, showsTimeout } from '../traffic/client-libraries.ts'
 import { observeService } from './observe-service.ts'
-import type { HostNames, StartOptions } from './programs.ts'
-import { routeOf } from './routes.ts'
-import { SERVICE_ACTIVITY } from './service-activity.ts'
-import { ServiceTraffic } from './traffic/service-traffic.ts'
-import { SQLITE_DATABASES } from './databases/sqlite/sqlite-databases.ts'
-import type { SqliteStart } from './databases/sqlite/sqlite-start.ts'
-import { traceOfCall, TRACES } from './verdict/traces.ts'
+import type { HostNames, StartOptions } from '../programs.ts'
+import { routeOf } from '../routes.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { ServiceTraffic } from '../traffic/service-traffic.ts'
+import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
+import type { SqliteStart } from '../databases/sqlite-start.ts'
+import { traceOfCall, TRACES } from '../traces.ts'
+import type { ServiceRuntime } from '../runtime.ts'
 
 const GRACE_MS = 10_000
 const LOOK_EVERY_MS = 500
@@ -32,19 +32,17 @@ export interface ServiceProgram extends StartOptions {
   readonly feeders: readonly string[]
   /** Topics that the trial fills. */
   readonly reads: ReadonlySet<string>
-  /** Files of modules that replace others, by the names of these. */
-  readonly standIns: ReadonlyMap<string, string>
   readonly sqlite: SqliteStart | undefined
 }
 
-export function* runService(context: ClientContext, program: ServiceProgram): Task<void> {
+export function* runService(runtime: ServiceRuntime, context: ClientContext, program: ServiceProgram): Task<void> {
   const { env, edge, spec, stop, settleUs, outside, logEnds, isBusy } = context
   const traffic = ServiceTraffic.of(outside, logEnds, () => env.now())
   const activity = SERVICE_ACTIVITY.of(outside)
   activity.starts(env.node, program.name, env.now())
-  const observed = observeService(context, program.root)
+  const observed = observeService(runtime, context, program.root)
   const brokers = spec.config.bootstrapServers ?? []
-  const life = startService(
+  const process = runtime.start(
     {
       env,
       trial: outside,
@@ -91,13 +89,12 @@ export function* runService(context: ClientContext, program: ServiceProgram): Ta
     },
     program,
   )
-  program.sqlite?.provide(life)
+  program.sqlite?.provide(process, env.disk)
   yield* stop.wait()
   while (program.feeders.some(isBusy) || !traffic.isDone(program.reads, settleUs, activity.isRecovering(env.now())))
     yield* env.sleep(msToUs(LOOK_EVERY_MS)).wait()
   activity.concludes(env.now())
-  life.isStopping = true
-  life.kill('SIGTERM')
+  process.stop('SIGTERM')
   yield* env.sleep(msToUs(GRACE_MS)).wait()
   env.halt('shutdown')
 }

@@ -1,14 +1,14 @@
 /** Tests plans that were saved before their definition of services changed. */
 import { expect, it } from 'vitest'
-import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
-import { generatePlan } from '../../src/plan/generate-plan.ts'
-import { runTrial } from '../../src/trial/run-plan.ts'
-import { defineService } from '../../src/service/define-service.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
+import { generatePlan } from '../../../src/plan/generate-plan.ts'
+import { runTrial } from '../../../src/trial/run-plan.ts'
+import { defineService } from '../../../src/service/workload/define-service.ts'
 
 const serviceWith = (...topics: readonly string[]) =>
   defineService({
     name: 'copier',
-    entry: './programs/copier.cjs',
+    entry: '../programs/copier.cjs',
     feeds: topics.map(name => ({ name })),
     records: [20, 20],
   })

@@ -1,0 +1,32 @@
+/** The runtime that hosts programs for Node in the thread of the simulation. */
+import { dirname } from 'node:path'
+import type { ServiceRuntime } from '../runtime.ts'
+import { Overlay } from './builtins/fs/overlay.ts'
+import { startService } from './service-process.ts'
+import { machineStorage } from './sqlite/host.ts'
+import { forgetProcesses } from './thread.ts'
+import { lineOfOperation, lineOnStack, unwatchLines, watchLines } from './user-lines.ts'
+
+export const inProcessNode: ServiceRuntime = {
+  start(surroundings, options) {
+    if (surroundings.env.isTraced) watchLines()
+    const incarnation = startService(surroundings, options)
+    return {
+      stop(signal) {
+        incarnation.isStopping = true
+        incarnation.kill(signal)
+      },
+      volume(project, file) {
+        const overlay = new Overlay(incarnation, () => project)
+        overlay.makeDirectory(dirname(file))
+        overlay.syncNow(file)
+        return machineStorage(overlay)
+      },
+    }
+  },
+  currentLine: call => lineOnStack() ?? lineOfOperation(call),
+  ended() {
+    unwatchLines()
+    forgetProcesses()
+  },
+}
