@@ -13,7 +13,10 @@ const ROOMS = ['src', 'checkers', 'workloads', 'reports', 'bench', 'examples']
 
 const GROUND = ['base', 'env', 'config', 'protocol']
 const CLUSTER = [...GROUND, 'rpc', 'storage', 'metadata', 'raft', 'controller', 'coordinator', 'broker', 'client']
-/** Folder -> other folders that it may import. */
+const SERVICE_GROUND = [...GROUND, 'client', 'history', 'checkers', 'wire', 'workloads']
+const SERVICE_PARTS = ['service', 'service/traffic', 'service/databases']
+const DATABASE_ENGINES = ['service/databases/postgres', 'service/databases/sqlite']
+/** Folder -> other folders that it may import. A subfolder that is listed does not count as part of its parent. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   env: ['base', 'config'],
@@ -35,21 +38,17 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   plan: ['base', 'config', 'protocol', 'trace', 'nemesis'],
   checkers: ['base', 'env', 'config', 'history'],
   wire: [...GROUND, 'client', 'history'],
-  service: ['base', 'env', 'wire'],
-  postgres: ['base', 'env'],
-  workloads: [
-    'base',
-    'env',
-    'config',
-    'protocol',
-    'client',
-    'history',
-    'checkers',
-    'wire',
-    'service',
-    'postgres',
-    'sim',
-  ],
+  workloads: [...GROUND, 'client', 'history', 'checkers'],
+  'service/databases/sqlite': ['base', 'env'],
+  // Definition, traffic and verdict import neither a runtime nor PostgreSQL. Only `service/workload` chooses a runtime.
+  service: [...SERVICE_GROUND, 'service/databases/sqlite'],
+  'service/traffic': [...SERVICE_GROUND, 'service'],
+  'service/verdict': [...SERVICE_GROUND, 'service', 'service/traffic'],
+  'service/node': ['base', 'env', 'wire', 'workloads', 'service', 'service/databases/sqlite'],
+  'service/databases/postgres': ['base', 'env', 'service'],
+  'service/databases': [...GROUND, 'sim', 'workloads', 'service', 'service/traffic', ...DATABASE_ENGINES],
+  'service/workload': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'service/verdict', 'service/node'],
+  'service/init': ['base', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS],
   backend: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'wire'],
   trial: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'backend'],
   reports: ['base', 'env', 'trace', 'history', 'checkers', 'plan', 'nemesis'],
@@ -66,6 +65,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'checkers',
     'workloads',
     'service',
+    'service/init',
     'reports',
     'plan',
     'backend',
@@ -73,7 +73,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'artifacts',
     'campaign',
   ],
-  index: ['base', 'config', 'history', 'checkers', 'workloads', 'service', 'trial'],
+  index: ['base', 'config', 'history', 'checkers', 'workloads', 'service', 'service/workload', 'trial'],
 }
 
 function filesBelow(folder: string): string[] {
@@ -88,8 +88,9 @@ const files = ROOMS.flatMap(filesBelow)
 
 /** `src/sim/kernel.ts` -> `sim`; `checkers/x/y.ts` -> `checkers`; `src/index.ts` -> `index`. */
 function folderOf(path: string): string {
-  const [first, second] = path.split('/')
-  return first === 'src' ? second!.replace(/\.ts$/, '') : first!
+  const parts = path.replace(/^src\/|\.ts$/g, '').split('/')
+  const folders = parts.map((_, depth) => parts.slice(0, depth + 1).join('/'))
+  return folders.findLast(folder => folder in MAY_IMPORT) ?? parts[0]!
 }
 
 function importsOf(path: string): string[] {

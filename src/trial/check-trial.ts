@@ -8,7 +8,7 @@ import { kafkaLogChecker } from '../../checkers/kafka-log/kafka-log-checker.ts'
 import { checkLiveness, type LivePartition, neverCameUp } from '../../checkers/liveness/liveness.ts'
 import type { DrainResult } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
-import { ClientSettings } from '../../workloads/user/scripts/client-settings.ts'
+import { CLIENT_SETTINGS } from '../../workloads/user/scripts/client-settings.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
 import type { Micros } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
@@ -87,7 +87,7 @@ export function checkRecovery(trial: RunningTrial, { healedAt, drain, unread }: 
     {
       healedAt,
       endedAt: simulation.now,
-      boundUs: plan.timing.settleUs + (clients.unfinished.length === 0 ? 0 : ClientSettings.in(trial.outside).extraUs),
+      boundUs: plan.timing.settleUs + (clients.unfinished.length === 0 ? 0 : CLIENT_SETTINGS.in(trial.outside).extraUs),
       partitions: view
         .partitions()
         .filter(({ topic }) => topics.has(topic))

@@ -13,7 +13,7 @@
  * users, a loop that also settles their promises after each kernel event. Both loops give the same events.
  */
 import type { DrainResult, FinishedRun, Workload } from '../../workloads/contract.ts'
-import { ClientSettings } from '../../workloads/user/scripts/client-settings.ts'
+import { CLIENT_SETTINGS } from '../../workloads/user/scripts/client-settings.ts'
 import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import { invariant } from '../base/assert.ts'
 import { partitionForId } from '../base/java-hash.ts'
@@ -229,7 +229,7 @@ function* recover(trial: RunningTrial): Steps<Recovery> {
 /** Users' clients get more time than the plan's if their timeouts are longer. They may set one while this waits. */
 function* awaitUsersClients(trial: RunningTrial, deadline: Micros): Steps<void> {
   const { simulation, clients, outside } = trial
-  const leftUs = (): Micros => deadline + ClientSettings.in(outside).waitedUs - simulation.now
+  const leftUs = (): Micros => deadline + CLIENT_SETTINGS.in(outside).waitedUs - simulation.now
   const isDone = (): boolean => hasRecovered(trial) || clients.unfinished.length === 0
   while (leftUs() > 0 && !isDone()) yield* until(trial, leftUs(), isDone)
 }

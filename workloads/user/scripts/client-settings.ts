@@ -3,7 +3,7 @@
  * its time for recovery covers only the usual timeouts: longer ones are added here, while the trial runs.
  */
 import { formatTime, type Micros, type Millis, msToUs } from '../../../src/base/time.ts'
-import { OutsideKey, type ReadonlyOutside } from '../../outside.ts'
+import { OutsideKey } from '../../outside.ts'
 
 export const CLIENT_SETTINGS = new OutsideKey('client-settings', () => new ClientSettings())
 
@@ -41,10 +41,6 @@ export class ClientSettings {
   /** By group and instance id. */
   private readonly members = new Map<string, readonly StaticMember[]>()
   private readonly shared = new Map<string, SharedInstanceId>()
-
-  static in(outside: ReadonlyOutside): ClientSettings {
-    return CLIENT_SETTINGS.in(outside)
-  }
 
   /** @param usualMs the value that the plan's time for recovery covers */
   setsTimeout(name: TimeoutName, ms: Millis, usualMs: Millis): void {
