@@ -13,6 +13,7 @@ import type {
 import { addToTotals, emptyTotals } from '../../src/campaign/campaign.ts'
 import type { WorkerPool as Pool } from '../../src/campaign/executors/worker-pool.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
+import { LONG } from '../long.ts'
 
 const { runCampaign, WorkerPool } = (await import('../../dist/bench/for-scripts.js' as string)) as {
   runCampaign: typeof RunCampaign
@@ -47,7 +48,7 @@ async function campaign(
 }
 
 describe('a campaign', () => {
-  it('explores the same with one worker, with two, and in shards', async () => {
+  it('explores the same with one worker, with two, and in shards', LONG, async () => {
     const two = await campaign({})
     expect(two.totals.trials).toBe(6)
     expect(new Set(two.digests).size).toBe(6)
@@ -78,7 +79,7 @@ describe('a campaign', () => {
     expect(failing[0]!.failure!.token).toMatch(/^t5/)
   })
 
-  it('stops when its time is up, but not before it has done enough', async () => {
+  it('stops when its time is up, but not before it has done enough', LONG, async () => {
     expect((await campaign({ trials: 10_000, timeMs: 1, jobs: 1 })).totals.trials).toBeLessThanOrEqual(1)
     const patient = await campaign({
       trials: 10_000,

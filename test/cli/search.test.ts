@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { RELEASES } from '../../src/trial/released/releases.ts'
 import { emptyFolder, removeFolders, trial, trials } from './run-cli.ts'
+import { LONG, oneIn } from '../long.ts'
 
 afterAll(removeFolders)
 
@@ -21,7 +22,7 @@ function linesIn(cwd: string, name: string): Line[] {
   return lines.map(line => JSON.parse(line) as Line).sort((a, b) => a.index - b.index)
 }
 
-it('saves a corpus with which a later campaign begins, and merges a shard that has no block', async () => {
+it('saves a corpus with which a later campaign begins, and merges a shard that has no block', LONG, async () => {
   const cwd = emptyFolder()
   const learn = [...SMALL, '--seeds', '50', '--corpus', 'c.json']
   writeFileSync(join(cwd, 'none.json'), '{"corpusFormat":1,"plans":[]}')
@@ -37,9 +38,9 @@ it('saves a corpus with which a later campaign begins, and merges a shard that h
   await trial(cwd, ...learn, '--seed', 'later', '--seeds', '2', '--reporter', 'jsonl=later.jsonl')
   const isKnown = ({ digest }: Line): boolean => lines.some(line => line.digest === digest)
   expect(linesIn(cwd, 'later.jsonl').map(isKnown)).toEqual([false, true])
-}, 120_000)
+})
 
-it('learns only on request or with a corpus, however long the campaign is', async () => {
+it('learns only on request or with a corpus, however long the campaign is', LONG, async () => {
   const cwd = emptyFolder()
   const requests = [['--seeds', '1001'], ['--until-failure'], ['--search', 'learning'], ['--save-corpus', 'c.json']]
   const outcomes = await trials(requests.map(flags => ({ cwd, args: ['run', '--print-config', ...flags] })))
@@ -56,7 +57,7 @@ it('resumes a campaign with the search that it began with', async () => {
   expect(JSON.parse(stdout)).toMatchObject({ baseSeed: 's', search: 'learning' })
 })
 
-it.each([
+oneIn(5).each([
   [['--search', 'lerning'], "did you mean 'learning'"],
   [['--search', 'random', '--save-corpus', 'c.json'], 'a random search has no corpus'],
   [['--corpus', 'absent.json'], "cannot read a corpus from 'absent.json'"],

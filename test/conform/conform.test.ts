@@ -16,7 +16,7 @@ import { oneIn } from '../long.ts'
 const recorded = (file: string) => [...readRecording(fileURLToPath(new URL(file, import.meta.url)))]
 const RECORDED = recorded('kafka-4.3.1.json.gz')
 
-oneIn(5).each(THEMES.map(({ name }) => name))('answers conversations about %s as Kafka did', async theme => {
+oneIn(12).each(THEMES.map(({ name }) => name))('answers conversations about %s as Kafka did', async theme => {
   const own = RECORDED.filter(([seed]) => conversationOf(seed).theme === theme)
   expect(own.length).toBeGreaterThan(40)
   const differences: string[] = []

@@ -8,7 +8,7 @@ describe('the faithful build', () => {
   // Clients of `offsets` produce no records and do not retry on their own.
   const marksOf = (name: string): Record<string, number> =>
     name === 'offsets' ? { 'offset-commit-after-failover': 1 } : { 'client-retry': 5 }
-  oneIn(8).each(WORKLOADS.map(({ name }) => name))('is valid under %s, and things did happen', async name => {
+  oneIn(16).each(WORKLOADS.map(({ name }) => name))('is valid under %s, and things did happen', async name => {
     const totals = await runTrials({
       workload: name,
       seeds: 12,

@@ -4,6 +4,7 @@ import { ApiKey } from '../../src/protocol/api-keys.ts'
 import type { IncrementalAlterConfigsResponse } from '../../src/protocol/generated/types.ts'
 import { createTopic } from './clients.ts'
 import { runSession, type Session } from './served-session.ts'
+import { oneIn } from '../long.ts'
 
 const BROKER = 4
 
@@ -19,7 +20,7 @@ function setOnBroker(session: Session, broker: string, name: string, value: stri
   admin.close()
 }
 
-it.each([
+oneIn(2).each([
   ['all brokers', ''],
   ['one broker', '2'],
 ])('a topic counts as compacted when this is the default of %s', async (_, broker) => {

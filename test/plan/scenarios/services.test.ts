@@ -7,6 +7,7 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import type { FaultKind } from '../../../src/nemesis/fault.ts'
 import { ApiKey } from '../../../src/protocol/api-keys.ts'
 import { findWorkload } from '../../../workloads/index.ts'
+import { LONG } from '../../long.ts'
 
 const PLAIN = findWorkload('produce-consume')!
 const SERVICES = ['client-1', 'client-2']
@@ -47,7 +48,7 @@ describe('faults aimed at services', () => {
     for (const { swarm } of plans) expect(swarm).toContain(WORDS)
   })
 
-  it('mostly come with few other faults, and follow only earlier ones', () => {
+  it('mostly come with few other faults, and follow only earlier ones', LONG, () => {
     const plans = plansWith(SERVICES, 200)
     const few = plans.filter(({ faults }) => faults.length <= 8)
     expect(few.length).toBeGreaterThan(100)
@@ -76,7 +77,7 @@ describe('faults aimed at services', () => {
     expect(new Set(phases)).toEqual(new Set(['begun', 'durable']))
   })
 
-  it('let some stand still beyond their session, within a longer phase with faults', () => {
+  it('let some stand still beyond their session, within a longer phase with faults', LONG, () => {
     const longPauses = (plans: readonly Plan[]) =>
       plans.flatMap(({ faults, timing }) =>
         faults.flatMap(({ when, action }) =>
@@ -94,7 +95,7 @@ describe('faults aimed at services', () => {
     for (const { timing } of fixed) expect(timing.chaosUs).toBe(5_000_000)
   })
 
-  it('leave no words about faults that had to make room for them', () => {
+  it('leave no words about faults that had to make room for them', LONG, () => {
     const kinds: Readonly<Record<string, FaultKind>> = {
       'rolling change': 'rolling-restart',
       'rolling upgrade': 'rolling-restart',

@@ -9,6 +9,7 @@ import { buildEndTxnMarker } from '../../../src/protocol/records/control-records
 import { buildBatch, stampOffsets } from '../../../src/protocol/records/record-batch.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { abortedIds } from '../../../src/service/traffic/aborted-records.ts'
+import { oneIn } from '../../long.ts'
 
 /** Runs a copier whose connections go silent at its second send. */
 function runSilenced(more: Partial<ServiceDefinition>) {
@@ -37,10 +38,13 @@ it('does not blame a service when kafkajs keeps a connection that has gone silen
   expect(verdict).toBe('valid')
 })
 
-it.each(['hangs', 'drops-late'])('fails a service with a silent connection that also %s without it', async moods => {
-  const { verdict, findings } = await runSilenced({ env: { KAFKA_BROKERS: '{kafka}', MOODS: moods } })
-  expect([verdict, findings]).toMatchObject(['invalid', [{ anomaly: 'no-progress', status: 'bad' }]])
-})
+oneIn(2).each(['hangs', 'drops-late'])(
+  'fails a service with a silent connection that also %s without it',
+  async moods => {
+    const { verdict, findings } = await runSilenced({ env: { KAFKA_BROKERS: '{kafka}', MOODS: moods } })
+    expect([verdict, findings]).toMatchObject(['invalid', [{ anomaly: 'no-progress', status: 'bad' }]])
+  },
+)
 
 it("does not attribute a finding of the user's check by its name", async () => {
   const { verdict, findings } = await runSilenced({ check: () => [{ anomaly: 'no-progress', title: 'Mine.' }] })
