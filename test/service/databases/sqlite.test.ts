@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { defineService, type ServiceDefinition } from '../../../src/index.ts'
 import { runTrials } from '../../../src/vitest/index.ts'
+import { LONG } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -41,26 +42,30 @@ it('begins each trial with the migrated file, which a check can query', async ()
   expect(seen).toEqual([[{ count: 4 }], file, [{ count: 4 }], file])
 })
 
-it('tells of a row that was rolled back, with its line', async () => {
+it('tells of a row that was rolled back, with its line', LONG, async () => {
   const text = await outcome({ env: { DROPS: '2' } })
   expect(text).toContain('never-handled')
   expect(text).toMatch(/but rolls it back: INSERT INTO books \(id, note\) VALUES \(100000\d, random\(\)\)/)
   expect(text).toContain('booker.cjs:16')
 })
 
-it('finds rows in an attached file, in a table that needs a function of the service, and ids in blobs', async () => {
-  const BEFORE = `ATTACH 'data/more.db' AS more;
+it(
+  'finds rows in an attached file, in a table that needs a function of the service, and ids in blobs',
+  LONG,
+  async () => {
+    const BEFORE = `ATTACH 'data/more.db' AS more;
     CREATE TABLE IF NOT EXISTS more.kept (value BLOB, size AS (doubled(length(value))))`
-  const text = await outcome({ env: { BEFORE, KEEPS: 'INSERT INTO kept VALUES (?)', DROPS: '2' } })
-  expect(text).toContain('3 of 4 records (table kept in data/more.db)')
-  expect(text).toMatch(/rolls it back: INSERT INTO kept VALUES \(CAST\('{"id":100000\d/)
-})
+    const text = await outcome({ env: { BEFORE, KEEPS: 'INSERT INTO kept VALUES (?)', DROPS: '2' } })
+    expect(text).toContain('3 of 4 records (table kept in data/more.db)')
+    expect(text).toMatch(/rolls it back: INSERT INTO kept VALUES \(CAST\('{"id":100000\d/)
+  },
+)
 
-it('finds work that two machines have both done', async () => {
+it('finds work that two machines have both done', LONG, async () => {
   expect(await outcome({ instances: 2 })).toContain('table books in data/books.db has it twice')
 })
 
-it('names a migration that fails, and a definition without a file', async () => {
+it('names a migration that fails, and a definition without a file', LONG, async () => {
   expect(await outcome({ sqlite: { file, migrations: 'CREATE TABEL a' } })).toContain(
     'SQLite refused migration 1: near "TABEL": syntax error',
   )

@@ -7,6 +7,7 @@ import { runTrial } from '../../../src/trial/run-plan.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { countPlaces, missedPlaces, requiredPlaces } from '../../../src/service/verdict/required-places.ts'
+import { LONG } from '../../long.ts'
 
 const [SEEN, OK, NO, MAIL] = ['table seen', 'topic confirmed', 'topic failed', 'POST https://mail.example/send']
 const record = (places: readonly string[], topic = 'orders') => ({ id: 0, topic, places: new Set(places) })
@@ -104,7 +105,7 @@ const counts = (permits: number) => ({
   ],
 })
 
-describe('a service with a table of processed events', () => {
+describe('a service with a table of processed events', LONG, () => {
   it('fails when a crash loses a result, and needs no further run for a trial that loses none', async () => {
     const workload = service('')
     const plan = crashPlan(workload)

@@ -12,6 +12,7 @@ import { runMigrationProgram } from '../../../../src/service/databases/migration
 import { startOptions } from '../../../../src/service/programs.ts'
 import { trialError } from '../../../trial-error.ts'
 import { inProcessNode } from '../../../../src/service/node/in-process-node.ts'
+import { LONG } from '../../../long.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-migrations-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -59,7 +60,7 @@ describe('migrations', () => {
     )
   })
 
-  it('create extensions and rows with random keys, and programs get what the service gets', async () => {
+  it('create extensions and rows with random keys, and programs get what the service gets', LONG, async () => {
     writeFileSync(
       join(folder, 'seed.cjs'),
       `const client = new (require('pg').Client)(process.env.OWN_URL.replace('5432', '5433'))
@@ -83,9 +84,9 @@ describe('migrations', () => {
       { name: 'paid' },
       { name: 'seeded in sql' },
     ])
-  }, 120_000)
+  })
 
-  it('can be a program, and its tables are there in each trial', async () => {
+  it('can be a program, and its tables are there in each trial', LONG, async () => {
     const write = (name: string, statement: string): ReturnType<typeof startOptions> => {
       writeFileSync(
         join(folder, name),
@@ -108,5 +109,5 @@ describe('migrations', () => {
     database.execute('delete from bills')
     database.reset()
     expect(database.tables()).toEqual(tables)
-  }, 120_000)
+  })
 })
