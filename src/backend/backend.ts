@@ -54,6 +54,8 @@ export interface Driver extends SurvivalBudget {
   readonly guarantees: GuaranteeSet
   /** Absent, or undefined for a topic: `guarantees` apply. */
   readonly guaranteesOf?: (topic: string) => GuaranteeSet | undefined
+  /** Why the run has checked nothing; absent: it has. */
+  readonly whyUnchecked?: string | undefined
   createWorld(options: WorldOptions): World
   /** Yields the time of each recorded input, from the start of the fault phase, and applies it when resumed. */
   replayInputs?(): Iterable<Micros>

@@ -57,6 +57,9 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
     const own = workload.check(recorder.history.operations, { ...context, breaches }, outside)
     results.push(withSteps(own, clientEvents.steps))
   }
+  const reason = trial.driver.whyUnchecked
+  if (reason !== undefined)
+    liveness.push({ checker: workload.name, verdict: 'unknown', findings: [], counts: {}, reason })
   return [...results, ...liveness]
 }
 

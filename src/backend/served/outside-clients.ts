@@ -32,6 +32,11 @@ export class OutsideClients {
     this.nemesis = nemesis
   }
 
+  /** True once a client has sent a request. */
+  get hasClients(): boolean {
+    return this.machines.size > 0
+  }
+
   /** `socketOf`: the client's end of a new connection; absent in a replay. */
   apply(input: SessionInput, socket?: ClientSocket): void {
     const [, what] = input

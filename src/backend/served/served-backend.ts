@@ -57,6 +57,12 @@ class ServedDriver implements Driver {
     return this.trial.plan.cluster.server.eligibleLeaderReplicasEnable ? this.observedTopics.fewestCopies - 1 : 0
   }
 
+  /** A test suite that ignores the addresses of `trial serve` must not pass. */
+  get whyUnchecked(): string | undefined {
+    if (this.clients.hasClients) return undefined
+    return 'no client sent a request to the cluster; do the clients take their brokers from KAFKA_BOOTSTRAP_SERVERS?'
+  }
+
   readonly guaranteesOf = (topic: string): GuaranteeSet | undefined => this.guarantees.ofTopic(topic)
 
   createWorld(options: WorldOptions): World {
