@@ -41,6 +41,8 @@ export function findMissedTruncation(scan: Scan, story: Story, context: CheckCon
   } of readers) {
     const log = drained.get(key)
     if (before < 0 || log === undefined || epochAt(log, position) !== after) continue
+    // The drain starts again further on when retention overtakes it, and then has not read what lies right below.
+    if (log.find(([from]) => from >= position)?.[1] === -1) continue
     const there = epochAt(log, position - 1)
     if (there === undefined || there === before) continue
     found.add('missed-truncation', () => ({

@@ -70,5 +70,5 @@ test('the trace shows the mechanism to whoever knows what the client meant', () 
     if (event === opened.event) recorder.observe(told('begin'), 'client-1', 0, time)
   }
   recorder.observe(told('abort'), 'client-1', 0, 0)
-  expect(recorder.seen.list.map(({ mend, key }) => `${mend} ${key}`)).toEqual(['KAFKA-17754 orders-0', 'KAFKA-17754 '])
+  expect(recorder.seen.list.map(({ mend, key }) => `${mend} ${key}`)).toEqual(['KAFKA-17754 orders-0'])
 })

@@ -75,7 +75,7 @@ test('half of a transaction is seen, and the trace shows why', () => {
   const recorder = new MechanismRecorder()
   for (const { event, node, time } of cluster.events) recorder.observe(event, node, 0, time)
   expect(recorder.seen.list.map(({ mend, key }) => `${mend} ${key}`)).toEqual(
-    ['orders-0', 'orders-1', ''].map(key => `markers-before-replication ${key}`),
+    ['orders-0', 'orders-1', 'transaction app'].map(key => `markers-before-replication ${key}`),
   )
 })
 

@@ -18,6 +18,8 @@ export interface Correction {
 
 export type Corrections = Readonly<Record<Release, readonly Correction[]>>
 
+const isRetention = (config: string): boolean => config.startsWith('retention.')
+
 /** By the last release that had the wrong rule. */
 const CORRECTIONS: Corrections = {
   '8fd9719': [
@@ -42,6 +44,16 @@ const CORRECTIONS: Corrections = {
     {
       concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
       rule: 'the time for recovery counts the timeouts that your own clients set',
+    },
+    {
+      anomaly: 'missed-truncation',
+      concerns: ({ topics }) => topics.some(({ configs }) => Object.keys(configs).some(isRetention)),
+      rule: 'the leader epoch of an offset that retention removed before the drain read it is not known',
+    },
+    {
+      anomaly: 'coordinator-state-mismatch',
+      concerns: ({ workload }) => workload === 'offsets',
+      rule: 'a group whose only commit was aborted is no part of the state that coordinators must agree on',
     },
   ],
 }
