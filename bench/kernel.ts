@@ -28,7 +28,7 @@ export function benchKernel(clock: () => number, events = 1_000_000): KernelBenc
     interleaving: { kind: 'off', probability: 0, depth: 0 },
     epochMs: 0,
     defects: new Set(),
-    mends: new Set(),
+    fixes: new Set(),
     observers: [],
     choices: { mode: 'drawn', delay: 0.001, delayMaxUs: 10_000, break: 0, tornWrite: 0 },
   })

@@ -1,14 +1,14 @@
 /**
- * The standard trial of the benchmark, with Kafka's default time-outs: 3 controllers, 3 brokers, one topic of 3
+ * The standard trial of the benchmark, with Kafka's default timeouts: 3 controllers, 3 brokers, one topic of 3
  * partitions with 3 replicas, 4 producers, 2 consumers, all families of faults. Every minute has its own fault
- * schedule, so a trial of ten minutes has the same faults as ten trials of one minute. All `--mend` switches are on, so
- * known behaviours of Kafka do not occur: the verdict must be `valid`, and no trial runs again to excuse a finding.
+ * schedule, so a trial of ten minutes has the same faults as ten trials of one minute. All `--fix` switches are on, so
+ * known issues of Kafka do not occur: the verdict must be `valid`, and no trial runs again to attribute a finding.
  */
 import fc from 'fast-check'
 import { draw32 } from '../src/base/random.ts'
 import { type Micros, US_PER_SECOND } from '../src/base/time.ts'
 import { DEFAULT_SERVER_CONFIG, type ServerSpec } from '../src/config/cluster.ts'
-import { type MendId, MENDS } from '../src/config/mends.ts'
+import { type KnownIssueId, KNOWN_ISSUES } from '../src/config/known-issues/known-issues.ts'
 import type { ClientSpec, PlanOperation } from '../src/config/workload.ts'
 import { NO_COORDINATORS } from '../src/nemesis/draw-action.ts'
 import { faultSchedule } from '../src/nemesis/draw-faults.ts'
@@ -100,7 +100,7 @@ export function standardTrial({ seconds, records, firstMinute = 0 }: StandardTri
       settleUs: settleBoundMs(server, TIMEOUTS.deliveryTimeoutMs, TIMEOUTS.requestTimeoutMs) * 1_000,
     },
     defects: [],
-    mends: MENDS.map(({ id }) => id as MendId),
+    mends: KNOWN_ISSUES.map(({ id }) => id as KnownIssueId),
     wire: 'objects',
     beyondBudget: false,
     swarm: ['standard trial'],
@@ -181,7 +181,7 @@ function faultsOf(chaosUs: number, firstMinute: number): Fault[] {
 
 /**
  * A configuration change that was sent twice may take effect again after it was undone, and stay in force
- * (docs/known-behaviour.md). So that no minute runs with the segment size of an earlier minute, the administrator sets
+ * (docs/known-issues.md). So that no minute runs with the segment size of an earlier minute, the administrator sets
  * the size again at the start of `minute`.
  */
 function segmentsRestored(minute: number): Fault {

@@ -1,6 +1,6 @@
 /**
  * The catalogue of anomalies that the checkers look for, for `trial explain` and `trial list anomalies`: the definition
- * of each anomaly, the promise that it breaks, a smallest history that shows it, and possible false alarms.
+ * of each anomaly, the guarantee that it breaks, a smallest history that shows it, and possible false alarms.
  */
 import { invariant } from '../src/base/assert.ts'
 import type { Anomaly } from './catalogue/anomaly.ts'

@@ -22,7 +22,7 @@ export interface ExplanationStep {
   /** The step tells of the end of `operation`; absent: of its begin. */
   readonly isReturn?: true
   /**
-   * The step is the known behaviour that caused the finding. A story tells it at its own time, not as the last step.
+   * The step is the known issue that caused the finding. A story tells it at its own time, not as the last step.
    */
   readonly isCause?: true
 }
@@ -66,8 +66,8 @@ export interface Finding {
   readonly anomaly: string
   readonly checker: string
   /**
-   * `bad` fails the trial; `allowed` was seen, but this configuration allows it; `known` is a known behaviour of Kafka,
-   * which excuses the finding.
+   * `bad` fails the trial; `allowed` was seen, but this configuration allows it; `known` is a known issue of Kafka,
+   * which explains the finding.
    */
   readonly status: 'bad' | 'allowed' | 'known'
   /** One sentence: "Acknowledged record v17 on orders-0 disappeared." */
@@ -96,7 +96,7 @@ export interface Finding {
     readonly connections: readonly SilentConnection[]
   }
   /**
-   * Only for `known`: the `--mend` switch that corrects the behaviour, or the client library that has the fault, and
+   * Only for `known`: the `--fix` switch that corrects the behaviour, or the client library that has the fault, and
    * where it is documented.
    */
   readonly known?: { readonly mend: string; readonly link: string }

@@ -145,15 +145,15 @@ function keepsOrder(config: GuaranteeConfig, owed: ReadonlySet<GuaranteeId>): bo
 }
 
 /**
- * Why this configuration does not give a guarantee, as the end of a sentence: "acks=1 does not promise that a record is
- * kept". Undefined if it gives it, or if no setting alone is the reason.
+ * Why this configuration does not give a guarantee, as the end of a sentence: "acks=1 does not guarantee that a record
+ * is kept". Undefined if it gives it, or if no setting alone is the reason.
  */
 export function whyNotOwed(id: GuaranteeId, set: GuaranteeSet): string | undefined {
   const { config, owed } = set
   if (owed.has(id)) return undefined
   switch (id) {
     case 'no-loss':
-      return config.acks === -1 ? whyNotDurable(config) : `acks=${config.acks} does not promise that a record is kept`
+      return config.acks === -1 ? whyNotDurable(config) : `acks=${config.acks} does not guarantee that a record is kept`
     case 'read-stays':
     case 'monotonic-end':
       return whyNotDurable(config)

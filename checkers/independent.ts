@@ -107,7 +107,7 @@ export class KeyedHistory {
 
 const NO_PLACE = -1
 /** Limit of the failures that are kept, and of the other findings. */
-const MOST_FINDINGS = 16
+const MAX_FINDINGS = 16
 
 /**
  * Runs a checker on each key separately. The counts cover all keys. The findings are only those of the first keys that
@@ -134,7 +134,7 @@ export function judgeEachKey(checker: Checker, history: KeyedHistory, context: C
     for (const [anomaly, count] of Object.entries(result.bad ?? {})) bad[anomaly] = (bad[anomaly] ?? 0) + count
     for (const finding of result.findings) {
       const list = finding.status === 'bad' ? failures : others
-      if (list.length < MOST_FINDINGS) list.push({ ...finding, title: `Key ${key}: ${finding.title}`, key })
+      if (list.length < MAX_FINDINGS) list.push({ ...finding, title: `Key ${key}: ${finding.title}`, key })
     }
   }
   return {

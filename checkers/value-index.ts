@@ -7,7 +7,7 @@ import type { Json } from '../src/history/operation.ts'
 import { grown } from './columns.ts'
 import { type Identity, identityOf } from './identity.ts'
 
-const MOST_IN_MAP = 2 ** 24 - 1
+const MAX_IN_MAP = 2 ** 24 - 1
 
 export class ValueIndex {
   /** By value: its number plus one; 0: none. */
@@ -43,7 +43,7 @@ export class ValueIndex {
       return
     }
     let map = this.sparse.at(-1)
-    if (map === undefined || map.size === MOST_IN_MAP) this.sparse.push((map = new Map()))
+    if (map === undefined || map.size === MAX_IN_MAP) this.sparse.push((map = new Map()))
     map.set(identityOf(value), number)
   }
 }

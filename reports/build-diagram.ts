@@ -13,8 +13,8 @@ interface TimeWindow {
   readonly to: number
 }
 
-const MOST_MESSAGES = 150
-const MOST_MARKS = 120
+const MAX_MESSAGES = 150
+const MAX_MARKS = 120
 /** Messages that take longer than this count as late. */
 const LATE_AFTER_US = 50_000
 
@@ -57,12 +57,12 @@ export function buildDiagram(timeline: Timeline, finding: Finding | undefined): 
     if (!arrived || !ROUTINE_APIS.has(apiOf(index))) notable.push(index)
   }
   const listed = notable
-    .slice(0, MOST_MESSAGES)
+    .slice(0, MAX_MESSAGES)
     .map(index => diagramMessage(timeline.hosts, messages, index, apiOf(index)))
   const marked = mostTelling(marks.filter(({ time }) => time >= from && time <= to))
   const named = new Set([...listed.flatMap(message => [message.from, message.to]), ...marked.map(({ host }) => host)])
   const hosts = timeline.hosts.filter(({ name }) => named.has(name))
-  const cut = notable.length > MOST_MESSAGES ? `, and what came after the first ${MOST_MESSAGES}` : ''
+  const cut = notable.length > MAX_MESSAGES ? `, and what came after the first ${MAX_MESSAGES}` : ''
   return {
     hosts: hosts.map(({ name, role }) => ({ name, group: groupOf(role) })),
     messages: listed,
@@ -120,7 +120,7 @@ function spansOf({ name, process }: HostTimeline, end: number): DiagramSpan[] {
  * Drops the most frequent kinds of marks if there are too many: first those of clients and ISRs, then those of leaders.
  */
 function mostTelling(marks: readonly DiagramMark[]): readonly DiagramMark[] {
-  if (marks.length <= MOST_MARKS) return marks
+  if (marks.length <= MAX_MARKS) return marks
   const rare = marks.filter(({ kind }) => kind !== 'client' && kind !== 'isr')
-  return (rare.length <= MOST_MARKS ? rare : rare.filter(({ kind }) => kind !== 'leader')).slice(0, MOST_MARKS)
+  return (rare.length <= MAX_MARKS ? rare : rare.filter(({ kind }) => kind !== 'leader')).slice(0, MAX_MARKS)
 }

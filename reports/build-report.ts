@@ -37,7 +37,7 @@ export interface ReportInput {
   readonly plan: Plan
   /** What the report explains; undefined: nothing broke. */
   readonly finding: Finding | undefined
-  /** True: the run is valid, and `finding`, if any, is a known behaviour of Kafka that it showed. */
+  /** True: the run is valid, and `finding`, if any, is a known issue of Kafka that it showed. */
   readonly isValid?: boolean
   /** With `isValid`: why the run is not valid after all, but unknown. */
   readonly whyUnknown?: string | undefined
@@ -72,7 +72,7 @@ export interface ReportInput {
   readonly followed?: Finding
 }
 
-const MOST_OPERATIONS = 400
+const MAX_OPERATIONS = 400
 
 export function buildReport(input: ReportInput): ReportModel {
   const { plan, digests } = input
@@ -135,9 +135,9 @@ function reportStep({ text, time, source, isAdded }: StoryStep): ReportStep {
 }
 
 /**
- * The promise of Kafka that the finding breaks. The anomaly's own promise comes first, because its guarantee may only
+ * The guarantee of Kafka that the finding breaks. The anomaly's own promise comes first, because its guarantee may only
  * say in which configurations the anomaly is forbidden. For an allowed finding: the guarantee that the configuration
- * lacks. Null if Kafka documents no promise, as for the anomalies of a service.
+ * lacks. Null if Kafka documents no guarantee, as for the anomalies of a service.
  */
 function promiseOf(finding: Finding | undefined): VerdictSection['promise'] {
   if (finding === undefined) return null
@@ -163,7 +163,7 @@ function howSure({ finding, reproduced, digests }: ReportInput): string[] {
   if (finding?.status === 'allowed')
     sentences.push('This configuration allows the anomaly: it is shown as a witness, not as a failure.')
   if (finding?.known !== undefined && !isClientBug(finding.known))
-    sentences.push('Replaying the plan with the named mend removes the anomaly.')
+    sentences.push('Replaying the plan with the named fix removes the anomaly.')
   return sentences
 }
 
@@ -239,6 +239,6 @@ function operationsOf(history: readonly Operation[]): {
       value: `${value.length > 300 ? `${value.slice(0, 300)}…` : value}${operation.error === undefined ? '' : ` ${operation.error}`}`,
     })
   }
-  const shown = rows.slice(-MOST_OPERATIONS)
+  const shown = rows.slice(-MAX_OPERATIONS)
   return { operations: shown, operationsOmitted: total - shown.length }
 }

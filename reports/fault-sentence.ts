@@ -6,12 +6,16 @@ import type { ReportModel, StorySection } from './report-model.ts'
 type Remaining = StorySection['remaining'][number]
 type Need = 'needed' | 'not needed' | 'not tested'
 
-/** @param struck number of faults that struck */
-export function faultSentence({ remaining }: Pick<StorySection, 'remaining'>, struck: number, whatIf?: WhatIf): string {
+/** @param injected number of faults that fired */
+export function faultSentence(
+  { remaining }: Pick<StorySection, 'remaining'>,
+  injected: number,
+  whatIf?: WhatIf,
+): string {
   if (remaining.length === 0)
-    return struck === 0
-      ? 'None: no fault struck.'
-      : `${struck} fault${struck === 1 ? '' : 's'} struck; the plan was not shrunk.`
+    return injected === 0
+      ? 'None: no fault fired.'
+      : `${injected} fault${injected === 1 ? '' : 's'} fired; the plan was not shrunk.`
   const faults = remaining.filter(({ kind }) => kind === 'fault' || kind === 'choice')
   if (faults.length === 0) return 'None: it happens without any fault.'
   const texts = faults.map(({ text }) => text).join('; ')

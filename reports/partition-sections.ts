@@ -6,7 +6,7 @@ import { appendedBatches, isSameBatch } from '../src/trace/timeline/same-batch.t
 import type { BatchCell, PartitionTimeline, Timeline } from '../src/trace/timeline/timeline.ts'
 import type { LogCell, PartitionSection, ReplicaLog } from './report-model.ts'
 
-const MOST_DIVERGENCES = 8
+const MAX_DIVERGENCES = 8
 
 export function partitionSections(timeline: Timeline, trace: ColumnarTrace): PartitionSection[] {
   const reasons = electionReasons(timeline, trace)
@@ -98,7 +98,7 @@ function divergences(replicas: PartitionTimeline['replicas']): string[] {
       )
     }
   }
-  return found.slice(0, MOST_DIVERGENCES)
+  return found.slice(0, MAX_DIVERGENCES)
 }
 
 /** A topic that was deleted and created again has other batches at the same offsets, but later. */

@@ -31,7 +31,7 @@ export interface KeyEvent {
 export interface VerdictSection {
   readonly badge: 'SAFETY' | 'LIVENESS' | 'UNKNOWN' | 'VALID'
   readonly anomaly: string
-  /** Why the finding is not a failure: the configuration allows it (a witness), or it is a known behaviour of Kafka. */
+  /** Why the finding is not a failure: the configuration allows it (a witness), or it is a known issue of Kafka. */
   readonly excuse: 'allowed' | 'known' | null
   /** The finding is about the simulated servers alone, in a trial of a user's code. */
   readonly isClusterBug?: true
@@ -143,7 +143,7 @@ export interface LogCell {
   readonly crc: number
   readonly producer: string
   readonly isControl: boolean
-  /** Virtual time at which the batch was truncated; null: never. Truncated batches are drawn struck through. */
+  /** Virtual time at which the batch was truncated; null: never. Truncated batches are drawn crossed out. */
   readonly truncatedAt: number | null
   readonly appendedAt: number
 }

@@ -52,7 +52,7 @@ export function build(root) {
   if (compiled === null) return 1
   removeLeftovers(dist, sources, modules)
   for (const path of modules) cpSync(join(root, path), join(dist, path))
-  for (const path of filesBelow(dist, '.').filter(path => path.endsWith('.d.ts'))) mendDeclarations(join(dist, path))
+  for (const path of filesBelow(dist, '.').filter(path => path.endsWith('.d.ts'))) fixDeclarations(join(dist, path))
   const bundled = client.length === 0 || compiled !== 0 ? compiled : run(join(root, CLIENT_BUNDLER))
   const status = bundled === 0 ? run(join(dist, 'src/trial/write-build-id.js')) : bundled
   // After errors the next build may be incremental, but this build never counts as up to date.
@@ -123,12 +123,12 @@ const TYPED_ARRAYS = /\b((?:Big)?(?:Ui|I)nt\d+(?:Clamped)?Array|Float\d+Array|Da
  * Fixes two forms that the compiler writes into declarations. Some tools cannot resolve `./x.ts`, and TypeScript before
  * 5.7 does not know `Int32Array<ArrayBuffer>`.
  */
-function mendDeclarations(path) {
+function fixDeclarations(path) {
   const text = readFileSync(path, 'utf8')
-  const mended = text
+  const fixed = text
     .replace(/(\bfrom |\bimport\()(["'])(\.\.?\/[^"']+)\.ts\2/g, '$1$2$3.js$2')
     .replace(TYPED_ARRAYS, '$1')
-  if (mended !== text) writeFileSync(path, mended)
+  if (fixed !== text) writeFileSync(path, fixed)
 }
 
 if (process.argv[1] !== undefined && import.meta.url === pathToFileURL(process.argv[1]).href) {

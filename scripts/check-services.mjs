@@ -1,6 +1,6 @@
 /**
  * `npm run check:services`: services of users run unmodified in trials with all faults. Each must pass, and have been
- * struck between its steps; its twin with one fault more must fail; other versions of Node must give the same digests;
+ * hit between its steps; its twin with one fault more must fail; other versions of Node must give the same digests;
  * and a person's first steps must lead to the fault. `scripts/services/services.mjs` lists the services.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -71,16 +71,16 @@ async function nodesFor({ leastNode = 0 }) {
 }
 
 async function checkService(service) {
-  const { name, twin, floors, mend } = service
+  const { name, twin, thresholds, fix } = service
   if (parts.every(part => part === 'client-fault')) return
   const nodes = await nodesFor(service)
   const place = { path: join(folder, name), node: [...nodes.values()][0], seed: options.seed, jobs: options.jobs }
   if (!(await check(`${name}, installed`, () => install(service, place.path).then(() => 'ready')))) return
-  if (parts.includes('trials')) await check(name, () => passes(place, Number(options.seeds), floors))
+  if (parts.includes('trials')) await check(name, () => passes(place, Number(options.seeds), thresholds))
   if (parts.includes('twin'))
     await check(`${name}, which ${twin.fault}`, () => fails({ ...place, path: `${place.path}-twin` }, twin))
   if (parts.includes('digests')) await check(`${name}, in other processes`, () => agrees(place, nodes))
-  if (parts.includes('first-steps') && mend !== undefined)
+  if (parts.includes('first-steps') && fix !== undefined)
     await check(`${name}, first steps`, () => firstSteps(place, service, Number(options.baseSeeds)))
 }
 

@@ -184,7 +184,7 @@ function weigh(value, weight) {
   return weight
 }
 
-/** Shortest time of three runs: on a busy machine a single run may be slow by chance. */
+/** Shortest time of three runs: on a busy machine a single run may be slow by accident. */
 function timeOf(read, input) {
   let least = Infinity
   for (let i = 0; i < 3; i++) {

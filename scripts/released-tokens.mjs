@@ -22,7 +22,7 @@ const { DEFECTS } = await released('src/config/defects.js')
 const { WORKLOADS } = await released('workloads/index.js')
 const { firstBad } = await released('src/trial/trial-result.js')
 
-/** Every third token shows what a configuration does not promise. */
+/** Every third token shows what a configuration does not guarantee. */
 const allowed = ({ findings }) => findings.find(({ status }) => status === 'allowed')
 
 async function search(index) {

@@ -1,6 +1,6 @@
 /**
  * `npm run conform:wrong-rules`: shows that conversations can fail. Each entry of `wrong-rules.json` makes one rule of
- * the simulated cluster wrong, in a bundle of its own; the recorded answers of Kafka must then show a difference.
+ * the simulated cluster wrong, in a bundle of its own; the recorded responses of Kafka must then show a difference.
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'

@@ -136,32 +136,32 @@ describe('the folders', () => {
 })
 
 describe('a file', () => {
-  const MOST_LINES = 400
+  const MAX_LINES = 400
   /** Lists of entries are looked up, not read from top to bottom, so they may have any length. */
   const CATALOGUES = [
     'checkers/catalogue/',
     'src/campaign/guarantee-rows.ts',
     'src/config/broker-configs.ts',
     'src/config/defects/',
-    'src/config/mends.ts',
+    'src/config/known-issues/known-issues.ts',
     'src/plan/token/typical-settings.ts',
   ]
   const WIDE = 140
   /** Links and templates may be wide: of 1 000 lines this many. */
-  const MOST_WIDE_LINES = 1.5
+  const MAX_WIDE_LINES = 1.5
 
   it('has few lines that do not fit into a window', () => {
     const lines = files
       .filter(path => !path.includes('/generated/'))
       .flatMap(path => readFileSync(join(ROOT, path), 'utf8').split('\n'))
     const wide = lines.filter(line => line.length > WIDE).length
-    expect((wide * 1_000) / lines.length).toBeLessThan(MOST_WIDE_LINES)
+    expect((wide * 1_000) / lines.length).toBeLessThan(MAX_WIDE_LINES)
   })
 
   it('can be read at a sitting', () => {
     const long = files
       .filter(path => !path.includes('/generated/') && !CATALOGUES.some(start => path.startsWith(start)))
-      .filter(path => readFileSync(join(ROOT, path), 'utf8').split('\n').length > MOST_LINES)
+      .filter(path => readFileSync(join(ROOT, path), 'utf8').split('\n').length > MAX_LINES)
     expect(long).toEqual([])
     expect(CATALOGUES.filter(start => !files.some(path => path.startsWith(start)))).toEqual([])
   })

@@ -8,7 +8,7 @@ import { dirname, join, normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { REPORTER_NAMES } from '../src/cli/reporters/index.ts'
-import { MENDS } from '../src/config/mends.ts'
+import { KNOWN_ISSUES } from '../src/config/known-issues/known-issues.ts'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const DOCS = readdirSync(join(ROOT, 'docs'))
@@ -120,8 +120,8 @@ describe('the README and docs/', () => {
       expect(PAGES.get(page)).toContain(`\n${readFileSync(join(ROOT, 'examples', name), 'utf8')}\`\`\`\n`)
   })
 
-  it('tell of every known behaviour', () => {
-    for (const { id } of MENDS)
-      expect(PAGES.get('docs/known-behaviour.md')).toMatch(new RegExp(`^\\| \\[?${id}\\b`, 'm'))
+  it('tell of every known issue', () => {
+    for (const { id } of KNOWN_ISSUES)
+      expect(PAGES.get('docs/known-issues.md')).toMatch(new RegExp(`^\\| \\[?${id}\\b`, 'm'))
   })
 })

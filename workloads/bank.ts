@@ -1,10 +1,10 @@
 /**
  * Transfers money between accounts on several partitions: each transfer is one transaction of two records, and a
- * read_committed reader adds them up. Kafka promises no snapshot across partitions. The reader therefore records the
+ * read_committed reader adds them up. Kafka guarantees no snapshot across partitions. The reader therefore records the
  * balances only when it has seen both halves of every transfer. Then, and at the end, the total must be unchanged.
  */
 import fc, { type Arbitrary } from 'fast-check'
-import { partitionsOf } from '../checkers/known-behaviour/subjects.ts'
+import { partitionsOf } from '../checkers/known-issues/subjects.ts'
 import type { Task } from '../src/base/task.ts'
 import { US_PER_MS } from '../src/base/time.ts'
 import { decodeUtf8, encodeUtf8 } from '../src/base/utf8.ts'

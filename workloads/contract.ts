@@ -6,7 +6,7 @@
 import type { Arbitrary } from 'fast-check'
 import type { CheckContext, CheckResult, Finding } from '../checkers/contract.ts'
 import type { GuaranteeId } from '../checkers/guarantees.ts'
-import type { Subjects } from '../checkers/known-behaviour/subjects.ts'
+import type { Subjects } from '../checkers/known-issues/subjects.ts'
 import type { Future, Task } from '../src/base/task.ts'
 import type { Micros } from '../src/base/time.ts'
 import type { ClientSpec, PlanOperation, TopicSpec, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
@@ -38,7 +38,7 @@ export interface Edge {
   toPromise<T>(future: Future<T>, env: Env): Promise<T>
   wrap<T>(code: () => Promise<T>): Future<T>
   /**
-   * Adds a script that may read files. Virtual time must stand still while it does. `isIdle` returns true while this is
+   * Adds a script that may read files. Virtual time must be paused while it does. `isIdle` returns true while this is
    * possible: the script is unfinished, but waits for nothing in the simulation, that is, for no promise of this edge.
    */
   watch(isIdle: () => boolean): void
@@ -48,7 +48,7 @@ export interface Edge {
    */
   touched(drained?: () => void): void
   /**
-   * Virtual time stands still until Node has finished this work, whose result must not depend on time or chance. The
+   * Virtual time is paused until Node has finished this work, whose result must not depend on time or randomness. The
    * results come in the order of the calls.
    */
   hold<T>(work: Promise<T>): Promise<T>
@@ -93,7 +93,7 @@ export interface DrainContext {
   readonly bootstrapServers: readonly string[]
   /** Operations of the plan's clients. */
   readonly operations: readonly PlanOperation[]
-  /** Host and configuration of the plan's clients, for time-outs. */
+  /** Host and configuration of the plan's clients, for timeouts. */
   readonly clients: readonly ClientSpec[]
   readonly outside: Outside
   /** Called repeatedly with the partitions that are not read to their end yet. */

@@ -1,5 +1,5 @@
 /**
- * Parts that the drafts of several workloads have in common: topics, clients with time-outs that fit the plan, reads,
+ * Parts that the drafts of several workloads have in common: topics, clients with timeouts that fit the plan, reads,
  * and the number and order of operations.
  */
 import fc, { type Arbitrary } from 'fast-check'
@@ -20,7 +20,7 @@ export function clientHost(index: number): string {
   return `client-${index + 1}`
 }
 
-/** Scales a time-out to the plan's cluster; `ms` is its value for a request time-out of 700 ms. */
+/** Scales a timeout to the plan's cluster; `ms` is its value for a request timeout of 700 ms. */
 export function scaledMs(shape: WorkloadShape, ms: number): number {
   return Math.round((ms * shape.clientTimeouts.requestTimeoutMs) / 700)
 }
@@ -79,7 +79,7 @@ export function consumerSpec(shape: WorkloadShape, host: string, config: Partial
   }
 }
 
-/** An application with a transactional producer; the caller scales the transaction time-out. */
+/** An application with a transactional producer; the caller scales the transaction timeout. */
 export function transactionalApp(
   shape: WorkloadShape,
   host: string,
@@ -138,7 +138,7 @@ type Range = readonly [least: number, most: number]
 
 /**
  * Length of an array of operations: as many as the user has requested, otherwise within a range. `closeUp`: the range
- * for close-ups, small plans around one partition; `full`: for all other plans.
+ * for single-partition plans; `full`: for all other plans.
  */
 export function operationCount(
   shape: WorkloadShape,

@@ -6,7 +6,7 @@
  * The workload sets `producer.id.expiration.ms` so short that brokers forget a producer soon after its last possible
  * retry: as soon as a duplicate of its requests can hardly arrive any more. If the network delays a duplicate for
  * longer, which takes two long delays in a row, the broker has forgotten the producer and appends the batch again, as
- * Kafka does (known behaviour expired-producer-repeats).
+ * Kafka does (known issue expired-producer-repeats).
  *
  * Producer ids expire by the wall clock and the timestamps of clients (ProducerStateManager#isProducerExpired). With
  * clocks that are minutes off, even a retry in time may meet a broker that has forgotten its producer. Plans with clock

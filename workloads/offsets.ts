@@ -29,7 +29,7 @@ const GROUPS = ['analytics', 'billing']
 /** Percentage of plans with transactions. */
 const MIXED = 45
 const TRANSACTION_TIMEOUT_MS = 1_200
-const MOST_OPEN_US = 120_000
+const MAX_OPEN_US = 120_000
 
 function draw(shape: WorkloadShape): Arbitrary<WorkloadDraft> {
   const timeouts = commonTimeouts(shape)
@@ -88,7 +88,7 @@ function withTransactions(shape: WorkloadShape, plain: WorkloadDraft): WorkloadD
     if (client === undefined) return [operation]
     if (operation.f === 'fetch-offset') return [{ ...operation, client }]
     const { offset } = operation
-    const openUs = offset % MOST_OPEN_US
+    const openUs = offset % MAX_OPEN_US
     const overtaking = { ...operation, at: Math.min(shape.chaosUs, at + Math.floor(openUs / 2)), offset: offset + 1 }
     return [
       { ...operation, client, end: offset % 3 === 0 ? 'abort' : 'commit', openUs },

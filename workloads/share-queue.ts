@@ -40,7 +40,7 @@ import { OutsideKey } from './outside.ts'
 
 const TOPIC = 'jobs'
 const GROUP = 'workers'
-const MOST_WORKERS = 4
+const MAX_WORKERS = 4
 const POLL_MS = 60
 const CLOSE_MS = 500
 /** One job in `POISON` always fails, and one in `REJECTED` is rejected. */
@@ -96,7 +96,7 @@ interface Settings extends InstanceTimes {
 function drawSettings(shape: WorkloadShape): Arbitrary<Settings> {
   return fc.record({
     partitions: fc.constantFrom(1, 1, 2),
-    workers: fc.integer({ min: 2, max: shape.closeUp ? 2 : MOST_WORKERS }),
+    workers: fc.integer({ min: 2, max: shape.closeUp ? 2 : MAX_WORKERS }),
     feeders: fc.constantFrom(1, 2),
     workMs: fc.constantFrom(0, 5, 60, 700),
     lingerMs: fc.constantFrom(0, 20),
@@ -106,7 +106,7 @@ function drawSettings(shape: WorkloadShape): Arbitrary<Settings> {
       shareAcquireMode: fc.constantFrom('batch_optimized' as const, 'record_limit' as const),
       maxPollRecords: fc.constantFrom(1, 3, 500),
     }),
-    ...drawInstanceTimes(shape, MOST_WORKERS),
+    ...drawInstanceTimes(shape, MAX_WORKERS),
   })
 }
 

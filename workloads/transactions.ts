@@ -1,5 +1,5 @@
 /**
- * Transactions over several partitions. Applications commit, abort, and hold transactions open past their time-out;
+ * Transactions over several partitions. Applications commit, abort, and hold transactions open past their timeout;
  * in some plans two instances share a transactional id and fence each other. Readers of both isolation levels and
  * plain producers run beside them. A read_committed reader must see all records of a committed transaction and none
  * of an aborted transaction.
@@ -33,12 +33,12 @@ import {
 
 const NAMES = ['orders', 'payments']
 /**
- * Transaction time-outs, before `scaledMs` adapts them to the plan. Some are shorter than the faults and the pauses
+ * Transaction timeouts, before `scaledMs` adapts them to the plan. Some are shorter than the faults and the pauses
  * within a transaction, so that they expire.
  */
 const TIMEOUTS_MS = [500, 1_500, 1_500, 3_000, 6_000] as const
 /**
- * Styles of the applications of a plan. `held`: most transactions stay open for a while, often past their time-out,
+ * Styles of the applications of a plan. `held`: most transactions stay open for a while, often past their timeout,
  * and then write to partitions that they have not used yet. `bursts`: an application hardly pauses between
  * transactions, so that the next begins while markers of the last are still being written. `contended`, in most plans
  * with a shared id: an instance nearly always has an open transaction when another takes over, and continues with new
@@ -46,7 +46,7 @@ const TIMEOUTS_MS = [500, 1_500, 1_500, 3_000, 6_000] as const
  *
  * `openUs`: pauses before the end of a transaction. `late`: numbers of sends after the pause. `follows`: percentage of
  * transactions directly behind another (see `inBursts`). `spread`: percentage that writes to several partitions.
- * `most`: largest transaction time-out in milliseconds, before `scaledMs`. `aborts`: percentage of aborts.
+ * `most`: largest transaction timeout in milliseconds, before `scaledMs`. `aborts`: percentage of aborts.
  */
 const STYLES = {
   mixed: {
@@ -95,7 +95,7 @@ function draw(shape: WorkloadShape): Arbitrary<WorkloadDraft> {
     const places = topics.flatMap(({ name, partitions }) =>
       Array.from({ length: partitions }, (_, partition) => ({ topic: name, partition })),
     )
-    // 1.5 times the transaction time-out, in microseconds.
+    // 1.5 times the transaction timeout, in microseconds.
     const pastTimeoutUs = Math.min(timeoutMs * 1_500, Math.floor(shape.chaosUs / 2))
     return fc
       .tuple(

@@ -1,4 +1,4 @@
-/** Finds the first field in which the answers of the two clusters differ. */
+/** Finds the first field in which the responses of the two clusters differ. */
 import type { Exchange, Transcript } from './dialogue.ts'
 import { explanationOf } from './explained.ts'
 import type { Plain } from './placeholders.ts'

@@ -63,7 +63,7 @@ export class Connection {
     return !this.isClosed && this.call?.isDone !== false
   }
 
-  /** @returns the call; its answer may still come after `ms` */
+  /** @returns the call; its response may still come after `ms` */
   async send(request: Request, ms = PATIENCE_MS): Promise<Call> {
     const call = (this.call = new Call(request))
     const bytes = encodeFrame({ ...request, isResponse: false, correlationId: ++this.sent, clientId: this.clientId })

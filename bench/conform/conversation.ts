@@ -45,15 +45,15 @@ export function drawConversation(seed: string, theme: Theme, themes: readonly Th
   }
   const drawSteps = (): Step[] =>
     Array.from({ length: dice.int(...STEPS) }, () =>
-      stepOf(dice.pick(...moves), dice.pick(0, 0, ...CLIENTS), dice.chance(MALFORMED)),
+      stepOf(dice.pick(...moves), dice.pick(0, 0, ...CLIENTS), dice.withProbability(MALFORMED)),
     )
   const steps = [...theme.opening.map(move => stepOf(move, 0, false)), ...drawSteps()]
   const alike = themes.filter(({ isForController }) => isForController === theme.isForController)
   const share = alike.filter(({ survivesRestart }) => survivesRestart).length / alike.length
-  const restarts = theme.survivesRestart && dice.chance(RESTARTS / share)
+  const restarts = theme.survivesRestart && dice.withProbability(RESTARTS / share)
   const isForController = theme.isForController === true
   const afterRestart = restarts ? drawSteps() : undefined
   const last = afterRestart ?? steps
-  if (dice.chance(ENDINGS)) for (const move of theme.ending ?? []) last.push(stepOf(move, 0, false))
+  if (dice.withProbability(ENDINGS)) for (const move of theme.ending ?? []) last.push(stepOf(move, 0, false))
   return { seed, theme: theme.name, isForController, steps, afterRestart }
 }

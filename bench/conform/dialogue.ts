@@ -31,7 +31,7 @@ export interface Pace {
   readonly together: number
 }
 
-const MOST_REPETITIONS = 50
+const MAX_REPETITIONS = 50
 const REPEAT_MS = 40
 const CLOCK_TICK_MS = 2
 let dialogues = 0
@@ -74,7 +74,7 @@ class Dialogue {
     }
   }
 
-  /** Requests that still wait get no answer. */
+  /** Requests that still wait get no response. */
   private hangUp(): void {
     for (const connection of this.opened.splice(0)) connection.close()
   }
@@ -109,7 +109,7 @@ class Dialogue {
     for (let repetitions = 0; ; repetitions++) {
       const call = await connection.send(request, asking.mayWait === true ? this.pace.pauseMs : undefined)
       const isBusy = typeof call.answer === 'object' && asking.isBusy?.(call.answer as never) === true
-      if (!isBusy || repetitions === MOST_REPETITIONS) return call
+      if (!isBusy || repetitions === MAX_REPETITIONS) return call
       await this.cluster.wait(REPEAT_MS)
     }
   }

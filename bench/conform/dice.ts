@@ -1,4 +1,4 @@
-/** The chance of conversations. Both clusters get the same seeds, and therefore the same requests. */
+/** The random source of conversations. Both clusters get the same seeds, and therefore the same requests. */
 import seedrandom from 'seedrandom'
 
 /** So often a request has the value that a well-behaved client would send. */
@@ -11,7 +11,7 @@ export class Dice {
     this.next = seedrandom.alea(seed)
   }
 
-  chance(probability: number): boolean {
+  withProbability(probability: number): boolean {
     return this.next() < probability
   }
 
@@ -26,7 +26,7 @@ export class Dice {
 
   usually<const T>(usual: T, ...unusual: readonly T[]): T {
     const other = this.pick(...unusual)
-    return this.chance(USUALLY) ? usual : other
+    return this.withProbability(USUALLY) ? usual : other
   }
 
   /** Mostly one element. */

@@ -16,7 +16,7 @@ export interface Explanation {
 
 const EXPLANATIONS: readonly Explanation[] = [
   {
-    reason: 'Kafka names a broker by chance as its controller',
+    reason: 'Kafka names a broker at random as its controller',
     api: /^(?:Metadata|DescribeCluster)$/,
     path: /^controllerId$/,
   },

@@ -13,7 +13,7 @@ export interface Finding {
 /** Kafka's threads get far more time than in the first run, so that a busy machine makes no difference. */
 export const CALM = { pauseMs: 600, together: 8 }
 const LONGEST_TEXT = 700
-const MOST_SEEDS = 10
+const MAX_SEEDS = 10
 
 /** Leaves out steps while the same kind of difference remains. A restart stays: each would take Kafka many seconds. */
 export async function shrink(
@@ -45,7 +45,7 @@ export async function shrink(
 /** Shows the first of these findings, which have one kind, and names the others. */
 export function describe(same: readonly Finding[]): string {
   const { conversation, kafka, difference } = same[0]!
-  const seeds = same.slice(0, MOST_SEEDS).map(one => one.conversation.seed)
+  const seeds = same.slice(0, MAX_SEEDS).map(one => one.conversation.seed)
   const shown = (value: unknown): string => String(JSON.stringify(value)).slice(0, LONGEST_TEXT)
   const exchanges = kafka
     .slice(0, difference.at + 1)

@@ -1,6 +1,6 @@
 /**
  * `npm run conform`: holds the same conversations with Apache Kafka and with the simulated cluster, and compares the
- * answers field by field. Exit code 1: they differ, and docs/simulation.md gives no reason.
+ * responses field by field. Exit code 1: they differ, and docs/simulation.md gives no reason.
  */
 import { Command, Option } from 'commander'
 import { TrialError } from '../../src/base/trial-error.ts'
@@ -23,7 +23,7 @@ const ROUND = 2_500
  * broker verifies the transactions of several producers in one request, and translates errors for the first of them.
  */
 const CONFIRMATIONS = [CALM, { ...CALM, together: 1 }]
-const MOST_SHRUNK = 10
+const MAX_SHRUNK = 10
 
 const options = new Command('conform')
   .description('does the simulated cluster answer as Apache Kafka does?')
@@ -63,7 +63,7 @@ class Tally {
   }
 }
 
-/** Kafka's answers depend on the timing of its threads, too. Where they differ, it is asked again. */
+/** Kafka's responses depend on the timing of its threads, too. Where they differ, it is asked again. */
 async function converse(kafka: KafkaSide, conversations: readonly Conversation[], tally: Tally): Promise<Recording> {
   const answers = await kafka.hold(conversations, QUICK)
   const simulated: Transcript[] = []
@@ -95,7 +95,7 @@ async function compareWithKafka(tally: Tally): Promise<number> {
     for (let from = 0; from < all.length; from += ROUND)
       for (const entry of await converse(kafka, all.slice(from, from + ROUND), tally)) recording.set(...entry)
     if (options.record !== undefined) writeRecording(options.record, recording)
-    for (const same of options.shrink ? [...tally.findings.values()].slice(0, MOST_SHRUNK) : [])
+    for (const same of options.shrink ? [...tally.findings.values()].slice(0, MAX_SHRUNK) : [])
       same[0] = await shrink(tries => kafka.hold(tries, CALM), same[0]!)
     return all.length
   } finally {

@@ -52,7 +52,7 @@ export interface Theme {
   /** Every conversation begins with these moves, by client 0. */
   readonly opening: readonly Move[]
   readonly moves: readonly Move[]
-  /** Moves that chance hardly ever puts in this order. Half of the conversations end with them, by client 0. */
+  /** Moves that random choice hardly ever puts in this order. Half of the conversations end with them, by client 0. */
   readonly ending?: readonly Move[]
   /** Whether a broker may restart in it. */
   readonly survivesRestart: boolean

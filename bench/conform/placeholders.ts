@@ -1,4 +1,6 @@
-/** Replaces ids, times and addresses in a message by placeholders, so that the answers of two clusters can be equal. */
+/**
+ * Replaces ids, times and addresses in a message by placeholders, so that the responses of two clusters can be equal.
+ */
 import {
   attributesOf,
   baseOffsetOf,

@@ -10,14 +10,14 @@ import { SimulatedCluster } from './simulated-cluster.ts'
 /** Longer than any work in the background takes, in virtual time. */
 const PACE = { pauseMs: 200, together: 1 }
 
-/** Each conversation gets a new cluster, so that its answers depend on its seed alone. */
+/** Each conversation gets a new cluster, so that its responses depend on its seed alone. */
 export async function simulate(conversation: Conversation): Promise<Transcript> {
   if (conversation.isForController)
     return (await ControllerDialogues.start(new SimulatedCluster(LONE_CONTROLLER))).hold(conversation)
   const cluster = new SimulatedCluster(THREE_BROKERS)
   await createInternalTopics(cluster)
   const [transcript] = await hold(cluster, [conversation], PACE)
-  // No request may kill a server. An answer tells of it, so that it shows as a difference.
+  // No request may kill a server. A response tells of it, so that it shows as a difference.
   const [cause] = cluster.crashes
   if (cause === undefined) return transcript!
   const lost = transcript!.findIndex(({ answer }) => answer === 'connection closed')

@@ -1,6 +1,6 @@
 /** The themes of conversations, which take turns. */
 import { TrialError } from '../../src/base/trial-error.ts'
-import { BROKER_LIFE, REPLICATED_PARTITIONS } from './controller/moves/brokers.ts'
+import { BROKER_LIFECYCLE, REPLICATED_PARTITIONS } from './controller/moves/brokers.ts'
 import { QUORUM } from './controller/moves/quorum.ts'
 import { type Conversation, drawConversation } from './conversation.ts'
 import type { Theme } from './move.ts'
@@ -23,7 +23,7 @@ export const THEMES: readonly Theme[] = [
   TOPIC_ADMINISTRATION,
   SETTINGS,
   WHOLE_CLUSTER,
-  BROKER_LIFE,
+  BROKER_LIFECYCLE,
   REPLICATED_PARTITIONS,
   QUORUM,
 ]

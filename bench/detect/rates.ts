@@ -11,7 +11,7 @@ import type { Tallies, Tally } from './trial-process.ts'
 /** Defects that clients see within some dozens of trials, so that hundreds of detections are affordable. */
 export const FREQUENT_DEFECTS: readonly DefectId[] = ['KAFKA-5494', 'KIP-497', 'KIP-101', 'KAFKA-15345', 'KAFKA-10706']
 /** A build that needs more trials for each detection is given up. */
-const MOST_TRIALS_PER_DETECTION = 100
+const MAX_TRIALS_PER_DETECTION = 100
 
 export type Start = 'warm' | 'cold'
 type Contender = Pick<MeasuredBuild, 'name' | 'id' | Start>
@@ -55,7 +55,7 @@ export async function measureRates(
   })
   const isOpen = ({ batches, sums }: (typeof sides)[number]): boolean =>
     (detections > 0 && batches.length % defects.length > 0) ||
-    (sums().detections < detections && sums().trials < detections * MOST_TRIALS_PER_DETECTION)
+    (sums().detections < detections && sums().trials < detections * MAX_TRIALS_PER_DETECTION)
   for (let open = sides.filter(isOpen); open.length > 0; open = sides.filter(isOpen)) {
     // The build that is behind goes next, so that all reach their end at about the same time.
     const { build, batches } = open.reduce((a, b) => (b.sums().detections < a.sums().detections ? b : a))

@@ -60,7 +60,8 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
       '',
       'No response ever confirmed that 17 was stored.',
     ],
-    falseAlarm: 'Every occurrence, because acks=0 promises nothing. Topics whose log start has moved are not counted.',
+    falseAlarm:
+      'Every occurrence, because acks=0 guarantees nothing. Topics whose log start has moved are not counted.',
   },
   {
     id: 'vanished-read',
@@ -198,7 +199,7 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
       'client 2: poll orders-0                  ok, [4: 17]',
     ],
     falseAlarm:
-      'Time-outs, disconnects, NOT_ENOUGH_REPLICAS_AFTER_APPEND, NOT_LEADER_OR_FOLLOWER and errors after a retry: ' +
+      'Timeouts, disconnects, NOT_ENOUGH_REPLICAS_AFTER_APPEND, NOT_LEADER_OR_FOLLOWER and errors after a retry: ' +
       'the record may have been written.',
   },
   {
@@ -348,7 +349,7 @@ export const BLACK_BOX_ANOMALIES = defineAnomalies([
     title: 'No recovery after the faults stopped',
     checker: 'liveness',
     definition:
-      'All faults have ended, and the recovery time that follows from the configured time-outs has passed. Still a ' +
+      'All faults have ended, and the recovery time that follows from the configured timeouts has passed. Still a ' +
       'partition has no leader or an incomplete ISR, a request has no response, or a reader has not reached the end.',
     forbiddenBy: ['liveness'],
     example: [

@@ -1,7 +1,7 @@
 /**
  * Anomalies of data types: sets, queues, counters, ids and banks. Their checkers are named after Jepsen's, and judge
- * histories that were recorded outside a trial; only `bank` also judges trials. Most of these anomalies break a promise
- * of the data type, and none breaks one of Kafka's guarantees.
+ * histories that were recorded outside a trial; only `bank` also judges trials. Most of these anomalies break a
+ * guarantee of the data type, and none breaks one of Kafka's guarantees.
  *
  * `forbiddenBy` therefore lists no guarantee. With `[]` an occurrence fails the check, unless the options of the
  * checker allow it. With `never` it is only counted.
@@ -79,7 +79,7 @@ export const COLLECTION_ANOMALIES = defineAnomalies([
       'The addition of 7 failed, but the read returned 7.',
     ],
     falseAlarm:
-      'A time-out recorded as a failure: its outcome is unknown, and the right type is `info`; a set that was not ' +
+      'A timeout recorded as a failure: its outcome is unknown, and the right type is `info`; a set that was not ' +
       'empty at the start.',
   },
   {
@@ -121,7 +121,7 @@ export const COLLECTION_ANOMALIES = defineAnomalies([
     promise: 'Integrity: a queue returns only messages that were enqueued.',
     link: JEPSEN,
     example: ['client 2: dequeue           ok, 9', '', 'No client enqueued 9.'],
-    falseAlarm: 'A queue that was not empty at the start; a time-out recorded as a failure.',
+    falseAlarm: 'A queue that was not empty at the start; a timeout recorded as a failure.',
   },
   {
     id: 'duplicate-message',
@@ -180,7 +180,7 @@ export const COLLECTION_ANOMALIES = defineAnomalies([
       '',
       'The sum of the additions is at least 1 and at most 2.',
     ],
-    falseAlarm: 'A counter that does not start at 0; a time-out recorded as a failure.',
+    falseAlarm: 'A counter that does not start at 0; a timeout recorded as a failure.',
   },
   {
     id: 'wrong-total',

@@ -41,7 +41,7 @@ export const TRANSACTION_STATE_ANOMALIES = defineAnomalies([
     ],
     falseAlarm:
       'A repeated marker without an open transaction, which has no effect. With transaction.version 1, a delayed ' +
-      'marker may end the next transaction of its producer: see known behaviour KAFKA-17754.',
+      'marker may end the next transaction of its producer: see known issue KAFKA-17754.',
     link: VERIFICATION,
   },
   {
@@ -73,7 +73,7 @@ export const TRANSACTION_STATE_ANOMALIES = defineAnomalies([
       'coordinator: copier (producer 7, epoch 0) in CompleteAbort',
       'broker 1: producer 7, transaction open on orders-0 from offset 12 on',
     ],
-    falseAlarm: 'A transaction that its coordinator lists as ongoing: its time-out will end it.',
+    falseAlarm: 'A transaction that its coordinator lists as ongoing: its timeout will end it.',
     link: 'https://cwiki.apache.org/confluence/display/KAFKA/KIP-664%3A+Provide+tooling+to+detect+and+abort+hanging+transactions',
   },
 ])

@@ -264,7 +264,7 @@ const OTHERS: readonly Entry[] = [
     ],
     falseAlarm:
       'Values that are not unique; assumptions about registers (sequential, linearizable) that the database does ' +
-      'not promise.',
+      'not guarantee.',
     link: ELLE,
   },
   {
@@ -282,7 +282,7 @@ const OTHERS: readonly Entry[] = [
       'T3 saw both writers. Its read of x puts T2 before T1, and its read of y puts T1 before T2.',
     ],
     falseAlarm:
-      'A model that the database does not promise: the default is strict-serializable. Read committed allows the ' +
+      'A model that the database does not guarantee: the default is strict-serializable. Read committed allows the ' +
       'example.',
     link: 'https://arxiv.org/abs/1908.04509',
   },

@@ -19,7 +19,7 @@ export const LINEARIZABILITY_ANOMALIES = defineAnomalies([
       'The read began after the write had completed, but did not return its value.',
     ],
     falseAlarm:
-      'A model that the system does not promise (reads from followers may be stale); operations recorded as failed ' +
+      'A model that the system does not guarantee (reads from followers may be stale); operations recorded as failed ' +
       'that took effect; a history merged from machines with different clocks.',
     link: 'https://jepsen.io/consistency/models/linearizable',
   },

@@ -21,7 +21,7 @@ export const MEMBER_ANOMALIES = defineAnomalies([
       'b: assign orders-0            ok, 20 ms later',
     ],
     falseAlarm:
-      'A history that lacks a revocation or a request; time-outs that are shorter than the history says; a ' +
+      'A history that lacks a revocation or a request; timeouts that are shorter than the history says; a ' +
       'coordinator whose clock runs more than a tenth too fast; a classic member that is removed between SyncGroup ' +
       'and its first heartbeat, if a coordinator that is loading accepts that heartbeat.',
   },

@@ -42,7 +42,7 @@ interface ElementTimes {
  * What became of one element, as events: `since` it was known, and where the last reads with it (`present`) and without
  * it (`absent`) began.
  */
-interface ElementLife {
+interface ElementLifetime {
   readonly number: number
   readonly since: number
   readonly present: number
@@ -78,10 +78,10 @@ function judgeElements(set: SetHistory, context: CheckContext, linearizable: boo
     if (isStable) stable++
     else if (!isLost) addNeverRead(set, found, number)
     if (!(since < absent)) continue
-    const life = { number, since, present, absent }
-    if (isLost) found.add('lost-element', () => lostElement(set, life))
+    const lifetime = { number, since, present, absent }
+    if (isLost) found.add('lost-element', () => lostElement(set, lifetime))
     // With `linearizable` a stale read is a violation whatever the cluster guarantees, otherwise it is none.
-    else found.add('stale-element', () => staleElement(set, life), linearizable ? [] : 'never')
+    else found.add('stale-element', () => staleElement(set, lifetime), linearizable ? [] : 'never')
   }
   return found.result(
     stable === 0 && !found.anyBad ? 'No read shows whether an added element stays in the set.' : undefined,
@@ -100,20 +100,20 @@ function addNeverRead({ events, values, invoked }: SetHistory, found: FindingCol
   })
 }
 
-function lostElement(set: SetHistory, life: ElementLife): FindingBody {
-  const value = show(set.values.at(life.number))
+function lostElement(set: SetHistory, lifetime: ElementLifetime): FindingBody {
+  const value = show(set.values.at(lifetime.number))
   return {
     title: `Element ${value} was lost.`,
-    ...storyOf(set, life, 'The last read that contains it begins.'),
+    ...storyOf(set, lifetime, 'The last read that contains it begins.'),
     contradiction: `${value} was known to be in the set; however, the last read that began later lacks it.`,
   }
 }
 
-function staleElement(set: SetHistory, life: ElementLife): FindingBody {
-  const value = show(set.values.at(life.number))
+function staleElement(set: SetHistory, lifetime: ElementLifetime): FindingBody {
+  const value = show(set.values.at(lifetime.number))
   return {
     title: `Element ${value} was missing from a read that began after it was known.`,
-    ...storyOf(set, life, 'A read begins that contains it.'),
+    ...storyOf(set, lifetime, 'A read begins that contains it.'),
     contradiction: `${value} was known before the read began; however, the read lacks it, and a later read contains it.`,
   }
 }
@@ -121,7 +121,7 @@ function staleElement(set: SetHistory, life: ElementLife): FindingBody {
 /** `ofPresent`: what the step says about the last read with the element. */
 function storyOf(
   { events, values, acknowledged }: SetHistory,
-  { number, since, present, absent }: ElementLife,
+  { number, since, present, absent }: ElementLifetime,
   ofPresent: string,
 ): Pick<FindingBody, 'evidence' | 'steps'> {
   const value = show(values.at(number))

@@ -8,7 +8,7 @@
  *   fenced             {transactionalId, producer}              the producer got the error that it is fenced, or that
  *                                                               its producer id is unknown
  *
- * A producer loses its id to a producer that requests the id later, or by the time-out of its transaction (KIP-98). An
+ * A producer loses its id to a producer that requests the id later, or by the timeout of its transaction (KIP-98). An
  * earlier request without a response may still arrive later, and also take the id. The id expires when the coordinator
  * has not changed its state for transactional.id.expiration.ms, which it does for each committed transaction with
  * records.

@@ -3,8 +3,8 @@
  * newer instance replaces it, when its session ends, or when it has not done its part of a rebalance in time. So a
  * member is in good standing until the earlier of two times:
  *
- * - one session time-out after it sent the last request that renewed its session;
- * - one rebalance time-out after it sent its last accepted request that showed no rebalance.
+ * - one session timeout after it sent the last request that renewed its session;
+ * - one rebalance timeout after it sent its last accepted request that showed no rebalance.
  *
  * A new coordinator begins both periods anew. Whatever delays or pauses the member only makes its standing run out.
  *
@@ -19,7 +19,7 @@
 import { type Micros, msToUs } from '../../src/base/time.ts'
 import type { Operation } from '../../src/history/operation.ts'
 
-/** The part of a time-out that is relied on, because the coordinator's clock may run fast. */
+/** The part of a timeout that is relied on, because the coordinator's clock may run fast. */
 const RELIABLE = 0.9
 /** Errors after which a member has lost its partitions. */
 const REMOVED: readonly string[] = ['UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'FENCED_MEMBER_EPOCH']

@@ -16,7 +16,7 @@
  * accepted, rejected or released for the last time is not handed out again. No record is handed out more often than the
  * limit.
  *
- * A history does not show which member holds a record: a lock ends with its time-out, with the session, or with the
+ * A history does not show which member holds a record: a lock ends with its timeout, with the session, or with the
  * leader of the partition, and clients learn that late. The checker `single-holder`, which sees what the brokers do,
  * checks that only one member holds a record at a time. Two successful acknowledgements of one record are also correct:
  * below the start offset of the share partition the leader accepts them without a check.

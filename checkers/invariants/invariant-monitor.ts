@@ -97,7 +97,7 @@ export abstract class InvariantMonitor implements Monitor {
         ...(partition === undefined ? {} : { key: partition.key }),
         ...(offset === undefined ? {} : { offset }),
       }),
-      violation.requires ?? (unclean && UNCLEAN_EXCUSES.has(anomaly) ? 'never' : undefined),
+      violation.requires ?? (unclean && ALLOWED_IF_UNCLEAN.has(anomaly) ? 'never' : undefined),
       0,
       own,
     )
@@ -109,7 +109,7 @@ function stepOf({ text, time, observed }: Moment): ExplanationStep {
 }
 
 /** Anomalies that an unclean election causes by design. */
-const UNCLEAN_EXCUSES: ReadonlySet<string> = new Set([
+const ALLOWED_IF_UNCLEAN: ReadonlySet<string> = new Set([
   'log-divergence',
   'leader-completeness',
   'candidate-completeness',

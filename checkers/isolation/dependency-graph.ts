@@ -46,8 +46,8 @@ export interface DependencyGraph {
 }
 
 const KIND_BITS = 5
-const MOST_KIND = 1 << KIND_BITS
-const MOST_NODES = 1 << (31 - KIND_BITS)
+const MAX_KIND = 1 << KIND_BITS
+const MAX_NODES = 1 << (31 - KIND_BITS)
 
 /** Edges in the order in which they were added, two numbers each: the source, and the target with the kind. */
 export class EdgeList {
@@ -76,7 +76,7 @@ export class EdgeList {
 
   /** Returns the graph as compressed sparse rows; the edges of one node keep their order. */
   compress(transactions: number, nodes: number): DependencyGraph {
-    if (nodes > MOST_NODES)
+    if (nodes > MAX_NODES)
       throw new TrialError(
         'input',
         `A graph with ${nodes} transactions and junctions is too large to check.`,
@@ -92,7 +92,7 @@ export class EdgeList {
     for (let i = 0; i < edges.length; i += 2) {
       const place = offsets[edges[i]! + 1]!++
       targets[place] = edges[i + 1]! >> KIND_BITS
-      kinds[place] = edges[i + 1]! & (MOST_KIND - 1)
+      kinds[place] = edges[i + 1]! & (MAX_KIND - 1)
     }
     return { transactions, nodes, offsets: offsets.subarray(0, nodes + 1), targets, kinds }
   }

@@ -59,7 +59,7 @@ interface Reader {
 }
 
 /** Replaces the partition of a passage if a reset explains its moves. */
-const STRUCK_OFF = -1
+const CROSSED_OUT = -1
 /** Stands for a distance that does not fit into a byte: the offset is in `far`. */
 const FAR = 0
 
@@ -153,7 +153,7 @@ export class PollOrder {
       for (const late of reader.recentLate)
         if (numbers === undefined || numbers.includes(late.number)) this.lateBegins.delete(late)
       for (let passage = reader.recentFrom; passage < reader.recentTo; passage++)
-        if (numbers === undefined || numbers.includes(this.keys.at(passage))) this.keys.set(passage, STRUCK_OFF)
+        if (numbers === undefined || numbers.includes(this.keys.at(passage))) this.keys.set(passage, CROSSED_OUT)
     }
     if (numbers === undefined) reader.positions.clear()
     else for (const number of numbers) reader.positions.delete(number)
@@ -182,7 +182,7 @@ export class PollOrder {
       for (let i = first; i < end; i++) {
         const distance = this.distances[i]!
         const to = distance === FAR ? this.far.at(far++) : from + distance
-        if (distance !== 1 && key !== STRUCK_OFF) take(key, from, to, passage, i === first)
+        if (distance !== 1 && key !== CROSSED_OUT) take(key, from, to, passage, i === first)
         from = to
       }
     }

@@ -21,7 +21,7 @@ export function drainOf(scan: Scan, context: CheckContext): 'marked' | 'declared
 
 /**
  * True if a recorded history shows that the send succeeded, but not at which offset. Always false for trials: there,
- * only sends with acks=0 complete without an offset, and acks=0 promises nothing.
+ * only sends with acks=0 complete without an offset, and acks=0 guarantees nothing.
  */
 export function isAcknowledgedAtAll(
   { sends, transactions }: Scan,

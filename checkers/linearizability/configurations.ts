@@ -13,7 +13,7 @@
  */
 
 /** The memory limit: 256 MiB. */
-const MOST_INTEGERS = 64 << 20
+const MAX_INTEGERS = 64 << 20
 
 /** Larger tables are released before the next search, smaller tables are cleared. */
 const KEPT_SLOTS = 1 << 12
@@ -130,7 +130,7 @@ export class Configurations {
   }
 
   private full(): boolean {
-    return this.used * this.stride + this.vectorsUsed > MOST_INTEGERS
+    return this.used * this.stride + this.vectorsUsed > MAX_INTEGERS
   }
 
   private rehash(): void {

@@ -375,7 +375,7 @@ export class DepthFirstSearch {
     const taken = new Int32Array(optional.length)
     const order = path.map(x => (x >= 0 ? rows[x]! : (optional[-1 - x]!.rows[taken[-1 - x]!++] ?? -1)))
     // A pass without counts is final if its order, or the longest part that it explains, uses no operation more often
-    // than it was called. After a time-out there is no time for a second pass.
+    // than it was called. After a timeout there is no time for a second pass.
     const isCertain =
       counting ||
       exhausted === 'time' ||

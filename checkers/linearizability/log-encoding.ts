@@ -14,7 +14,7 @@ export const FETCH = 1
 export const END = 2
 
 /** From here on an offset gets a negative code, too: no history has enough appends to reach it. */
-const MOST = 1 << 30
+const MAX = 1 << 30
 
 export class LogEncoding implements Encoding {
   readonly codes = new ValueCodes()
@@ -63,7 +63,7 @@ export class LogEncoding implements Encoding {
   }
 
   private offset(value: Json): number {
-    return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value < MOST ? value : this.odd(value)
+    return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value < MAX ? value : this.odd(value)
   }
 
   private odd(value: Json): number {

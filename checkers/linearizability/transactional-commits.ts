@@ -6,7 +6,7 @@
  *   fetch with the field `stable`     a fetch that is refused while a transaction has an offset pending (KIP-447)
  *
  * Kafka orders commits by their records, and a transaction's offset becomes visible only with its marker, some time
- * after the transaction was acknowledged. That gives two promises, each a linearizable history:
+ * after the transaction was acknowledged. That gives two guarantees, each a linearizable history:
  *
  * - For stable fetches, a committed transaction writes its offset during `send-offset`. So a plain commit that follows
  *   wins, even if the transaction ends later.

@@ -15,7 +15,7 @@ export const ILLEGAL = -1
 const DENSE_CLASSES = 512
 const DENSE_STATES = 2048
 /** A JavaScript map cannot hold more than 2^24 entries. */
-const MOST_IN_MAP = 2 ** 24 - 1
+const MAX_IN_MAP = 2 ** 24 - 1
 
 export class Transitions {
   /** Shared by the searches over these transitions, one after another. */
@@ -130,7 +130,7 @@ export class Transitions {
     const cached = this.sparse.get(at)
     if (cached !== undefined) return cached
     const following = this.compute(state, cls)
-    if (this.sparse.size === MOST_IN_MAP) this.sparse.clear()
+    if (this.sparse.size === MAX_IN_MAP) this.sparse.clear()
     this.sparse.set(at, following)
     return following
   }

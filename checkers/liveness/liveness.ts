@@ -3,7 +3,7 @@
  * every running replica is back in the ISR, no request is without a response, the drain (a fresh reader of all records)
  * has reached the end of every partition, and the cluster rejects no client request without a reason.
  *
- * What stays broken on purpose is excused: replicas on machines that do not run, partitions without an electable
+ * What stays broken on purpose is allowed: replicas on machines that do not run, partitions without an electable
  * running replica, and a drain that waits only for transactions that lost their markers in an unclean election.
  */
 import type { Json } from '../../src/history/operation.ts'
@@ -30,7 +30,7 @@ export interface LivenessInput {
   /** When the last fault was healed. */
   readonly healedAt: number
   readonly endedAt: number
-  /** How long recovery may take, derived from the configured time-outs. */
+  /** How long recovery may take, derived from the configured timeouts. */
   readonly boundUs: number
   readonly partitions: readonly LivePartition[]
   /** Clients with a request that never got a response. */
@@ -69,7 +69,7 @@ export function checkLiveness(input: LivenessInput, guarantees: GuaranteeSet): C
       ],
       contradiction:
         `Recovery takes at most ${seconds(input.boundUs)} after the faults have ended, because the configured ` +
-        `time-outs allow no more; however, ${seconds(waited)} later: ${title}`,
+        `timeouts allow no more; however, ${seconds(waited)} later: ${title}`,
       ...(key === undefined ? {} : { key }),
     }))
   }

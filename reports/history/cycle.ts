@@ -27,7 +27,7 @@ export interface CycleTransaction {
   readonly text: string
 }
 
-const MOST_TRANSACTIONS = 12
+const MAX_TRANSACTIONS = 12
 
 interface CycleEvidence {
   readonly transactions: readonly {
@@ -44,7 +44,7 @@ export function cycleOf({ anomaly, evidence }: Finding): Cycle | null {
   const cycle = evidence as unknown as Partial<CycleEvidence> | null
   if (!Array.isArray(cycle?.transactions) || !Array.isArray(cycle.steps) || cycle.transactions.length < 2) return null
   const { transactions, steps } = cycle as CycleEvidence
-  const drawn = transactions.slice(0, MOST_TRANSACTIONS)
+  const drawn = transactions.slice(0, MAX_TRANSACTIONS)
   const names = new Set(drawn.map(({ name }) => name))
   return {
     anomaly,

@@ -4,7 +4,7 @@ import type { PageOperation } from '../page/page-data.ts'
 import { partsIn } from '../page/page-operations.ts'
 
 /** Limit of operations in a picture. */
-const MOST_DRAWN = 24
+const MAX_DRAWN = 24
 /** If fewer operations than this are chosen, the picture also has some that ended shortly before them. */
 const FEW = 8
 
@@ -36,7 +36,7 @@ export function drawnOperations(operations: readonly PageOperation[], finding: F
     one.part === 'none' ? Math.max(0, last.from - (one.to ?? one.from)) : -1
   const nearest = (some: readonly PageOperation[]): PageOperation[] =>
     [...some].sort((a, b) => distance(a) - distance(b) || b.from - a.from)
-  const chosen = nearest(all.filter(isChosen)).slice(0, MOST_DRAWN)
+  const chosen = nearest(all.filter(isChosen)).slice(0, MAX_DRAWN)
   const missing = isKeyed ? 0 : Math.max(0, FEW - chosen.length)
   const before = nearest(all.filter(one => !isChosen(one) && one.from < last.from && one.outcome !== 'fail'))
   return [...chosen, ...before.slice(0, missing)].sort((a, b) => a.from - b.from)

@@ -64,15 +64,15 @@ ${edges.join('\n')}
 }
 
 /** Longest evidence in characters; `--json` prints all of it. */
-const MOST_EVIDENCE = 20_000
+const MAX_EVIDENCE = 20_000
 
 export function evidenceHtml({ anomaly, evidence }: Finding): string {
   const text = JSON.stringify(evidence, null, 2)
   const falseAlarm = findAnomaly(anomaly)?.falseAlarm
-  const rest = text.length - MOST_EVIDENCE
+  const rest = text.length - MAX_EVIDENCE
   return `<details><summary>How sure is this</summary>
 ${falseAlarm === undefined ? '' : `<p>Possible false alarms: ${escapeHtml(falseAlarm)}</p>`}
-<p>Evidence as data:</p><pre>${escapeHtml(text.slice(0, MOST_EVIDENCE))}</pre>
+<p>Evidence as data:</p><pre>${escapeHtml(text.slice(0, MAX_EVIDENCE))}</pre>
 ${rest > 0 ? `<p>${rest} more characters are left out; <code>trial check --json</code> prints them.</p>` : ''}
 </details>`
 }

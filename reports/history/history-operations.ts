@@ -8,14 +8,14 @@ import { OperationList, partsIn, type Parts } from '../page/page-operations.ts'
 import { firstAtLeast } from '../page/search-sorted.ts'
 
 /** Keeps the page below 5 MB even when every value is long and unlike the others. */
-const MOST_OPERATIONS = 8_000
+const MAX_OPERATIONS = 8_000
 
 /** @param total number of operations in the history */
 export function operationsOf(results: readonly CheckResult[], total: number): OperationList {
   const parts = withOrders(partsIn(results.flatMap(({ findings }) => findings)), results)
   return new OperationList(parts, {
     timeOf: ({ index }) => index,
-    ...(total <= MOST_OPERATIONS ? {} : { isKept: nearTo(indicesIn(parts)) }),
+    ...(total <= MAX_OPERATIONS ? {} : { isKept: nearTo(indicesIn(parts)) }),
   })
 }
 
@@ -37,13 +37,13 @@ function withOrders(parts: Parts, results: readonly CheckResult[]): Parts {
  * that violate something are taken first.
  */
 function indicesIn({ impossible, evidence, order }: Parts): number[] {
-  const indices = [...new Set([...impossible, ...evidence, ...order.keys()])].slice(0, MOST_OPERATIONS / 2)
+  const indices = [...new Set([...impossible, ...evidence, ...order.keys()])].slice(0, MAX_OPERATIONS / 2)
   return (indices.length === 0 ? [0] : indices).sort((a, b) => a - b)
 }
 
 /** Keeps operations that are near one of these indices. The fewer indices there are, the farther "near" reaches. */
 function nearTo(indices: readonly number[]): (invoked: number, completed: number) => boolean {
-  const reach = Math.floor(MOST_OPERATIONS / indices.length)
+  const reach = Math.floor(MAX_OPERATIONS / indices.length)
   return (invoked, completed) => {
     const next = indices[firstAtLeast(indices, invoked - reach)]
     return next !== undefined && next <= completed + reach

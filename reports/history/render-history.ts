@@ -23,10 +23,10 @@ export interface HistoryPage extends ClientScript {
 }
 
 /** The page describes at most this many findings, but counts all. */
-const MOST_FINDINGS = 20
+const MAX_FINDINGS = 20
 
 export function renderHistory({ report, operations, script, style }: HistoryPage): string {
-  const [first, ...others] = report.findings.slice(0, MOST_FINDINGS)
+  const [first, ...others] = report.findings.slice(0, MAX_FINDINGS)
   const title = titleOf(report, first)
   const data = packPage(dataOf(title, first, operations), () => '')
   const hasExplorer = operations.length > 0
@@ -125,7 +125,7 @@ function countsHtml({ counts, ruledOut, findings }: HistoryReport): string {
   )
   const columns = ['anomaly', 'what it is', 'how often', 'verdict']
   const head = `<thead><tr>${columns.map(name => `<th scope="col">${name}</th>`).join('')}</tr></thead>`
-  const omitted = findings.length - MOST_FINDINGS
+  const omitted = findings.length - MAX_FINDINGS
   return `<section id="counts" class="block"><h2>All findings</h2>
 ${rows.length === 0 ? '<p>None.</p>' : `<table class="plain">${head}<tbody>\n${rows.join('\n')}\n</tbody></table>`}
 ${omitted > 0 ? `<p>${omitted} more findings are not told here; <code>trial check --json</code> prints them.</p>` : ''}

@@ -14,7 +14,7 @@ export interface CampaignPage {
   readonly failures: readonly CampaignFailure[]
   /** Findings about the simulated servers alone that do not fail the campaign. */
   readonly clusterBugs?: readonly CampaignFailure[]
-  /** What else keeps the campaign from being passed: an interruption, missed floors. */
+  /** What else keeps the campaign from being passed: an interruption, missed coverage thresholds. */
   readonly problems: readonly string[]
   readonly undecided: readonly { readonly seed: string; readonly workload: string; readonly reason: string }[]
   readonly known: readonly {
@@ -25,7 +25,7 @@ export interface CampaignPage {
     readonly workload: string
   }[]
   readonly workloads: { readonly [workload: string]: ResultCounts }
-  /** How often faults struck, and how often important branches were reached; 0: never. */
+  /** How often faults fired, and how often important branches were reached; 0: never. */
   readonly coverage: { readonly faults: readonly Reached[]; readonly marks: readonly Reached[] }
   readonly virtualSeconds: number
   /** Null: unknown, as for shards that ran at the same time. */
@@ -127,11 +127,11 @@ function resultsHtml({ totals, workloads, undecided, known, virtualSeconds, wall
       ? ''
       : ` in ${wallSeconds.toFixed(1)} s: ${Number((totals.trials / wallSeconds).toPrecision(2))} trials and ${Math.round(totals.events / wallSeconds)} events a second`
   return `<section id="results" class="block"><h2>Results by workload</h2>
-<table class="plain"><thead><tr><th scope="col">workload</th>${['trials', 'valid', 'invalid', 'undecided', 'known behaviour'].map(name => `<th scope="col" class="number">${name}</th>`).join('')}</tr></thead><tbody>
+<table class="plain"><thead><tr><th scope="col">workload</th>${['trials', 'valid', 'invalid', 'unknown', 'known issues'].map(name => `<th scope="col" class="number">${name}</th>`).join('')}</tr></thead><tbody>
 ${[...rows, ...(rows.length === 1 ? [] : [['all', totals] as const])].map(([name, counts]) => `<tr><td>${escapeHtml(name)}</td>${RESULTS.map(result => `<td class="number">${counts[result]}</td>`).join('')}</tr>`).join('\n')}
 </tbody></table>
 <p>${(virtualSeconds / 3600).toFixed(2)} virtual hours${speed}.</p>
-${undecided.length === 0 ? '' : `<h3>Undecided</h3><ul>${undecided.map(({ seed, workload, reason }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(reason)}</li>`).join('')}</ul>`}
+${undecided.length === 0 ? '' : `<h3>Unknown</h3><ul>${undecided.map(({ seed, workload, reason }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(reason)}</li>`).join('')}</ul>`}
 ${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)} (${sourceOf({ mend })})</li>`).join('')}</ul>`}
 </section>`
 }
@@ -141,8 +141,8 @@ function coverageHtml({ coverage: { faults, marks } }: CampaignPage): string {
     .filter(([, count]) => count === 0)
     .map(([name]) => `<code>${escapeHtml(name)}</code>`)
   return `<section id="coverage" class="block"><h2>Coverage</h2>
-<p>${never.length === 0 ? 'Every fault struck, and every important branch was reached.' : `<b>Never reached:</b> ${never.join(', ')}.`}</p>
-<div class="columns">${reachedHtml('fault', 'struck', faults)}${reachedHtml('branch', 'reached', marks)}</div>
+<p>${never.length === 0 ? 'Every fault fired, and every important branch was reached.' : `<b>Never reached:</b> ${never.join(', ')}.`}</p>
+<div class="columns">${reachedHtml('fault', 'fired', faults)}${reachedHtml('branch', 'reached', marks)}</div>
 </section>`
 }
 

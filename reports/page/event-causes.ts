@@ -13,13 +13,13 @@ export interface EventCauses {
 }
 
 /** If a run has more events of weight 1 or 2 than this, only key events and what led to them are explained. */
-const MOST_EVENTS = 3_000
+const MAX_EVENTS = 3_000
 
 export function eventCauses(timeline: Timeline): EventCauses {
   const { events } = timeline
   const causes = new Int32Array(events.length).fill(-1)
   const carriers = new Int32Array(events.length).fill(-1)
-  const least = events.filter(({ weight }) => weight > 0).length > MOST_EVENTS ? 2 : 1
+  const least = events.filter(({ weight }) => weight > 0).length > MAX_EVENTS ? 2 : 1
   const explained = new Set<number>()
   events.forEach(({ weight }, first) => {
     if (weight < least) return

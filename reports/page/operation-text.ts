@@ -1,8 +1,8 @@
-/** An operation in a line: what was asked, and the answer where it tells more. */
+/** An operation in a line: what was asked, and the response where it tells more. */
 import type { PageOperation } from './page-data.ts'
 
 export function operationText({ f, value, result, outcome }: PageOperation): string {
-  // The answer to a transaction repeats what was asked.
+  // The response to a transaction repeats what was asked.
   if (f === 'txn' && outcome === 'ok' && result !== '') return `${f} ${result}`
   const asked = value === '' ? f : `${f} ${value}`
   return result === '' || result === value ? asked : `${asked} → ${result}`

@@ -12,7 +12,7 @@ import { weighMessages } from './weigh-messages.ts'
 export type BodyOf = (row: number) => string
 
 /** A run with more messages than this has only the bodies of those that matter. */
-const MOST_BODIES = 20_000
+const MAX_BODIES = 20_000
 
 const NOTHING = { messageWeights: [], causes: [], carriers: [] }
 
@@ -25,7 +25,7 @@ export function packPage(page: PageData, bodyOf: BodyOf): PackedRun {
   const run = thinRun({ timeline, story, weights: weighMessages(timeline, eventWeights) })
   const { omittedMessages, weights } = run
   const { row, length } = run.timeline.messages
-  const least = length > MOST_BODIES ? 2 : 0
+  const least = length > MAX_BODIES ? 2 : 0
   const contents: PageContents = {
     ...page,
     timeline: run.timeline,

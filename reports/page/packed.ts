@@ -27,7 +27,7 @@ export const ROWS = 5
 export type Packed = string | number | boolean | null | readonly Packed[] | { readonly [key: string]: Packed }
 
 /** Differences of smaller numbers are exact. */
-const MOST = 2 ** 52
+const MAX = 2 ** 52
 
 export function pack(value: unknown): Packed {
   if (Array.isArray(value)) return packArray(value)
@@ -51,7 +51,7 @@ function packArray(items: readonly unknown[]): Packed {
 }
 
 const areWhole = (items: readonly unknown[]): items is number[] =>
-  items.every(item => Number.isInteger(item) && Math.abs(item as number) < MOST)
+  items.every(item => Number.isInteger(item) && Math.abs(item as number) < MAX)
 
 function differences(numbers: readonly number[]): number[] {
   let last = 0

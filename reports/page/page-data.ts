@@ -63,7 +63,7 @@ export interface WhatIf {
 }
 
 export interface Variant {
-  /** The fault, operation or chance event that this run lacks. */
+  /** The fault, operation or random event that this run lacks. */
   readonly without: string
   readonly kind: string
   /** `valid`, `undecided`, `error` (it could not be judged), or the anomaly that the run still shows. */

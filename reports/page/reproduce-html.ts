@@ -35,7 +35,7 @@ export function summaryText({ verdict, reproduce }: ReportModel): string {
   )
   return [
     `${anomaly}: ${whatBroke}`,
-    ...(promise === null ? [] : [`Kafka promises: ${promise.text} (${promise.link})`]),
+    ...(promise === null ? [] : [`Kafka guarantees: ${promise.text} (${promise.link})`]),
     ...(steps.length === 0 ? [] : ['', ...steps, '']),
     ...(whyImpossible === '' ? [] : [whyImpossible]),
     `Faults: ${whichFaults}`,

@@ -17,24 +17,24 @@ export interface ThinRun extends RunOfPage {
 }
 
 /** A run with more messages than this is thinned. */
-const MOST_MESSAGES = 60_000
-const MOST_EVENTS = 60_000
+const MAX_MESSAGES = 60_000
+const MAX_EVENTS = 60_000
 /** What happens this close to a step of the story is kept. */
 const NEAR_US = 1_000_000
 
 export function thinRun(run: RunOfPage): ThinRun {
   const { timeline, story, weights } = run
   const { messages, events } = timeline
-  if (messages.length <= MOST_MESSAGES && events.length <= MOST_EVENTS) return { ...run, omittedMessages: 0 }
+  if (messages.length <= MAX_MESSAGES && events.length <= MAX_EVENTS) return { ...run, omittedMessages: 0 }
   const isNear = nearTo(story.flatMap(({ time }) => (time === null ? [] : [time])))
   const keptMessages = chosen(
     messages.length,
-    MOST_MESSAGES,
+    MAX_MESSAGES,
     index => weights[index]! * 2 + (isNear(messages.sentAt[index]!) ? 1 : 0),
   )
   const told = new Set(story.map(({ event }) => event))
   // Weights are at most 3, so an event of the story is worth more than any other.
-  const keptEvents = chosen(events.length, MOST_EVENTS, index =>
+  const keptEvents = chosen(events.length, MAX_EVENTS, index =>
     told.has(index) ? 8 : events[index]!.weight * 2 + (isNear(events[index]!.time) ? 1 : 0),
   )
   const newMessage = newIndices(keptMessages, messages.length)

@@ -1,5 +1,5 @@
 /**
- * The first things that the page says: what broke, what Kafka promises, what happened, why it is wrong, and which
+ * The first things that the page says: what broke, what Kafka guarantees, what happened, why it is wrong, and which
  * faults it takes.
  */
 import { findAnomaly } from '../../checkers/anomalies.ts'
@@ -44,19 +44,19 @@ function promiseHtml({ badge, anomaly, excuse, promise, isClientBug }: VerdictSe
     const text = 'The settings of this session allow it, so it counts as valid.'
     return promise === null
       ? text
-      : `<b>Not promised here:</b> ${escapeHtml(promise.text)} ${link(promise.link, 'source')} ${text}`
+      : `<b>Not guaranteed here:</b> ${escapeHtml(promise.text)} ${link(promise.link, 'source')} ${text}`
   }
-  const isKnown = excuse === 'known' ? ' A known behaviour of Kafka 4.3 breaks this; the trial counts as valid.' : ''
+  const isKnown = excuse === 'known' ? ' A known issue of Kafka 4.3 breaks this; the trial counts as valid.' : ''
   if (promise !== null)
-    return `<b>Kafka promises:</b> ${escapeHtml(promise.text)} ${link(promise.link, 'source')}${isKnown}`
-  if (isKnown !== '') return 'This is a known behaviour of Kafka 4.3; the trial counts as valid.'
-  if (badge === 'VALID') return 'No promise was broken.'
-  if (anomaly === 'client-error') return 'This is an error in your own code, not a broken promise of Kafka.'
+    return `<b>Kafka guarantees:</b> ${escapeHtml(promise.text)} ${link(promise.link, 'source')}${isKnown}`
+  if (isKnown !== '') return 'This is a known issue of Kafka 4.3; the trial counts as valid.'
+  if (badge === 'VALID') return 'No guarantee was broken.'
+  if (anomaly === 'client-error') return 'This is an error in your own code, not a broken guarantee of Kafka.'
   const listed = findAnomaly(anomaly)
-  if (listed === undefined) return 'This is your own rule, not a promise of Kafka.'
+  if (listed === undefined) return 'This is your own rule, not a guarantee of Kafka.'
   if (listed.checker === 'defineService' && listed.promise !== undefined)
     return `<b>Expected of your code:</b> ${escapeHtml(listed.promise)}`
-  return 'Kafka documents no promise about this.'
+  return 'Kafka documents no guarantee about this.'
 }
 
 function storyItems(steps: readonly ReportStep[]): string[] {

@@ -57,7 +57,7 @@ function needsHtml({ story, whatIf, reproduce }: ReportModel): string {
   const shape = remaining.filter(isShape).map(({ text }) => text.replace(/^(?:server|partition) /, ''))
   const tried = executions === 0 ? '' : `After ${executions} runs that left something out. `
   const end = cutShort ? 'The budget ended before the smallest plan was found.' : ''
-  const whole = remaining.length === 0 ? 'The plan was not shrunk. These faults struck near the failure.' : ''
+  const whole = remaining.length === 0 ? 'The plan was not shrunk. These faults fired near the failure.' : ''
   return `<p class="dim">${tried}${end}${whole}</p>
 <table class="plain"><tbody>
 ${lines.join('\n')}

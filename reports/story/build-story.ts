@@ -33,7 +33,7 @@ export interface StoryInput {
   readonly isShipped?: boolean
 }
 
-const MOST_STEPS = 7
+const MAX_STEPS = 7
 /** What happened this long before the first step may have led to it. */
 const BEFORE_US = 1_500_000
 
@@ -72,10 +72,10 @@ export function buildStory({ plan, finding, timeline, trace, history, isShipped 
     isNews(ofRecord.map(({ step }) => step)),
   )
   const facts = isOfUser
-    ? mostTelling(others, ofRecord, told.steps, MOST_STEPS)
+    ? mostTelling(others, ofRecord, told.steps, MAX_STEPS)
     : withLeaders([...withoutGap(given, removed, timeline), ...whatRemoved.filter(isNews(given))])
   const faults = faultSteps(finding, { timeline, trace, history, story: facts }, since)
-  const room = MOST_STEPS - faults.length
+  const room = MAX_STEPS - faults.length
   const steps = [
     ...(isOfUser ? mostTelling(others, ofRecord, told.steps, room) : withoutReads(facts, room)),
     ...faults,
@@ -85,7 +85,7 @@ export function buildStory({ plan, finding, timeline, trace, history, isShipped 
   const added = tellingEvents(timeline, {
     from: times.length === 0 ? 0 : Math.min(...times) - BEFORE_US,
     to: times.length === 0 ? timeline.end : Math.max(...times),
-    count: Math.max(0, MOST_STEPS + renumbered.length - steps.length),
+    count: Math.max(0, MAX_STEPS + renumbered.length - steps.length),
     since,
     partition,
     hosts,
@@ -98,7 +98,7 @@ export function buildStory({ plan, finding, timeline, trace, history, isShipped 
   return inOrder(withFatesOfSends([...steps, ...added], timeline, trace))
 }
 
-/** A known behaviour may show itself again after the failure. Then it is not the cause. */
+/** A known issue may show itself again after the failure. Then it is not the cause. */
 function withoutLateCauses(steps: readonly StoryStep[]): StoryStep[] {
   const end = Math.max(...timesOf(steps.filter(({ isAdded }) => !isAdded)))
   const inTime = steps.filter(({ isAdded, time }) => !isAdded || time === null || time <= end)

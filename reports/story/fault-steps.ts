@@ -6,7 +6,7 @@ import { isBefore } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 import { type BrokenRun, whatBroke } from './what-broke.ts'
 
-/** A shrunk plan has few faults. If more than this struck, only those that led to what broke are told. */
+/** A shrunk plan has few faults. If more than this fired, only those that led to what broke are told. */
 const FEW_FAULTS = 3
 
 /**
@@ -38,4 +38,4 @@ export function faultSteps(finding: Finding, run: BrokenRun, since: number): Sto
     })
 }
 
-const isEnd = ({ kind, host }: TimelineEvent, struck: string): boolean => kind === 'stopped' && host === struck
+const isEnd = ({ kind, host }: TimelineEvent, affected: string): boolean => kind === 'stopped' && host === affected

@@ -11,7 +11,7 @@ import type { StoryStep } from './story.ts'
 
 const FORGETS_NAMED: ReadonlySet<ObservationKind> = new Set(['offsets-removed', 'group-deleted', 'transaction-state'])
 const FORGETS_PRODUCER: ReadonlySet<ObservationKind> = new Set(['producer-expired', 'producer-forgotten'])
-const MOST_STEPS = 2
+const MAX_STEPS = 2
 
 /** Steps for the last events that forgot such state, up to the last step of the finding. */
 export function forgottenSteps(finding: Finding, { events, partitions }: Timeline, trace: ColumnarTrace): StoryStep[] {
@@ -29,7 +29,7 @@ export function forgottenSteps(finding: Finding, { events, partitions }: Timelin
   }
   return events
     .flatMap((event, index) => (event.time <= until && isForgotten(event) ? [{ event, index }] : []))
-    .slice(-MOST_STEPS)
+    .slice(-MAX_STEPS)
     .map(({ event: { host, text, time }, index }) => ({
       text: `${host} ${text}.`,
       time,

@@ -55,7 +55,7 @@ function interruption(
 }
 
 /** More crashes than this are no clue to a finding that names neither a record nor a row. */
-const MOST_DEATHS = 2
+const MAX_DEATHS = 2
 
 /** For a finding that names neither: how far each crashed client had come, and what it wrote after its next start. */
 export function deathSteps({ writes }: UserFacts, { timeline, trace, nameOf }: InterruptedRun): StoryStep[] {
@@ -64,7 +64,7 @@ export function deathSteps({ writes }: UserFacts, { timeline, trace, nameOf }: I
   )
   // Only the scripts and services of users have names.
   const ofUsers = deaths.filter(({ event: { host } }) => nameOf(host) !== host)
-  if (ofUsers.length > MOST_DEATHS) return []
+  if (ofUsers.length > MAX_DEATHS) return []
   // The rows of a service are not among these facts, and a script may have no database.
   const hasRows = writes.length > 0
   return ofUsers.flatMap(({ index, event }) => {

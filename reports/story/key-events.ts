@@ -4,7 +4,7 @@ import type { KeyEvent } from '../report-model.ts'
 import type { StoryStep } from './story.ts'
 import { isHarness } from './telling-events.ts'
 
-const MOST_EVENTS = 100
+const MAX_EVENTS = 100
 /** Of a run with more key events, only those from this long before a step to this long after it are kept. */
 const BEFORE_US = 2_000_000
 const AFTER_US = 300_000
@@ -21,8 +21,8 @@ export function keyEvents(
   })
   const times = story.flatMap(({ time }) => (time === null ? [] : [time]))
   const isNear = ({ time }: KeyEvent): boolean => times.some(at => time >= at - BEFORE_US && time <= at + AFTER_US)
-  const near = all.length <= MOST_EVENTS || times.length === 0 ? all : all.filter(isNear)
+  const near = all.length <= MAX_EVENTS || times.length === 0 ? all : all.filter(isNear)
   // The last ones are closest to the failure.
-  const kept = near.slice(-MOST_EVENTS)
+  const kept = near.slice(-MAX_EVENTS)
   return { keyEvents: kept, keyEventsOmitted: all.length - kept.length }
 }

@@ -4,7 +4,7 @@ import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
 
-const MOST_CHANGES = 2
+const MAX_CHANGES = 2
 
 /** @param told the steps so far. Leaders that they name, and changes outside their time, are left out. */
 export function leaderChangeSteps({ key }: Finding, told: readonly StoryStep[], timeline: Timeline): StoryStep[] {
@@ -25,7 +25,7 @@ export function leaderChangeSteps({ key }: Finding, told: readonly StoryStep[], 
     })
     return [{ text: `${text}.`, time, event: event ?? null, operation: null, source: null, isAdded: true }]
   })
-  return changes.slice(-MOST_CHANGES)
+  return changes.slice(-MAX_CHANGES)
 }
 
 /** Every run ends with reads of everything, long after what they show. */

@@ -10,16 +10,16 @@ import type { RecordPlace, Subject } from './find-subject.ts'
 import type { RankedStep, UserRun } from './user-steps.ts'
 
 /** With more copies than this, the value is one that all records have. */
-const MOST_COPIES = 3
+const MAX_COPIES = 3
 const WORTH = 8
 const AGAIN = ' again, in a new call: idempotence covers only the retries of the producer itself'
 
 export function repeatedSteps(subject: Subject, record: RecordPlace, run: UserRun): RankedStep[] {
   const { timeline, trace, nameOf } = run
   const copies = copiesOf(record, timeline)
-  if (copies.length === 0 || copies.length >= MOST_COPIES) return []
+  if (copies.length === 0 || copies.length >= MAX_COPIES) return []
   const appended = copies.flatMap(copy => appendSteps({ ...subject, name: `${subject.name} again` }, copy, timeline))
-  const sent = sendsOf(record, timeline, trace).slice(0, MOST_COPIES)
+  const sent = sendsOf(record, timeline, trace).slice(0, MAX_COPIES)
   const sends = sent.map((index, nth) => {
     const { host, time, source } = timeline.events[index]!
     const text = `${nameOf(host)} sends ${subject.name}${nth === 0 ? '' : AGAIN}.`

@@ -17,9 +17,9 @@ interface RowRun {
 type Read = RowRead | StatementRun
 
 /** More writes than this of one row are cut to the first ones and the last. */
-const MOST_WRITES = 3
+const MAX_WRITES = 3
 /** Of the statements that should have changed the row, but changed none, the story tells at most this many. */
-const MOST_IDLE = 2
+const MAX_IDLE = 2
 /** The story says how long after its poll a client wrote the row only if it took this long: less explains nothing. */
 const LATE_US = 300_000
 
@@ -37,7 +37,7 @@ export function rowSteps(
   ].sort((a, b) => a.index - b.index)
   const outdated = firstOutdated(writes, reads, run.timeline)
   const told =
-    writes.length <= MOST_WRITES ? writes : (outdated?.writes ?? [...writes.slice(0, MOST_WRITES - 1), writes.at(-1)!])
+    writes.length <= MAX_WRITES ? writes : (outdated?.writes ?? [...writes.slice(0, MAX_WRITES - 1), writes.at(-1)!])
   const known = outdated === undefined ? readOfKnown(subject, facts, writes) : undefined
   const idle = idleStatements(subject, facts).filter(one => outdated?.reads.includes(one) !== true)
   return [
@@ -46,7 +46,7 @@ export function rowSteps(
       worth: 9,
     })),
     ...told.map(write => ({ step: stepAt(writeText(write, facts, run), write), worth: 9 })),
-    ...idle.slice(0, MOST_IDLE).map(one => ({ step: stepAt(readText(one, run), one), worth: 7 })),
+    ...idle.slice(0, MAX_IDLE).map(one => ({ step: stepAt(readText(one, run), one), worth: 7 })),
   ]
 }
 

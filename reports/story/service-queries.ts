@@ -6,7 +6,7 @@ import type { ServiceWrite } from './service-writes.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 
 interface Query extends Fact<'service-queried'> {
-  /** Undefined: there was no answer. */
+  /** Undefined: there was no response. */
   readonly end: Fact<'service-query-ended'> | undefined
 }
 

@@ -37,9 +37,9 @@ interface Case {
   readonly writes: readonly ServiceWrite[]
 }
 
-const MOST_WRITES = 3
-const MOST_READS = 2
-const MOST_LINES = 2
+const MAX_WRITES = 3
+const MAX_READS = 2
+const MAX_LINES = 2
 
 /** @param reads when a process of the service got the record */
 export function serviceSteps(
@@ -57,7 +57,7 @@ export function serviceSteps(
     ...writeSteps(told, run),
     ...lossSteps(told, run),
     // What a process found explains why it wrote again.
-    ...(writes.length > 1 ? queries.reads.slice(0, MOST_READS) : []).map(read => ({
+    ...(writes.length > 1 ? queries.reads.slice(0, MAX_READS) : []).map(read => ({
       step: stepAt(`${run.nameOf(read.event.host)} ${read.text(name, '')}.`, read),
       worth: 8,
     })),
@@ -68,7 +68,7 @@ export function serviceSteps(
 }
 
 function writeSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[] {
-  const told = writes.length <= MOST_WRITES ? writes : [...writes.slice(0, MOST_WRITES - 1), writes.at(-1)!]
+  const told = writes.length <= MAX_WRITES ? writes : [...writes.slice(0, MAX_WRITES - 1), writes.at(-1)!]
   return told.map(write => {
     const isRepeated = writes.some(earlier => earlier.index < write.index && isSameWork(earlier, write))
     return {
@@ -150,7 +150,7 @@ function howEnded(event: TimelineEvent, trace: ColumnarTrace): string {
 function lineSteps({ id }: Case, { timeline, trace, nameOf }: ServiceRun): RankedStep[] {
   return factsOf('service-wrote', 'note', timeline, trace)
     .filter(({ data }) => hasName(data.line, id))
-    .slice(0, MOST_LINES)
+    .slice(0, MAX_LINES)
     .map(fact => ({ step: stepAt(`${nameOf(fact.event.host)} ${fact.event.text}.`, fact), worth: 5 }))
 }
 

@@ -47,7 +47,7 @@ export interface UserStory {
   readonly isOfReading: boolean
 }
 
-const MOST_POLLS = 3
+const MAX_POLLS = 3
 
 export function userSteps(run: UserRun): UserStory {
   const { finding, timeline, trace } = run
@@ -120,7 +120,7 @@ const pollsOf = ({ partition, offset }: RecordPlace, { polls }: UserFacts): User
 
 function pollSteps({ name }: Subject, record: RecordPlace, facts: UserFacts, { nameOf }: UserRun): StoryStep[] {
   return pollsOf(record, facts)
-    .slice(0, MOST_POLLS)
+    .slice(0, MAX_POLLS)
     .map(({ index, event, data }, nth) => {
       const { firstOffset, lastOffset } = data.partitions.find(
         one => partitionName(one.topic, one.partition) === record.partition,

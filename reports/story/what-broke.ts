@@ -43,7 +43,7 @@ function removedAndLate({ event }: Removal, late: LateReplica, timeline: Timelin
   return [event, lastTroubleOf(timeline, copied, late.host), late.elected].filter(index => index >= 0)
 }
 
-/** A replica lost the record, and then became leader: both are needed to lose it for good. */
+/** A replica lost the record, and then became leader: both are needed to lose it permanently. */
 function lostRecord({ key, offset }: Finding, { partitions, events }: Timeline): number[] {
   if (key === undefined || offset === undefined) return []
   const removals = Object.entries(partitions[key]?.replicas ?? {}).flatMap(([host, { batches, role }]) =>

@@ -5,13 +5,13 @@ import type { ReportModel, ReportStep } from '../report-model.ts'
 import { markdownText } from './markdown.ts'
 
 /** The HTML page has all steps. */
-const MOST_STEPS = 14
+const MAX_STEPS = 14
 
 export function terminalDigest(model: ReportModel, reportPath: string): string {
   const { verdict, reproduce } = model
   const lines = [
     `${wordOf(verdict)} ${verdict.anomaly}  ` + `${verdict.whatBroke}   workload ${model.workload}`,
-    ...verdict.whatHappened.slice(0, MOST_STEPS).map((step, index) => `  ${index + 1}. ${withLine(step)}`),
+    ...verdict.whatHappened.slice(0, MAX_STEPS).map((step, index) => `  ${index + 1}. ${withLine(step)}`),
     ...(verdict.whyImpossible === '' ? [] : [`  why     ${verdict.whyImpossible}`]),
     `  faults  ${verdict.whichFaults}`,
     ...(verdict.howFound === undefined ? [] : [`  found   ${verdict.howFound}`]),
@@ -42,7 +42,7 @@ export function summaryMarkdown(model: ReportModel): string {
     ...(verdict.clusterNote === undefined ? [] : [markdownText(verdict.clusterNote), '']),
     verdict.promise === null
       ? ''
-      : `What Kafka promises: ${markdownText(verdict.promise.text)} ([source](${verdict.promise.link}))`,
+      : `What Kafka guarantees: ${markdownText(verdict.promise.text)} ([source](${verdict.promise.link}))`,
     '',
     ...verdict.whatHappened.map((step, index) => `${index + 1}. ${markdownText(withLine(step))}`),
     '',

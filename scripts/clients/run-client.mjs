@@ -18,7 +18,7 @@ import { CLIENTS } from './clients.mjs'
 
 /** Records that pass before a crash, and after the broker is back. */
 const PASSING = 30
-/** A client that does nothing for so long is stuck. Some wait for a time-out of 30 s. */
+/** A client that does nothing for so long is stuck. Some wait for a timeout of 30 s. */
 const STUCK_MS = 90_000
 
 const client = CLIENTS.find(({ name }) => name === process.argv[2])

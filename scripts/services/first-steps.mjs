@@ -1,16 +1,16 @@
 /**
  * The first steps with a service that loses records: `trial init` and `trial run`, with no line written by hand.
- * The loss must be found, shrunk and told with the lines of the service; after the mend its token must be valid.
+ * The loss must be found, shrunk and told with the lines of the service; after the fix its token must be valid.
  */
 import { readFileSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { change, copyInstalled } from './install.mjs'
 import { campaign, trial } from './trials.mjs'
 
-const MOST_FAULTS = 2
+const MAX_FAULTS = 2
 
 /** @param count number of base seeds */
-export async function firstSteps(installed, { mend, twin }, count) {
+export async function firstSteps(installed, { fix, twin }, count) {
   const place = { ...installed, path: `${installed.path}-first-steps` }
   copyInstalled(`${installed.path}-twin`, place.path)
   rmSync(join(place.path, 'trial.config.ts'))
@@ -19,15 +19,15 @@ export async function firstSteps(installed, { mend, twin }, count) {
   const losses = []
   for (let index = 0; index < count; index++)
     losses.push(await findLoss({ ...place, seed: `${place.seed}-${index}` }, twin))
-  change(place.path, mend)
+  change(place.path, fix)
   for (const { token } of losses) {
     const { code, stdout, stderr } = await trial(place, ['replay', token, '--no-report'])
-    if (code !== 0) throw new Error(`after the mend, trial replay ended with ${code}\n${stdout}${stderr}`)
+    if (code !== 0) throw new Error(`after the fix, trial replay ended with ${code}\n${stdout}${stderr}`)
   }
   const seconds = losses.map(loss => loss.seconds).sort((a, b) => a - b)
   return (
     `init ${init.seconds} s; found, shrunk and told in ${seconds[Math.floor(count / 2)]} s ` +
-    `(median of ${seconds.join(', ')}); faults ${losses.map(({ faults }) => faults).join(', ')}; valid after the mend`
+    `(median of ${seconds.join(', ')}); faults ${losses.map(({ faults }) => faults).join(', ')}; valid after the fix`
   )
 }
 
@@ -37,9 +37,9 @@ async function findLoss(place, { anomaly, file }) {
   if (failure === undefined) throw new Error(`base seed ${place.seed}: ${anomaly} was not found`)
   const folder = join(place.path, dirname(failure.report))
   const read = name => readFileSync(join(folder, name), 'utf8')
-  // This count includes messages that the network has lost or delayed by chance.
+  // This count includes messages that the network has lost or delayed at random.
   const faults = Number(JSON.parse(read('report.json')).story.sizes.find(({ what }) => what.startsWith('faults')).after)
-  if (!(faults <= MOST_FAULTS)) throw new Error(`${folder}: shrinking left ${faults} faults`)
+  if (!(faults <= MAX_FAULTS)) throw new Error(`${folder}: shrinking left ${faults} faults`)
   const steps = read('report.html').match(/<li\b.*?<\/li>/gs)
   if (!steps.some(step => /commit/.test(step) && step.includes(`${file}:`)))
     throw new Error(`${folder}: the page does not name the line of the commit`)

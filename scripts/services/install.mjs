@@ -21,10 +21,10 @@ export function change(path, { file, from, to }) {
 }
 
 /** Installs the right program in `path` and its twin in `${path}-twin`, both with the definition of their trials. */
-export async function install({ name, folder, overlays = [], mend, twin, definition }, path) {
+export async function install({ name, folder, overlays = [], fix, twin, definition }, path) {
   rmSync(path, { recursive: true, force: true })
   for (const source of [folder, ...overlays]) copyProgram(join(ROOT, source), path)
-  if (mend !== undefined) change(path, mend)
+  if (fix !== undefined) change(path, fix)
   // Other versions would draw other runs.
   cpSync(join(ROOT, 'scripts/services/locks', `${name}.json`), join(path, 'package-lock.json'))
   const flags = ['--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund', '--silent']

@@ -8,17 +8,17 @@ const order = (id, key) => JSON.stringify({ orderId: id, customer: key ?? 'nobod
 
 /**
  * The example that loses orders, with one of the clients. Its twin is the program as it stands, and one moved line
- * mends it. `own`: folders here whose files replace those of the example. `commit`: the line that commits the offset.
+ * fixes it. `own`: folders here whose files replace those of the example. `commit`: the line that commits the offset.
  */
 function billing({ name, own = [], commit, leastNode }) {
   const write = `${/^ */.exec(commit)[0]}await writeBill(order)\n`
-  const [faulty, mended] = [commit + write, write + commit]
+  const [faulty, fixed] = [commit + write, write + commit]
   return {
     name,
     folder: 'examples/billing',
     overlays: own.map(folder => `scripts/services/${folder}`),
     leastNode,
-    mend: { file: 'src/main.ts', from: faulty, to: mended },
+    fix: { file: 'src/main.ts', from: faulty, to: fixed },
     definition: {
       entry: 'src/main.ts',
       feeds: [{ name: 'orders', partitions: 2, value: order }],
@@ -27,7 +27,7 @@ function billing({ name, own = [], commit, leastNode }) {
     twin: {
       fault: 'commits the offset before the write',
       file: 'src/main.ts',
-      from: mended,
+      from: fixed,
       to: faulty,
       anomaly: 'never-handled',
     },
@@ -35,10 +35,10 @@ function billing({ name, own = [], commit, leastNode }) {
 }
 
 /**
- * `folder`: below the root of this repository; the files of `overlays` are copied over it. `mend`: a change that the
+ * `folder`: below the root of this repository; the files of `overlays` are copied over it. `fix`: a change that the
  * program needs to be right; a person's first steps are tried on such programs. `definition`: what a user would write
  * for `defineService`. `twin`: the file with the fault, what the fault replaces there, and the anomaly that it causes.
- * `floors`: other counts than the usual ones that 100 trials must reach. `leastNode`: the version that the program
+ * `thresholds`: other counts than the usual ones that 100 trials must reach. `leastNode`: the version that the program
  * needs.
  */
 export const SERVICES = [
@@ -62,7 +62,7 @@ export const SERVICES = [
 `,
       anomaly: 'never-handled',
     },
-    floors: { 'service-rebalanced-in-work': 10 },
+    thresholds: { 'service-rebalanced-in-work': 10 },
   },
   {
     name: 'exactly-once',
@@ -210,7 +210,7 @@ export const SERVICES = [
 
 /**
  * A right service that meets a fault of its client without any fault of the cluster. Its trials must be `known`, and
- * name the `client`. In the twin the service itself repeats a record, which the client's fault must not excuse.
+ * name the `client`. In the twin the service itself repeats a record, which the client's fault must not explain.
  */
 export const WITH_CLIENT_FAULT = {
   name: 'aborted',

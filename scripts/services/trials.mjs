@@ -14,12 +14,12 @@ const LONGEST_MS = 900_000
 const LONGEST_TRIAL_MS = 20_000
 const TRIALS_FOR_NODES = '3'
 /** A twin must fail within this number of trials. */
-const MOST_TRIALS_OF_TWIN = '60'
+const MAX_TRIALS_OF_TWIN = '60'
 /**
  * Required counts in 100 trials. A service that does nothing reaches none of them. Fewer trials vary more, and need
  * half their share, rounded down.
  */
-const FLOORS = {
+const THRESHOLDS = {
   'service-handled-record': 1_500,
   'service-killed-in-work': 25,
   'service-rebalanced-in-work': 3,
@@ -45,8 +45,8 @@ export async function campaign(place, flags, timeout) {
   }
 }
 
-/** No trial may raise an alarm, and faults must have struck the service between its steps. */
-export async function passes(place, count, floors) {
+/** No trial may raise an alarm, and faults must have fired the service between its steps. */
+export async function passes(place, count, thresholds) {
   const outcome = await campaign(place, ['--no-shrink', '--seeds', `${count}`], LONGEST_MS + count * LONGEST_TRIAL_MS)
   const { trials, valid, known, failures, undecided, problems, marks } = outcome
   if (valid + known !== trials || trials !== count)
@@ -54,11 +54,11 @@ export async function passes(place, count, floors) {
       [
         `${valid + known} of ${trials} trials are valid`,
         ...failures.map(({ anomaly, title, report, seed }) => `${anomaly}, seed ${seed}: ${title} ${report ?? ''}`),
-        ...undecided.map(({ seed, reason }) => `undecided, seed ${seed}: ${reason}`),
+        ...undecided.map(({ seed, reason }) => `unknown, seed ${seed}: ${reason}`),
         ...problems.map(problem => JSON.stringify(problem)),
       ].join('\n  '),
     )
-  const counts = Object.entries({ ...FLOORS, ...floors }).map(([mark, floor]) => [
+  const counts = Object.entries({ ...THRESHOLDS, ...thresholds }).map(([mark, floor]) => [
     mark,
     marks[mark] ?? 0,
     Math.floor((floor * trials) / (trials < 100 ? 200 : 100)),
@@ -66,14 +66,14 @@ export async function passes(place, count, floors) {
   const missed = counts.filter(([, reached, floor]) => reached < floor)
   if (missed.length > 0)
     throw new Error(missed.map(([mark, reached, floor]) => `${mark} ${reached} times instead of ${floor}`).join(', '))
-  const mends = [...new Set(outcome.knownBehaviours.map(({ mend }) => mend))]
-  const excused = known === 0 ? '' : `, ${known} with known behaviour (${mends.join(', ')})`
-  return `${valid} trials valid${excused}; ${counts.map(([mark, reached]) => `${mark} ${reached}`).join(', ')}`
+  const issues = [...new Set(outcome.knownBehaviours.map(({ mend }) => mend))]
+  const attributed = known === 0 ? '' : `, ${known} with known issues (${issues.join(', ')})`
+  return `${valid} trials valid${attributed}; ${counts.map(([mark, reached]) => `${mark} ${reached}`).join(', ')}`
 }
 
 /** The fault of the twin is found, and called what it is. */
 export async function fails(place, { anomaly }) {
-  const flags = ['--no-shrink', '--seeds', MOST_TRIALS_OF_TWIN, '-x', '1', '--report', 'never']
+  const flags = ['--no-shrink', '--seeds', MAX_TRIALS_OF_TWIN, '-x', '1', '--report', 'never']
   const { trials, failures } = await campaign(place, flags)
   const found = failures.map(failure => failure.anomaly)
   if (!found.includes(anomaly))
@@ -81,14 +81,15 @@ export async function fails(place, { anomaly }) {
   return `${anomaly} found after ${trials} trials`
 }
 
-/** A fault of the client is called that, and excuses no fault of the service. */
+/** A fault of the client is called that, and explains no fault of the service. */
 export async function blamesClient(place, { client, twin }) {
   const flags = ['--no-shrink', '--seeds', '1', '--faults', 'none']
   const { known, knownBehaviours, failures } = await campaign(place, flags)
   if (known !== 1 || knownBehaviours[0].mend !== client)
     throw new Error(`${client} was not named: ${JSON.stringify({ knownBehaviours, failures })}`)
   const ofTwin = await campaign({ ...place, path: `${place.path}-twin` }, flags)
-  if (ofTwin.failures[0]?.anomaly !== twin.anomaly) throw new Error(`the twin, which ${twin.fault}, was excused`)
+  if (ofTwin.failures[0]?.anomaly !== twin.anomaly)
+    throw new Error(`the twin, which ${twin.fault}, was attributed to a known issue`)
   return `${knownBehaviours[0].anomaly} is known of ${client}; the twin, which ${twin.fault}, fails`
 }
 

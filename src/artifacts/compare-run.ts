@@ -25,7 +25,7 @@ export type Likeness =
   | 'unsteady'
 
 /** Maximum number of calls that one message lists. */
-const MOST_CALLS = 5
+const MAX_CALLS = 5
 
 /** Likely causes when two runs of a user's code differ. */
 export const UNSTEADY_HINT =
@@ -34,7 +34,7 @@ export const UNSTEADY_HINT =
 /** Runs the plan once more to find the lines of the user's code that use real clocks, randomness or timers. */
 export async function whereToLook(plan: Plan, workload: Workload): Promise<string> {
   const calls = await outsideCalls(() => runTrial(plan, workload))
-  return calls.length === 0 ? UNSTEADY_HINT : `look at ${calls.slice(0, MOST_CALLS).join(', ')}`
+  return calls.length === 0 ? UNSTEADY_HINT : `look at ${calls.slice(0, MAX_CALLS).join(', ')}`
 }
 
 /** `first` is the result of the first run of the plan. */

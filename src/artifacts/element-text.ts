@@ -1,20 +1,22 @@
-/** The elements of a plan in the words of its run: a fault is told as it struck, with the time that it lasted. */
+/** The elements of a plan in the words of its run: a fault is told as it fired, with the time that it lasted. */
 import type { TrialResult } from '../trial/trial-result.ts'
 import { describeElement } from '../plan/shrink/describe-element.ts'
 import type { Element } from '../plan/shrink/elements.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { RemainingElement } from '../plan/shrink/shrink.ts'
 
-/** @param struck the faults that struck in the run of the plan */
-export function elementText(plan: Plan, element: Element, struck: TrialResult['faults']): string {
+/** @param injected the faults that fired in the run of the plan */
+export function elementText(plan: Plan, element: Element, injected: TrialResult['faults']): string {
   if (element.kind !== 'fault') return describeElement(plan, element)
-  return struck.find(({ id }) => id === element.id)?.text ?? `${describeElement(plan, element)} (it did not strike)`
+  return injected.find(({ id }) => id === element.id)?.text ?? `${describeElement(plan, element)} (it did not fire)`
 }
 
 /** Shrinking describes faults as they were planned. This replaces their texts by what they did in the run. */
-export const asStruck = (
+export const asInjected = (
   remaining: readonly RemainingElement[],
   plan: Plan,
-  struck: TrialResult['faults'],
+  injected: TrialResult['faults'],
 ): RemainingElement[] =>
-  remaining.map(one => (one.element.kind === 'fault' ? { ...one, text: elementText(plan, one.element, struck) } : one))
+  remaining.map(one =>
+    one.element.kind === 'fault' ? { ...one, text: elementText(plan, one.element, injected) } : one,
+  )

@@ -17,10 +17,10 @@ import { ColumnarTrace } from '../trace/columnar-trace.ts'
 import { buildTimeline } from '../trace/timeline/build-timeline.ts'
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { buildId } from '../trial/build-id.ts'
-import { runExcused } from '../trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../trial/attribution/attribute-findings.ts'
 import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { whereToLook } from './compare-run.ts'
-import { asStruck } from './element-text.ts'
+import { asInjected } from './element-text.ts'
 import { type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
 
 /** What is known about a trial before its run for the report. */
@@ -73,7 +73,7 @@ export const PLAN_FILE = 'repro.trial.json'
 export async function traceRun(request: ReportRequest, workload: Workload): Promise<TracedRun> {
   const { plan, expected } = request
   const trace = new ColumnarTrace()
-  const result = await runExcused(plan, workload, {
+  const result = await runAttributed(plan, workload, {
     trace,
     ...(request.checkers === undefined ? {} : { checkers: request.checkers }),
   })
@@ -111,7 +111,7 @@ export function describeRun(
     request.finding ??
     request.choose?.(result.findings) ??
     result.findings.find(({ status }) => status === 'bad')
-  // The report of a valid run explains the known behaviour of Kafka that it showed, if any.
+  // The report of a valid run explains the known issue of Kafka that it showed, if any.
   const known = result.findings.find(({ status }) => status === 'known')
   // The report of a session is also about anomalies that its settings allow.
   const subject = finding ?? known ?? (plan.served === undefined ? undefined : result.findings[0])
@@ -150,7 +150,7 @@ export function describeRun(
     after: { ...request.after, virtualUs: result.virtualUs },
     executions: request.executions,
     cutShort: request.cutShort,
-    remaining: asStruck(request.remaining, plan, result.faults),
+    remaining: asInjected(request.remaining, plan, result.faults),
     ...(request.removed === undefined ? {} : { removed: request.removed }),
     ...(request.followed === undefined ? {} : { followed: request.followed }),
     reproduce: {

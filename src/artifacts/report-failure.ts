@@ -33,7 +33,7 @@ export interface ReportedFailure {
    * older version of the program found the failure.
    */
   readonly story?: readonly string[]
-  /** Why the steps of `story` contradict what was promised. */
+  /** Why the steps of `story` contradict what was guaranteed. */
   readonly why?: string
   readonly faults?: string
 }

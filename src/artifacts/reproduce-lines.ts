@@ -44,9 +44,9 @@ export async function homeOutsideTests(workload: Workload): Promise<Home> {
  * because it concerns their own code. Otherwise the anomaly.
  */
 export function pinned(finding: Finding | undefined, plan: Plan, home: Home): string {
-  const isMendable =
+  const isFixable =
     home !== 'package' && finding?.status === 'bad' && finding.isClusterBug !== true && plan.defects.length === 0
-  return finding === undefined || isMendable ? 'valid' : finding.anomaly
+  return finding === undefined || isFixable ? 'valid' : finding.anomaly
 }
 
 export function reproduceLines(run: Reproducible): Pick<ReproduceSection, 'command' | 'vitest'> {

@@ -1,4 +1,4 @@
-/** The faults, chance events and operations of a failing plan that its report tries to do without. */
+/** The faults, random events and operations of a failing plan that its report tries to do without. */
 import type { Timeline } from '../trace/timeline/timeline.ts'
 import { type Element, elementsOf, isByItself, keepElements } from '../plan/shrink/elements.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -21,7 +21,7 @@ const FIXED: ReadonlySet<Element['kind']> = new Set(['server', 'partition', 'mom
 const BEFORE_US = 2_000_000
 
 /**
- * Those that explain most come first: faults of the story, other faults, chance events, operations. Of a plan that was
+ * Those that explain most come first: faults of the story, other faults, random events, operations. Of a plan that was
  * not shrunk only the faults near the story, the latest first.
  */
 export function switchables(run: Pick<TracedRun, 'plan' | 'timeline' | 'story' | 'result'>): Switchable[] {
@@ -64,7 +64,7 @@ function faultsNear(
     .map(({ element }) => element)
 }
 
-/** If a fault is left out, its moment stays, so that the faults that count from this time strike as before. */
+/** If a fault is left out, its moment stays, so that the faults that count from this time fire as before. */
 function without(plan: Plan, elements: readonly Element[], left: Element): Plan | undefined {
   const kept = elements.map(element => {
     if (element === left) return false

@@ -1,5 +1,5 @@
 /**
- * Runs a failing plan without one of its faults, chance events or operations at a time, and puts the events of each run
+ * Runs a failing plan without one of its faults, random events or operations at a time, and puts the events of each run
  * beside those of the failing run. The report shows what each of them is needed for.
  */
 import type { Finding } from '../../checkers/contract.ts'
@@ -11,7 +11,7 @@ import type { Workload } from '../../workloads/contract.ts'
 import { ColumnarTrace } from '../trace/columnar-trace.ts'
 import { buildTimeline } from '../trace/timeline/build-timeline.ts'
 import type { Timeline, TimelineEvent } from '../trace/timeline/timeline.ts'
-import { runExcused } from '../trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../trial/attribution/attribute-findings.ts'
 import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import { DRAIN_HOST } from '../backend/reserved-hosts.ts'
 import { sameReason } from '../trial/same-failure.ts'
@@ -31,7 +31,7 @@ export const WHAT_IF_BUDGET: WhatIfBudget = { runs: 8, events: 100_000 }
 /** These events name their hosts in their text, so the page need not write the host before it. */
 const NAMES_HOSTS: ReadonlySet<TimelineEvent['kind']> = new Set(['fault', 'fault-ended'])
 /** Events of one run that are compared. */
-const MOST_EVENTS = 300
+const MAX_EVENTS = 300
 /** Events from this long before the story to this long after it are compared. */
 const BEFORE_US = 2_000_000
 const AFTER_US = 3_000_000
@@ -73,7 +73,7 @@ async function runWithout(
   const variant = { without: text, kind }
   let result: TrialResult
   try {
-    result = await runExcused(planWithout, workload, {
+    result = await runAttributed(planWithout, workload, {
       trace,
       coverage: false,
       onRun,
@@ -103,14 +103,14 @@ function compare({ timeline, story }: TracedRun, other: Timeline): Variant['even
       .filter(({ time, weight, host }) => weight > 0 && time >= from && time < end && !isHarness(host))
       .map(event => (NAMES_HOSTS.has(event.kind) ? { ...event, host: '' } : event))
   })
-  const isLong = both.some(({ length }) => length > MOST_EVENTS)
+  const isLong = both.some(({ length }) => length > MAX_EVENTS)
   const [left, right] = both.map(events => (isLong ? keyEventsOf(events) : events))
   return alignEvents(left!, right!)
 }
 
 /** The last ones are closest to the failure. */
 const keyEventsOf = (events: readonly TimelineEvent[]): readonly TimelineEvent[] =>
-  events.filter(({ weight }) => weight >= 2).slice(-MOST_EVENTS)
+  events.filter(({ weight }) => weight >= 2).slice(-MAX_EVENTS)
 
 /** When everything is read back at the end of the trial. */
 function drainStart({ hosts, messages, end }: Timeline): number {

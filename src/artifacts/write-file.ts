@@ -33,7 +33,7 @@ type Target =
   | { readonly kind: 'stream'; readonly path: string }
   | { readonly kind: 'descriptor'; readonly descriptor: number }
 
-const MOST_LINKS = 40
+const MAX_LINKS = 40
 /** System errors that another path would avoid. */
 const WRONG_PATH = /^(?:ENOENT|ENOTDIR|EISDIR|EEXIST|EACCES|EPERM|EROFS|ELOOP|ENAMETOOLONG|EINVAL|EBADF)\b/
 
@@ -120,7 +120,7 @@ function unwritable(path: string, error: unknown): unknown {
 
 function targetOf(path: string): Target {
   let at = path
-  for (let links = 0; links < MOST_LINKS; links++) {
+  for (let links = 0; links < MAX_LINKS; links++) {
     const folder = realpathSync.native(dirname(at))
     at = join(folder, basename(at))
     const isOpen = folder === '/dev/fd' || folder === `/proc/${process.pid}/fd`

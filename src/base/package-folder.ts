@@ -1,4 +1,4 @@
-/** Where this package lies. Compiled code is bundled, so the place of a source file says nothing about it. */
+/** Locates the package root. Compiled code is bundled, so the place of a source file says nothing about it. */
 import { fileURLToPath } from 'node:url'
 
 const HERE = import.meta.url

@@ -2,7 +2,7 @@
 
 /** Shorter texts would match everywhere. */
 export const MIN_LENGTH = 4
-/** Encoded texts match within words, so they must be too long to stand there by chance. */
+/** Encoded texts match within words, so they must be too long to stand there by coincidence. */
 const MIN_ENCODED_LENGTH = 6
 
 export interface SecretForm {

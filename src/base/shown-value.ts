@@ -1,9 +1,9 @@
 /** Shows any value in a message as it would stand in code, cut after 80 characters. */
-const MOST_CHARACTERS = 80
+const MAX_CHARACTERS = 80
 
 export function shownValue(value: unknown): string {
   const text = asWritten(value)
-  return text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}…` : text
+  return text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}…` : text
 }
 
 function asWritten(value: unknown): string {

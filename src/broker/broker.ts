@@ -214,9 +214,9 @@ export class Broker implements PartitionHost, BrokerContext {
     })
   }
 
-  /** With `--mend KAFKA-17754` always version 2 (KIP-890), in which a late request cannot end a later transaction. */
+  /** With `--fix KAFKA-17754` always version 2 (KIP-890), in which a late request cannot end a later transaction. */
   private transactionVersion(): number {
-    if (this.env.mends.has('KAFKA-17754')) return 2
+    if (this.env.fixes.has('KAFKA-17754')) return 2
     return this.image.features.get(TRANSACTION_VERSION_FEATURE) ?? 0
   }
 
@@ -362,7 +362,7 @@ export class Broker implements PartitionHost, BrokerContext {
 
   /**
    * Applies new roles and ISRs to all replicas before any configuration change, like Kafka
-   * (BrokerMetadataPublisher#onMetadataUpdate). This order is the known behaviour min-isr-applied-late; `--mend
+   * (BrokerMetadataPublisher#onMetadataUpdate). This order is the known issue min-isr-applied-late; `--fix
    * min-isr-applied-late` reverses it.
    */
   private *applyMetadata(delta: MetadataDelta): Task<void> {
@@ -370,7 +370,7 @@ export class Broker implements PartitionHost, BrokerContext {
     if (this.isShuttingDown && this.env.defects.has('KAFKA-14296')) return
     for (const topic of delta.deletedTopics.values()) this.topicConfigs.delete(topic.name)
     const hasConfigs = delta.changedConfigs.size > 0
-    if (hasConfigs && this.env.mends.has('min-isr-applied-late')) this.applySettings()
+    if (hasConfigs && this.env.fixes.has('min-isr-applied-late')) this.applySettings()
     yield* this.replicas.apply(delta)
     if (hasConfigs) this.applySettings()
     for (const coordinator of this.coordinators) tellCoordinator(coordinator, this.image, delta, this.brokerId)

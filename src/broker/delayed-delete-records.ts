@@ -46,7 +46,7 @@ export function deleteRecordsOnLeader(partition: Partition, offset: number, clea
 
 /**
  * The smallest log start offset among the leader and the live followers. Fenced followers are ignored, because they
- * could delay the response until the time-out. A live follower that has not fetched yet counts with offset -1.
+ * could delay the response until the timeout. A live follower that has not fetched yet counts with offset -1.
  */
 export function lowWatermark(image: MetadataImage, partition: Partition): number {
   let lowest = partition.log.logStartOffset

@@ -192,7 +192,7 @@ const HANDLERS: ReadonlyMap<number, Handler> = new Map([
   ...OWN_HANDLERS,
   ...HANDLERS_FOR_OUTSIDE,
   ...FORWARDED.map((apiKey): [number, Handler] => [apiKey, forward]),
-  // With `--mend producer-state-behind-log-start`, replicas fetch the producer state of a partition from its leader.
+  // With `--fix producer-state-behind-log-start`, replicas fetch the producer state of a partition from its leader.
   // They borrow FetchSnapshot for this, which Kafka's brokers do not serve. Since only replicas use it, ApiVersions
   // does not list it.
   ...byKey({ FetchSnapshot: handleFetchProducers }),

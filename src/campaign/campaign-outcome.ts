@@ -10,8 +10,8 @@ export interface CampaignOutcome {
   readonly failures: readonly DistinctFailure[]
   /** Findings about the simulated servers alone that do not fail the campaign, each once. */
   readonly clusterBugs: readonly DistinctFailure[]
-  readonly undecided: readonly UndecidedTrial[]
-  readonly known: readonly KnownBehaviour[]
+  readonly undecided: readonly UnknownTrial[]
+  readonly known: readonly KnownIssueFinding[]
   /** Null: unknown, as for shards that ran at the same time. */
   readonly wallSeconds: number | null
   readonly campaign: CampaignName
@@ -27,7 +27,7 @@ export interface CampaignOutcome {
   readonly mistake: string | null
 }
 
-/** Everything that keeps a campaign from passing, apart from failures and undecided trials. */
+/** Everything that keeps a campaign from passing, apart from failures and unknown verdicts. */
 export const allProblems = ({ problems, mistake }: CampaignOutcome): readonly string[] =>
   mistake === null ? problems : [...problems, mistake]
 
@@ -55,7 +55,7 @@ export interface DistinctFailure extends ReportedFailure {
 }
 
 /** A trial without a verdict. */
-export interface UndecidedTrial {
+export interface UnknownTrial {
   readonly seed: string
   readonly workload: string
   readonly reason: string
@@ -64,10 +64,10 @@ export interface UndecidedTrial {
 }
 
 /**
- * A known behaviour of Kafka that occurred in a trial, with its mend (the switch that corrects it) and a link to its
+ * A known issue of Kafka that occurred in a trial, with its fix (the switch that corrects it) and a link to its
  * description.
  */
-export interface KnownBehaviour {
+export interface KnownIssueFinding {
   readonly seed: string
   readonly workload: string
   readonly anomaly: string
@@ -76,12 +76,12 @@ export interface KnownBehaviour {
 }
 
 /** Limit of seeds in a text; the JSON reporter lists all seeds. */
-const MOST_SEEDS = 10
+const MAX_SEEDS = 10
 
 /** "9 more trials fail alike: seeds a, b, c"; undefined for a failure that occurred once. */
 export function othersOf({ others }: DistinctFailure): string | undefined {
   if (others.length === 0) return undefined
-  const seeds = others.slice(0, MOST_SEEDS).map(({ seed }) => seed)
+  const seeds = others.slice(0, MAX_SEEDS).map(({ seed }) => seed)
   const rest = others.length - seeds.length
   return (
     `${others.length} more trial${others.length === 1 ? ' fails' : 's fail'} alike: ` +

@@ -8,7 +8,7 @@ import { homeOf } from '../artifacts/reproduce-lines.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { CampaignJob, TrialSummary } from './campaign.ts'
-import { missedFloors } from '../trial/coverage/coverage.ts'
+import { missedThresholds } from '../trial/coverage/coverage.ts'
 import { reasonOf } from '../trial/same-failure.ts'
 import type { Failure } from '../trial/shrink-failure.ts'
 import { type ExitCode, exitCodeOf } from '../base/exit-code.ts'
@@ -70,7 +70,7 @@ export class CampaignRecord {
   add(summary: TrialSummary): void {
     const { seed, workload, nondeterminism, failure, clusterBug, isRepeated = false, ...trial } = summary
     this.shrinking.delete(summary.index)
-    if (summary.verdict === 'unknown') this.printUndecided(summary)
+    if (summary.verdict === 'unknown') this.printUnknown(summary)
     if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
     const record = { ...trial, seed, workload, ...(nondeterminism === undefined ? {} : { nondeterminism }) }
     if (failure !== undefined) this.pendingReports.push(this.keepFailing(record, 'failure', failure, isRepeated))
@@ -104,7 +104,7 @@ export class CampaignRecord {
       problems: [
         ...(isInterrupted ? [`interrupted: ${trials}${planned === null ? '' : ` of ${planned}`} trials ran`] : []),
         ...(this.hopeless === undefined ? [] : [this.hopeless]),
-        ...missedFloors(marks, request.floors),
+        ...missedThresholds(marks, request.thresholds),
         ...tally.problems,
       ],
     }
@@ -115,7 +115,7 @@ export class CampaignRecord {
     const { mistake, totals } = this.tally
     if (mistake !== undefined)
       this.output.error(new TrialError('config', mistake.message, mistake.hint), this.isVerbose)
-    return this.tally.exitCode(missedFloors(totals.marks, this.request.floors).length > 0)
+    return this.tally.exitCode(missedThresholds(totals.marks, this.request.thresholds).length > 0)
   }
 
   private ending(planned: number | null): Ending {
@@ -183,13 +183,13 @@ export class CampaignRecord {
     return { ...failure, ...(isWritten ? {} : { report: null }), ...(error === undefined ? {} : { error }) }
   }
 
-  private printUndecided({ seed, workload, reason = '', crash, mistake }: TrialSummary): void {
+  private printUnknown({ seed, workload, reason = '', crash, mistake }: TrialSummary): void {
     if (crash !== undefined)
       this.output.line(
         `the harness failed on seed ${seed} of ${workload}: ${this.isVerbose ? crash : crash.split('\n')[0]}`,
       )
     else if (this.request.unknown !== 'ignore' && mistake === undefined)
-      this.output.line(`undecided: seed ${seed} of ${workload}: ${reason}`)
+      this.output.line(`unknown: seed ${seed} of ${workload}: ${reason}`)
   }
 
   private printProgress(): void {

@@ -30,7 +30,7 @@ export interface CampaignRequest {
   /** Undefined: all. */
   readonly checkers: readonly string[] | undefined
   /** Required counts of marks (`--require-marks`). */
-  readonly floors: MarkCounts
+  readonly thresholds: MarkCounts
   /** The meaning of a trial without a verdict. */
   readonly unknown: 'fail' | 'warn' | 'ignore'
   readonly writesReports: boolean

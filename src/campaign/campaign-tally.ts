@@ -1,7 +1,7 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
 import { addToTotals, type CampaignTotals, emptyTotals } from './campaign.ts'
 import { ExitCode, strongest } from '../base/exit-code.ts'
-import type { CampaignOutcome, DistinctFailure, KnownBehaviour, UndecidedTrial } from './campaign-outcome.ts'
+import type { CampaignOutcome, DistinctFailure, KnownIssueFinding, UnknownTrial } from './campaign-outcome.ts'
 import type { FoundFailure, TrialRecord } from './trial-record.ts'
 
 type Tallied = Pick<
@@ -19,8 +19,8 @@ export class CampaignTally {
   private readonly mayBeEmpty: boolean
   private readonly found: FoundFailure[] = []
   private readonly clusterBugs: FoundFailure[] = []
-  private readonly undecided: UndecidedTrial[] = []
-  private readonly known: KnownBehaviour[] = []
+  private readonly undecided: UnknownTrial[] = []
+  private readonly known: KnownIssueFinding[] = []
   /** Exit code for errors of the harness; `Valid`: there was none. */
   private harnessError: ExitCode = ExitCode.Valid
 
@@ -64,7 +64,7 @@ export class CampaignTally {
     }
   }
 
-  /** Problems other than failures and undecided trials, a sentence each. */
+  /** Problems other than failures and unknown verdicts, a sentence each. */
   get problems(): string[] {
     const { trials, nondeterminism } = this.totals
     return [

@@ -7,7 +7,7 @@ import { availableParallelism } from 'node:os'
 import type { PlaceCounts, Verdict } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { IS_COMPILED } from '../base/package-folder.ts'
-import type { MendId } from '../config/mends.ts'
+import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
 import type { Means } from '../plan/leave-out.ts'
 import type { Descent } from '../plan/vary-plan.ts'
@@ -73,8 +73,8 @@ export interface TrialSummary extends CampaignJob {
   readonly allowedOfUsers?: MarkCounts
   /** Counts by anomaly and status, `lost-write:allowed`. */
   readonly anomalies: { readonly [anomalyAndStatus: string]: number }
-  /** Findings that a known behaviour of Kafka excuses. `mend`: the switch that corrects the behaviour. */
-  readonly known: readonly { readonly anomaly: string; readonly mend: MendId | string; readonly link: string }[]
+  /** Findings that a known issue of Kafka explains. `mend`: the switch that corrects the behaviour. */
+  readonly known: readonly { readonly anomaly: string; readonly mend: KnownIssueId | string; readonly link: string }[]
   /** Ids of the guarantees that the configuration gives. */
   readonly owed: readonly string[]
   /** Only of services: how many records have reached each place. */
@@ -150,7 +150,7 @@ export interface CampaignTotals {
   valid: number
   invalid: number
   unknown: number
-  /** Trials with a known behaviour of Kafka and no other failure; not counted as valid. */
+  /** Trials with a known issue of Kafka and no other failure; not counted as valid. */
   known: number
   virtualUs: number
   events: number

@@ -8,12 +8,13 @@ import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
 import type { Search } from './search/blocks.ts'
 import { nextStageEnd, type Pace, paceAfter } from '../trial/follow/follow-pace.ts'
 import { type CampaignOptions, type EarlierTrial, runCampaign, type TrialSummary } from './campaign.ts'
-import { runExcused } from '../trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../trial/attribution/attribute-findings.ts'
 import type { Failure } from '../trial/shrink-failure.ts'
 import type { WorkerPool } from './executors/worker-pool.ts'
 
 /**
- * Every other trial uses the general workload, where close-up plans (small plans around one partition) are cheapest.
+ * Every other trial uses the general workload, where single-partition plans (small plans around one partition) are
+ * cheapest.
  */
 const TURNS = WORKLOADS.flatMap(({ name }) =>
   name === DEFAULT_GENERATE_OPTIONS.workload ? [] : [DEFAULT_GENERATE_OPTIONS.workload, name],
@@ -132,5 +133,7 @@ function endedOf({ index, verdict, events, known, reached, failure, followUps = 
 
 /** True when these checkers find no violation in a run of the same plan without defects. */
 export async function isFaultOfDefects(plan: Plan, checkers: readonly string[]): Promise<boolean> {
-  return (await runExcused({ ...plan, defects: [] }, findWorkload(plan.workload)!, { checkers })).verdict !== 'invalid'
+  return (
+    (await runAttributed({ ...plan, defects: [] }, findWorkload(plan.workload)!, { checkers })).verdict !== 'invalid'
+  )
 }

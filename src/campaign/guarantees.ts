@@ -131,7 +131,7 @@ async function witnessRow(row: GuaranteeRow, options: RowOptions, timeMs: number
     witnesses: row.witnesses,
     enough: isWitnessed(row.witnesses),
   })
-  // With `mayBreak`, the witness itself is a broken guarantee: the workload needs more than the row promises.
+  // With `mayBreak`, the witness itself is a broken guarantee: the workload needs more than the row guarantees.
   const breaksGuarantee = ({ finding }: Failure): boolean =>
     finding.status === 'bad' && !(row.mayBreak === true && row.witnesses.includes(finding.anomaly))
   const violations = failures.filter(breaksGuarantee)

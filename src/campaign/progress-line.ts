@@ -28,7 +28,7 @@ export function progressLine(progress: Progress): string {
       ? []
       : [`shrinking ${shrinking.map(count => `${Math.min(count, shrinkBudget)}/${shrinkBudget}`).join(' and ')}`]),
     `${invalid} failing`,
-    `${unknown} undecided`,
+    `${unknown} unknown`,
     `${((trials - earlier) / seconds).toFixed(1)}/s`,
   ].join(', ')
 }

@@ -96,9 +96,7 @@ export class SeedQueue {
     if (verdict !== 'unknown' || shapeOf(reason) !== shapeOf(first)) this.unknownAtStart = undefined
     else if (reasons.push(reason) === MAX_UNKNOWN_AT_START && this.hasMore()) {
       this.isHopeless = true
-      this.options.onHopeless?.(
-        `stopped: the first ${reasons.length} trials are all undecided for one reason: ${first}`,
-      )
+      this.options.onHopeless?.(`stopped: the first ${reasons.length} trials are all unknown for one reason: ${first}`)
     }
   }
 

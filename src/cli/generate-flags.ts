@@ -1,7 +1,7 @@
 /** Flags that control how plans are generated. Each invalid value gives one sentence with a suggestion. */
 import type { Command } from 'commander'
 import { DEFECTS, type DefectId } from '../config/defects.ts'
-import { MENDS, type MendId } from '../config/mends.ts'
+import { KNOWN_ISSUES, type KnownIssueId } from '../config/known-issues/known-issues.ts'
 import { FAULT_FAMILIES, type FaultFamily } from '../nemesis/fault.ts'
 import {
   ALL_FAMILIES,
@@ -47,13 +47,14 @@ export function withGenerateFlags(command: Command): Command {
         amongNames(DEFECTS.map(({ id }) => id)),
       ),
     )
-    .addOption(mendOption(`correct known behaviours of Kafka (see \`trial list mends\`)`))
+    .addOption(fixOption(`correct known issues of Kafka (see \`trial list fixes\`)`))
     .option('--wire <FORM>', 'objects or bytes: bytes encodes and decodes every message', 'objects')
     .option('--beyond-budget', 'let faults exceed what the configuration survives')
 }
 
-export const mendOption = (description: string): ValueOption =>
-  new ValueOption('--mend <ID...>', description, amongNames(MENDS.map(({ id }) => id)))
+/** The flags hold the value as `mend`, its released name, under which campaign files store it. */
+export const fixOption = (description: string): ValueOption =>
+  new ValueOption('--fix, --mend <ID...>', description, amongNames(KNOWN_ISSUES.map(({ id }) => id)))
 
 const listed = (values: readonly string[]): string[] =>
   values
@@ -71,12 +72,12 @@ export function defectIds(values: readonly string[]): DefectId[] {
   )
 }
 
-export function mendIds(values: readonly string[]): MendId[] {
+export function knownIssueIds(values: readonly string[]): KnownIssueId[] {
   return listed(values).map(value =>
     oneOf(
-      'mend',
+      'fix',
       value,
-      MENDS.map(({ id }) => id as MendId),
+      KNOWN_ISSUES.map(({ id }) => id as KnownIssueId),
     ),
   )
 }
@@ -107,7 +108,7 @@ export function generateOptionsOf(flags: GenerateFlags, workload: string): Gener
     families: families(flags.faults ?? 'all'),
     faultRate: oneOf<FaultRate>('fault rate', flags.faultRate ?? 'normal', FAULT_RATES),
     defects: defectIds(flags.defect ?? []),
-    mends: mendIds(flags.mend ?? []),
+    mends: knownIssueIds(flags.mend ?? []),
     wire: oneOf('wire form', flags.wire ?? 'objects', ['objects', 'bytes'] as const),
     beyondBudget: flags.beyondBudget === true,
     brokers: flags.nodes === undefined ? 0 : wholeNumber('--nodes', flags.nodes, 1, 9),

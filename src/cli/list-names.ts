@@ -4,7 +4,7 @@ export const LIST_NAMES = [
   'faults',
   'apis',
   'defects',
-  'mends',
+  'fixes',
   'checkers',
   'anomalies',
   'configurations',

@@ -2,7 +2,7 @@
 import { type TracedRun, traceRun } from '../artifacts/failure-report.ts'
 import { homeOf } from '../artifacts/reproduce-lines.ts'
 import { findReproduction, type Reproduction } from '../artifacts/reproduction.ts'
-import type { MendId } from '../config/mends.ts'
+import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import { describeElement } from '../plan/shrink/describe-element.ts'
 import { elementsOf, isByItself } from '../plan/shrink/elements.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -22,7 +22,7 @@ export interface Rerun {
 }
 
 interface RerunOptions {
-  readonly mends?: readonly MendId[]
+  readonly fixes?: readonly KnownIssueId[]
   /** Called when the run is known, before it starts. */
   readonly prepare?: () => void
 }
@@ -32,13 +32,13 @@ export async function rerun(
   name: string,
   flags: CommonFlags & { readonly out: string },
   output: Output,
-  { mends = [], prepare }: RerunOptions = {},
+  { fixes = [], prepare }: RerunOptions = {},
 ): Promise<Rerun> {
   const { workloads, file: configFile, config } = await loadWorkloads(flags)
   const input = runNamed(name, flags.out, config)
   const reproduction = await findReproduction(input, workloads)
   prepare?.()
-  const plan = mends.length === 0 ? reproduction.plan : { ...reproduction.plan, mends }
+  const plan = fixes.length === 0 ? reproduction.plan : { ...reproduction.plan, mends: fixes }
   // The run is not shrunk, so `before` and `after` are equal; 0: no virtual time is known yet.
   const size = sizeOf(plan, 0)
   const { workload, token, isWitness } = reproduction
@@ -53,8 +53,8 @@ export async function rerun(
       cutShort: false,
       remaining: remainingOf(plan),
       home: homeOf(workload, configFile),
-      // `--mend` corrects behaviours of Kafka. The plan is then a different one, which neither token nor file names.
-      ...(mends.length > 0 ? { token: undefined } : { token, file: input }),
+      // `--fix` corrects behaviours of Kafka. The plan is then a different one, which neither token nor file names.
+      ...(fixes.length > 0 ? { token: undefined } : { token, file: input }),
       // Some tokens were made to show an allowed anomaly (a witness). The report is then about this anomaly.
       choose: findings => findings.find(({ anomaly }) => isWitness?.(anomaly) === true),
     },

@@ -9,6 +9,9 @@ import { closest, oneOf } from './suggest.ts'
 
 type Settings = Readonly<Record<string, string | number | boolean>>
 
+/** Present names of settings, by the released name under which the flags hold them. */
+const ALIASES: Readonly<Record<string, string>> = { mend: 'fix' }
+
 /** Profiles that work without a config file. */
 const BUILT_IN_PROFILES: Readonly<Record<string, Settings>> = {
   dev: { seeds: 100 },
@@ -34,7 +37,9 @@ export function mergeSettings<F extends object>(
     const source = command.getOptionValueSource(name)
     if (source === 'cli' || name === 'config' || name === 'profile') continue
     const variable = variableOf(name)
-    const value = environment[variable] ?? profile[name] ?? config.run?.[name]
+    const alias = ALIASES[name] ?? name
+    const among = (settings: Settings = {}) => settings[alias] ?? settings[name]
+    const value = environment[variableOf(alias)] ?? environment[variable] ?? among(profile) ?? among(config.run)
     if (value === undefined) continue
     merged[name] = option.variadic
       ? String(value).split(',')
@@ -71,7 +76,7 @@ function profileOf(name: string | undefined, config: TrialConfig): Settings {
 
 function checkNames(command: Command, settings: Settings): void {
   // `workload` is no option: on the command line, workloads are arguments.
-  const known = [...command.options.map(option => option.attributeName()), 'workload']
+  const known = [...command.options.map(option => option.attributeName()), ...Object.values(ALIASES), 'workload']
   for (const name of Object.keys(settings)) {
     if (known.includes(name)) continue
     const near = closest(name, known)

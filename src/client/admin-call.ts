@@ -2,7 +2,7 @@
  * One administrative request about several items, retried until every item has a result or default.api.timeout.ms is
  * over (KafkaAdminClient's Call).
  *
- * As in Kafka, disconnects and time-outs are retried. An error code is the result of its item, unless the call
+ * As in Kafka, disconnects and timeouts are retried. An error code is the result of its item, unless the call
  * `retries` it. After an attempt without a response, or with an error that a controller also returns after it has
  * written, a change is never reported as a definite failure: TOPIC_ALREADY_EXISTS on a retry may refer to the topic
  * that the first attempt created. Items that exceed the client's quota are sent again after a backoff and the throttle

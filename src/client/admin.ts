@@ -198,7 +198,7 @@ export class Admin {
     return (yield* this.caller.run(listConfigResourcesCall(this.metadata), ['resources']))[0]!
   }
 
-  /** Removes the registration of a broker that is shut down for good. */
+  /** Removes the registration of a broker that is shut down permanently. */
   *unregisterBroker(brokerId: number): Task<AdminResult> {
     return (yield* this.caller.run(unregisterBrokerCall(this.metadata), [brokerId]))[0]!
   }

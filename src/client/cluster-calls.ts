@@ -15,7 +15,7 @@ import type { PartitionReference } from './partition-calls.ts'
 /** ConfigResource.Type.TOPIC */
 const TOPIC_RESOURCE = 2
 /** Limit of partitions in one response (DescribeTopicsOptions#partitionSizeLimitPerResponse). */
-const MOST_PARTITIONS = 2_000
+const MAX_PARTITIONS = 2_000
 
 export interface QuorumDescription {
   readonly leaderId: number
@@ -105,7 +105,7 @@ export function describeTopicPartitionsCall(
     node: () => metadata.leastLoadedNode(),
     request: items => ({
       topics: items.map(name => ({ name })),
-      responsePartitionLimit: MOST_PARTITIONS,
+      responsePartitionLimit: MAX_PARTITIONS,
       cursor: null,
     }),
     *itemResults(response) {

@@ -6,7 +6,7 @@
  * (KIP-360). The producer bumps locally and renumbers the batches in flight of the affected partitions.
  *
  * Known bug, copied from Java (KAFKA-14034): a renumbered batch may already be in the log under its old numbers, and
- * the broker then appends it again. With `--mend KAFKA-14034` such a batch fails as indeterminate instead. The defect
+ * the broker then appends it again. With `--fix KAFKA-14034` such a batch fails as indeterminate instead. The defect
  * KAFKA-14034 makes the bug frequent: any rejection counts as proof, for all partitions at once (as earlier versions
  * of the producers of librdkafka and Redpanda did).
  */
@@ -27,7 +27,7 @@ export class IdempotentState extends ProducerSequences {
   private readonly toRenumber = new Set<string>()
   private bumpReason: string | undefined = undefined
 
-  /** `abandon` fails a batch that must not be renumbered (mend KAFKA-14034). */
+  /** `abandon` fails a batch that must not be renumbered (fix KAFKA-14034). */
   constructor(env: Env, abandon: (batch: ProducerBatch) => void) {
     super(env)
     this.abandon = abandon
@@ -116,7 +116,7 @@ export class IdempotentState extends ProducerSequences {
   private mayRenumber(batch: ProducerBatch, sequence: number): boolean {
     if (!batch.mayBeWritten && !batch.onTheWire) return true
     if (this.env.defects.has('KAFKA-14034')) return true
-    if (this.env.mends.has('KAFKA-14034')) {
+    if (this.env.fixes.has('KAFKA-14034')) {
       this.abandon(batch)
       return false
     }

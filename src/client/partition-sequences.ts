@@ -69,7 +69,7 @@ export class PartitionSequences {
   }
 
   /**
-   * A batch of `count` records failed for good: later batches take over its numbers, because the broker would reject
+   * A batch of `count` records failed permanently: later batches take over its numbers, because the broker would reject
    * them behind a gap (TxnPartitionEntry#adjustSequencesDueToFailedBatch).
    */
   closeGap(baseSequence: number, count: number): void {

@@ -221,7 +221,7 @@ export class PositionResolver {
    */
   private reachedInOtherEpoch(state: FetchState, found: number, endOffset: number): void {
     // -1, -1: it is not known where the logs diverge.
-    if (this.env.mends.has('validation-ignores-epoch')) return this.truncated(state, -1, -1)
+    if (this.env.fixes.has('validation-ignores-epoch')) return this.truncated(state, -1, -1)
     const { topic, partition, position } = state
     this.env.observe({
       kind: 'client-epoch-ignored',

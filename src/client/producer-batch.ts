@@ -60,7 +60,7 @@ export class ProducerBatch {
   /** Handed to the network, without a response yet. */
   onTheWire = false
   mayBeWritten = false
-  /** With `--mend KAFKA-14034`: the batch failed instead of being renumbered. A late response is ignored. */
+  /** With `--fix KAFKA-14034`: the batch failed instead of being renumbered. A late response is ignored. */
   isAbandoned = false
 
   producerId = -1

@@ -13,7 +13,7 @@ import type { ClusterMetadata } from './cluster-metadata.ts'
 import type { IdempotentState } from './idempotent-state.ts'
 
 export class ProducerIdRequest {
-  /** An error that ends the producer's work for good. */
+  /** An error that ends the producer's work permanently. */
   fatalError: string | undefined = undefined
 
   private readonly env: Env

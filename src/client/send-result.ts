@@ -1,7 +1,7 @@
 /**
  * The result of one record, and the Kafka errors that prove that nothing was written.
  *
- * A checker may treat definite failures as "did not happen". Time-outs, disconnects and errors that a broker may
+ * A checker may treat definite failures as "did not happen". Timeouts, disconnects and errors that a broker may
  * return after an append are not definite. See "Which client outcomes are definite" in the reference on checkers.
  */
 import { ErrorCode } from '../protocol/errors.ts'

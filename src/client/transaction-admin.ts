@@ -224,7 +224,7 @@ export class TransactionAdmin {
         retries: coordinatorNotReady(ErrorCode.CONCURRENT_TRANSACTIONS),
         request: () => ({
           transactionalId,
-          // Only fences: no transaction will use this time-out, but the request needs a valid value.
+          // Only fences: no transaction will use this timeout, but the request needs a valid value.
           transactionTimeoutMs: this.config.requestTimeoutMs,
           producerId: -1,
           producerEpoch: -1,

@@ -41,7 +41,7 @@ export type ClientSpec =
       /** Transactional offset commits contain only the group id, as before KIP-447. */
       readonly withoutGroupMetadata?: boolean
       /**
-       * The session time-out of its group, which under KIP-848 is a setting of the cluster. If present, the member
+       * The session timeout of its group, which under KIP-848 is a setting of the cluster. If present, the member
        * records its heartbeats, so that the checker `members` can judge it.
        */
       readonly groupSessionTimeoutMs?: Millis
@@ -187,7 +187,7 @@ export interface WorkloadShape {
   /** Length of the phase with faults; operations are drawn within it. */
   readonly chaosUs: Micros
   /**
-   * True for a small plan whose faults strike one partition at chosen moments. The workload then draws one partition
+   * True for a small plan whose faults hit one partition at chosen moments. The workload then draws one partition
    * and a few operations, so that many such trials can run.
    */
   readonly closeUp: boolean

@@ -149,7 +149,7 @@ export function processHeartbeat(
   // Kafka treats it as the broker's return.
   const isLate = requested === 'unfenced' && current === 'fenced' && broker.inControlledShutdown
   if (isLate) draft.observations.push({ kind: 'unfenced-after-shutdown', brokerId, brokerEpoch })
-  const next = isLate && context.mends.has('late-heartbeat-unfences') ? current : requested
+  const next = isLate && context.fixes.has('late-heartbeat-unfences') ? current : requested
   if (next !== current) {
     if (next === 'unfenced') unfence(state, context, draft, broker)
     else if (next === 'controlled-shutdown') enterControlledShutdown(state, context, draft, broker)

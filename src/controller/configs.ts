@@ -41,7 +41,7 @@ const MAX_VALUE_LENGTH = 32_767
 /** Kafka's lowest value for segment.bytes. */
 const MIN_SEGMENT_BYTES = 1_048_576
 
-type ConfigContext = Pick<ControllerContext, 'defects' | 'mends' | 'server'>
+type ConfigContext = Pick<ControllerContext, 'defects' | 'fixes' | 'server'>
 
 export interface ConfigError {
   readonly errorCode: number
@@ -214,14 +214,14 @@ function minIsrProblem(
 /**
  * Returns the records that clear ELRs, and an observation for each partition that loses an ELR which it needs.
  *
- * Known behaviour elr-cleared-without-leader: Kafka does not check whether the partition can commit records without its
+ * Known issue elr-cleared-without-leader: Kafka does not check whether the partition can commit records without its
  * eligible replicas. That takes an ISR with min.insync.replicas members. With a smaller ISR, the eligible replicas
- * still have all committed records. With `--mend elr-cleared-without-leader`, the controller clears the ELR only if
+ * still have all committed records. With `--fix elr-cleared-without-leader`, the controller clears the ELR only if
  * the ISR is large enough.
  */
 export function clearElr(
   state: ControllerState,
-  { defects, mends }: Pick<ControllerContext, 'defects' | 'mends'>,
+  { defects, fixes }: Pick<ControllerContext, 'defects' | 'fixes'>,
   altered: readonly MetadataRecord[],
 ): { records: MetadataRecord[]; observations: Observation[] } {
   const records: MetadataRecord[] = []
@@ -243,7 +243,7 @@ export function clearElr(
     const stranded = [...state.partitions()].filter(
       ({ topic, partition }) => (topicName === '' || topic.name === topicName) && isStranded(partition),
     )
-    if (stranded.length === 0 || !mends.has('elr-cleared-without-leader')) {
+    if (stranded.length === 0 || !fixes.has('elr-cleared-without-leader')) {
       records.push(metadataRecord('ClearElrRecord', { topicName }))
       for (const { topic, index } of stranded)
         observations.push({
@@ -254,7 +254,7 @@ export function clearElr(
         })
       continue
     }
-    // With the mend: clear only ELRs that are not needed. `withoutElr` returns the same object if there is no ELR.
+    // With the fix: clear only ELRs that are not needed. `withoutElr` returns the same object if there is no ELR.
     for (const { topic, index, partition } of state.partitions()) {
       if (
         (topicName !== '' && topic.name !== topicName) ||

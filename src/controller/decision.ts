@@ -6,7 +6,7 @@
 import type { Micros } from '../base/time.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import type { Defects } from '../config/defects.ts'
-import type { Mends } from '../config/mends.ts'
+import type { Fixes } from '../config/known-issues/known-issues.ts'
 import type { Observation } from '../env/observation.ts'
 import { NO_LEADER_CHANGE } from '../metadata/partition-image.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
@@ -25,7 +25,7 @@ export interface ControllerContext {
   readonly server: ServerConfig
   readonly clusterId: string
   readonly defects: Defects
-  readonly mends: Mends
+  readonly fixes: Fixes
   /** This controller's monotonic clock. */
   readonly now: Micros
   /** Offset of the first record of this decision. */

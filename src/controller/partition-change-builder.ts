@@ -60,9 +60,9 @@ export interface PartitionRules {
   readonly elrEnabled: boolean
   /** With `--defect KAFKA-19522`: the last known leader is elected even if it is not acceptable. */
   readonly mayElectInactiveLastKnown?: boolean
-  /** With `--mend elr-outlives-replica`: the ELR contains only replicas. */
+  /** With `--fix elr-outlives-replica`: the ELR contains only replicas. */
   readonly elrOfReplicasOnly?: boolean
-  /** With `--mend last-leader-outlives-replica`: the last known leader is a replica. */
+  /** With `--fix last-leader-outlives-replica`: the last known leader is a replica. */
   readonly lastLeaderOfReplicasOnly?: boolean
 }
 
@@ -208,7 +208,7 @@ function changesNothing(change: {
  * watermark cannot advance any more. When the ISR reaches min ISR, the ELR becomes empty
  * (PartitionChangeBuilder#maybePopulateTargetElr).
  *
- * As in Kafka, members stay in the ELR even if they are no longer replicas: a known behaviour, with a mend.
+ * As in Kafka, members stay in the ELR even if they are no longer replicas: a known issue, with a fix.
  */
 function nextElr(
   partition: PartitionImage,
@@ -266,7 +266,7 @@ function electableLastKnownLeader(
  * unchanged.
  *
  * As in Kafka (PartitionChangeBuilder#maybeUpdateLastKnownLeader), it stays even if it is no longer a replica: a known
- * behaviour, with a mend.
+ * issue, with a fix.
  */
 function nextLastKnownLeader(
   partition: PartitionImage,

@@ -43,8 +43,8 @@ export function changePartition(
     minIsr: state.minIsr(context.server, topic),
     elrEnabled: state.elrEnabled,
     mayElectInactiveLastKnown: context.defects.has('KAFKA-19522'),
-    elrOfReplicasOnly: context.mends.has('elr-outlives-replica'),
-    lastLeaderOfReplicasOnly: context.mends.has('last-leader-outlives-replica'),
+    elrOfReplicasOnly: context.fixes.has('elr-outlives-replica'),
+    lastLeaderOfReplicasOnly: context.fixes.has('last-leader-outlives-replica'),
   }
   const election = target.election ?? (isUncleanEnabled(state, context, topic.name) ? 'unclean' : 'online')
   return buildPartitionChange(topic.id, index, partition, rules, { ...target, election })

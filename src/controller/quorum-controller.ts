@@ -305,7 +305,7 @@ export class QuorumController {
       heartbeats,
       nextWriteOffset,
       defects: this.env.defects,
-      mends: this.env.mends,
+      fixes: this.env.fixes,
       now: this.env.now(),
       chargePartitions: UNLIMITED,
       resolves: host => this.env.network.resolves(host),

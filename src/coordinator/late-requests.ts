@@ -1,7 +1,7 @@
 /**
- * Detects delayed copies of requests. After a time-out, a client repeats a request on a new connection, often to a new
+ * Detects delayed copies of requests. After a timeout, a client repeats a request on a new connection, often to a new
  * coordinator. The first copy may still arrive, even after its broker has become coordinator again. Kafka handles
- * requests in the order of arrival, which causes these known behaviours:
+ * requests in the order of arrival, which causes these known issues:
  *
  *   late-commit-wins  an old commit moves the committed offset back while its member is still in the generation
  *                     (OffsetMetadataManager#commitOffset, #replay)
@@ -14,10 +14,10 @@
  *   KAFKA-17754       an old EndTxn or marker ends the next transaction, or old records become part of it
  *
  * A request is late if any coordinator has accepted a request of the same series that was sent after it. Only the
- * simulation knows this, so without a mend the result is only observed. With the mend, the checks throw ApiError
+ * simulation knows this, so without a fix the result is only observed. With the fix, the checks throw ApiError
  * REQUEST_TIMED_OUT, which the client does not receive if it has given up the connection.
  */
-import type { MendId } from '../config/mends.ts'
+import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { Env } from '../env/env.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
@@ -68,22 +68,22 @@ export function dropsLateMarker(env: Env, marker: readonly string[], sendOrder: 
   return recordOrder(env, 'KAFKA-17754', marker, sendOrder) && dropsLateRequests(env)
 }
 
-const dropsLateRequests = (env: Env): boolean => env.mends.has('drop-late-transaction-requests')
+const dropsLateRequests = (env: Env): boolean => env.fixes.has('drop-late-transaction-requests')
 
-/** Records a request that is in order. @throws ApiError for a late request with the mend */
-function acceptsLate(env: Env, mend: MendId, series: readonly string[], sendOrder: number): boolean {
-  const isLate = recordOrder(env, mend, series, sendOrder)
-  if (isLate && env.mends.has(mend)) throw new ApiError(ErrorCode.REQUEST_TIMED_OUT)
+/** Records a request that is in order. @throws ApiError for a late request with the fix */
+function acceptsLate(env: Env, issue: KnownIssueId, series: readonly string[], sendOrder: number): boolean {
+  const isLate = recordOrder(env, issue, series, sendOrder)
+  if (isLate && env.fixes.has(issue)) throw new ApiError(ErrorCode.REQUEST_TIMED_OUT)
   return isLate
 }
 
 /** Records a request that is in order, and returns whether the request is late. */
-function recordOrder(env: Env, mend: MendId, series: readonly string[], sendOrder: number): boolean {
-  const key = seriesKey(mend, series)
+function recordOrder(env: Env, issue: KnownIssueId, series: readonly string[], sendOrder: number): boolean {
+  const key = seriesKey(issue, series)
   const isLate = sendOrder < newestOf(env, key)
   if (!isLate) env.newestRequests.set(key, sendOrder)
   return isLate
 }
 
-const seriesKey = (mend: MendId, series: readonly string[]): string => JSON.stringify([mend, ...series])
+const seriesKey = (issue: KnownIssueId, series: readonly string[]): string => JSON.stringify([issue, ...series])
 const newestOf = (env: Env, key: string): number => env.newestRequests.get(key) ?? 0

@@ -8,7 +8,7 @@ import type { Future, Task } from '../base/task.ts'
 import type { Micros, Millis } from '../base/time.ts'
 import type { Buggify } from '../config/buggify.ts'
 import type { Defects } from '../config/defects.ts'
-import type { Mends } from '../config/mends.ts'
+import type { Fixes } from '../config/known-issues/known-issues.ts'
 import type { Disk } from './disk.ts'
 import type { Network } from './network.ts'
 import type { Observation } from './observation.ts'
@@ -31,11 +31,11 @@ export interface Env {
   readonly disks: readonly Disk[]
   /** Historical bugs of Kafka that this trial brings back (`--defect`). */
   readonly defects: Defects
-  /** Known behaviours of Kafka that this trial corrects (`--mend`). */
-  readonly mends: Mends
+  /** Known issues of Kafka that this trial corrects (`--fix`). */
+  readonly fixes: Fixes
   /**
    * The send order of the newest accepted request of each series (coordinator/late-requests.ts). All processes of a
-   * trial share it, which no real servers could, so it serves only observations and mends.
+   * trial share it, which no real servers could, so it serves only observations and fixes.
    */
   readonly newestRequests: Map<string, number>
   /** Enabled buggify sites: rare but legal choices that are forced in this trial. */

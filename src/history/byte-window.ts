@@ -17,7 +17,7 @@ export const NEED_MORE: unique symbol = Symbol('need more')
 
 const CHUNK = 1 << 18
 /** The size limit of one operation. */
-const MOST_BYTES = 1 << 28
+const MAX_BYTES = 1 << 28
 const INTERNED = 1 << 13
 const LONGEST_INTERNED = 40
 const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -61,10 +61,10 @@ export class ByteWindow {
     if (this.drained) return
     const room = this.bytes.length - 1
     if (this.end === room) {
-      if (room >= MOST_BYTES)
+      if (room >= MAX_BYTES)
         throw new TrialError(
           'input',
-          `line ${this.line}: one operation of more than ${MOST_BYTES >> 20} MiB.`,
+          `line ${this.line}: one operation of more than ${MAX_BYTES >> 20} MiB.`,
           'Is the file a history?',
         )
       const larger = Buffer.allocUnsafe(room * 2 + 1)

@@ -8,7 +8,7 @@ import { TrialError } from '../base/trial-error.ts'
 import { type ByteSource, bytesOf, piecesSource, recognise, textSource } from './byte-source.ts'
 
 /** Unpacked bytes of a gzip file that are held in memory at most. */
-const MOST_UNPACKED = 2 ** 31
+const MAX_UNPACKED = 2 ** 31
 const CHUNK = 1 << 18
 
 type Encoding = 'plain' | 'gzip' | 'utf-16le' | 'utf-16be'
@@ -47,7 +47,7 @@ function encodingOf(head: Buffer, isAll: boolean): Encoding | undefined {
 
 function unpacked(bytes: Buffer): Buffer {
   try {
-    return gunzipSync(bytes, { maxOutputLength: MOST_UNPACKED })
+    return gunzipSync(bytes, { maxOutputLength: MAX_UNPACKED })
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
     if (code === 'ERR_BUFFER_TOO_LARGE')

@@ -10,7 +10,7 @@ import {
   floatText,
   integerText,
   keywordText,
-  MOST_DIGITS_READ,
+  MAX_DIGITS_READ,
   ratioText,
   tooManyDigits,
 } from './scalar-text.ts'
@@ -69,7 +69,7 @@ export abstract class EdnTokens extends ByteWindow {
       default:
     }
     if (/^[+-]?\d/.test(token)) {
-      if (token.length > MOST_DIGITS_READ) throw tooManyDigits(line)
+      if (token.length > MAX_DIGITS_READ) throw tooManyDigits(line)
       if (INTEGER.test(token)) return integerText(token.replace('N', ''))
       const ratio = RATIO.exec(token)
       const number = ratio === null ? this.otherNumber(token) : ratioText(ratio[1]!, ratio[2]!)

@@ -12,7 +12,7 @@ import { ByteWindow, NEED_MORE } from './byte-window.ts'
 import { ListStack } from './list-stack.ts'
 import { OperationFields, type ReadOperation, setOwn } from './operation-fields.ts'
 import type { Json } from './operation.ts'
-import { floatText, integerText, MOST_DIGITS_READ, tooManyDigits } from './scalar-text.ts'
+import { floatText, integerText, MAX_DIGITS_READ, tooManyDigits } from './scalar-text.ts'
 import { MAX_VALUE_DEPTH } from './validate.ts'
 
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:(\.\d+)?(?:[eE][+-]?\d+)?)$/
@@ -269,7 +269,7 @@ export class JsonLinesParser extends ByteWindow {
       if (digit < 0 || digit > 9) break
       value = value * 10 + digit
     }
-    if (at - digits > MOST_DIGITS_READ) throw tooManyDigits(this.line)
+    if (at - digits > MAX_DIGITS_READ) throw tooManyDigits(this.line)
     if (at >= end) throw NEED_MORE
     const next = bytes[at]!
     const count = at - digits
@@ -283,9 +283,9 @@ export class JsonLinesParser extends ByteWindow {
 
   private unusualNumber(start: number): Json {
     let at = start
-    while (at < this.end && at - start <= MOST_DIGITS_READ && IN_NUMBER[this.bytes[at]!] === 1) at++
+    while (at < this.end && at - start <= MAX_DIGITS_READ && IN_NUMBER[this.bytes[at]!] === 1) at++
     if (at === this.end) throw NEED_MORE
-    if (at - start > MOST_DIGITS_READ) throw tooManyDigits(this.line)
+    if (at - start > MAX_DIGITS_READ) throw tooManyDigits(this.line)
     const text = this.bytes.toString('latin1', start, at)
     if (!NUMBER.test(text)) throw this.malformed(this.lineStart)
     this.at = at

@@ -3,7 +3,7 @@
  * in the order of the sends, because checkers need unique values in each partition.
  *
  * An offset tells which of them a reader got: the record that was acknowledged there; otherwise the next record sent
- * without getting an offset (no answer, or acks=0); otherwise a second copy of one. So neither a lost record nor a
+ * without getting an offset (no response, or acks=0); otherwise a second copy of one. So neither a lost record nor a
  * duplicate is hidden by its equals.
  */
 import type { Json, Operation, Process } from './operation.ts'

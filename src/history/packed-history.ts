@@ -20,7 +20,7 @@ const OBJECT = 3
 /** Integers below this limit fit into the other 30 bits, with their sign. All others are atoms. */
 const INTEGERS = 2 ** 29
 /** A JavaScript map cannot hold more than 2^24 entries. Further atoms are stored at each occurrence. */
-const MOST_NUMBERED = 2 ** 24 - 1
+const MAX_NUMBERED = 2 ** 24 - 1
 
 interface Pack {
   readonly times: Float64Array
@@ -132,7 +132,7 @@ export class PackedHistory implements Iterable<Operation> {
     if (number === undefined) {
       number = this.atoms.length
       this.atoms.push(atom)
-      if (this.numbers.size < MOST_NUMBERED) this.numbers.set(atom, number)
+      if (this.numbers.size < MAX_NUMBERED) this.numbers.set(atom, number)
     }
     return number
   }

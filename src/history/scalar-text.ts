@@ -58,12 +58,12 @@ export function integerText(text: string): number | string {
 }
 
 /** A number of a history has at most this many characters: converting it takes quadratic time. */
-export const MOST_DIGITS_READ = 10_000
+export const MAX_DIGITS_READ = 10_000
 
 export function tooManyDigits(line: number): TrialError {
   return new TrialError(
     'input',
-    `line ${line}: a number of more than ${MOST_DIGITS_READ} digits.`,
+    `line ${line}: a number of more than ${MAX_DIGITS_READ} digits.`,
     'A value that long is written as text, in quotes.',
   )
 }
@@ -79,7 +79,7 @@ export function wholeOf(value: number): bigint {
 /** This many digits distinguish any double from all others. */
 const DIGITS_OF_DOUBLE = 17
 /** Integers with more digits stay in exponent form. */
-const MOST_DIGITS = 400
+const MAX_DIGITS = 400
 
 /**
  * A decimal fraction, perhaps with an exponent. Becomes a number, as in JSON, unless it has more digits than any
@@ -93,7 +93,7 @@ export function floatText(text: string): number | string {
   // A text this short cannot have more digits.
   if (isSmall && text.length <= DIGITS_OF_DOUBLE) return value
   const { isNegative, digits, exponent } = decimalOf(text)
-  if (exponent >= 0 && digits.length + exponent <= MOST_DIGITS)
+  if (exponent >= 0 && digits.length + exponent <= MAX_DIGITS)
     return integerText(`${isNegative ? '-' : ''}${digits}${'0'.repeat(exponent)}`)
   return isSmall && digits.length <= DIGITS_OF_DOUBLE ? value : `~f${decimalText(text)}`
 }
@@ -117,7 +117,7 @@ function decimalOf(text: string): Decimal {
 export function decimalText(text: string): string {
   const { isNegative, digits, exponent } = decimalOf(text)
   const sign = isNegative ? '-' : ''
-  if (Math.abs(exponent) > MOST_DIGITS) return `${sign}${digits}e${exponent}`
+  if (Math.abs(exponent) > MAX_DIGITS) return `${sign}${digits}e${exponent}`
   if (exponent >= 0) return sign + digits + '0'.repeat(exponent)
   const padded = digits.padStart(1 - exponent, '0')
   return `${sign}${padded.slice(0, exponent)}.${padded.slice(exponent)}`

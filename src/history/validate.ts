@@ -15,7 +15,7 @@ export const MAX_VALUE_DEPTH = 64
  * number of events. Others are in a map, which cannot hold more than 2^24 entries.
  */
 const USUAL_PROCESSES = 1 << 16
-const MOST_OTHERS = 2 ** 24 - 1
+const MAX_OTHERS = 2 ** 24 - 1
 /** Threads read the clock before they record an operation, so times may go back by this much (nanoseconds). */
 const USUAL_SKEW = 10_000_000
 /** The process has an `info` completion. */
@@ -146,8 +146,8 @@ export class HistoryValidator {
       while (usual.length <= process) usual.push(undefined)
       usual[process] = state
     } else if (state !== undefined) {
-      if (others.size === MOST_OTHERS)
-        throw this.wrong(`more than ${MOST_OTHERS} processes are open at once.`, 'Number the processes from 0 on.')
+      if (others.size === MAX_OTHERS)
+        throw this.wrong(`more than ${MAX_OTHERS} processes are open at once.`, 'Number the processes from 0 on.')
       others.set(process, state)
     }
   }

@@ -4,7 +4,7 @@
  *
  * Invariants: the leader is -1 or a replica. No broker is in both ISR and ELR. `leaderEpoch` increases with every
  * record that contains a leader, even the same leader. `partitionEpoch` increases with every record that changes the
- * partition. As in Kafka, the ELR can contain brokers that are no longer replicas (known behaviour
+ * partition. As in Kafka, the ELR can contain brokers that are no longer replicas (known issue
  * elr-outlives-replica).
  */
 import { invariant } from '../base/assert.ts'

@@ -46,7 +46,7 @@ const PLAIN: Readonly<Record<string, unknown>> = {
   isResponse: true,
 }
 
-/** Targets of kinds that strike no brokers. */
+/** Targets of kinds that hit no brokers. */
 const PLAIN_TARGETS: Partial<Readonly<Record<FaultKind, Target>>> = {
   'remove-voter': STANDBY,
   'replace-voter': STANDBY,

@@ -1,6 +1,6 @@
 /**
  * Attack patterns: short sequences of faults by which replicated logs have diverged before, whatever the defect was.
- * Each pattern aims at one promise of the protocol, at the moment when it is easiest to break. A run (draw-runs.ts)
+ * Each pattern aims at one guarantee of the protocol, at the moment when it is easiest to break. A run (draw-runs.ts)
  * skips some steps, and draws the fault and the moment of each step from those that the step lists. `FaultChoices` in
  * situation.ts explains the durations `long`, `brief` and `any`.
  */
@@ -43,8 +43,8 @@ const starveNewcomer: Step = {
 
 export const PARTITION_PATTERNS: readonly AttackPattern[] = [
   /**
-   * The promise: a replica that joins the ISR has all committed records. If it lacks some, this shows only if it cannot
-   * copy them later. So the faults stop its copying as it joins, and then make it the leader.
+   * The guarantee: a replica that joins the ISR has all committed records. If it lacks some, this shows only if it
+   * cannot copy them later. So the faults stop its copying as it joins, and then make it the leader.
    */
   {
     name: 'newcomer-leads',
@@ -64,7 +64,7 @@ export const PARTITION_PATTERNS: readonly AttackPattern[] = [
     ],
   },
   /**
-   * The promise: a replica joins the ISR only with the log that its leader has seen (KIP-903). Here the replica
+   * The guarantee: a replica joins the ISR only with the log that its leader has seen (KIP-903). Here the replica
    * restarts with less data after the leader has proposed it and before the controller decides.
    */
   {
@@ -86,19 +86,19 @@ export const PARTITION_PATTERNS: readonly AttackPattern[] = [
       },
       {
         isAtOnce: true,
-        moments: ['struck'],
+        moments: ['injected'],
         choices: faults => [
           choice('replace-disk', { target: faults.target(['newcomer']), durationUs: faults.brief }),
           faults.crash(['newcomer'], faults.brief),
         ],
       },
-      { ...starveNewcomer, moments: ['struck'] },
+      { ...starveNewcomer, moments: ['injected'] },
       { isAtOnce: true, moments: ['isr-committed'], choices: silenceLeader },
     ],
   },
   /**
-   * The promise: in the end all replicas agree whether a record exists that only one follower has copied. That follower
-   * is away while other replicas lead.
+   * The guarantee: in the end all replicas agree whether a record exists that only one follower has copied. That
+   * follower is away while other replicas lead.
    */
   {
     name: 'absent-follower',
@@ -121,7 +121,7 @@ export const PARTITION_PATTERNS: readonly AttackPattern[] = [
       },
       {
         isAtOnce: true,
-        moments: ['struck'],
+        moments: ['injected'],
         choices: faults => [
           faults.restart(['leader'], faults.brief),
           faults.crash(['leader'], faults.any),
@@ -134,7 +134,7 @@ export const PARTITION_PATTERNS: readonly AttackPattern[] = [
       },
     ],
   },
-  /** The promise: logs become equal again even if the leader changes twice before they are. */
+  /** The guarantee: logs become equal again even if the leader changes twice before they are. */
   {
     name: 'two-leader-changes',
     weight: 2,
@@ -152,7 +152,7 @@ export const PARTITION_PATTERNS: readonly AttackPattern[] = [
 
 export const QUORUM_PATTERNS: readonly AttackPattern[] = [
   /**
-   * The promise: committed metadata outlast their leader. Three quorum leaders in a row are lost soon after election.
+   * The guarantee: committed metadata outlast their leader. Three quorum leaders in a row are lost soon after election.
    */
   {
     name: 'three-quorum-leaders',

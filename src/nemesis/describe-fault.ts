@@ -23,25 +23,25 @@ export const FAULT_DESCRIPTIONS = Object.fromEntries(
 ) as Readonly<Record<FaultKind, string>>
 
 interface Known {
-  /** Name of the part that was struck; absent while the fault is only planned. */
-  readonly struck?: string
-  readonly isForGood?: boolean
+  /** Name of the part that was hit; absent while the fault is only planned. */
+  readonly affected?: string
+  readonly isPermanent?: boolean
   /** The event that the fault waits for. */
   readonly event?: TriggerEvent['kind'] | undefined
 }
 
-export function describeAction(action: FaultAction, { struck, isForGood = false, event }: Known = {}): string {
+export function describeAction(action: FaultAction, { affected, isPermanent = false, event }: Known = {}): string {
   const nameOf = (target: Target): string => describeTarget(target, event)
   const [target] = targetsOf(action)
   const durationUs = 'durationUs' in action ? action.durationUs : 0
   const isOpen = durationUs >= UNTIL_HEALED
   const lasting = duration(durationUs)
   return definitionOf(action.kind).describe(action, {
-    ...(struck === undefined ? {} : { struck }),
-    target: struck ?? (target === undefined ? '' : nameOf(target)),
+    ...(affected === undefined ? {} : { affected }),
+    target: affected ?? (target === undefined ? '' : nameOf(target)),
     nameOf,
-    lasting: isForGood ? 'for good' : isOpen ? 'until this is healed' : `for ${lasting}`,
-    restart: isForGood
+    lasting: isPermanent ? 'permanently' : isOpen ? 'until this is healed' : `for ${lasting}`,
+    restart: isPermanent
       ? 'and never restarts'
       : isOpen
         ? 'and stays down until this is healed'
@@ -54,20 +54,21 @@ export function describeFault(fault: Fault): string {
   const { when, until, permanent = false } = fault
   const event = 'at' in when ? undefined : when.on.kind
   const end = until === undefined ? '' : `, or until ${describeEnd(until)}`
-  return `${describeTrigger(when)}, ${describeAction(actionOf(fault), { isForGood: permanent, event })}${end}`
+  return `${describeTrigger(when)}, ${describeAction(actionOf(fault), { isPermanent: permanent, event })}${end}`
 }
 
-/** A fault that has struck. If it struck at a planned time, the sentence omits the time, which reports show anyway. */
-export function describeStruck(
+/** A fault that has fired. If it fired at a planned time, the sentence omits the time, which reports show anyway. */
+export function describeInjected(
   { when, action }: Fault,
   cause: Cause | undefined,
-  struck: { readonly name: string; readonly isForGood: boolean },
+  affected: { readonly name: string; readonly isPermanent: boolean },
 ): string {
-  const describe = (name: string): string => describeAction(action, { struck: name, isForGood: struck.isForGood })
-  if ('at' in when) return describe(struck.name)
-  if (cause === undefined) return `${describeTimeout(when)}, ${describe(struck.name)}`
+  const describe = (name: string): string =>
+    describeAction(action, { affected: name, isPermanent: affected.isPermanent })
+  if ('at' in when) return describe(affected.name)
+  if (cause === undefined) return `${describeTimeout(when)}, ${describe(affected.name)}`
   const isActor = targetsOf(action).some(target => 'role' in target && target.role === 'subject')
-  if (isActor && when.after === 0 && struck.name === cause.node)
-    return describe(`${struck.name}, which had just ${deedOf(when)},`)
-  return `${when.after === 0 ? 'at ' : ''}${describeOccurrence(when)}, ${describe(struck.name)}`
+  if (isActor && when.after === 0 && affected.name === cause.node)
+    return describe(`${affected.name}, which had just ${deedOf(when)},`)
+  return `${when.after === 0 ? 'at ' : ''}${describeOccurrence(when)}, ${describe(affected.name)}`
 }

@@ -35,7 +35,7 @@ export interface FaultBounds extends FieldBounds {
     /** Do half of the runs follow an attack pattern (attack-patterns.ts)? Runs around a coordinator never do. */
     readonly hasPatterns?: boolean
   }
-  /** One of these hosts is stopped for good; the remaining servers suffice. Empty: none is. */
+  /** One of these hosts is stopped permanently; the remaining servers suffice. Empty: none is. */
   readonly expendable: readonly string[]
   /**
    * Hosts that run users' code. That code has to survive crashes, so these hosts get crashes and pauses of their own.

@@ -13,7 +13,7 @@ export function drawBranch(bounds: FaultBounds, atUs: Micros, server: string | u
   const aimed = server === undefined ? none : fc.oneof(none, faultAt(server, bounds))
   return fc.tuple(drawRun(bounds), aimed, eventDelay).map(([drafts, first, delayUs]) =>
     drafts.map(({ when, action }, index) => {
-      // One microsecond later, because a fault at the same time would strike before the rare event.
+      // One microsecond later, because a fault at the same time would fire before the rare event.
       if (index === 0) return { when: { at: atUs + delayUs + 1 }, action: first ?? action }
       return { when: 'at' in when ? { at: atUs + 1 + (when.at % bounds.maxOutageUs) } : when, action }
     }),

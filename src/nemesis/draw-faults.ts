@@ -114,7 +114,7 @@ function stopsOfCodeUnderTest({ underTest, kinds: allowed, chaosUs }: FaultBound
   return fc.array(stop, { minLength: 1, maxLength: 4, size: 'max' })
 }
 
-/** One of the expendable hosts, without which the other servers suffice, stays down for good. */
+/** One of the expendable hosts, without which the other servers suffice, stays down permanently. */
 function departure({ expendable, chaosUs }: FaultBounds): Arbitrary<Draft[]> {
   if (expendable.length === 0) return fc.constant([])
   return fc

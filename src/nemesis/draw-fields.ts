@@ -22,7 +22,7 @@ export interface FieldBounds {
 export const micros = (fromMs: number, toMs: number): Arbitrary<Micros> =>
   fc.integer({ min: fromMs, max: Math.max(fromMs, Math.floor(toMs)) }).map(ms => ms * US_PER_MS)
 
-/** A number that chooses one of the hosts or files that there are when the fault strikes: modulo their count. */
+/** A number that chooses one of the hosts or files that there are when the fault fires: modulo their count. */
 export const pick = fc.integer({ min: 0, max: 1_000_000 })
 
 /** A host to be found by its role. A role that `roles` lists twice is drawn twice as often. */

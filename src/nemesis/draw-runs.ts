@@ -161,7 +161,7 @@ class SituationChain {
 /** Each step of an attack pattern is kept with a probability of 9 in 10. If fewer than two are left, all are kept. */
 const KEPT = 9
 /** No pattern has more steps than this. */
-const MOST_STEPS = 8
+const MAX_STEPS = 8
 
 /** Undefined for a run around a coordinator, and when too few of the kinds that patterns need are allowed. */
 function drawPattern(bounds: FaultBounds, outline: Outline): Arbitrary<Draft[]> | undefined {
@@ -175,7 +175,7 @@ function drawPattern(bounds: FaultBounds, outline: Outline): Arbitrary<Draft[]> 
     return drawn.length < 2 ? [] : [{ weight, arbitrary: fc.constant(drawn) }]
   })
   if (possible.length === 0) return undefined
-  const dice = fc.array(fc.integer({ min: 0, max: 9 }), { minLength: MOST_STEPS, maxLength: MOST_STEPS })
+  const dice = fc.array(fc.integer({ min: 0, max: 9 }), { minLength: MAX_STEPS, maxLength: MAX_STEPS })
   const withinMs = Math.floor(bounds.maxOutageUs / US_PER_MS)
   return fc.tuple(fc.oneof(...possible), dice).chain(([drawn, rolls]) => {
     const some = drawn.filter((_, index) => rolls[index]! < KEPT)

@@ -1,5 +1,5 @@
 /**
- * Faults that wait for an event, to strike or to end. Counts the occurrences of each event, and calls back when the
+ * Faults that wait for an event, to fire or to end. Counts the occurrences of each event, and calls back when the
  * awaited occurrence has happened or the wait has taken too long.
  */
 import type { Micros } from '../base/time.ts'

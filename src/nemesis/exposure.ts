@@ -1,8 +1,8 @@
 /**
  * Exposure: a running replica lacks committed records although the controller may elect it, or although its leader
- * proposes it for the ISR. Kafka promises that this never happens. When a defect lets it happen, it lasts for a message
- * or two, and does no harm unless the next election comes at just that moment, which may take years in production. A
- * fault can wait for it (trigger `exposed`) and force that election, so that clients see the harm.
+ * proposes it for the ISR. Kafka guarantees that this never happens. When a defect lets it happen, it lasts for a
+ * message or two, and does no harm unless the next election comes at just that moment, which may take years in
+ * production. A fault can wait for it (trigger `exposed`) and force that election, so that clients see the harm.
  *
  * This file finds exposures by comparing offsets and leader epochs, as replicas and the active controller report them.
  */

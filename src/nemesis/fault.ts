@@ -1,5 +1,5 @@
 /**
- * Faults as data: when one strikes, what it does, and how long it lasts. Plans hold these; the nemesis (`nemesis.ts`)
+ * Faults as data: when one fires, what it does, and how long it lasts. Plans hold these; the nemesis (`nemesis.ts`)
  * carries them out and heals them; `describe-fault.ts` puts them into words. Each kind is defined in `faults/`; this
  * file derives the types, checks and lists of all kinds from these definitions.
  */
@@ -35,7 +35,7 @@ export interface Fault {
   readonly when: Trigger
   readonly action: FaultAction
   /**
-   * An event that ends the fault early. Occurrences count from the time at which the fault strikes, or with `since`
+   * An event that ends the fault early. Occurrences count from the time at which the fault fires, or with `since`
    * from the time of that later fault.
    */
   readonly until?: Occurrence
@@ -46,7 +46,7 @@ export interface Fault {
    */
   readonly permanent?: boolean
   /**
-   * The fault does nothing, but faults that refer to it by `since` still wait until it would strike. Shrinking sets
+   * The fault does nothing, but faults that refer to it by `since` still wait until it would fire. Shrinking sets
    * this if only the time of the fault matters.
    */
   readonly isMoment?: boolean
@@ -129,7 +129,7 @@ export function uncleanStops(action: FaultAction, brokers: number): number {
   return { none: 0, one: 1, all: brokers }[costOf(action).uncleanStops]
 }
 
-/** The events that the fault waits for, to strike or to end. */
+/** The events that the fault waits for, to fire or to end. */
 export function eventsOf({ when, until }: Fault): readonly TriggerEvent[] {
   return [...('at' in when ? [] : [when.on]), ...(until === undefined ? [] : [until.on])]
 }

@@ -1,6 +1,6 @@
 /**
  * Moments: events of a partition, of the metadata quorum or of a coordinator that may set off the next fault of a run
- * (a chain of faults, see draw-runs.ts). Such a fault strikes between cause and effect: after a record was written and
+ * (a chain of faults, see draw-runs.ts). Such a fault fires between cause and effect: after a record was written and
  * before it was replicated, after an ISR was proposed and before it was committed, after a transaction was decided and
  * before its markers are written.
  */
@@ -39,7 +39,7 @@ const CLUSTER_MOMENTS = {
   'quorum-replicated': { kind: 'raft-append', asLeader: false },
   'quorum-committed': { kind: 'raft-high-watermark', asLeader: true },
   'controller-active': { kind: 'controller-active' },
-  struck: { kind: 'fault' },
+  injected: { kind: 'fault' },
 } as const satisfies Events
 
 const TRANSACTION_MOMENTS = {
@@ -111,9 +111,11 @@ interface MomentChoice {
   readonly moments: readonly Moment[]
   readonly focus: Focus
   readonly coordinator?: Focus | undefined
-  /** The longest wait. After that, the fault strikes without the event. */
+  /** The longest wait. After that, the fault fires without the event. */
   readonly withinMs: number
-  /** Index of an earlier fault of the run: only events from its strike on count, and that strike is one of them. */
+  /**
+   * Index of an earlier fault of the run: only events from its injection on count, and that injection is one of them.
+   */
   readonly since?: number | undefined
   /** No delay after the event. */
   readonly isAtOnce?: boolean | undefined
@@ -135,8 +137,8 @@ export function onMoment({ moments, focus, coordinator, withinMs, since, isAtOnc
 }
 
 /**
- * Some time after a fault has started or ended: after the first or second such event from the strike of the `previous`
- * fault on. The first is the start of that fault itself, unless the fault was skipped.
+ * Some time after a fault has started or ended: after the first or second such event from the injection of the
+ * `previous` fault on. The first is the start of that fault itself, unless the fault was skipped.
  */
 export function laterThan(previous: number, longestMs: number): Arbitrary<Trigger> {
   return fc

@@ -1,5 +1,5 @@
 /**
- * Strikes with the faults of a plan and heals them. A fault is skipped if its target does not exist or is down already,
+ * Injects the faults of a plan and heals them. A fault is skipped if its target does not exist or is down already,
  * or if it would exceed the survivability budget (survival.ts): the guarantees under test hold only within that budget.
  * What a kind of fault does is in its definition (`faults/`).
  */
@@ -9,11 +9,11 @@ import { describeAction } from './describe-fault.ts'
 import { EventWaits, type Happening, type Wait } from './event-waits.ts'
 import { Exposure } from './exposure.ts'
 import { actionOf, definitionOf, eventsOf, type Fault, type FaultAction, losesData } from './fault.ts'
-import { type Outcome, Refusal, refuse, StrikeContext } from './faults/strike.ts'
+import { type Outcome, Refusal, refuse, InjectionContext } from './faults/injection.ts'
 import type { Capability, ClusterView, WorldPort } from './ports.ts'
 import { recordedText } from './recorded-text.ts'
 import { reportedWorld } from './reported-world.ts'
-import { type FiredFault, StruckFaults } from './struck-faults.ts'
+import { type FiredFault, InjectedFaults } from './injected-faults.ts'
 import { Survival, type SurvivalBudget } from './survival.ts'
 import type { Cause, Scene } from './target.ts'
 
@@ -21,7 +21,7 @@ export type { SurvivalBudget } from './survival.ts'
 
 export class Nemesis implements Observer {
   readonly skipped: { readonly id: number; readonly why: string }[] = []
-  readonly struck = new StruckFaults()
+  readonly injected = new InjectedFaults()
   private readonly world: WorldPort
   private readonly view: ClusterView
   private readonly faults: Fault[]
@@ -38,7 +38,7 @@ export class Nemesis implements Observer {
   private readonly healers = new Map<number, () => void>()
   /** Ids of the faults that have not come due yet. */
   private readonly pending: Set<number>
-  /** Hosts that stay down for good, and the fault that stopped each. */
+  /** Hosts that stay down permanently, and the fault that stopped each. */
   private readonly permanent = new Map<string, { readonly id: number; readonly heal: (() => void) | undefined }>()
   private isActive = false
   private isOver = false
@@ -57,7 +57,7 @@ export class Nemesis implements Observer {
   }
 
   get fired(): readonly FiredFault[] {
-    return this.struck.list()
+    return this.injected.list()
   }
 
   /** Skips `request-sent`, which is half of all observations, unless a fault waits for a request. */
@@ -102,7 +102,7 @@ export class Nemesis implements Observer {
         this.world.schedule(when.at, () => this.comeDue(fault, undefined))
         continue
       }
-      const counts = (host: string): boolean => when.onStruck !== true || this.struck.hostsOf(when.since)[0] === host
+      const counts = (host: string): boolean => when.onStruck !== true || this.injected.hostsOf(when.since)[0] === host
       this.wait({ when, place: from + index, counts, proceed: happening => this.comeDue(fault, happening) })
     }
   }
@@ -133,7 +133,7 @@ export class Nemesis implements Observer {
     // Shrinking has removed the effect of this fault. Other faults still wait for its time.
     if (fault.isMoment === true) return
     try {
-      this.strike(fault, this.causeOf(happening))
+      this.inject(fault, this.causeOf(happening))
     } catch (error) {
       if (!(error instanceof Refusal)) throw error
       this.skipped.push({ id: fault.id, why: error.message })
@@ -149,7 +149,7 @@ export class Nemesis implements Observer {
     return { node, other: registered }
   }
 
-  private strike(fault: Fault, cause: Cause | undefined): void {
+  private inject(fault: Fault, cause: Cause | undefined): void {
     const { view } = this
     const { id, when, until, permanent } = fault
     const world = reportedWorld(this.world, id)
@@ -163,39 +163,39 @@ export class Nemesis implements Observer {
       clients: world.clients,
       cause,
       exposed: this.exposed,
-      struck: this.struck.hostsOf(followed)[0],
+      affected: this.injected.hostsOf(followed)[0],
     }
-    const context = new StrikeContext<Capability>(world, scene, {
+    const context = new InjectionContext<Capability>(world, scene, {
       survival: this.survival,
       losesData: losesData(action),
       revive: host => this.revive(host, world),
       isOver: () => this.isOver,
     })
-    const outcome = definitionOf(action.kind).strike(context, action)
+    const outcome = definitionOf(action.kind).inject(context, action)
     const { hosts, heal } = outcome
-    // Only a server may stay down for good. Clients always come back: the trial is about their work.
+    // Only a server may stay down permanently. Clients always come back: the trial is about their work.
     const host = hosts.length === 1 && world.hosts.includes(hosts[0]!) ? hosts[0] : undefined
-    const isForGood = permanent === true && host !== undefined
+    const isPermanent = permanent === true && host !== undefined
     // A network partition leaves the process running, so the host does not count as down.
-    if (isForGood && action.kind !== 'partition') this.permanent.set(host, { id, heal })
-    this.report({ ...fault, action }, cause, outcome, isForGood)
+    if (isPermanent && action.kind !== 'partition') this.permanent.set(host, { id, heal })
+    this.report({ ...fault, action }, cause, outcome, isPermanent)
     if (heal === undefined || permanent === true) return
     this.healers.set(id, heal)
     if (until !== undefined) this.wait({ when: until, place: this.faults.indexOf(fault), proceed: () => this.heal(id) })
     if ('durationUs' in action) world.schedule(action.durationUs, () => this.heal(id))
   }
 
-  private report(fault: Fault, cause: Cause | undefined, outcome: Outcome, isForGood: boolean): void {
+  private report(fault: Fault, cause: Cause | undefined, outcome: Outcome, isPermanent: boolean): void {
     const { id, action } = fault
     const { hosts, name = hosts[0] ?? '', recordedName = hosts.join(', ') } = outcome
-    const sentence = describeAction(action, { struck: name, isForGood })
-    const recorded = recordedText(action, { who: recordedName, hosts, isForGood })
-    this.struck.add({ fault, cause, time: this.world.now, hosts, name, isForGood, recorded })
+    const sentence = describeAction(action, { affected: name, isPermanent })
+    const recorded = recordedText(action, { who: recordedName, hosts, isPermanent })
+    this.injected.add({ fault, cause, time: this.world.now, hosts, name, isPermanent, recorded })
     this.world.observeFault('start', id, action.kind, sentence, recorded)
   }
 
-  /** Strikes at once with a fault that the plan does not have, also beyond the survivability budget. */
-  strikeNow(action: FaultAction): void {
+  /** Immediately injects a fault that the plan does not have, also beyond the survivability budget. */
+  injectNow(action: FaultAction): void {
     const fault: Fault = { id: this.nextId, when: { at: 0 }, action }
     this.faults.push(fault)
     this.survival.withoutLimit(() => this.comeDue(fault, undefined))
@@ -225,7 +225,7 @@ export class Nemesis implements Observer {
     )
   }
 
-  /** Ends all faults but permanent ones, and starts all other hosts that are down. No fault strikes any more. */
+  /** Ends all faults but permanent ones, and starts all other hosts that are down. No fault fires any more. */
   healAll(): void {
     this.isOver = true
     for (const id of this.healers.keys()) this.heal(id)
@@ -248,7 +248,7 @@ export class Nemesis implements Observer {
 
   /**
    * Ensures that the remaining servers suffice: if a partition has no leader because all its electable replicas are
-   * down for good, this starts its replicas after all. Exception: one of them joined the ISR while it was fenced or
+   * down permanently, this starts its replicas after all. Exception: one of them joined the ISR while it was fenced or
    * shutting down. Kafka forbids that, and a start would hide the harm that this does. To be called repeatedly after
    * `healAll`, because a partition may lose its leader later.
    */
@@ -263,14 +263,14 @@ export class Nemesis implements Observer {
     }
   }
 
-  /** Starts a host again, unless another fault has stopped it for good meanwhile. */
+  /** Starts a host again, unless another fault has stopped it permanently meanwhile. */
   private revive(host: string, world: WorldPort): void {
     if (!this.permanent.has(host)) this.start(host, world)
   }
 
   private start(host: string, world: WorldPort): void {
     if (world.machine(host).isRunning) return
-    this.struck.started(host, world.now)
+    this.injected.started(host, world.now)
     world.startServer(host)
   }
 
@@ -292,7 +292,7 @@ export class Nemesis implements Observer {
   }
 
   private observeEnd(id: number): void {
-    this.struck.ended(id, this.world.now)
+    this.injected.ended(id, this.world.now)
     const fault = this.faults.find(each => each.id === id)
     this.world.observeFault('stop', id, defined(fault, `no fault ${id}`).action.kind, '', '')
   }

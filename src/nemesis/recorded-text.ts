@@ -6,14 +6,14 @@ import type { Micros } from '../base/time.ts'
 import { type ActionOf, type FaultAction, type FaultKind, UNTIL_HEALED } from './fault.ts'
 
 interface Details {
-  /** The hosts that were struck, or which part of a host. */
+  /** The hosts that were hit, or which part of a host. */
   readonly who: string
   readonly hosts: readonly string[]
   /** ` for 250 ms`, or ` for good`. */
   readonly lasting: string
 }
 
-const FOR_GOOD = ' for good'
+const PERMANENT = ' for good'
 
 const ms = (us: Micros): string => `${Math.round(us / 1000)} ms`
 
@@ -32,7 +32,7 @@ const TEXTS: { readonly [K in FaultKind]?: (action: ActionOf<K>, details: Detail
     `${machine ? 'machine crash (unsynced writes lost)' : 'process crash'} of ${who}${lasting}`,
   pause: (_, { who, lasting }) => `process of ${who} paused${lasting}`,
   restart: (_, { who, lasting }) =>
-    lasting === FOR_GOOD ? `controlled shutdown of ${who}${lasting}` : `controlled restart of ${who}, down${lasting}`,
+    lasting === PERMANENT ? `controlled shutdown of ${who}${lasting}` : `controlled restart of ${who}, down${lasting}`,
   outage: ({ machine }, { who, lasting }) =>
     `${machine ? 'power failure (unsynced writes lost)' : 'crash of all processes'} of ${who}${lasting}`,
   'replace-disk': (_, { who, lasting }) => `disk of ${who} replaced by an empty one, down${lasting}`,
@@ -69,15 +69,15 @@ const TEXTS: { readonly [K in FaultKind]?: (action: ActionOf<K>, details: Detail
     `one ${isResponse ? 'response' : 'request'} ${isSender ? 'from' : 'to'} ${who} held${lasting}`,
 }
 
-interface Struck {
+interface Injected {
   readonly who: string
   readonly hosts: readonly string[]
-  readonly isForGood: boolean
+  readonly isPermanent: boolean
 }
 
-export function recordedText(action: FaultAction, { who, hosts, isForGood }: Struck): string {
+export function recordedText(action: FaultAction, { who, hosts, isPermanent }: Injected): string {
   const text = TEXTS[action.kind] as ((action: FaultAction, details: Details) => string) | undefined
   const durationUs = 'durationUs' in action ? action.durationUs : 0
-  const lasting = isForGood ? FOR_GOOD : durationUs >= UNTIL_HEALED ? ' until healed' : ` for ${ms(durationUs)}`
+  const lasting = isPermanent ? PERMANENT : durationUs >= UNTIL_HEALED ? ' until healed' : ` for ${ms(durationUs)}`
   return text === undefined ? `${action.kind} ${who}` : text(action, { who, hosts, lasting })
 }

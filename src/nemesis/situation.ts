@@ -1,6 +1,6 @@
 /**
  * A situation is a typical trouble of a cluster, such as a leader that stops. It has the moments at which a fault may
- * strike, and the faults that can cause this trouble, of which one is drawn. A run of faults is a chain of situations
+ * fire, and the faults that can cause this trouble, of which one is drawn. A run of faults is a chain of situations
  * (draw-runs.ts).
  */
 import fc, { type Arbitrary } from 'fast-check'
@@ -17,7 +17,7 @@ export type Choice = readonly [FaultKind, Arbitrary<FaultAction>]
 export interface Step {
   /** The events at which these faults do most harm. */
   readonly moments: readonly Moment[]
-  /** Strikes without delay, before the message arrives that the moment has caused. */
+  /** Fires without delay, before the message arrives that the moment has caused. */
   readonly isAtOnce?: boolean
   /** The faults to choose from; only allowed kinds are drawn. */
   readonly choices: (faults: FaultChoices) => readonly Choice[]

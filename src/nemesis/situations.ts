@@ -9,7 +9,7 @@ import type { Role } from './target.ts'
 const FOLLOWERS: readonly Role[] = ['isr-follower', 'isr-follower', 'out-of-isr']
 
 export const PARTITION_SITUATIONS: readonly Situation[] = [
-  /** A follower cannot fetch, or stands still, until it counts as out of sync. */
+  /** A follower cannot fetch, or is paused, until it counts as out of sync. */
   {
     name: 'lagging-follower',
     weight: [6, 3, 4],

@@ -46,11 +46,11 @@ export class Survival {
     return this.budget.beyond || this.isLifted
   }
 
-  /** Lets a fault strike whatever it costs. */
-  withoutLimit(strike: () => void): void {
+  /** Lets a fault fire whatever it costs. */
+  withoutLimit(inject: () => void): void {
     this.isLifted = true
     try {
-      strike()
+      inject()
     } finally {
       this.isLifted = false
     }

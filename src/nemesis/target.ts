@@ -1,23 +1,23 @@
 /**
- * Targets: the host that a fault strikes, named in the plan or found by its role at the moment when the fault strikes.
+ * Targets: the host that a fault hits, named in the plan or found by its role at the moment when the fault fires.
  * Each role has one entry in `ROLES`: its words and how it is found.
  */
 import { isCount, isOneOf, isOptional, isShaped, isShapedBy, isText } from '../base/value-checks.ts'
 import type { ClusterView } from './ports.ts'
 import type { TriggerEvent } from './trigger.ts'
 
-/** The state of the trial when a fault strikes. */
+/** The state of the trial when a fault fires. */
 export interface Scene {
   readonly view: ClusterView
   /** The servers. */
   readonly hosts: readonly string[]
   readonly clients: readonly string[]
-  /** The event that set the fault off; undefined if the fault struck at a time, or had waited in vain. */
+  /** The event that set the fault off; undefined if the fault fired at a time, or had waited in vain. */
   readonly cause: Cause | undefined
   /** The replica that last could be elected, or join the ISR, without all committed records (exposure.ts). */
   readonly exposed: string | undefined
   /** The first host hit by the fault that this one follows (`since`). */
-  readonly struck: string | undefined
+  readonly affected: string | undefined
 }
 
 export interface Cause {
@@ -80,7 +80,7 @@ const ROLES = {
     find: ({ view, topic, partition }) => view.newcomerOf(topic, partition),
   },
   exposed: { describe: () => 'the replica that must not be elected', find: ({ exposed }) => exposed },
-  struck: { describe: () => 'the host hit by the earlier fault', find: ({ struck }) => struck },
+  struck: { describe: () => 'the host hit by the earlier fault', find: ({ affected }) => affected },
   'active-controller': { describe: () => 'the active controller', find: ({ view }) => view.activeController },
   'standby-controller': {
     describe: () => 'a standby controller',

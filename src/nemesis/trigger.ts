@@ -1,5 +1,5 @@
 /**
- * Triggers: when a fault strikes. Either at a time, or some time after the n-th occurrence of an event that a node
+ * Triggers: when a fault fires. Either at a time, or some time after the n-th occurrence of an event that a node
  * reports (an observation, src/env/observation.ts).
  */
 import type { Micros } from '../base/time.ts'
@@ -43,11 +43,11 @@ export interface Occurrence {
   readonly nth: number
   /** How long after that occurrence. */
   readonly after: Micros
-  /** Id of an earlier fault: occurrences count from the time at which that fault strikes, or would strike. */
+  /** Id of an earlier fault: occurrences count from the time at which that fault fires, or would fire. */
   readonly since?: number
   /** With `since`: only events count on the host that the earlier fault has hit. */
   readonly onStruck?: boolean
-  /** The longest wait, from the moment at which counting begins. After that the fault strikes without the event. */
+  /** The longest wait, from the moment at which counting begins. After that the fault fires without the event. */
   readonly within?: Micros
 }
 

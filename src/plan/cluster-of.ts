@@ -1,5 +1,5 @@
 /**
- * The servers of a plan and their configuration. All time-outs are Kafka's, scaled down, so that seconds are enough for
+ * The servers of a plan and their configuration. All timeouts are Kafka's, scaled down, so that seconds are enough for
  * what otherwise takes minutes.
  */
 import { type ClusterConfig, DEFAULT_SERVER_CONFIG, type ServerConfig, type ServerSpec } from '../config/cluster.ts'
@@ -15,7 +15,7 @@ export interface Replication {
   readonly followerReads: boolean
 }
 
-/** A time-out in a plan with these features; `ms`: its value in a plan of scale 100. */
+/** A timeout in a plan with these features; `ms`: its value in a plan of scale 100. */
 export function scaledMs({ scale }: Swarm, ms: number): number {
   return Math.round((ms * scale) / 100)
 }
@@ -77,7 +77,7 @@ function serverConfigOf(features: Swarm, replication: Replication): ServerConfig
   }
 }
 
-/** Few partitions, so that groups and transactions share them; time-outs in the proportions of Kafka's. */
+/** Few partitions, so that groups and transactions share them; timeouts in the proportions of Kafka's. */
 function coordinatorSettings(scaled: (ms: number) => number, brokers: number): Partial<ServerConfig> {
   return {
     offsetsTopicNumPartitions: 2,

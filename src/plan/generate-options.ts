@@ -1,6 +1,6 @@
 /** Options that a user may fix before plans are drawn. Together with the seed they decide a plan. */
 import type { DefectId } from '../config/defects.ts'
-import type { MendId } from '../config/mends.ts'
+import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { PinnedClientConfig } from '../config/workload.ts'
 import type { FaultFamily } from '../nemesis/fault.ts'
 import { FAULT_FAMILIES } from '../nemesis/fault.ts'
@@ -124,7 +124,7 @@ export interface GenerateOptions {
   readonly families: readonly FaultFamily[]
   readonly faultRate: FaultRate
   readonly defects: readonly DefectId[]
-  readonly mends: readonly MendId[]
+  readonly mends: readonly KnownIssueId[]
   /** How connections carry messages: as objects, which is faster, or as bytes in Kafka's wire format. */
   readonly wire: 'objects' | 'bytes'
   /** True: faults may take down more brokers than the configuration survives. */

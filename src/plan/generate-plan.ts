@@ -134,7 +134,7 @@ function timingOf({ workload, options, cluster, shape, draft }: PlanBasis, scena
 
 /**
  * Longest time from the end of the faults until the cluster has settled and all its records have been read: the sum of
- * the time-outs that may have to expire one after another.
+ * the timeouts that may have to expire one after another.
  */
 export function settleBoundMs(server: ServerConfig, deliveryTimeoutMs: number, requestTimeoutMs: number): number {
   const election =

@@ -8,7 +8,7 @@ import type { Micros } from '../base/time.ts'
 import type { BuggifySite } from '../config/buggify.ts'
 import type { ClusterConfig } from '../config/cluster.ts'
 import type { DefectId } from '../config/defects.ts'
-import type { MendId } from '../config/mends.ts'
+import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { ClientSpec, PlanOperation, TopicSpec } from '../config/workload.ts'
 import type { Fault } from '../nemesis/fault.ts'
 import type { ServedSession } from './served-session.ts'
@@ -42,7 +42,7 @@ export interface PlanTiming {
   readonly chaosUs: Micros
   /**
    * Time for the recovery after the faults and for the drain, which then reads everything. The drain has at least half
-   * of it, even after a late recovery. Derived from the configured time-outs.
+   * of it, even after a late recovery. Derived from the configured timeouts.
    */
   readonly settleUs: Micros
   /**
@@ -79,7 +79,7 @@ export interface Plan {
   readonly choices: PlanChoices
   readonly timing: PlanTiming
   readonly defects: readonly DefectId[]
-  readonly mends: readonly MendId[]
+  readonly mends: readonly KnownIssueId[]
   /** Rare but legal choices that are forced; absent: none. */
   readonly buggify?: readonly BuggifySite[]
   /** Do connections carry messages as objects, or as bytes in Kafka's wire format? */

@@ -6,7 +6,7 @@ import type { ServerConfig } from '../config/cluster.ts'
 import { eventsOf, type Fault } from '../nemesis/fault.ts'
 
 export interface Savings {
-  /** Percentage of close-up plans (swarm.ts). */
+  /** Percentage of single-partition plans (swarm.ts). */
   readonly closeUps: number
   /** The controller writes its empty record less often in plans that do not need it. */
   readonly hasFewEmptyRecords: boolean

@@ -12,7 +12,7 @@ export type SessionInput =
   /** `bytes`: in base64. */
   | readonly [at: Micros, what: 'data', connection: number, bytes: string]
   | readonly [at: Micros, what: 'close', connection: number]
-  /** A request to the control port for a fault, which strikes at once. */
+  /** A request to the control port for a fault, which fires at once. */
   | readonly [at: Micros, what: 'fault', action: FaultAction]
   /** Faults that were drawn for the next part of the session. Their times count from now. */
   | readonly [at: Micros, what: 'faults', faults: readonly Fault[]]

@@ -4,7 +4,7 @@
  *
  *   wide       up to five brokers, several partitions, a few hundred operations, several seconds: all features meet
  *   close-up   three brokers, mostly one partition, a handful of records, short: many trials for the price of a
- *              wide plan, each with many successive faults around that partition or the quorum
+ *              full-cluster plan, each with many successive faults around that partition or the quorum
  */
 import fc, { type Arbitrary } from 'fast-check'
 import { definitionOf, FAULT_FAMILIES, type FaultKind } from '../nemesis/fault.ts'
@@ -36,7 +36,7 @@ export interface Swarm {
   readonly tinySegments: boolean
   readonly shortRetention: boolean
   readonly slowFsync: boolean
-  /** May a broker stay down for good? */
+  /** May a broker stay down permanently? */
   readonly permanent: boolean
   /** Some clocks are minutes off most of the time, if the plan has faults of clocks. */
   readonly skewed: boolean
@@ -49,7 +49,7 @@ export interface Swarm {
   readonly elr: boolean
   /** Length of the phase with faults. */
   readonly chaosMs: number
-  /** Scale of Kafka's scaled-down time-outs, in percent. */
+  /** Scale of Kafka's scaled-down timeouts, in percent. */
   readonly scale: number
   /** Interval of the check for leaders that are not the preferred replica, before scaling. */
   readonly imbalanceCheckMs: number

@@ -24,7 +24,7 @@ export type Variation =
   | { readonly kind: 'reschedule'; readonly dice: number }
   | Branch
 
-/** The run stays as it was until a moment. From then on a new chain of faults replaces those that have not struck. */
+/** The run stays as it was until a moment. From then on a new chain of faults replaces those that have not fired. */
 interface Branch {
   readonly kind: 'branch'
   readonly dice: number
@@ -32,7 +32,7 @@ interface Branch {
   readonly atUs: Micros
   /** The server at which something rare has happened at that moment, as its index among the servers; -1: none. */
   readonly server: number
-  /** Ids of the faults that have struck by then. */
+  /** Ids of the faults that have fired by then. */
   readonly struck: readonly number[]
 }
 
@@ -79,13 +79,13 @@ function vary(parent: Varied, variation: Variation, bounds: FaultBounds): Varied
   const branched = variation.kind === 'branch' ? branch(parent, variation, bounds, random) : undefined
   if (branched !== undefined) return branched
   const { plan, free } = variation.kind === 'reschedule' ? reschedule(parent, bounds, random) : parent
-  return { plan: { ...plan, redraw: 1 + (variation.dice % MOST_REDRAW) }, free }
+  return { plan: { ...plan, redraw: 1 + (variation.dice % MAX_REDRAW) }, free }
 }
 
-const MOST_REDRAW = 1_000_000
+const MAX_REDRAW = 1_000_000
 
 function reschedule(parent: Varied, bounds: FaultBounds, random: Random): Varied {
-  // The faults that stay may include one that stops a server for good, and the others must suffice.
+  // The faults that stay may include one that stops a server permanently, and the others must suffice.
   return replaced(parent, [], drawOne(faultSchedule({ ...bounds, expendable: [] }), random))
 }
 

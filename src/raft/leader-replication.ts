@@ -103,12 +103,12 @@ export class LeaderReplication {
   }
 
   /**
-   * Kafka's leader ignores a later epoch in a fetch. With `--mend observer-ahead-of-leader` it joins that epoch, so
+   * Kafka's leader ignores a later epoch in a fetch. With `--fix observer-ahead-of-leader` it joins that epoch, so
    * that the voters elect a leader which the sender can follow.
    */
   private maybeJoinEpoch(epoch: number): Task<void> | undefined {
     const { quorum } = this
-    if (quorum.role.kind !== 'leader' || !quorum.env.mends.has('observer-ahead-of-leader')) return undefined
+    if (quorum.role.kind !== 'leader' || !quorum.env.fixes.has('observer-ahead-of-leader')) return undefined
     return quorum.becomeUnattached(epoch, -1, undefined)
   }
 

@@ -108,7 +108,7 @@ export class MetadataLog {
     this.cleaner = new MetadataCleaner(env, server, this.log, this.snapshots, this.voters)
     // The node may have crashed after downloading a snapshot and before truncating the log to it.
     this.truncateToLatestSnapshot()
-    if (env.mends.has('metadata-log-start-forgotten')) this.startAtEarliestSnapshot()
+    if (env.fixes.has('metadata-log-start-forgotten')) this.startAtEarliestSnapshot()
     this.readVoters()
     observeRecovered(env, this.endOffset, this.scan(this.startOffset))
   }
@@ -256,7 +256,7 @@ export class MetadataLog {
   }
 
   /**
-   * Starts the log at the earliest snapshot. Called only with `--mend metadata-log-start-forgotten`, which corrects
+   * Starts the log at the earliest snapshot. Called only with `--fix metadata-log-start-forgotten`, which corrects
    * this behaviour:
    *
    * Kafka does not store the log start offset: KafkaRaftLog#createLog loads the log from 0, that is from the first

@@ -2,23 +2,23 @@
  * The roles of a raft participant (QuorumState and its states). Observers are only ever unattached or followers.
  *
  *   from                 event                                     to
- *   unattached           election time-out (voter)                 prospective, same epoch
- *   follower             fetch time-out (voter)                    prospective, same epoch
- *   follower             fetch time-out (observer)                 unattached, same epoch
+ *   unattached           election timeout (voter)                 prospective, same epoch
+ *   follower             fetch timeout (voter)                    prospective, same epoch
+ *   follower             fetch timeout (observer)                 unattached, same epoch
  *   unattached           the leader of its epoch is reported       follower, same epoch
  *   prospective          first learns the leader of its epoch      follower, same epoch
  *   candidate            the leader of its epoch is reported       follower, same epoch
  *   prospective          majority of pre-votes                     candidate, epoch + 1, vote for self
- *   prospective          no majority is left, or time-out          follower if the leader is known, else unattached
+ *   prospective          no majority is left, or timeout          follower if the leader is known, else unattached
  *   candidate            majority of votes                         leader
- *   candidate            election time-out                         prospective, same epoch
+ *   candidate            election timeout                         prospective, same epoch
  *   leader               majority of voters stopped fetching       resigned
  *   leader               shutdown, or its removal commits in time  resigned
  *   leader               its controller steps down after an error  resigned
- *   resigned             election time-out                         unattached, epoch + 1
+ *   resigned             election timeout                         unattached, epoch + 1
  *   any                  a higher epoch is seen                    unattached or follower, in that epoch
  *
- * Times are the node's monotonic microseconds. `deadline`: when the time-out of the role ends.
+ * Times are the node's monotonic microseconds. `deadline`: when the timeout of the role ends.
  */
 import type { Micros } from '../base/time.ts'
 import type { LeaderProgress } from './leader-progress.ts'

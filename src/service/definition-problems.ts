@@ -40,7 +40,7 @@ const FIELDS = [
 ]
 const TOPIC_FIELDS = ['name', 'partitions', 'configs']
 const RESTARTS = ['always', 'on-failure', 'never']
-const MOST_INSTANCES = 100
+const MAX_INSTANCES = 100
 /** Names that other machines of a trial have. */
 const TAKEN = /^(?:localhost|postgres|drain|(?:broker|controller|client)-\d+)$/
 
@@ -153,8 +153,8 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
       `has env ${wrong === undefined ? shown(env) : `with ${wrong[0]}: ${shown(wrong[1])}`}${place}`,
       "environment variables are texts: { PORT: '3000', BROKERS: '{kafka}' }",
     )
-  if (!isCount(instances, 1, MOST_INSTANCES))
-    refuse(`has instances: ${shown(instances)}${place}`, `a whole number from 1 to ${MOST_INSTANCES}`)
+  if (!isCount(instances, 1, MAX_INSTANCES))
+    refuse(`has instances: ${shown(instances)}${place}`, `a whole number from 1 to ${MAX_INSTANCES}`)
   if (!RESTARTS.includes(restart)) refuse(`has restart: ${shown(restart)}${place}`, `one of: ${RESTARTS.join(', ')}`)
 }
 
@@ -184,7 +184,7 @@ function checkStandIns(standIns: unknown, folder: string, refuse: Refuse): void 
     if (typeof path !== 'string' || path === '') refuse(`has standIns with ${module}: ${shown(path)}`, hint)
     if (!existsSync(resolve(folder, path as string)))
       refuse(
-        `has a stand-in for ${module} that does not exist: ${path}`,
+        `has a stub for ${module} that does not exist: ${path}`,
         'the path begins at the folder of the config file',
       )
   }
@@ -209,7 +209,7 @@ function checkValue({ name, value }: FedTopicDefinition, refuse: Refuse): void {
     if (text !== again)
       refuse(
         `has a value of topic '${name}' that returns another text each time: ${shown(text)} and ${shown(again)}`,
-        'it must depend on its arguments only: no clock and no chance',
+        'it must depend on its arguments only: no clock and no random numbers',
       )
     if (!idsIn(text as string).has(FIRST_ID))
       refuse(`has a value of topic '${name}' without the id: ${shown(text)} for id ${FIRST_ID}`, hint)

@@ -82,11 +82,11 @@ export interface Surroundings {
    * Code of the service has run: its promise jobs must run before virtual time goes on. Then it calls `drained`.
    */
   touched(drained: () => void): void
-  /** Virtual time stands still until this work of Node is done. */
+  /** Virtual time is paused until this work of Node is done. */
   hold<T>(work: Promise<T>): Promise<T>
   /** Where a connection to this host name (or IP address) leads; undefined: to the world outside, which speaks HTTP. */
   route(name: string, port: number): Address | undefined
-  /** The world outside got a call. Without an answer it responds with status 200 and the body `{}`. */
+  /** The world outside got a call. Without a response it responds with status 200 and the body `{}`. */
   called?(call: OutsideCall): OutsideAnswer | undefined
   /** Follows a connection to a broker; undefined: another protocol is spoken there. */
   followBroker(host: string, port: number): ConnectionTap | undefined

@@ -4,7 +4,7 @@ import { type Micros, msToUs } from '../base/time.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
 
 export const SERVICE_ACTIVITY = new OutsideKey('service-activity', () => new ServiceActivity())
-/** After a life of this length a process has recovered from its last failure. */
+/** After an uptime of this length a process has recovered from its last failure. */
 const RECOVERED_US = msToUs(10_000)
 /** Longer than a supervisor waits before it starts a process again: after this time it has given up. */
 const GIVEN_UP_US = msToUs(5_000)

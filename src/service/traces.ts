@@ -9,7 +9,8 @@ import { OutsideKey } from '../../workloads/outside.ts'
 import type { OutsideCall } from './runtime.ts'
 
 /**
- * The id in the value of a record is this plus the id of its send: seven digits, which rarely stand there by chance.
+ * The id in the value of a record is this plus the id of its send: seven digits, which rarely stand there by
+ * coincidence.
  */
 export const FIRST_ID = 1_000_000
 const IDS = /(?<!\d)1\d{6}(?!\d)/g

@@ -3,9 +3,9 @@
  * event that touched this boundary, all promise jobs run before virtual time advances. The order of events is therefore
  * a pure function of the plan, as long as users' code awaits only the simulation.
  *
- * A real timer or socket resumes users' code while the simulation stands still. The simulation detects this at the next
+ * A real timer or socket resumes users' code while the simulation is paused. The simulation detects this at the next
  * call of that code and ends the run with an error, because a second run of the plan would differ. Files may be read,
- * because modules are loaded from them: virtual time stands still until the file has been read.
+ * because modules are loaded from them: virtual time is paused until the file has been read.
  *
  * `process._tickCallback` drains all promise jobs when called from a macrotask (and only there). If it is missing, the
  * loop continues in a new macrotask instead. Awaiting null a few times would not drain a longer chain.
@@ -24,7 +24,7 @@ const FREE_PROMISES = 1_000
 const BUSY_US = 100 * US_PER_MS
 
 /** Longest wait for files, in milliseconds. */
-const MOST_FILE_TURNS = 5_000
+const MAX_FILE_TURNS = 5_000
 
 // oxlint-disable-next-line no-restricted-globals
 const macrotask = (code: () => void): unknown => setImmediate(code)
@@ -81,7 +81,7 @@ export class AsyncEdge {
     return this.running > 0 && this.waiting === 0
   }
 
-  /** Virtual time stands still while a file is read and `isIdle` returns true. */
+  /** Virtual time is paused while a file is read and `isIdle` returns true. */
   watch(isIdle: () => boolean): void {
     this.idle.add(isIdle)
   }
@@ -103,7 +103,7 @@ export class AsyncEdge {
   }
 
   /**
-   * Virtual time stands still until Node has finished this work, whose result must not depend on time or chance, such
+   * Virtual time is paused until Node has finished this work, whose result must not depend on time or randomness, such
    * as a hash. The results come in the order of the calls, each when the code that got the last one has run.
    */
   hold<T>(work: Promise<T>): Promise<T> {
@@ -200,7 +200,7 @@ export class AsyncEdge {
 
   private get waitsForFiles(): boolean {
     if (![...this.idle].some(isIdle => isIdle()) || !readsFile()) this.fileTurns = 0
-    else if (++this.fileTurns <= MOST_FILE_TURNS) return true
+    else if (++this.fileTurns <= MAX_FILE_TURNS) return true
     return false
   }
 

@@ -14,7 +14,7 @@ export class Endpoint implements Connection {
   onFrame: ((frame: Frame) => void) | undefined = undefined
   onClose: ((reason: CloseReason) => void) | undefined = undefined
   isOpen: boolean
-  /** Closed for good. While connecting, an end is neither open nor closed. */
+  /** Closed permanently. While connecting, an end is neither open nor closed. */
   isClosed: boolean
   /** What closed this end, see Kernel#cause. */
   closingCause = -1

@@ -158,7 +158,7 @@ export class Kernel {
     if (++this.clockReadsAtOnce > MAX_STEPS_AT_ONCE) {
       this.clockReadsAtOnce = 0
       throw new InvariantError(
-        `it goes round without end at ${this.now} us: time stands still until it waits for something`,
+        `it goes round without end at ${this.now} us: time is paused until it waits for something`,
       )
     }
   }

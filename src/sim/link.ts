@@ -9,7 +9,7 @@ import type { Kernel } from './kernel.ts'
 import type { Path } from './path.ts'
 import type { Process } from './process.ts'
 import { type Arrivals, type Packet, PacketKind, Stream } from './stream.ts'
-import { HANDSHAKE_US, IDLE_US, PROBES_US, SHORT_PROBES_US } from './time-outs.ts'
+import { HANDSHAKE_US, IDLE_US, PROBES_US, SHORT_PROBES_US } from './timeouts.ts'
 
 /** Where a connection leads; `out` and `back` are the paths of its two directions. */
 export interface Destination {

@@ -3,7 +3,7 @@ import type { RootKey } from '../base/random.ts'
 import type { Micros, Millis } from '../base/time.ts'
 import type { Buggify } from '../config/buggify.ts'
 import type { Defects } from '../config/defects.ts'
-import type { Mends } from '../config/mends.ts'
+import type { Fixes } from '../config/known-issues/known-issues.ts'
 import type { Frame } from '../env/network.ts'
 import type { Observer } from '../env/observation.ts'
 import type { TraceSink } from '../trace/trace.ts'
@@ -99,15 +99,15 @@ export interface SimulationOptions {
   readonly choices: ChoiceModel
   /** Faults that Kafka once had, and that this simulation has again. */
   readonly defects: Defects
-  /** Corrections of known behaviours of today's Kafka. */
-  readonly mends: Mends
+  /** Corrections of known issues of today's Kafka. */
+  readonly fixes: Fixes
   /** Legal but rare choices that the cluster and the clients make often. */
   readonly buggify?: Buggify
   readonly observers: readonly Observer[]
   readonly trace?: TraceSink
   /**
-   * Whether the operating systems give up a connection if the other end confirms nothing, see time-outs.ts. Absent:
-   * false, because the clients of a simulation all have time-outs of their own, which are shorter.
+   * Whether the operating systems give up a connection if the other end confirms nothing, see timeouts.ts. Absent:
+   * false, because the clients of a simulation all have timeouts of their own, which are shorter.
    */
   readonly connectionsTimeOut?: boolean
   /** What the wall clock of a machine shows at time 0 if no fault has set it wrong. */

@@ -7,7 +7,7 @@ import { Future, type Task } from '../base/task.ts'
 import type { Micros, Millis } from '../base/time.ts'
 import { type Buggify, NO_BUGGIFY } from '../config/buggify.ts'
 import type { Defects } from '../config/defects.ts'
-import type { Mends } from '../config/mends.ts'
+import type { Fixes } from '../config/known-issues/known-issues.ts'
 import { type Disk, DiskError } from '../env/disk.ts'
 import type { Env, Timer } from '../env/env.ts'
 import type { Observation } from '../env/observation.ts'
@@ -80,7 +80,7 @@ export class Process implements Env {
   readonly disk: Disk
   readonly disks: readonly Disk[]
   readonly defects: Defects
-  readonly mends: Mends
+  readonly fixes: Fixes
   readonly newestRequests: Map<string, number>
   readonly buggify: Buggify
   readonly machine: Machine
@@ -95,7 +95,7 @@ export class Process implements Env {
     this.disk = machine.disk
     this.disks = machine.disks
     this.defects = this.kernel.options.defects
-    this.mends = this.kernel.options.mends
+    this.fixes = this.kernel.options.fixes
     this.newestRequests = this.kernel.newestRequests
     this.buggify = this.kernel.options.buggify ?? NO_BUGGIFY
     this.network = network(this)

@@ -18,7 +18,7 @@ import type { Deferrable } from './machine.ts'
 import { type Hold, observeDelivered, observeHeld } from './message-holds.ts'
 import { FrameFate, type Path } from './path.ts'
 import type { FrameEventKind, TracedFrame } from '../trace/trace.ts'
-import { OF_DATA, OF_HANDSHAKES, waitUs } from './time-outs.ts'
+import { OF_DATA, OF_HANDSHAKES, waitUs } from './timeouts.ts'
 
 export const PacketKind = { Frame: 0, Syn: 1, Accept: 2, Refuse: 3, Fin: 4, Reset: 5 } as const
 

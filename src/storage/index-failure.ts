@@ -1,7 +1,7 @@
 /**
  * Writes to an index that fail without an I/O error. Kafka takes a log directory offline only after an IOException
  * (LocalLog#maybeHandleIOException). Anything else, such as the IllegalArgumentException of a full index, ends the
- * append where it is, and the log stays in use: known behaviours failed-index-repeats-offsets and
+ * append where it is, and the log stays in use: known issues failed-index-repeats-offsets and
  * failed-index-loses-abort.
  */
 import { DiskError, type IndexName } from '../env/disk.ts'
@@ -41,12 +41,12 @@ export class IndexWrites {
 
   /**
    * Called before the entry for the batch that ends at `offset` is written.
-   * @throws IndexFailure; with the mend, what any I/O error of this log directory throws
+   * @throws IndexFailure; with the fix, what any I/O error of this log directory throws
    */
   attempt(index: IndexName, path: string, offset: number): void {
-    const { disk, mends } = this.env
+    const { disk, fixes } = this.env
     if (!disk.failsWrite(path)) return
-    if (mends.has(index === 'transaction' ? 'failed-index-loses-abort' : 'failed-index-repeats-offsets')) {
+    if (fixes.has(index === 'transaction' ? 'failed-index-loses-abort' : 'failed-index-repeats-offsets')) {
       const error = new DiskError('EIO', path)
       if (disk instanceof GuardedDisk) disk.fail(error)
       throw error
@@ -60,7 +60,7 @@ export class IndexWrites {
    * @throws IndexFailure
    */
   overflow(index: IndexName, path: string, offset: number): void {
-    if (!this.env.mends.has('failed-index-repeats-offsets')) this.fail(index, path, offset)
+    if (!this.env.fixes.has('failed-index-repeats-offsets')) this.fail(index, path, offset)
   }
 
   private fail(index: IndexName, path: string, offset: number): never {

@@ -7,7 +7,7 @@ import type { Future, Task } from '../base/task.ts'
 import type { Micros, Millis } from '../base/time.ts'
 import type { Buggify } from '../config/buggify.ts'
 import type { Defects } from '../config/defects.ts'
-import type { Mends } from '../config/mends.ts'
+import type { Fixes } from '../config/known-issues/known-issues.ts'
 import type { Disk } from '../env/disk.ts'
 import type { Env, Timer } from '../env/env.ts'
 import type { Network } from '../env/network.ts'
@@ -21,7 +21,7 @@ export class LogDirectoryEnv implements Env {
   readonly disk: Disk
   readonly disks: readonly Disk[]
   readonly defects: Defects
-  readonly mends: Mends
+  readonly fixes: Fixes
   readonly newestRequests: Map<string, number>
   readonly buggify: Buggify
   private readonly env: Env
@@ -34,7 +34,7 @@ export class LogDirectoryEnv implements Env {
     this.incarnation = env.incarnation
     this.network = env.network
     this.defects = env.defects
-    this.mends = env.mends
+    this.fixes = env.fixes
     this.newestRequests = env.newestRequests
     this.buggify = env.buggify
   }

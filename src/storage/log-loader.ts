@@ -114,7 +114,7 @@ class LogLoader {
     recoveryPoint = clean ? logEndOffset : Math.min(recoveryPoint, logEndOffset)
     epochs.truncateFromEnd(logEndOffset)
     const logStartOffset = Math.max(this.request.logStartOffset, segments.first.baseOffset)
-    if (!env.mends.has('diverged-below-log-start')) epochs.truncateFromStart(this.request.logStartOffset)
+    if (!env.fixes.has('diverged-below-log-start')) epochs.truncateFromStart(this.request.logStartOffset)
     if (trackProducers) {
       producers.snapshots.removeStray(segments.all.map(segment => segment.baseOffset))
       if (formerProducers !== undefined) beginProducerState(env, producers, segments.first.baseOffset, formerProducers)

@@ -148,7 +148,7 @@ export class LogManager {
     directory.env.disk.rename(future.directory, `${LOG_DIRECTORY}/${partitionDirectoryName(topic, partition)}`)
     const cleanedTo = replaced === undefined ? undefined : this.cleaner.takeCheckpoint(replaced)
     directory.env.spawn('log-dir-flush', directory.env.disk.syncDirectory(LOG_DIRECTORY))
-    const takesProducers = this.isStarted || this.env.mends.has('producer-state-behind-log-start')
+    const takesProducers = this.isStarted || this.env.fixes.has('producer-state-behind-log-start')
     const log = this.open(directory, topic, topicId, partition, {
       clean: false,
       recoveryPoint: 0,

@@ -111,7 +111,7 @@ export class LogObserver {
   }
 
   /**
-   * Reports appended batches, and the known behaviour KAFKA-14359: the first batch of a producer was accepted with a
+   * Reports appended batches, and the known issue KAFKA-14359: the first batch of a producer was accepted with a
    * sequence other than 0.
    */
   appended(headers: readonly BatchHeader[], asLeader: boolean, changes: ProducerChanges): void {
@@ -172,7 +172,7 @@ export class LogObserver {
 
   /**
    * Reports a rejected sequence. Also reports whether the sequence is older than the batches that a snapshot has kept
-   * (known behaviour KAFKA-5494-snapshot).
+   * (known issue KAFKA-5494-snapshot).
    */
   rejected(header: BatchHeader, producers: ProducerState, error: unknown): void {
     if (!(error instanceof ProducerRejection)) return
@@ -200,7 +200,7 @@ export class LogObserver {
   }
 
   /**
-   * Reports the known behaviour cleaned-before-copied: a follower has appended records with a gap before or after them.
+   * Reports the known issue cleaned-before-copied: a follower has appended records with a gap before or after them.
    * A gap may lie within a batch, because a batch keeps its range of offsets when the cleaner removes records from it.
    */
   copied(bytes: Uint8Array, headers: readonly BatchHeader[], logStartOffset: number, previousEnd: number): void {
@@ -222,17 +222,17 @@ export class LogObserver {
     }
   }
 
-  /** Reports the known behaviour timestamp-below-log-start. */
+  /** Reports the known issue timestamp-below-log-start. */
   timestampHidden(timestamp: number): void {
     this.env.observe({ kind: 'timestamp-hidden', ...this.identity, timestamp })
   }
 
-  /** Reports the known behaviour producer-state-behind-log-start. */
+  /** Reports the known issue producer-state-behind-log-start. */
   forgotten(producerIds: readonly number[]): void {
     for (const producerId of producerIds) this.env.observe({ kind: 'producer-forgotten', ...this.identity, producerId })
   }
 
-  /** Reports the known behaviour expired-producer-repeats. */
+  /** Reports the known issue expired-producer-repeats. */
   expired(producerIds: readonly number[]): void {
     for (const producerId of producerIds) {
       this.env.observe({ kind: 'producer-expired', ...this.identity, producerId })
@@ -240,23 +240,23 @@ export class LogObserver {
     }
   }
 
-  /** Reports the known behaviour abort-index-hides-next. */
+  /** Reports the known issue abort-index-hides-next. */
   abortHides(producerId: number, firstOffset: number): void {
     this.env.observe({ kind: 'abort-entry-hides', ...this.identity, producerId, firstOffset })
   }
 
-  /** Reports the known behaviours failed-index-repeats-offsets and failed-index-loses-abort. */
+  /** Reports the known issues failed-index-repeats-offsets and failed-index-loses-abort. */
   indexWriteFailed(index: IndexName, offset: number): void {
     this.env.observe({ kind: 'index-write-failed', ...this.identity, index, offset })
     this.env.observe({ kind: 'mark', name: `${index}-index-write-failed` })
   }
 
-  /** Reports the known behaviour empty-state-skips-replay. */
+  /** Reports the known issue empty-state-skips-replay. */
   transactionsSkipped(offset: number): void {
     this.env.observe({ kind: 'transactions-not-replayed', ...this.identity, offset })
   }
 
-  /** Reports the known behaviour empty-marker-forgets-epoch. */
+  /** Reports the known issue empty-marker-forgets-epoch. */
   epochsSkipped(skipped: readonly SkippedEpoch[]): void {
     for (const { producerId, producerEpoch } of skipped)
       this.env.observe({ kind: 'producer-epoch-skipped', ...this.identity, producerId, producerEpoch })

@@ -120,7 +120,7 @@ export class LogProducers {
     for (const append of changes.appends) state.commit(append)
     for (const completed of changes.completed) {
       if (completed.isAborted) {
-        // Known behaviour abort-index-hides-next: see `hiddenBehind`.
+        // Known issue abort-index-hides-next: see `hiddenBehind`.
         const hidden = state.hiddenBehind(completed)
         if (hidden !== undefined) this.observer?.abortHides(completed.producerId, hidden)
         this.local.segments.active.addAborted(state.abortEntry(completed), writes)
@@ -199,7 +199,7 @@ export class LogProducers {
     this.observeSkipped()
   }
 
-  /** Reports producer epochs that were ignored: known behaviour empty-marker-forgets-epoch. */
+  /** Reports producer epochs that were ignored: known issue empty-marker-forgets-epoch. */
   observeSkipped(): void {
     this.observer?.epochsSkipped(this.state.lost.takeSkipped())
   }

@@ -209,7 +209,7 @@ export class Log {
   }
 
   /**
-   * The first record with at least this timestamp. Known behaviour timestamp-below-log-start: the result may be
+   * The first record with at least this timestamp. Known issue timestamp-below-log-start: the result may be
    * undefined although a later segment has such a record.
    */
   offsetForTimestamp(timestamp: number): TimestampAndOffset | undefined {
@@ -217,7 +217,7 @@ export class Log {
     // Search every segment: after DeleteRecords, whole segments remain below the log start until the next retention
     // round.
     const later = found ?? findTimestamp(this.local.segments, timestamp, this.start, true)
-    if (found !== undefined || later === undefined || this.env.mends.has('timestamp-below-log-start')) return later
+    if (found !== undefined || later === undefined || this.env.fixes.has('timestamp-below-log-start')) return later
     this.observer?.timestampHidden(timestamp)
     return undefined
   }
@@ -272,8 +272,8 @@ export class Log {
   }
 
   /**
-   * Deletes all records; the log continues, empty, at `offset`. Known behaviour producer-state-behind-log-start: the
-   * state of producers with records below `offset` is lost. The `--mend` switch of that name corrects this: the state
+   * Deletes all records; the log continues, empty, at `offset`. Known issue producer-state-behind-log-start: the
+   * state of producers with records below `offset` is lost. The `--fix` switch of that name corrects this: the state
    * becomes `producers` (LogProducers#encode of the source replica; default: the state of this log).
    */
   truncateFullyAndStartAt(offset: number, producers?: Uint8Array): void {
@@ -391,7 +391,7 @@ export class Log {
     )
     this.start = offset
     this.local.moveStart(offset)
-    if (!this.env.mends.has('diverged-below-log-start')) this.epochs.truncateFromStart(offset)
+    if (!this.env.fixes.has('diverged-below-log-start')) this.epochs.truncateFromStart(offset)
     this.producers.onLogStart(offset)
     return true
   }

@@ -1,5 +1,5 @@
 /**
- * Collects producer state that a log has lost by known behaviours of Kafka, until the log reports it. LogLoader creates
+ * Collects producer state that a log has lost by known issues of Kafka, until the log reports it. LogLoader creates
  * several producer states while it loads a log. They share this object, because the last state does not show the losses
  * of earlier states.
  */

@@ -1,7 +1,7 @@
 /**
  * Records the start offsets of the leader epochs in an append (UnifiedLog#assignEpochStartOffset).
  *
- * Known behaviour epoch-start-behind-gap: compaction may have removed the epoch's first records, so the recorded start
+ * Known issue epoch-start-behind-gap: compaction may have removed the epoch's first records, so the recorded start
  * may be too high. Unlike other observations of logs, `epoch-behind-gap` also comes from future logs, the copies that
  * KIP-113 makes in another log directory: such a copy keeps these epochs when it replaces the log.
  */
@@ -24,7 +24,7 @@ export function noteEpochs(env: Env, log: Appended, headers: readonly BatchHeade
   for (const { leaderEpoch, baseOffset, lastOffset } of headers) {
     const hasGap = baseOffset > next && leaderEpoch > (epochs.latest?.epoch ?? -1)
     if (leaderEpoch >= 0)
-      epochs.assign(leaderEpoch, hasGap && env.mends.has('epoch-start-behind-gap') ? next : baseOffset)
+      epochs.assign(leaderEpoch, hasGap && env.fixes.has('epoch-start-behind-gap') ? next : baseOffset)
     if (hasGap)
       env.observe({
         kind: 'epoch-behind-gap',

@@ -69,7 +69,7 @@ export class ProducerAppend {
   endsVerification = false
   private readonly current: ProducerEntry
   private readonly origin: AppendOrigin
-  /** With `--mend KAFKA-14359`: an unknown producer must begin with sequence 0. */
+  /** With `--fix KAFKA-14359`: an unknown producer must begin with sequence 0. */
   private readonly requireZeroFirst: boolean
   private readonly verification: VerificationEntry | undefined
   private readonly added: RememberedBatch[] = []
@@ -152,7 +152,7 @@ export class ProducerAppend {
   }
 
   /**
-   * With `--mend empty-marker-forgets-epoch`: takes the producer epoch from a marker without its record, which cleaning
+   * With `--fix empty-marker-forgets-epoch`: takes the producer epoch from a marker without its record, which cleaning
    * has removed.
    */
   emptyMarker(producerEpoch: number, timestamp: number): void {
@@ -218,7 +218,7 @@ export class ProducerAppend {
     }
     if (epoch !== currentEpoch) {
       if (first === 0) return
-      // Known behaviour KAFKA-14359: for an unknown producer, any first sequence is accepted.
+      // Known issue KAFKA-14359: for an unknown producer, any first sequence is accepted.
       if (currentEpoch === NO_EPOCH && !this.requireZeroFirst) {
         this.acceptedFirstSequence = first
         return

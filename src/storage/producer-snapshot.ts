@@ -2,9 +2,9 @@
  * Producer snapshot files (`<offset>.snapshot`, Kafka's ProducerSnapshot version 1): the state of every producer just
  * before an offset, with a CRC-32C of the entries.
  *
- * Known behaviour KAFKA-5494-snapshot: a snapshot contains only the *last* batch of a producer, so after loading it
+ * Known issue KAFKA-5494-snapshot: a snapshot contains only the *last* batch of a producer, so after loading it
  * only retries of that batch are detected. Version 2, which Kafka does not have, also contains the other remembered
- * batches. It is written to disk only with `--mend KAFKA-5494-snapshot`, which corrects this behaviour; in memory it
+ * batches. It is written to disk only with `--fix KAFKA-5494-snapshot`, which corrects this behaviour; in memory it
  * passes the producer state from one log to another.
  */
 import { crc32c } from '../base/crc32c.ts'

@@ -37,7 +37,7 @@ export class ProducerState {
   /** True if a part of the state was loaded from a snapshot instead of the log. */
   isFromSnapshot = false
   readonly verifications = new Verifications()
-  /** Producers that known behaviours of Kafka removed from the state; the log reports them to the checkers. */
+  /** Producers that known issues of Kafka removed from the state; the log reports them to the checkers. */
   readonly lost: LostProducers
   readonly snapshots: SnapshotFiles
   private readonly env: Env
@@ -109,7 +109,7 @@ export class ProducerState {
   prepare(producerId: number, origin: AppendOrigin): ProducerAppend {
     const current = this.entries.get(producerId) ?? new ProducerEntry(producerId)
     return new ProducerAppend(current, origin, {
-      requireZeroFirst: this.env.mends.has('KAFKA-14359'),
+      requireZeroFirst: this.env.fixes.has('KAFKA-14359'),
       verification: this.verifications.entry(producerId),
     })
   }
@@ -148,12 +148,12 @@ export class ProducerState {
   /** First offset of the next open transaction, as far as Kafka finds it (see `hiddenBehind`). */
   private nextOpenOffset(completed: CompletedTransaction): number | undefined {
     const hidden = this.hiddenBehind(completed)
-    if (hidden !== undefined && this.env.mends.has('abort-index-hides-next')) return hidden
+    if (hidden !== undefined && this.env.fixes.has('abort-index-hides-next')) return hidden
     return this.open.find(transaction => transaction.producerId !== completed.producerId)?.firstOffset
   }
 
   /**
-   * Known behaviour abort-index-hides-next. When a follower appends the end of a transaction together with later
+   * Known issue abort-index-hides-next. When a follower appends the end of a transaction together with later
    * batches, the next transaction of the same producer may be open already. Kafka overlooks it, because it searches for
    * the next open transaction only among those of other producers. Returns the first offset of the overlooked
    * transaction, if other producers have open transactions and all of these begin later.
@@ -214,12 +214,12 @@ export class ProducerState {
 
   /**
    * Ignores a control batch without its record, because cleaning has removed its transaction
-   * (ProducerAppendInfo#append). Known behaviour empty-marker-forgets-epoch: the cleaner keeps this batch only for its
+   * (ProducerAppendInfo#append). Known issue empty-marker-forgets-epoch: the cleaner keeps this batch only for its
    * producer epoch, which is ignored too.
    */
   skipEmptyMarker(append: ProducerAppend, { producerId, producerEpoch, maxTimestamp }: BatchHeader): void {
     if (producerEpoch <= append.updated.epoch) return
-    if (this.env.mends.has('empty-marker-forgets-epoch')) append.emptyMarker(producerEpoch, maxTimestamp)
+    if (this.env.fixes.has('empty-marker-forgets-epoch')) append.emptyMarker(producerEpoch, maxTimestamp)
     else this.lost.skip(producerId, producerEpoch)
   }
 
@@ -231,9 +231,9 @@ export class ProducerState {
   onLogStart(logStartOffset: number): void {
     this.onHighWatermark(logStartOffset)
     if (this.mapEndOffset < logStartOffset) this.mapEndOffset = logStartOffset
-    // Known behaviour producer-state-behind-log-start: without any snapshot, Kafka counts the log start as covered
+    // Known issue producer-state-behind-log-start: without any snapshot, Kafka counts the log start as covered
     // (ProducerStateManager#onLogStartOffsetIncremented). If the log ends there, no roll or shutdown writes a snapshot.
-    const covered = this.env.mends.has('producer-state-behind-log-start') ? 0 : logStartOffset
+    const covered = this.env.fixes.has('producer-state-behind-log-start') ? 0 : logStartOffset
     this.lastSnapshotOffset = this.snapshots.latest ?? covered
   }
 
@@ -278,12 +278,12 @@ export class ProducerState {
   }
 
   /**
-   * Known behaviour producer-state-behind-log-start: a reload does not use the newest snapshot at or below the log
+   * Known issue producer-state-behind-log-start: a reload does not use the newest snapshot at or below the log
    * start, and loses the producers that only that snapshot contains.
    */
   private firstUsableSnapshot(logStartOffset: number): number {
     const first = logStartOffset + 1
-    if (this.env.mends.has('producer-state-behind-log-start')) return this.snapshots.floor(logStartOffset) ?? first
+    if (this.env.fixes.has('producer-state-behind-log-start')) return this.snapshots.floor(logStartOffset) ?? first
     return first
   }
 
@@ -296,7 +296,7 @@ export class ProducerState {
   }
 
   /**
-   * Resets the state to `earlier`, the producers with batches below `offset`. Known behaviour
+   * Resets the state to `earlier`, the producers with batches below `offset`. Known issue
    * producer-state-behind-log-start: Kafka starts without them.
    */
   truncateFullyAndStartAt(offset: number, earlier: readonly ProducerEntry[] = []): void {
@@ -345,11 +345,11 @@ export class ProducerState {
   }
 
   /**
-   * Known behaviour expired-producer-repeats: when a delayed copy of a batch arrives after its producer has expired,
-   * the log appends the batch a second time. With `--mend`, producers do not expire.
+   * Known issue expired-producer-repeats: when a delayed copy of a batch arrives after its producer has expired,
+   * the log appends the batch a second time. With `--fix`, producers do not expire.
    */
   private isExpired(entry: ProducerEntry, now: number): boolean {
-    if (this.env.mends.has('expired-producer-repeats')) return false
+    if (this.env.fixes.has('expired-producer-repeats')) return false
     return entry.currentTxnFirstOffset === NO_OFFSET && now - entry.lastTimestamp >= this.server.producerIdExpirationMs
   }
 }

@@ -32,17 +32,17 @@ export function rebuildProducerState(
   const snapshot = (): void => takeSnapshot(env, producers)
   if (cleanShutdown && producers.snapshots.latest === undefined) {
     // A clean shutdown writes a snapshot unless the log has no records, so nothing need be read here.
-    // Known behaviour failed-index-loses-abort: there is no snapshot either if the only append has failed at the index.
+    // Known issue failed-index-loses-abort: there is no snapshot either if the only append has failed at the index.
     for (const offset of snapshotAt) {
       producers.mapEndOffset = offset
       snapshot()
     }
     return undefined
   }
-  // If a state that covers `endOffset` has no producers, Kafka does not read the log below. Known behaviour
+  // If a state that covers `endOffset` has no producers, Kafka does not read the log below. Known issue
   // empty-state-skips-replay: an expired producer may have a transaction there that is open at `endOffset`.
   const wasEmpty =
-    producers.isEmpty && producers.mapEndOffset >= endOffset && !env.mends.has('empty-state-skips-replay')
+    producers.isEmpty && producers.mapEndOffset >= endOffset && !env.fixes.has('empty-state-skips-replay')
   producers.truncateAndReload(logStartOffset, endOffset)
   const skippedFrom = wasEmpty ? producers.mapEndOffset : undefined
   if (!wasEmpty && endOffset > producers.mapEndOffset) {
@@ -67,23 +67,23 @@ export function hasTransactionalBatch(segment: Segment, from: number): boolean {
 }
 
 /**
- * Known behaviour producer-state-behind-log-start: Kafka skips the batches below the log start, even if a segment still
- * contains them and no snapshot does. The mend reads them too.
+ * Known issue producer-state-behind-log-start: Kafka skips the batches below the log start, even if a segment still
+ * contains them and no snapshot does. The fix reads them too.
  */
 function firstOffsetToRead(env: Env, segments: SegmentList, { logStartOffset, endOffset }: RebuildRange): number {
-  if (!env.mends.has('producer-state-behind-log-start')) return logStartOffset
+  if (!env.fixes.has('producer-state-behind-log-start')) return logStartOffset
   return Math.min(logStartOffset, segments.all[0]?.baseOffset ?? endOffset)
 }
 
 /**
  * Resets the producer state of a log that restarts, empty, at `offset`. `snapshot`: the producer state that the log had
- * before, or that of the replica from which it is copied. Known behaviour producer-state-behind-log-start: Kafka
+ * before, or that of the replica from which it is copied. Known issue producer-state-behind-log-start: Kafka
  * forgets all producers, and this function notes the producers with batches below `offset`, so that the log can report
- * them. The mend of this name corrects it: the new state keeps these producers.
+ * them. The fix of this name corrects it: the new state keeps these producers.
  */
 export function beginProducerState(env: Env, producers: ProducerState, offset: number, snapshot: Uint8Array): void {
   const earlier = producersBelow(offset, snapshot)
-  if (!env.mends.has('producer-state-behind-log-start')) {
+  if (!env.fixes.has('producer-state-behind-log-start')) {
     producers.truncateFullyAndStartAt(offset)
     for (const { producerId, batches } of earlier) if (batches.length > 0) producers.lost.below(producerId)
     return

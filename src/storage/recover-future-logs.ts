@@ -36,14 +36,14 @@ function replaceOrHalt(logs: LogManager, future: Log): void {
 }
 
 /**
- * Known behaviour shorter-copy-replaces-log: Kafka does not compare the lengths. `--mend shorter-copy-replaces-log`
+ * Known issue shorter-copy-replaces-log: Kafka does not compare the lengths. `--fix shorter-copy-replaces-log`
  * corrects this: a copy that is shorter than its log is completed first.
  */
 function mustBeCompletedFirst(env: Env, logs: LogManager, future: Log): boolean {
   const { topic, topicId, partition, logEndOffset: endOffset } = future
   const previousEnd = logs.get(topicId, partition)?.logEndOffset ?? endOffset
   if (endOffset >= previousEnd) return false
-  if (env.mends.has('shorter-copy-replaces-log')) return true
+  if (env.fixes.has('shorter-copy-replaces-log')) return true
   env.observe({ kind: 'shorter-copy-kept', topicId, topic, partition, endOffset, previousEnd })
   return false
 }

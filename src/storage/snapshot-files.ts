@@ -36,13 +36,13 @@ export class SnapshotFiles {
   }
 
   /**
-   * Writes a snapshot. The caller must fsync it. Kafka writes only the last batch of each producer; with `--mend
+   * Writes a snapshot. The caller must fsync it. Kafka writes only the last batch of each producer; with `--fix
    * KAFKA-5494-snapshot` the file has all batches by which the log recognises duplicates.
    */
   write(offset: number, producers: ReadonlyMap<number, ProducerEntry>): File {
     const file = this.env.disk.open(this.path(offset))
     file.truncate(0)
-    file.append(encodeSnapshot(producers, this.env.mends.has('KAFKA-5494-snapshot')))
+    file.append(encodeSnapshot(producers, this.env.fixes.has('KAFKA-5494-snapshot')))
     const place = this.offsets.findLastIndex(other => other <= offset)
     if (this.offsets[place] !== offset) this.offsets.splice(place + 1, 0, offset)
     return file

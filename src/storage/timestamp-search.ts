@@ -24,7 +24,7 @@ export interface TimestampAndOffset {
 /**
  * Returns the first record at or beyond `startOffset` with at least `timestamp`.
  *
- * Known behaviour timestamp-below-log-start: Kafka searches only the first segment with such a timestamp. If that
+ * Known issue timestamp-below-log-start: Kafka searches only the first segment with such a timestamp. If that
  * record is below `startOffset`, later segments are not searched (UnifiedLog#searchOffsetInLocalLog). With
  * `inEverySegment` they are searched, too.
  */

@@ -160,7 +160,7 @@ function leadsOf(trial: RunningTrial): Pick<TrialResult, 'faultPhase' | 'guides'
   const { nemesis, faultsBeganAt: beganAt, invariants, workload } = trial
   if (nemesis === undefined) return {}
   const guides = invariants.guides().filter(({ anomaly }) => workload.allowed?.includes(anomaly) !== true)
-  const struck = nemesis.struck.times.map(([id, time]) => [id, time - beganAt] as const)
+  const struck = nemesis.injected.times.map(([id, time]) => [id, time - beganAt] as const)
   return { faultPhase: { beganAt, struck }, ...(guides.length === 0 ? {} : { guides }) }
 }
 
@@ -193,6 +193,6 @@ function composeResults(
   { workload, nemesis }: RunningTrial,
   results: readonly CheckResult[],
 ): ReturnType<typeof compose> {
-  const worded = nemesis === undefined ? results : results.map(result => wordFaults(result, nemesis.struck.wordsFor))
+  const worded = nemesis === undefined ? results : results.map(result => wordFaults(result, nemesis.injected.wordsFor))
   return compose(worded.map(result => allowAnomalies(result, workload.allowed ?? [])))
 }

@@ -5,7 +5,7 @@
  *
  * A client that runs a user's own code (`isAsync`) is also started again when it has ended by itself. Scripts are
  * started again a few times. Services (`restartsAfter`) are started again as by the usual process supervisors: after a
- * pause that doubles each time, and is short again after a long life. When the faults have healed, the cause is no
+ * pause that doubles each time, and is short again after a long uptime. When the faults have healed, the cause is no
  * longer outside, so a service that ends again and again is given up.
  */
 import { Future } from '../base/task.ts'
@@ -20,17 +20,17 @@ import { recreatedTopics } from '../../workloads/clients/topic-incarnations.ts'
 
 const SHORTEST_PAUSE_US = 500 * US_PER_MS
 const LONGEST_PAUSE_US = 4_000 * US_PER_MS
-/** After a life of this length the pause is short again. */
-const LONG_LIFE_US = 10_000 * US_PER_MS
+/** After an uptime of this length the pause is short again. */
+const LONG_UPTIME_US = 10_000 * US_PER_MS
 /** How many times in a row a process may end by itself after the faults have healed. */
-const MOST_ENDS = 8
+const MAX_ENDS = 8
 /** How many times a script is started again during the faults, and again after they have healed. */
-const MOST_RESTARTS = 5
+const MAX_RESTARTS = 5
 
 /** How a client's process has fared under its supervisor. */
 interface Fate {
   startedAt: Micros
-  /** How many times in a row it has ended by itself after a short life, in all and since the faults have healed. */
+  /** How many times in a row it has ended by itself after a short uptime, in all and since the faults have healed. */
   ends: number
   endsInPeace: number
 }
@@ -108,15 +108,15 @@ export class ClientProcesses implements Observer {
   private restartScript(host: string, incarnation: number): void {
     const phase = `${host} ${this.stop.isSettled ? 'after' : 'during'} the faults`
     const count = this.restarts.get(phase) ?? 0
-    if (count === MOST_RESTARTS) return
+    if (count === MAX_RESTARTS) return
     this.restarts.set(phase, count + 1)
     this.restart(host, incarnation, SHORTEST_PAUSE_US)
   }
 
   private restartService(host: string, incarnation: number): void {
     const fate = this.fates.get(host)!
-    if (this.world!.simulation.now - fate.startedAt >= LONG_LIFE_US) fate.ends = fate.endsInPeace = 0
-    if (this.stop.isSettled && ++fate.endsInPeace > MOST_ENDS) return
+    if (this.world!.simulation.now - fate.startedAt >= LONG_UPTIME_US) fate.ends = fate.endsInPeace = 0
+    if (this.stop.isSettled && ++fate.endsInPeace > MAX_ENDS) return
     this.restart(host, incarnation, Math.min(SHORTEST_PAUSE_US * 2 ** fate.ends++, LONGEST_PAUSE_US))
   }
 

@@ -1,6 +1,6 @@
 /**
- * From a drawn plan to a judged trial: fits the plan to the backend, runs it, excuses known behaviour of Kafka, follows
- * what only monitors have seen, and shrinks a failure.
+ * From a drawn plan to a judged trial: fits the plan to the backend, runs it, attributes findings to known issues of
+ * Kafka, follows what only monitors have seen, and shrinks a failure.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
@@ -8,7 +8,7 @@ import { backendOf, canVaryPlans } from '../backend/backend.ts'
 import type { FollowUpBounds } from '../plan/follow-up/follow-up-plan.ts'
 import { leaveOut, type Means, withinCapabilities } from '../plan/leave-out.ts'
 import type { Plan } from '../plan/plan.ts'
-import { runExcused } from './attribution/attribute-findings.ts'
+import { runAttributed } from './attribution/attribute-findings.ts'
 import { isDue, type Pace } from './follow/follow-pace.ts'
 import { type FinishedTrial, type Followed, followViolations, violationsOf } from './follow/follow-violation.ts'
 import { type FailedTrial, type Failure, shrinkFailure, type ShrinkFailureOptions, unshrunk } from './shrink-failure.ts'
@@ -40,7 +40,7 @@ export async function judgePlan(drawn: Plan, workload: Workload, judge: JudgeOpt
   const { without, select = firstBad, pace } = judge
   const possible = withinCapabilities(drawn, backendOf(drawn, judge).capabilities)
   const plan = without === undefined ? possible : leaveOut(possible, without)
-  const result = await runExcused(plan, workload, { ...judge, guides: pace !== undefined })
+  const result = await runAttributed(plan, workload, { ...judge, guides: pace !== undefined })
   const trial = { plan, workload, result }
   const finding = select(result)
   const isNew = async (failed: FailedTrial): Promise<boolean> =>

@@ -216,7 +216,7 @@ function* recover(trial: RunningTrial): Steps<Recovery> {
   // The drain has at least half of the settling time, even if the cluster has recovered late.
   yield* until(trial, Math.max(settleUs / 2, deadline - simulation.now), () => {
     // The drain needs group and transaction coordinators. If the partition of a coordinator loses its leader only now,
-    // and the replicas that could lead it are down for good, they must be started after all.
+    // and the replicas that could lead it are down permanently, they must be started after all.
     trial.nemesis?.completeCore()
     return drain.result.isSettled
   })

@@ -62,7 +62,7 @@ export class RunningTrial {
   readonly view: ObservedCluster
   readonly invariants: Invariants
   /**
-   * Finds partitions that lost a transaction marker in an unclean election, so that readers may wait there for good.
+   * Finds partitions that lost a transaction marker in an unclean election, so that readers may wait there permanently.
    */
   readonly lostMarkers = new LostMarkers()
   readonly recorder: HistoryRecorder

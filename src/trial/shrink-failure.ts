@@ -1,6 +1,6 @@
 /**
  * Shrinks the plan of a failed trial to a minimal plan with a token. The result always fails by the same anomaly under
- * the same guarantee. A finding that is excused as known behaviour of Kafka stays excused by the same behaviour.
+ * the same guarantee. A finding that is attributed to a known issue of Kafka stays attributed to the same issue.
  */
 import type { Finding } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
@@ -9,7 +9,7 @@ import type { Element } from '../plan/shrink/elements.ts'
 import { withExplicitChoices } from '../plan/explicit-choices.ts'
 import type { Plan } from '../plan/plan.ts'
 import { type RemainingElement, shrink, type Shrunk } from '../plan/shrink/shrink.ts'
-import { runExcused } from './attribution/attribute-findings.ts'
+import { runAttributed } from './attribution/attribute-findings.ts'
 import { tokenOf } from './input/resolve-token.ts'
 import { type RunOptions, runTrial } from './run-plan.ts'
 import { SameFailure, sameReason } from './same-failure.ts'
@@ -104,13 +104,13 @@ export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureO
   if (!canVaryPlans(backendOf(failed.plan, options))) return unshrunk(failed)
   const { finding, followed } = failed
   const before = sizeBefore(failed)
-  // `runExcused` looks for known behaviour of Kafka. A finding that the configuration allows needs no such excuse.
-  const runSmallest = finding.status === 'allowed' ? runTrial : runExcused
+  // `runAttributed` looks for known issues of Kafka. A finding that the configuration allows needs no such attribution.
+  const runSmallest = finding.status === 'allowed' ? runTrial : runAttributed
   let executions = 0
-  // A bad finding must stay bad, but a smaller plan may show the same anomaly by a known behaviour of Kafka. This is
-  // rare, and `runExcused`, which finds it by further runs, is slow. The first attempt therefore uses it only for the
-  // final plan; if that fails, the second attempt uses it for every plan.
-  for (const runCandidate of finding.status === 'bad' ? [runTrial, runExcused] : [runSmallest]) {
+  // A bad finding must stay bad, but a smaller plan may show the same anomaly by a known issue of Kafka. This is
+  // rare, and `runAttributed`, which finds it by further runs, is slow. The first attempt therefore uses it only for
+  // the final plan; if that fails, the second attempt uses it for every plan.
+  for (const runCandidate of finding.status === 'bad' ? [runTrial, runAttributed] : [runSmallest]) {
     const spent = executions
     const { onExecution } = options
     const attempt = new ShrinkAttempt(

@@ -2,7 +2,7 @@
 import type { CheckResult, Finding, Verdict } from '../../checkers/contract.ts'
 import type { Micros } from '../base/time.ts'
 import type { Operation } from '../history/operation.ts'
-import type { FiredFault } from '../nemesis/struck-faults.ts'
+import type { FiredFault } from '../nemesis/injected-faults.ts'
 import type { MarkCounts } from './coverage/coverage.ts'
 import type { Reached } from './coverage/situations.ts'
 
@@ -30,11 +30,11 @@ export interface TrialResult {
   /** Only with `RunOptions.situations`. */
   readonly reached?: Reached
   readonly faults: readonly FiredFault[]
-  /** When the fault phase began, and each fault that struck with its time from then. Absent: it never began. */
+  /** When the fault phase began, and each fault that fired with its time from then. Absent: it never began. */
   readonly faultPhase?: { readonly beganAt: Micros; readonly struck: readonly (readonly [id: number, atUs: Micros])[] }
   /** Only with `RunOptions.guides`: findings of the monitors that were not selected. They are not in the verdict. */
   readonly guides?: readonly Finding[]
-  /** Faults that could not strike, for instance because their target was down already. */
+  /** Faults that could not fire, for instance because their target was down already. */
   readonly skippedFaults: readonly { readonly id: number; readonly why: string }[]
   /** Every probabilistic event that happened, such as a delayed message, in order. */
   readonly choicesFired: readonly { readonly key: string; readonly value: number }[]

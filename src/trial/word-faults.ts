@@ -4,9 +4,9 @@
  * nemesis instead.
  */
 import type { CheckResult, ExplanationStep } from '../../checkers/contract.ts'
-import type { StruckFaults } from '../nemesis/struck-faults.ts'
+import type { InjectedFaults } from '../nemesis/injected-faults.ts'
 
-export function wordFaults(result: CheckResult, wordsFor: StruckFaults['wordsFor']): CheckResult {
+export function wordFaults(result: CheckResult, wordsFor: InjectedFaults['wordsFor']): CheckResult {
   const word = (step: ExplanationStep): ExplanationStep => {
     const recorded = /^Fault: (.*)\.$/.exec(step.text)?.[1]
     const sentence = recorded === undefined ? undefined : wordsFor(recorded, step.time)

@@ -21,7 +21,7 @@ import { TrialError } from '../base/trial-error.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../plan/generate-options.ts'
 import { type CampaignTotals, defaultJobs, runCampaign, type TrialSummary } from '../campaign/campaign.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
-import { missedFloors } from '../trial/coverage/coverage.ts'
+import { missedThresholds } from '../trial/coverage/coverage.ts'
 import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
 import { type Failure, sizeOf } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
@@ -30,6 +30,8 @@ import { withRealTimers } from './real-timers.ts'
 export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workload'>> {
   /** A workload made with `defineWorkload`, or the name of a workload of this package. */
   readonly workload: Workload | string
+  /** Known issues of Kafka to fix in the simulated cluster (`trial list fixes`). `mends` is an alias. */
+  readonly fixes?: GenerateOptions['mends']
   /** Number of trials; default 100. */
   readonly seeds?: number
   /** Base seed; the same seed explores the same trials. Default: the name of the workload. */
@@ -76,7 +78,12 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   refuseUnknownCheckers(workload, checkers)
   for (const token of options.regressions ?? [])
     await replayToken(token, { expect: 'valid', workloads: [workload], out, failOnClusterBug })
-  const generate = { ...DEFAULT_GENERATE_OPTIONS, ...onlyGenerateOptions(options), workload: workload.name }
+  const generate = {
+    ...DEFAULT_GENERATE_OPTIONS,
+    ...onlyGenerateOptions(options),
+    ...(options.fixes && { mends: options.fixes }),
+    workload: workload.name,
+  }
   let failed: TrialSummary | undefined
   const clusterBugs: TrialSummary[] = []
   const troubles: string[] = []
@@ -120,8 +127,8 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   for (const summary of clusterBugs) console.warn(await textOf(summary.clusterBug!, summary))
   if (failed?.failure !== undefined) throw new Error(await textOf(failed.failure, failed))
   if (troubles.length > 0)
-    throw new Error(`${troubles.length} of ${totals.trials} trials are undecided; the first: ${troubles[0]!}`)
-  const missed = missedFloors(totals.marks, requireMarks)
+    throw new Error(`${troubles.length} of ${totals.trials} trials are unknown; the first: ${troubles[0]!}`)
+  const missed = missedThresholds(totals.marks, requireMarks)
   if (missed.length > 0) throw new Error(missed.join('\n'))
   return totals
 }

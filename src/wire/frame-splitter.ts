@@ -1,7 +1,7 @@
 /** Cuts the bytes of a TCP connection into requests. Each begins with its length in four bytes. */
 
 /** socket.request.max.bytes */
-const MOST_BYTES = 104_857_600
+const MAX_BYTES = 104_857_600
 const LENGTH_SIZE = 4
 
 export class FrameSplitter {
@@ -18,7 +18,7 @@ export class FrameSplitter {
     const frames: Uint8Array[] = []
     while (this.size >= LENGTH_SIZE) {
       const length = this.nextLength()
-      if (length < 0 || length > MOST_BYTES) throw new RangeError(`a request of ${length} bytes`)
+      if (length < 0 || length > MAX_BYTES) throw new RangeError(`a request of ${length} bytes`)
       if (this.size < LENGTH_SIZE + length) break
       frames.push(this.take(LENGTH_SIZE + length))
     }

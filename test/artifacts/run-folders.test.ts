@@ -131,7 +131,7 @@ describe('pruneRuns', () => {
     writeFileSync(join(out, 't3-CHANGED/repro.trial.json'), 'mine')
     mkdirSync(join(out, 't3-DEEPER/more'))
     rmSync(join(out, 't3-UNMARKED', MARK))
-    cpSync(join(out, 't3-NEW'), join(out, 'the-one-to-mend'), { recursive: true })
+    cpSync(join(out, 't3-NEW'), join(out, 'the-one-to-fix'), { recursive: true })
     writeFileSync(join(out, 't3-LOOKED-AT/.DS_Store'), '')
     mkdirSync(join(out, 'thesis'))
     writeFileSync(join(out, 'thesis/chapter.tex'), 'mine')

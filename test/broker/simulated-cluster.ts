@@ -73,7 +73,7 @@ export class World {
       interleaving: { kind: o.interleaving ?? 'off', probability: 0.1, depth: 3 },
       choices: { mode: 'explicit', fired: [] },
       defects: new Set(o.defects),
-      mends: new Set(),
+      fixes: new Set(),
       observers: [{ observe: (event, node, _incarnation, time) => void this.events.push({ event, node, time }) }],
       epochMs: 1_700_000_000_000,
     })

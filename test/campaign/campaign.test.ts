@@ -128,7 +128,7 @@ describe('totals', () => {
     owed: [],
   } as const
 
-  it('count each trial once; a known behaviour is not valid', () => {
+  it('count each trial once; a known issue is not valid', () => {
     const totals = emptyTotals()
     addToTotals(totals, summary)
     addToTotals(totals, { ...summary, known: [{ anomaly: 'duplicate', mend: 'KAFKA-14034', link: '' }] })

@@ -97,7 +97,7 @@ it('an operator aborts the transaction only if both the trial and the topic perm
   expect(abortable(unclean, strict)).toEqual([])
 })
 
-it('excuses a drain that waits for it, and nothing else', () => {
+it('explains a drain that waits for it, and nothing else', () => {
   const input = { healedAt: 0, endedAt: 10, boundUs: 10, partitions: [], clientsUnfinished: [], drained: false }
   const judge = (o: object): string => checkLiveness({ ...input, ...o }, guaranteesFor(STRICT)).verdict
   expect(judge({ unread: ['orders-1'], lostMarkers: [] })).toBe('invalid')

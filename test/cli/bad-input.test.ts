@@ -41,9 +41,9 @@ const CASES: Readonly<Record<string, Case>> = {
     says: /there is no defect called 'KAFKA-712'/,
     hint: /did you mean 'KAFKA-7128'\?/,
   },
-  'an unknown mend': {
-    args: ['run', '--seeds', '1', '--mend', 'x'],
-    says: /there is no mend called 'x'/,
+  'an unknown fix': {
+    args: ['run', '--seeds', '1', '--fix', 'x'],
+    says: /there is no fix called 'x'/,
     hint: /known: KAFKA-14359/,
   },
   'an unknown family of faults': {

@@ -149,7 +149,7 @@ const CASES: Readonly<Record<string, Case>> = {
     file: UNREAD,
     args: [],
     code: 2,
-    says: /^unknown: 3 operations, guarantees owed: [^\n]*no-loss[^\n]*\n {2}undecided: The checker cannot judge the loss of 2 acknowledged records/,
+    says: /^unknown: 3 operations, guarantees owed: [^\n]*no-loss[^\n]*\n {2}unknown: The checker cannot judge the loss of 2 acknowledged records/,
   },
   'the same, where the last polls have read everything': {
     file: UNREAD,
@@ -162,13 +162,13 @@ const CASES: Readonly<Record<string, Case>> = {
     file: GOOD,
     args: [],
     code: 2,
-    says: /undecided: Nothing was judged: kafka-log knows none of the completed operations \(write, read\)/,
+    says: /unknown: Nothing was judged: kafka-log knows none of the completed operations \(write, read\)/,
   },
   'operations that all failed': {
     file: jsonl([0, 'invoke', 'write', 1], [0, 'fail', 'write', 1]),
     args: ['--model', 'register'],
     code: 2,
-    says: /undecided: Nothing was judged: no operation completed with ok/,
+    says: /unknown: Nothing was judged: no operation completed with ok/,
   },
   'a value that nobody wrote, after one that was': {
     file: jsonl(

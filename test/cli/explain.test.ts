@@ -21,7 +21,7 @@ describe('an explanation', () => {
     expect(promise).not.toContain('undefined')
   })
 
-  it('of Kafka anomalies and of data types names the promise', () => {
+  it('of Kafka anomalies and of data types names the guarantee', () => {
     expect(explainName('lost-write').join('\n')).toContain('It breaks: A record acknowledged with acks=all is not lost')
     expect(explainName('wrong-total').join('\n')).toContain('It breaks: Snapshot isolation')
     expect(explainName('G0').join('\n')).toContain('The weakest consistency models that forbid it: ')

@@ -11,19 +11,19 @@ describe('a plan that a wrong client failed', () => {
   const cwd = emptyFolder()
   let outcomes: readonly Outcome[] = []
   beforeAll(async () => {
-    const words = { wrong: "'wrong'", mended: "'right'", random: 'String(Math.random())' }
+    const words = { wrong: "'wrong'", fixed: "'right'", random: 'String(Math.random())' }
     for (const [name, word] of Object.entries(words)) writeFileSync(join(cwd, `${name}.config.ts`), speakerConfig(word))
     const args = ['run', 'speaker', '--config', 'wrong.config.ts', ...QUICK, '--no-shrink', '--reporter', 'line']
     const [run] = await trials([{ cwd, args }])
     const token = /t5\w{40,}/.exec(run!.stdout)?.[0] ?? run!.stdout
-    const replay = ['wrong', 'mended', 'random'].map(name => [
+    const replay = ['wrong', 'fixed', 'random'].map(name => [
       'replay',
       token,
       '--config',
       `${name}.config.ts`,
       '--no-report',
     ])
-    const corpus = ['mended', 'random'].map(name => ['corpus', 'run', '--config', `${name}.config.ts`])
+    const corpus = ['fixed', 'random'].map(name => ['corpus', 'run', '--config', `${name}.config.ts`])
     outcomes = await trials(
       [...replay, ['corpus', 'add', token, '--dir', 'test/corpus', '--config', 'wrong.config.ts'], ...corpus].map(
         args => ({ cwd, args }),
@@ -38,14 +38,14 @@ describe('a plan that a wrong client failed', () => {
     })
   })
 
-  it('is valid with the mended one, with exit code 0', () => {
+  it('is valid with the fixed one, with exit code 0', () => {
     expect(outcomes[1]).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/^your code has changed since[^\n]*\nspeaker, seed \w+: valid;/),
     })
   })
 
-  it('is refused with one that draws by chance, with exit code 3 and the likely cause', () => {
+  it('is refused with one that draws at random, with exit code 3 and the likely cause', () => {
     expect(outcomes[2]).toMatchObject({
       code: 3,
       stdout: expect.stringMatching(

@@ -100,7 +100,7 @@ describe('in a project', LONG, () => {
     })
   })
 
-  it('the test that pins it compiles, fails while the client is wrong, and passes when it is mended', async () => {
+  it('the test that pins it compiles, fails while the client is wrong, and passes when it is fixed', async () => {
     writeFileSync(join(cwd, 'pinned.test.ts'), report.reproduce.vitest)
     const compiled = await paste(
       cwd,

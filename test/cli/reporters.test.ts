@@ -126,13 +126,13 @@ describe('every reporter', () => {
   })
 
   it('writes the file that is named, also those for terminals', () => {
-    expect(files['dot']).toMatch(/^FFF\.\?\n5 trials: 1 valid, 3 invalid, 1 undecided/)
+    expect(files['dot']).toMatch(/^FFF\.\?\n5 trials: 1 valid, 3 invalid, 1 unknown/)
     expect(files['pretty']).toMatch(/^5 trials: .*\ninterrupted: .*\n\nFAIL a:b,c=d /)
   })
 
   it('leaves nothing green in JUnit that has another exit code than 0', () => {
     expect(files['junit']).toContain('failures="1" errors="2" skipped="0"')
-    expect(files['junit']).toContain('<error message="undecided: no budget"/>')
+    expect(files['junit']).toContain('<error message="unknown: no budget"/>')
   })
 })
 
@@ -141,7 +141,7 @@ describe('the progress line', () => {
   const progress = { totals, earlier: 0, planned: 200, elapsedMs: 10_000, timeMs: 0, shrinking: [], shrinkBudget: 400 }
 
   it('has the remaining time, by speed or by the limit of time', () => {
-    expect(progressLine(progress)).toBe('50/200 trials, about 30 s left, 1 failing, 0 undecided, 5.0/s')
+    expect(progressLine(progress)).toBe('50/200 trials, about 30 s left, 1 failing, 0 unknown, 5.0/s')
     expect(progressLine({ ...progress, earlier: 40 })).toContain('about 3 min left')
     expect(progressLine({ ...progress, planned: Number.POSITIVE_INFINITY, timeMs: 25_000 })).toMatch(
       /^50 trials, about 15 s left/,

@@ -79,7 +79,7 @@ describe('a healthy campaign', () => {
       baseSeed: 'd',
     })
     expect(stdout).toContain('base seed d; 2 trials of produce-consume; 1 workers')
-    expect(stdout).toMatch(/\n2 trials: 2 valid, 0 invalid, 0 undecided, 0 known; [\d.]+ virtual hours in [\d.]+ s\n$/)
+    expect(stdout).toMatch(/\n2 trials: 2 valid, 0 invalid, 0 unknown, 0 known; [\d.]+ virtual hours in [\d.]+ s\n$/)
     expect(filesIn(cwd)).toEqual(['results.json'])
   })
 })

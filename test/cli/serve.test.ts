@@ -99,7 +99,7 @@ it('runs until Ctrl-C, and a second one leaves a session that can be judged late
   expect((await trial(folder, 'replay', `reports/runs/${left}`)).code).toBe(2)
 }, 120_000)
 
-/** Sends a broker one request of 30 kB, and waits for the answer. */
+/** Sends a broker one request of 30 kB, and waits for the response. */
 const LARGE_REQUEST = `
   const [host, port] = process.env.KAFKA_BOOTSTRAP_SERVERS.split(',')[0].split(':')
   const request = Buffer.alloc(30_014, 'x')

@@ -17,7 +17,7 @@ it('tells a cluster bug apart in a session', async () => {
   const result = await runSession({ topics, server, defects: ['KAFKA-13790'] }, session => {
     session.toLeader('orders').request(ApiKey.Metadata, 9, { topics: null })
     const host = session.trial.view.leaderOf('orders', 0) === 'broker-1' ? 'broker-2' : 'broker-1'
-    session.strike({ kind: 'crash', target: { host }, machine: false, durationUs: 2_000_000 })
+    session.inject({ kind: 'crash', target: { host }, machine: false, durationUs: 2_000_000 })
     session.pass(2_000_000)
   })
   const lines: string[] = []

@@ -15,7 +15,7 @@ beforeAll(async () => {
 })
 afterAll(removeFolders)
 
-/** The first line of the answer to each command. */
+/** The first line of the response to each command. */
 function answers(from: number | undefined, ...commands: readonly string[]): (string | undefined)[] {
   const stepper = new Stepper(timeline, from)
   return commands.map(command => stepper.answer(command)?.[0])

@@ -41,7 +41,7 @@ describe('options with several values', () => {
     ],
     ['run --defect KIP-101 --defect KIP-279', [], { defect: ['KIP-101', 'KIP-279'] }],
     ['run --defect KIP-101,KIP-279 mine', ['mine'], { defect: ['KIP-101,KIP-279'] }],
-    ['run bank --mend KAFKA-14359 offsets --seeds 3', ['bank', 'offsets'], { mend: ['KAFKA-14359'], seeds: '3' }],
+    ['run bank --fix KAFKA-14359 offsets --seeds 3', ['bank', 'offsets'], { mend: ['KAFKA-14359'], seeds: '3' }],
     ['run --reporter junit=x.xml produce-consume', ['produce-consume'], { reporter: ['junit=x.xml'] }],
     ['run --reporter line=f dot=g mine', ['mine'], { reporter: ['line=f', 'dot=g'] }],
     ['run --add-reporter json=x mine', ['mine'], { addReporter: ['json=x'], reporter: ['pretty'] }],
@@ -49,6 +49,7 @@ describe('options with several values', () => {
     ['run --verify-determinism mine', ['mine'], { verifyDeterminism: true }],
     ['run --verify-determinism 5 mine', ['mine'], { verifyDeterminism: '5' }],
     ['run --reporter json -- --mine', ['--mine'], { reporter: ['json'] }],
+    ['replay --fix KAFKA-14359 x.trial.json', ['x.trial.json'], { mend: ['KAFKA-14359'] }],
     ['replay --mend KAFKA-14359 x.trial.json', ['x.trial.json'], { mend: ['KAFKA-14359'] }],
     ['check --checker bank list-append h.edn', ['h.edn'], { checker: ['bank', 'list-append'] }],
     ['check --accounts a b h.edn --total 5', ['h.edn'], { accounts: ['a', 'b'], total: '5' }],
@@ -75,7 +76,7 @@ describe('a pasted run', () => {
     ['after a prompt', ['$ npx trial replay TOKEN --config x/trial.config.ts']],
     ['after a prompt, without quotes', ['$', 'npx', 'trial', 'replay', 'TOKEN']],
     ['after the path of the program', ["node ../kafka/dist/src/cli/main.js replay 'TOKEN'"]],
-    ['after other options', ['trial replay --no-report --mend=KAFKA-14359 TOKEN']],
+    ['after other options', ['trial replay --no-report --fix=KAFKA-14359 TOKEN']],
     ['at the end of a line of output', ['FAIL lost-write Record 2 is lost. npx trial replay TOKEN.']],
   ]
   it.each(pasted)('%s', (_, words) => {

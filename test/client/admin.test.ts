@@ -47,7 +47,7 @@ describe('Admin', () => {
     expect(request!.body.topics[0].configs).toEqual([{ name: 'retention.ms', value: '10' }])
   })
 
-  it('an error on the first attempt is definite; the same after a lost answer is not', () => {
+  it('an error on the first attempt is definite; the same after a lost response is not', () => {
     const first = bench(request => created(request, ErrorCode.TOPIC_ALREADY_EXISTS))
     expect(first.env.await(first.admin.createTopics([TOPIC]))).toEqual([
       { ok: false, error: 'TOPIC_ALREADY_EXISTS', definite: true },

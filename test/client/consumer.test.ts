@@ -304,7 +304,7 @@ describe('truncation (KIP-320)', () => {
     expect(bench.drain(4).resets).toEqual([{ topic: 'orders', partition: 0, from: 6, to: 0, reason: 'truncation' }])
   })
 
-  it.each([-1, 0])('drops the answer about a position that has moved (to one of epoch %i)', epoch => {
+  it.each([-1, 0])('drops the response about a position that has moved (to one of epoch %i)', epoch => {
     const bench = new Bench()
     bench.drain()
     changeLeader(bench)

@@ -123,7 +123,7 @@ it('takes groups that are none of KIP-848 for classic ones', () => {
 it.each([
   ['retries REBALANCE_IN_PROGRESS', ErrorCode.REBALANCE_IN_PROGRESS, { ok: true }],
   ['fails at once for a missing topic', ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, { error: 'UNKNOWN_TOPIC_OR_PARTITION' }],
-  ['does not retry a time-out of the coordinator', ErrorCode.REQUEST_TIMED_OUT, { ok: false, definite: false }],
+  ['does not retry a timeout of the coordinator', ErrorCode.REQUEST_TIMED_OUT, { ok: false, definite: false }],
 ])('alterOffsets %s', (_, firstError, result) => {
   const errors: number[] = [firstError]
   const bench = new Bench(request =>

@@ -4,7 +4,7 @@ import { Future } from '../../src/base/task.ts'
 import type { Task } from '../../src/base/task.ts'
 import { type Buggify, NO_BUGGIFY } from '../../src/config/buggify.ts'
 import type { Defects } from '../../src/config/defects.ts'
-import type { Mends } from '../../src/config/mends.ts'
+import type { Fixes } from '../../src/config/known-issues/known-issues.ts'
 import type { Disk } from '../../src/env/disk.ts'
 import type { Env, Timer } from '../../src/env/env.ts'
 import type { Network } from '../../src/env/network.ts'
@@ -28,17 +28,17 @@ export class FakeEnv implements Env {
   isTraced = false
   readonly buggify: Buggify
   readonly defects: Defects
-  readonly mends: Mends
+  readonly fixes: Fixes
   readonly newestRequests = new Map<string, number>()
   readonly observations: Observation[] = []
   private time = 0
   private sequence = 0
   private events: Event[] = []
 
-  constructor(mends: Mends = new Set(), buggify: Buggify = NO_BUGGIFY, defects: Defects = new Set()) {
+  constructor(fixes: Fixes = new Set(), buggify: Buggify = NO_BUGGIFY, defects: Defects = new Set()) {
     this.defects = defects
     this.buggify = buggify
-    this.mends = mends
+    this.fixes = fixes
   }
 
   get network(): Network {

@@ -37,7 +37,7 @@ function known(...answers: readonly MetadataResponseMetadataResponseTopic[][]): 
   return { topics, epochs: () => [0, 1].map(partition => topics.lastSeenEpoch('t', partition)) }
 }
 
-it('keeps the partitions of an answer as they are, but those of which something newer is known', () => {
+it('keeps the partitions of a response as they are, but those of which something newer is known', () => {
   const first = topic([3, 5])
   const { topics } = known([first])
   expect(topics.topic('t')!.partitions).toBe(first.partitions)
@@ -46,7 +46,7 @@ it('keeps the partitions of an answer as they are, but those of which something 
   expect(topics.replaceBy([topic([3, 6])])).toEqual({ isNew: false, isUnsettled: false })
 })
 
-it('remembers the epochs of partitions that an answer leaves out, and those seen elsewhere', () => {
+it('remembers the epochs of partitions that a response leaves out, and those seen elsewhere', () => {
   const { topics, epochs } = known([topic([3, 5])], [topic([4])])
   expect(epochs()).toEqual([4, 5])
   expect(topics.observeEpoch('t', 1, 5)).toBe(false)

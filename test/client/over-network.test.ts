@@ -49,16 +49,16 @@ const COMMON = {
 }
 const RECORDS = 60
 
-function simulate(rootKey: number, breakChance: number): { results: SendResult[]; read: string[][] } {
+function simulate(rootKey: number, breakProbability: number): { results: SendResult[]; read: string[][] } {
   const simulation = new Simulation({
     rootKey,
     codec: bytesFrameCodec,
     network: { kind: 'drawn', minUs: 200, maxUs: 2_000 },
     disk: { fsyncMinUs: 100, fsyncMaxUs: 500 },
     interleaving: { kind: 'random', probability: 0.05, depth: 3 },
-    choices: { mode: 'drawn', delay: 0.01, delayMaxUs: 300_000, break: breakChance, tornWrite: 0 },
+    choices: { mode: 'drawn', delay: 0.01, delayMaxUs: 300_000, break: breakProbability, tornWrite: 0 },
     defects: new Set(),
-    mends: new Set(['KAFKA-14034', 'KAFKA-14359', 'KAFKA-5494-snapshot']),
+    fixes: new Set(['KAFKA-14034', 'KAFKA-14359', 'KAFKA-5494-snapshot']),
     observers: [],
     epochMs: 1_700_000_000_000,
   })

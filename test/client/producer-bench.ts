@@ -5,7 +5,7 @@ import type { SendResult } from '../../src/client/send-result.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
 import type { Defects } from '../../src/config/defects.ts'
-import type { Mends } from '../../src/config/mends.ts'
+import type { Fixes } from '../../src/config/known-issues/known-issues.ts'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
 import { baseSequenceOf, producerEpochOf, readRecords } from '../../src/protocol/records/record-batch.ts'
@@ -61,9 +61,9 @@ export class ProducerBench {
 
   constructor(
     config: Partial<ProducerConfig> = {},
-    { partitions = 1, mends, defects }: { partitions?: number; mends?: Mends; defects?: Defects } = {},
+    { partitions = 1, fixes, defects }: { partitions?: number; fixes?: Fixes; defects?: Defects } = {},
   ) {
-    this.env = new FakeEnv(mends, undefined, defects)
+    this.env = new FakeEnv(fixes, undefined, defects)
     this.cluster = new FakeCluster(this.env, partitions)
     const all = { ...DEFAULT_PRODUCER_CONFIG, clientId: 'p', bootstrapServers: ['broker-1'], ...config }
     this.cluster.maxInFlight = all.maxInFlightRequestsPerConnection

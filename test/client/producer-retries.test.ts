@@ -8,7 +8,7 @@ import { Producer } from '../../src/client/producer.ts'
 import type { SendResult } from '../../src/client/send-result.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import type { DefectId } from '../../src/config/defects.ts'
-import type { Mends } from '../../src/config/mends.ts'
+import type { Fixes } from '../../src/config/known-issues/known-issues.ts'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
 import { producerIdOf, recordCountOf } from '../../src/protocol/records/record-batch.ts'
@@ -44,7 +44,7 @@ describe('retries', () => {
     ])
   })
 
-  it('wait for older batches of the partition, in whatever order the answers come', () => {
+  it('wait for older batches of the partition, in whatever order the responses come', () => {
     const bench = new ProducerBench()
     for (const value of ['a', 'b', 'c']) bench.sendAlone(value)
     const [a, b, c] = bench.produces
@@ -263,9 +263,9 @@ describe('epoch bumps', () => {
     expect(bench.written.at(-1)).toBe('b@1:0')
   })
 
-  it('renumber a batch that may be in the log, as Java does (KAFKA-14034), unless that is mended', () => {
-    const story = (mends: Mends): { bench: ProducerBench; b: Future<SendResult> } => {
-      const bench = new ProducerBench({}, { mends })
+  it('renumber a batch that may be in the log, as Java does (KAFKA-14034), unless that is fixed', () => {
+    const story = (fixes: Fixes): { bench: ProducerBench; b: Future<SendResult> } => {
+      const bench = new ProducerBench({}, { fixes })
       bench.sendAlone('a')
       const b = bench.sendAlone('b')
       const [first, second] = bench.produces
@@ -283,12 +283,12 @@ describe('epoch bumps', () => {
     ])
     expect(faithful.b.result()).toMatchObject({ ok: true })
 
-    const mended = story(new Set(['KAFKA-14034']))
-    expect(mended.bench.written).toEqual(['a@0:1', 'b@0:2', 'a@1:0'])
-    expect(mended.bench.env.observed('client-renumbered')).toEqual([])
-    expect(mended.b.result()).toMatchObject({ ok: false, definite: false })
-    mended.bench.sendAlone('c')
-    expect(mended.bench.written.at(-1)).toBe('c@1:1')
+    const fixed = story(new Set(['KAFKA-14034']))
+    expect(fixed.bench.written).toEqual(['a@0:1', 'b@0:2', 'a@1:0'])
+    expect(fixed.bench.env.observed('client-renumbered')).toEqual([])
+    expect(fixed.b.result()).toMatchObject({ ok: false, definite: false })
+    fixed.bench.sendAlone('c')
+    expect(fixed.bench.written.at(-1)).toBe('c@1:1')
   })
 
   it('DUPLICATE_SEQUENCE_NUMBER counts as success without an offset', () => {
@@ -299,7 +299,7 @@ describe('epoch bumps', () => {
     expect(result.result()).toMatchObject({ ok: true, offset: -1 })
   })
 
-  it('asks again for a producer id while the answer is retriable, and stamps batches with it', () => {
+  it('asks again for a producer id while the response is retriable, and stamps batches with it', () => {
     const env = new FakeEnv()
     const cluster = new FakeCluster(env)
     let refusals = 2

@@ -233,7 +233,7 @@ describe('a transaction', () => {
     expect(bench.seen).toEqual(['EndTxn@2 v5 abort 0'])
   })
 
-  it('is not certainly uncommitted when the commit got no answer', () => {
+  it('is not certainly uncommitted when the commit got no response', () => {
     const bench = new TransactionBench()
     bench.begin()
     bench.send('a')

@@ -1,5 +1,5 @@
 /**
- * Tests time-outs and backoffs of 0, which Kafka allows: clients then retry without a pause, and virtual time must
+ * Tests timeouts and backoffs of 0, which Kafka allows: clients then retry without a pause, and virtual time must
  * still advance.
  */
 import { expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import { defineWorkload, type ScriptContext } from '../../src/index.ts'
 import type { Fault } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 
 const NONE = {
   retryBackoffMs: 0,
@@ -64,6 +64,6 @@ it('everything is 0, and every broker is away for a while', async () => {
       action: { kind: 'outage', scope: 'all', pick: 0, machine: false, durationUs: 500_000 },
     },
   ]
-  const { verdict, findings } = await runExcused({ ...plan, faults }, workload, {})
+  const { verdict, findings } = await runAttributed({ ...plan, faults }, workload, {})
   expect([verdict, findings]).toEqual(['valid', []])
 })

@@ -1,5 +1,5 @@
 /**
- * The simulated cluster gives the answers that Apache Kafka gave to recorded conversations; see docs/conformance.md.
+ * The simulated cluster gives the responses that Apache Kafka gave to recorded conversations; see docs/conformance.md.
  */
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
@@ -27,7 +27,7 @@ oneIn(12).each(THEMES.map(({ name }) => name))('answers conversations about %s a
   expect(differences).toEqual([])
 })
 
-it('has recorded answers of every API', () => {
+it('has recorded responses of every API', () => {
   const coverage = new Coverage()
   for (const [, transcript] of RECORDED) for (const exchange of transcript) coverage.add(exchange)
   expect(coverage.lines.filter(line => line.startsWith('not compared'))).toEqual([])
@@ -47,13 +47,13 @@ describe('a comparison', () => {
     expect(kindOf(compare(of(3, 0), of(-1, 6)).difference!)).toBe('Produce partitions.errorCode 0, not 6')
   })
 
-  it('excuses a field only in the APIs for which it is explained', () => {
+  it('explains a field only in the APIs for which it is explained', () => {
     const differs = (api: string) => compare(said(api, { controllerId: 1 }), said(api, { controllerId: 2 })).difference
     expect(differs('Metadata')).toBeUndefined()
     expect(differs('Fetch')).toMatchObject({ path: 'controllerId' })
   })
 
-  it("excuses a coordinator's epoch only if further restarts explain it", () => {
+  it("explains a coordinator's epoch only if further restarts explain it", () => {
     const of = (coordinatorEpoch: number) => said('DescribeProducers', { activeProducers: [{ coordinatorEpoch }] })
     const differs = (kafka: number, simulated: number) => compare(of(kafka), of(simulated)).difference !== undefined
     expect([differs(6, 2), differs(3, 2), differs(0, 2), differs(1, -1)]).toEqual([false, true, true, true])

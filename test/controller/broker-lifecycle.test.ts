@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { ErrorCode } from '../../src/protocol/errors.ts'
 import { ControllerHarness } from './controller-harness.ts'
 
-/** After the session time-out of 9 s, and before the next check for stale brokers at 10.125 s. */
+/** After the session timeout of 9 s, and before the next check for stale brokers at 10.125 s. */
 const SESSION_OVER = 9_002
 const MIN_ISR_2 = { 'min.insync.replicas': '2' }
 

@@ -63,13 +63,13 @@ describe.each([
 })
 
 describe.each([
-  { mends: [] as const, elr: [], next: -1, told: 1 },
-  { mends: ['elr-cleared-without-leader'] as const, elr: [1], next: 1, told: 0 },
+  { fixes: [] as const, elr: [], next: -1, told: 1 },
+  { fixes: ['elr-cleared-without-leader'] as const, elr: [1], next: 1, told: 0 },
 ])(
-  'a partition without leader while min.insync.replicas changes (elr-cleared-without-leader), mends $mends',
-  ({ mends, elr, next, told }) => {
+  'a partition without leader while min.insync.replicas changes (elr-cleared-without-leader), fixes $fixes',
+  ({ fixes, elr, next, told }) => {
     it('can be led by nobody when its last leader comes back, or by that one', () => {
-      const harness = ControllerHarness.active(2, {}, [], mends)
+      const harness = ControllerHarness.active(2, {}, [], fixes)
       harness.topicOn([1, 2], { 'min.insync.replicas': '1' })
       harness.proposeIsr([1])
       harness.expireAllBut(2)
@@ -86,7 +86,7 @@ describe.each([
 
 describe.each([
   {
-    mends: [] as const,
+    fixes: [] as const,
     lastKnownElr: [2],
     outcome: 'UNKNOWN_SERVER_ERROR',
     isActive: false,
@@ -94,7 +94,7 @@ describe.each([
     told: [{ topic: 't', partition: 0, broker: 2 }],
   },
   {
-    mends: ['last-leader-outlives-replica'] as const,
+    fixes: ['last-leader-outlives-replica'] as const,
     lastKnownElr: [],
     outcome: 'registered',
     isActive: true,
@@ -102,10 +102,10 @@ describe.each([
     told: [],
   },
 ])(
-  'a reassignment is cancelled whose new replica leads (last-leader-outlives-replica), mends $mends',
-  ({ mends, lastKnownElr, outcome, isActive, leader, told }) => {
+  'a reassignment is cancelled whose new replica leads (last-leader-outlives-replica), fixes $fixes',
+  ({ fixes, lastKnownElr, outcome, isActive, leader, told }) => {
     it('and the only replica cannot register after a crash, at the cost of the controller, or leads again', () => {
-      const harness = ControllerHarness.active(2, {}, [], mends)
+      const harness = ControllerHarness.active(2, {}, [], fixes)
       harness.topicOn([1], { 'unclean.leader.election.enable': 'true' })
       reassign(harness, [2])
       harness.expireAllBut(2)
@@ -126,13 +126,13 @@ describe.each([
 )
 
 describe.each([
-  { mends: [] as const, elr: [], told: 1 },
-  { mends: ['elr-cleared-without-leader'] as const, elr: [2], told: 0 },
+  { fixes: [] as const, elr: [], told: 1 },
+  { fixes: ['elr-cleared-without-leader'] as const, elr: [2], told: 0 },
 ])(
-  'an ISR below min.insync.replicas while that changes (elr-cleared-without-leader), mends $mends',
-  ({ mends, elr, told }) => {
+  'an ISR below min.insync.replicas while that changes (elr-cleared-without-leader), fixes $fixes',
+  ({ fixes, elr, told }) => {
     it('leaves the replicas that have everything eligible, or nobody', () => {
-      const harness = ControllerHarness.active(3, {}, [], mends)
+      const harness = ControllerHarness.active(3, {}, [], fixes)
       harness.topicOn([1, 2, 3], { 'min.insync.replicas': '2' })
       harness.proposeIsr([1, 2])
       harness.proposeIsr([1])
@@ -170,7 +170,7 @@ describe.each([
   { defects: [] as const, outcome: 'STALE_BROKER_EPOCH', inControlledShutdown: false },
   { defects: ['KIP-380'] as const, outcome: 'answered', inControlledShutdown: true },
 ])(
-  'KIP-380: the last wish of a former life arrives late, defects $defects',
+  'KIP-380: the last wish of a former incarnation arrives late, defects $defects',
   ({ defects, outcome, inControlledShutdown }) => {
     it('and the present one is asked to go, or not', () => {
       const harness = active(2, defects)
@@ -188,13 +188,13 @@ describe.each([
 )
 
 describe.each([
-  { mends: [] as const, fenced: false, leader: 2, told: 1 },
-  { mends: ['late-heartbeat-unfences'] as const, fenced: true, leader: -1, told: 0 },
+  { fixes: [] as const, fenced: false, leader: 2, told: 1 },
+  { fixes: ['late-heartbeat-unfences'] as const, fenced: true, leader: -1, told: 0 },
 ])(
-  'a heartbeat comes when its sender has shut down (late-heartbeat-unfences), mends $mends',
-  ({ mends, fenced, leader, told }) => {
+  'a heartbeat comes when its sender has shut down (late-heartbeat-unfences), fixes $fixes',
+  ({ fixes, fenced, leader, told }) => {
     it('and counts as its return, or not', () => {
-      const harness = ControllerHarness.active(2, {}, [], mends)
+      const harness = ControllerHarness.active(2, {}, [], fixes)
       harness.topicOn([2])
       expect(harness.heartbeat(2, { wantShutDown: true }).shouldShutDown).toBe(false)
       harness.expireAllBut(1)

@@ -9,7 +9,7 @@ import { msToUs } from '../../src/base/time.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
 import type { ServerConfig } from '../../src/config/cluster.ts'
 import type { DefectId } from '../../src/config/defects.ts'
-import type { MendId } from '../../src/config/mends.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { Observation, ObservationKind, ObservationOf } from '../../src/env/observation.ts'
 import { alterPartition } from '../../src/controller/alter-partition.ts'
@@ -93,7 +93,7 @@ export class FakeRaft implements ControllerRaft {
 class FakeEnv {
   readonly observations: Observation[] = []
   readonly defects = new Set<DefectId>()
-  readonly mends = new Set<MendId>()
+  readonly fixes = new Set<KnownIssueId>()
   readonly node = 'controller-101'
   readonly incarnation = 0
   private time = 0
@@ -150,8 +150,12 @@ export class ControllerHarness {
   readonly env = new FakeEnv()
   readonly controller: QuorumController
 
-  constructor(server: Partial<ServerConfig> = {}, defects: readonly DefectId[] = [], mends: readonly MendId[] = []) {
-    for (const mend of mends) this.env.mends.add(mend)
+  constructor(
+    server: Partial<ServerConfig> = {},
+    defects: readonly DefectId[] = [],
+    fixes: readonly KnownIssueId[] = [],
+  ) {
+    for (const issue of fixes) this.env.fixes.add(issue)
     for (const defect of defects) this.env.defects.add(defect)
     // NoOpRecords are disabled, because they would clutter the logs of these tests.
     const config = { ...DEFAULT_SERVER_CONFIG, metadataMaxIdleIntervalMs: 0, ...server }
@@ -168,9 +172,9 @@ export class ControllerHarness {
     brokers: number,
     server: Partial<ServerConfig> = {},
     defects: readonly DefectId[] = [],
-    mends: readonly MendId[] = [],
+    fixes: readonly KnownIssueId[] = [],
   ): ControllerHarness {
-    const harness = new ControllerHarness(server, defects, mends)
+    const harness = new ControllerHarness(server, defects, fixes)
     harness.raft.elect(101, 1)
     for (let id = 1; id <= brokers; id++) {
       harness.register(id)

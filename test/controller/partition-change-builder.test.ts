@@ -286,7 +286,7 @@ describe('a replica that a reassignment removes while the ISR is below min.insyn
   // Replica 4 replaces 2; replicas 1 and 3 have fallen behind.
   const moving = partition({ replicas: [1, 3, 4, 2], addingReplicas: [4], removingReplicas: [2], isr: [2], leader: 2 })
   const complete = (
-    mended: boolean,
+    fixed: boolean,
   ): { readonly elr: readonly number[]; readonly removedInElr: readonly number[]; readonly after: PartitionImage } => {
     const change = buildPartitionChange(
       TOPIC,
@@ -297,7 +297,7 @@ describe('a replica that a reassignment removes while the ISR is below min.insyn
         isAcceptableLeader: () => true,
         minIsr: 2,
         elrEnabled: true,
-        elrOfReplicasOnly: mended,
+        elrOfReplicasOnly: fixed,
       },
       { isr: [2, 4] },
     )!
@@ -325,7 +325,7 @@ describe('a replica that a reassignment removes while the ISR is below min.insyn
     expect([election.leader, election.reason]).toEqual([2, 'elr'])
   })
 
-  it('does not with the mend', () => {
+  it('does not with the fix', () => {
     expect(complete(true)).toMatchObject({ elr: [], removedInElr: [] })
   })
 })

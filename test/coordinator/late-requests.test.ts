@@ -1,6 +1,6 @@
 /** Tests that a late request is recognised at a broker that has not seen the later request itself. */
 import { describe, expect, test } from 'vitest'
-import type { MendId } from '../../src/config/mends.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { checkLateCommit, checkLateInit, checkLateJoin } from '../../src/coordinator/late-requests.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { Observation } from '../../src/env/observation.ts'
@@ -9,23 +9,23 @@ import { Recorder, world } from '../sim/world.ts'
 
 type Check = (env: Env, id: string, sendOrder: number) => void
 
-const CHECKS: readonly (readonly [MendId, Observation['kind'], Check])[] = [
+const CHECKS: readonly (readonly [KnownIssueId, Observation['kind'], Check])[] = [
   ['late-commit-wins', 'late-commit-taken', (env, id, order) => checkLateCommit(env, id, 'member', order)],
   ['late-join-fences', 'late-join-taken', (env, id, order) => checkLateJoin(env, id, 'instance', order)],
   ['late-init-fences', 'late-init-taken', (env, id, sendOrder) => checkLateInit(env, id, { peer: 'a', sendOrder })],
 ]
 
 /** Two running brokers of one simulation. */
-function brokers(mends: readonly MendId[]): { first: Env; second: Env; recorder: Recorder } {
+function brokers(fixes: readonly KnownIssueId[]): { first: Env; second: Env; recorder: Recorder } {
   const recorder = new Recorder()
-  const simulation = world(['first', 'second'], { mends: new Set(mends), observers: [recorder] })
+  const simulation = world(['first', 'second'], { fixes: new Set(fixes), observers: [recorder] })
   const envs: Env[] = []
   for (const machine of simulation.machines.values()) machine.start(env => void envs.push(env))
   simulation.run(1)
   return { first: envs[0]!, second: envs[1]!, recorder }
 }
 
-describe.each(CHECKS)('%s', (mend, kind, check) => {
+describe.each(CHECKS)('%s', (issue, kind, check) => {
   test('is observed at the broker that accepts the late request', () => {
     const { first, second, recorder } = brokers([])
     check(first, 'id', 20)
@@ -35,10 +35,10 @@ describe.each(CHECKS)('%s', (mend, kind, check) => {
     expect(recorder.kinds(kind).map(({ node }) => node)).toEqual(['second'])
   })
 
-  test('is rejected with the mend, but not in another simulation', () => {
-    const { first, second } = brokers([mend])
+  test('is rejected with the fix, but not in another simulation', () => {
+    const { first, second } = brokers([issue])
     check(first, 'id', 20)
     expect(() => check(second, 'id', 10)).toThrow(ApiError)
-    expect(() => check(brokers([mend]).second, 'id', 10)).not.toThrow()
+    expect(() => check(brokers([issue]).second, 'id', 10)).not.toThrow()
   })
 })

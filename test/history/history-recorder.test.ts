@@ -57,7 +57,7 @@ describe('a recorder', () => {
     ])
   })
 
-  it('gives open operations processes of their own, and uses them again after an answer', () => {
+  it('gives open operations processes of their own, and uses them again after a response', () => {
     const { recorder } = recording()
     const a = recorder.client('a')
     const first = a.invoke('send', 1)

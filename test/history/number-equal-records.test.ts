@@ -8,7 +8,7 @@ const KEY = 'orders-0'
 class Recording {
   readonly operations: Operation[] = []
 
-  /** `offset` null: without an answer. */
+  /** `offset` null: without a response. */
   send(value: Json, offset: number | null, type: 'ok' | 'info' | 'fail' = offset === null ? 'info' : 'ok'): this {
     this.add('invoke', 'send', [['send', KEY, value]])
     return this.add(type, 'send', [['send', KEY, offset === null ? value : [offset, value]]])
@@ -51,7 +51,7 @@ it('does not hide a lost record behind its equal', () => {
   expect(polled(new Recording().send('a', 0).send('a', 1).poll([1, 'a']))).toEqual(['a #2'])
 })
 
-it('takes a record without an offset for the next one that has no answer', () => {
+it('takes a record without an offset for the next one that has no response', () => {
   const recording = new Recording().send('a', 0).send('a', null).send('a', 2).send('a', null)
   expect(polled(recording.poll([0, 'a'], [1, 'a'], [2, 'a'], [3, 'a']))).toEqual(['a #1', 'a #2', 'a #3', 'a #4'])
   const second = new Recording().send('a', null).send('a', 0).send('a', null)
@@ -72,7 +72,7 @@ it('does not explain a record by a send that failed or came later', () => {
   expect(polled(new Recording().send('a', 0).poll([0, 'a'], [1, 'a']).send('a', null))).toEqual(['a #1', 'a #1'])
 })
 
-it('tells two lives of an offset apart', () => {
+it('tells two incarnations of an offset apart', () => {
   const recording = new Recording().send('a', 0).poll([0, 'a']).send('a', 0).poll([0, 'a'])
   expect(polled(recording)).toEqual(['a #1', 'a #2'])
 })

@@ -87,7 +87,7 @@ describe('a history', () => {
     expect(refusal(history)).toContain(expected)
   })
 
-  it('does not go back in time, but may stand still', () => {
+  it('does not go back in time, but may be paused', () => {
     const [a, b] = operations('0 invoke send', '0 ok send') as [Operation, Operation]
     expect(
       refusal([

@@ -69,6 +69,6 @@ describe('plans', () => {
     expect(aimed.length).toBeLessThan(55)
     expect(waiting.length).toBeGreaterThan(10)
     // Late messages of a broker's earlier process end with such faults of their own (late-messages.ts).
-    for (const plan of waiting) if (!plan.swarm.includes('words of a former life')) expect(aimed).toContain(plan)
+    for (const plan of waiting) if (!plan.swarm.includes('words of a former incarnation')) expect(aimed).toContain(plan)
   })
 })

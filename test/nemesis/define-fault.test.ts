@@ -31,7 +31,7 @@ describe('a definition', () => {
     schedule: 'apart',
     weight: 1,
     draw: () => ({ target: fc.constant({ host: 'broker-1' }), durationUs: fc.constant(5) }),
-    strike: () => ({ hosts: [] }),
+    inject: () => ({ hosts: [] }),
     cost: () => HARMLESS,
   } as const
 
@@ -45,16 +45,16 @@ describe('a definition', () => {
       'schedule',
       'weight',
       'draw',
-      'strike',
+      'inject',
       'cost',
     ] as const) {
       const { [part]: _, ...rest } = whole
       // @ts-expect-error One part is missing.
       defineFault('sleep', fields, rest)
     }
-    defineFault('sleep', fields, { ...whole, strike: ({ world }) => ({ hosts: [], heal: world.process('a').resume }) })
+    defineFault('sleep', fields, { ...whole, inject: ({ world }) => ({ hosts: [], heal: world.process('a').resume }) })
     // @ts-expect-error The fault has not declared that it needs disks.
-    defineFault('sleep', fields, { ...whole, strike: ({ world }) => ({ hosts: world.disks('a')[0]!.files() }) })
+    defineFault('sleep', fields, { ...whole, inject: ({ world }) => ({ hosts: world.disks('a')[0]!.files() }) })
     // @ts-expect-error There is no such family.
     defineFault('sleep', fields, { ...whole, family: 'night' })
     // @ts-expect-error No duration is drawn.

@@ -1,6 +1,11 @@
 /** Faults in words: every kind, every sort of target and trigger, as planned and as they came true. */
 import { describe, expect, it } from 'vitest'
-import { describeAction, describeFault, describeStruck, FAULT_DESCRIPTIONS } from '../../src/nemesis/describe-fault.ts'
+import {
+  describeAction,
+  describeFault,
+  describeInjected,
+  FAULT_DESCRIPTIONS,
+} from '../../src/nemesis/describe-fault.ts'
 import {
   FAULT_KINDS,
   type Fault,
@@ -183,15 +188,15 @@ describe('an action', () => {
     for (const kind of FAULT_KINDS) expect(FAULT_DESCRIPTIONS[kind].length).toBeGreaterThan(20)
   })
 
-  it('names the host that was struck, and says when it never comes back', () => {
-    expect(describeAction({ kind: 'pause', target: LEADER, durationUs }, { struck: 'broker-3' })).toBe(
+  it('names the host that was hit, and says when it never comes back', () => {
+    expect(describeAction({ kind: 'pause', target: LEADER, durationUs }, { affected: 'broker-3' })).toBe(
       'broker-3 is paused for 0.25 s',
     )
-    expect(describeAction({ kind: 'crash', machine: false, target: HOST, durationUs: 0 }, { isForGood: true })).toBe(
+    expect(describeAction({ kind: 'crash', machine: false, target: HOST, durationUs: 0 }, { isPermanent: true })).toBe(
       'broker-2 crashes and never restarts',
     )
     expect(
-      describeAction({ kind: 'clog', from: LEADER, to: HOST, durationUs }, { struck: 'broker-3 to broker-2' }),
+      describeAction({ kind: 'clog', from: LEADER, to: HOST, durationUs }, { affected: 'broker-3 to broker-2' }),
     ).toBe('messages from broker-3 to broker-2 are delayed by 0.25 s')
   })
 })
@@ -230,7 +235,7 @@ describe('a planned fault', () => {
       'at the 111th event became-offline of a-1',
       { on: { kind: 'became-offline' as 'log-append', topic: 'a', partition: 1 }, nth: 111, after: 0 },
     ],
-  ])('strikes %s', (text, when) => {
+  ])('fires %s', (text, when) => {
     expect(describeFault(breaks(when))).toBe(`${text}, connections of broker-2 are reset`)
   })
 
@@ -297,38 +302,38 @@ describe('a planned fault', () => {
   })
 })
 
-describe('a fault that has struck', () => {
+describe('a fault that has fired', () => {
   const name = 'broker-1'
   const on = { kind: 'isr-committed', topic: 'accounts', partition: 1 } as const
-  const struck = (when: Trigger, target: Target, node: string | undefined): string =>
-    describeStruck(
+  const injected = (when: Trigger, target: Target, node: string | undefined): string =>
+    describeInjected(
       { id: 0, when, action: { kind: 'partition', shape: 'one', direction: 'both', target, durationUs } },
       node === undefined ? undefined : { node, other: undefined },
-      { name, isForGood: false },
+      { name, isPermanent: false },
     )
 
   it('says what set it off', () => {
-    expect(struck({ on, nth: 2, after: 191_000, since: 0, within: 1 }, LEADER, name)).toBe(
+    expect(injected({ on, nth: 2, after: 191_000, since: 0, within: 1 }, LEADER, name)).toBe(
       '0.19 s after the second ISR change of accounts-1, network partition around broker-1 for 0.25 s',
     )
-    expect(struck({ at: 5 }, LEADER, undefined)).toBe('network partition around broker-1 for 0.25 s')
+    expect(injected({ at: 5 }, LEADER, undefined)).toBe('network partition around broker-1 for 0.25 s')
   })
 
-  it('says what the host had just done, if it was struck for that', () => {
+  it('says what the host had just done, if it was hit for that', () => {
     const subject: Target = { role: 'subject', pick: 0 }
-    expect(struck({ on, nth: 2, after: 0 }, subject, name)).toBe(
+    expect(injected({ on, nth: 2, after: 0 }, subject, name)).toBe(
       'network partition around broker-1, which had just changed the ISR of accounts-1, for 0.25 s',
     )
-    expect(struck({ on, nth: 2, after: 0 }, subject, '')).toBe(
+    expect(injected({ on, nth: 2, after: 0 }, subject, '')).toBe(
       'at the second ISR change of accounts-1, network partition around broker-1 for 0.25 s',
     )
-    expect(struck({ on, nth: 2, after: 5_000 }, subject, name)).toBe(
+    expect(injected({ on, nth: 2, after: 5_000 }, subject, name)).toBe(
       '5 ms after the second ISR change of accounts-1, network partition around broker-1 for 0.25 s',
     )
   })
 
   it('says that the event did not happen in time', () => {
-    expect(struck({ on, nth: 2, after: 0, within: 1_458_000 }, LEADER, undefined)).toBe(
+    expect(injected({ on, nth: 2, after: 0, within: 1_458_000 }, LEADER, undefined)).toBe(
       'after waiting 1.46 s in vain for an ISR change of accounts-1, network partition around broker-1 for 0.25 s',
     )
   })
@@ -337,7 +342,7 @@ describe('a fault that has struck', () => {
     for (const [, action] of CASES) {
       // A moved replica has a name of its own.
       if (!('target' in action) || action.kind === 'move-replica') continue
-      const text = describeAction(action, { struck: 'broker-1, which had just failed,' })
+      const text = describeAction(action, { affected: 'broker-1, which had just failed,' })
       expect(text).not.toMatch(/,[,;.]|,$/)
     }
   })

@@ -6,7 +6,7 @@ import { MS, SmallWorld, at, fault } from './small-world.ts'
 const failing = (target: Target, endsWithKill = false): Fault =>
   fault({ kind: 'index-write-error', target, index: 'time', endsWithKill, durationUs: 100 * MS })
 
-function struck(...faults: Fault[]): SmallWorld {
+function injected(...faults: Fault[]): SmallWorld {
   const world = new SmallWorld(faults, { disks: 2, budget: { maxLossy: 1 } })
   world.settle()
   world.nemesis.activate()
@@ -18,13 +18,13 @@ const fails = (world: SmallWorld, path: string, disk = 0): boolean =>
   world.machine('broker-1').disks[disk]!.failsWrite(path)
 
 it("fails one write, to the chosen index of the target's partition, on any disk", () => {
-  const world = struck(failing({ role: 'leader', topic: 't', partition: 0, pick: 0 }))
+  const world = injected(failing({ role: 'leader', topic: 't', partition: 0, pick: 0 }))
   expect([fails(world, 'data/t-0/0.index'), fails(world, 'data/t-1/0.timeindex')]).toEqual([false, false])
   expect([fails(world, 'data/t-0/0.timeindex', 1), fails(world, 'data/t-0/0.timeindex')]).toEqual([true, false])
 })
 
 it.each([false, true])('ends with a restart of the broker; killed: %s', endsWithKill => {
-  const world = struck(failing(at('broker-1'), endsWithKill))
+  const world = injected(failing(at('broker-1'), endsWithKill))
   expect(fails(world, 'data/other-3/0.timeindex')).toBe(true)
   expect(world.machine('broker-1').isRunning).toBe(true)
   expect(world.recorded[0]).toBe('one time index write on broker-1 set to fail for 100 ms')
@@ -40,7 +40,7 @@ it.each([false, true])('ends with a restart of the broker; killed: %s', endsWith
 })
 
 it('has no effect if no such write comes in time', () => {
-  const world = struck(failing(at('broker-1')))
+  const world = injected(failing(at('broker-1')))
   world.run(200)
   expect(fails(world, 'data/t-0/0.timeindex')).toBe(false)
   expect(world.starts).toEqual([])
@@ -48,5 +48,5 @@ it('has no effect if no such write comes in time', () => {
 
 it('fails no write while the survivability budget is used up', () => {
   const lossy = fault({ kind: 'replace-disk', target: at('broker-2'), durationUs: 50 * MS }, { id: 7 })
-  expect(fails(struck(failing(at('broker-1')), lossy), 'data/t-0/0.timeindex')).toBe(false)
+  expect(fails(injected(failing(at('broker-1')), lossy), 'data/t-0/0.timeindex')).toBe(false)
 })

@@ -6,7 +6,7 @@ import { SKIPPED } from './skip-reasons.ts'
 
 const durationUs = 100 * MS
 
-function struck(
+function injected(
   action: FaultAction,
   o: { disks?: number; maxLossy?: number; before?: (world: SmallWorld) => void } = {},
 ): SmallWorld {
@@ -31,7 +31,7 @@ const working = (world: SmallWorld): boolean[] =>
 
 describe('a log directory', () => {
   it.each(['log-dir-error', 'log-dir-full'] as const)('%s: is never the first, and ends with a restart', kind => {
-    const world = struck({ kind, target: at('broker-1'), pick: 1, durationUs })
+    const world = injected({ kind, target: at('broker-1'), pick: 1, durationUs })
     expect(working(world)).toEqual([true, true, false])
     expect(world.faults[0]).toContain('log directory 3 of broker-1')
     expect(world.recorded[0]).toBe(
@@ -63,7 +63,7 @@ describe('a log directory', () => {
   })
 
   it('comes back empty, and the others as they were', () => {
-    const world = struck(
+    const world = injected(
       { kind: 'replace-log-dir', target: at('broker-1'), pick: 0, durationUs },
       {
         before: each => each.machine('broker-1').disks.forEach(disk => disk.open('data/kept').append(Uint8Array.of(1))),
@@ -78,16 +78,17 @@ describe('a log directory', () => {
 
   it('replaced counts as lost data, one that fails does not', () => {
     const skipped = (action: FaultAction): readonly string[] =>
-      struck(action, { maxLossy: 0 }).nemesis.skipped.map(({ why }) => why)
+      injected(action, { maxLossy: 0 }).nemesis.skipped.map(({ why }) => why)
     expect(skipped({ kind: 'replace-log-dir', target: at('broker-1'), pick: 0, durationUs })).toEqual([SKIPPED.budget])
     expect(skipped({ kind: 'log-dir-error', target: at('broker-1'), pick: 0, durationUs })).toEqual([])
   })
 
   it('must not be the only one', () => {
     expect(
-      struck({ kind: 'log-dir-error', target: at('broker-1'), pick: 0, durationUs }, { disks: 1 }).nemesis.skipped.map(
-        ({ why }) => why,
-      ),
+      injected(
+        { kind: 'log-dir-error', target: at('broker-1'), pick: 0, durationUs },
+        { disks: 1 },
+      ).nemesis.skipped.map(({ why }) => why),
     ).toEqual([SKIPPED.oneLogDirectory])
   })
 })

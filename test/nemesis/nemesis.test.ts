@@ -8,7 +8,7 @@ import { SKIPPED } from './skip-reasons.ts'
 const durationUs = 100 * MS
 
 /** A world in which one fault has just begun. */
-function struck(action: FaultAction, before: (world: SmallWorld) => void = () => {}): SmallWorld {
+function injected(action: FaultAction, before: (world: SmallWorld) => void = () => {}): SmallWorld {
   const world = new SmallWorld([fault(action)])
   world.settle()
   before(world)
@@ -19,7 +19,7 @@ function struck(action: FaultAction, before: (world: SmallWorld) => void = () =>
 
 describe('a network partition', () => {
   it('holds what goes between the groups, both ways, until it heals', () => {
-    const world = struck({ kind: 'partition', shape: 'one', direction: 'both', target: at('broker-1'), durationUs })
+    const world = injected({ kind: 'partition', shape: 'one', direction: 'both', target: at('broker-1'), durationUs })
     expect([
       world.ping('broker-1', 'broker-2'),
       world.ping('broker-2', 'broker-1'),
@@ -34,7 +34,7 @@ describe('a network partition', () => {
 
   it('one way holds what goes out, while what comes in arrives', () => {
     const log: string[] = []
-    const world = struck(
+    const world = injected(
       { kind: 'partition', shape: 'one', direction: 'out', target: at('broker-1'), durationUs },
       each => {
         each.envs
@@ -75,7 +75,7 @@ describe('a network partition', () => {
   })
 
   it('around leaders finds them in the cluster as it is', () => {
-    const world = struck(
+    const world = injected(
       { kind: 'partition', shape: 'primaries', direction: 'both', target: at('broker-1'), durationUs },
       each => each.partition({ leader: 3 }),
     )
@@ -85,7 +85,7 @@ describe('a network partition', () => {
 
 describe('a path', () => {
   it('that is clogged holds its frames, which arrive in order when it opens', () => {
-    const world = struck({ kind: 'clog', from: at('broker-1'), to: at('broker-2'), durationUs })
+    const world = injected({ kind: 'clog', from: at('broker-1'), to: at('broker-2'), durationUs })
     expect(world.faults[0]).toContain('messages from broker-1 to broker-2 are delayed by 0.1 s')
     expect(world.recorded).toEqual(['path broker-1 > broker-2 held for 100 ms'])
     // The connect is held for what is left of the 100 ms.
@@ -94,7 +94,7 @@ describe('a path', () => {
   })
 
   it('that is slow takes longer, in both directions and for clients too', () => {
-    const world = struck({ kind: 'slow', target: at('broker-1'), extraUs: 7 * MS, durationUs })
+    const world = injected({ kind: 'slow', target: at('broker-1'), extraUs: 7 * MS, durationUs })
     expect([
       world.ping('broker-1', 'broker-2', 40),
       world.ping('client-1', 'broker-1', 40),
@@ -105,7 +105,7 @@ describe('a path', () => {
   })
 
   it('from a host to itself is none', () => {
-    const world = struck({ kind: 'clog', from: at('broker-1'), to: at('broker-1'), durationUs })
+    const world = injected({ kind: 'clog', from: at('broker-1'), to: at('broker-1'), durationUs })
     expect(world.nemesis.skipped).toEqual([{ id: 0, why: SKIPPED.noPath }])
     expect([world.faults, world.nemesis.fired]).toEqual([[], []])
   })
@@ -113,7 +113,7 @@ describe('a path', () => {
 
 it('a break resets the connections of one host, and nothing is left to heal', () => {
   const log: string[] = []
-  const world = struck({ kind: 'break', target: at('broker-1') }, each => {
+  const world = injected({ kind: 'break', target: at('broker-1') }, each => {
     for (const [from, to] of [
       ['client-1', 'broker-1'],
       ['broker-2', 'broker-1'],
@@ -134,7 +134,7 @@ it('a break resets the connections of one host, and nothing is left to heal', ()
 
 describe('a crash', () => {
   it('of a process keeps the page cache, and the server comes back', () => {
-    const world = struck({ kind: 'crash', machine: false, target: at('broker-1'), durationUs })
+    const world = injected({ kind: 'crash', machine: false, target: at('broker-1'), durationUs })
     expect(world.machine('broker-1').isRunning).toBe(false)
     expect([world.sizeOf('broker-1', 'synced'), world.sizeOf('broker-1', 'unsynced')]).toEqual([1, 50])
     world.run(100)
@@ -143,20 +143,20 @@ describe('a crash', () => {
   })
 
   it('of a machine loses what was not synced', () => {
-    const world = struck({ kind: 'crash', machine: true, target: at('broker-1'), durationUs })
+    const world = injected({ kind: 'crash', machine: true, target: at('broker-1'), durationUs })
     expect(world.machine('broker-1').isPowered).toBe(false)
     expect(world.sizeOf('broker-1', 'synced')).toBe(1)
     expect(world.sizeOf('broker-1', 'unsynced') ?? 0).toBeLessThan(50)
   })
 
   it('of a client is one like any other', () => {
-    const world = struck({ kind: 'crash', machine: false, target: at('client-1'), durationUs })
+    const world = injected({ kind: 'crash', machine: false, target: at('client-1'), durationUs })
     expect(world.machine('client-1').isRunning).toBe(false)
     world.run(100)
     expect(world.starts).toEqual(['110 client-1'])
   })
 
-  it('does not strike twice, nor while the process stands still', () => {
+  it('does not fire twice, nor while the process is paused', () => {
     const crash: FaultAction = { kind: 'crash', machine: false, target: at('broker-1'), durationUs }
     const world = new SmallWorld([
       fault(crash),
@@ -178,7 +178,7 @@ describe('a crash', () => {
 })
 
 it('a pause stops a process and lets it go on with what it knew', () => {
-  const world = struck({ kind: 'pause', target: at('broker-1'), durationUs })
+  const world = injected({ kind: 'pause', target: at('broker-1'), durationUs })
   expect(world.machine('broker-1')).toMatchObject({ isPaused: true, isRunning: true, incarnation: 0 })
   expect(world.ping('broker-2', 'broker-1')).toBeUndefined()
   world.run(100)
@@ -191,14 +191,14 @@ describe('a restart', () => {
   const restart: FaultAction = { kind: 'restart', target: at('broker-1'), durationUs }
 
   it('shuts the server down and starts it when its time is over', () => {
-    const world = struck(restart)
+    const world = injected(restart)
     expect(world.machine('broker-1').isRunning).toBe(false)
     world.run(100)
     expect(world.starts).toEqual(['110 broker-1'])
   })
 
   it('that takes longer than its time starts the server as soon as it has stopped', () => {
-    const world = struck(restart, each => {
+    const world = injected(restart, each => {
       each.holdShutdowns = true
     })
     world.run(150)
@@ -222,7 +222,7 @@ it('a replaced disk is empty and another one', () => {
 
 describe('a clock', () => {
   it('that steps moves the wall clock only, and steps back', () => {
-    const world = struck({ kind: 'clock-step', target: at('broker-1'), stepMs: -5_000, durationUs })
+    const world = injected({ kind: 'clock-step', target: at('broker-1'), stepMs: -5_000, durationUs })
     const wall = (host: string): number => world.envs.get(host)!.wallClock()
     expect(wall('broker-1') - wall('broker-2')).toBe(-5_000)
     expect(world.envs.get('broker-1')!.now()).toBe(world.envs.get('broker-2')!.now())
@@ -231,7 +231,7 @@ describe('a clock', () => {
   })
 
   it('that drifts runs fast, and at the right speed again afterwards', () => {
-    const world = struck({ kind: 'clock-drift', target: at('broker-1'), driftPpm: 50_000, durationUs })
+    const world = injected({ kind: 'clock-drift', target: at('broker-1'), driftPpm: 50_000, durationUs })
     const ahead = (): number => world.envs.get('broker-1')!.now() - world.envs.get('broker-2')!.now()
     expect(ahead()).toBe(250)
     world.run(100)

@@ -94,12 +94,12 @@ const CASES: readonly (readonly [string, FaultAction])[] = [
   ['replica moved: broker-2', { kind: 'move-replica', target, pick: 0 }],
 ]
 
-const recorded = (action: FaultAction, isForGood = false): string => {
+const recorded = (action: FaultAction, isPermanent = false): string => {
   const hosts =
     action.kind === 'clog' || action.kind === 'swizzle' || action.kind === 'outage'
       ? ['broker-2', 'broker-3']
       : ['broker-2']
-  return recordedText(action, { who: hosts.join(', '), hosts, isForGood })
+  return recordedText(action, { who: hosts.join(', '), hosts, isPermanent })
 }
 
 it.each(CASES)('%s', (text, action) => {

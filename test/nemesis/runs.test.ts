@@ -102,7 +102,7 @@ test('one that is halved is over earlier', () => {
   expect(heals).toEqual([1_001, 501])
 })
 
-test('one may be over with an occurrence, but not with one before it struck', () => {
+test('one may be over with an occurrence, but not with one before it fired', () => {
   const heals: string[] = []
   const later: (() => void)[] = []
   const world = {
@@ -138,7 +138,7 @@ test('one may be over with an occurrence, but not with one before it struck', ()
   expect(heals).toEqual(['start', 'stop'])
 })
 
-test('one may strike whom the one before it struck', () => {
+test('one may hit whom the one before it hit', () => {
   const { see, pass, fired } = breaking([
     breaks(0, { at: 5 }),
     { id: 1, when: onElection(0), action: { kind: 'break', target: { role: 'struck', pick: 0 } } },

@@ -212,7 +212,7 @@ export class SmallWorld implements WorldPort, AdminPort {
     this.tell({ kind: 'broker-unfenced', brokerId, brokerEpoch: 1 })
   }
 
-  /** Milliseconds until the answer to a request over a new connection has come; undefined: none within `patience`. */
+  /** Milliseconds until the response to a request over a new connection has come; undefined: none within `patience`. */
   ping(from: string, to: string, patience = 20): number | undefined {
     const began = this.simulation.now
     let answered: number | undefined

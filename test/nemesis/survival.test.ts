@@ -14,7 +14,7 @@ const wipe = (host: string): FaultAction => ({ kind: 'replace-disk', target: at(
 const restart = (host: string): FaultAction => ({ kind: 'restart', target: at(host), durationUs })
 
 /** One fault every 100 ms; between them the brokers rejoin as `between` says. */
-function strike(
+function inject(
   actions: readonly FaultAction[],
   o: {
     maxLossy?: number
@@ -46,7 +46,7 @@ const firedIn = (world: SmallWorld): number[] => world.nemesis.fired.map(({ id }
 
 describe('the budget', () => {
   it('lets one broker lose data, and no second one before it is back', () => {
-    const world = strike([power('broker-1'), power('broker-2'), wipe('broker-3')])
+    const world = inject([power('broker-1'), power('broker-2'), wipe('broker-3')])
     expect(firedIn(world)).toEqual([0])
     expect(world.nemesis.skipped).toEqual([
       { id: 1, why: SKIPPED.budget },
@@ -56,7 +56,7 @@ describe('the budget', () => {
   })
 
   it('is free again once the broker is unfenced and in every ISR', () => {
-    const world = strike([power('broker-1'), power('broker-2')], { between: each => each.rejoin(1) })
+    const world = inject([power('broker-1'), power('broker-2')], { between: each => each.rejoin(1) })
     expect(firedIn(world)).toEqual([0, 1])
   })
 
@@ -71,20 +71,20 @@ describe('the budget', () => {
       },
     ],
   ])('is not while it is %s', (_, between) => {
-    expect(firedIn(strike([power('broker-1'), power('broker-2')], { between }))).toEqual([0])
+    expect(firedIn(inject([power('broker-1'), power('broker-2')], { between }))).toEqual([0])
   })
 
   it('counts unclean shutdowns without loss while another broker has lost data', () => {
-    const world = strike([kill('broker-1'), power('broker-2'), kill('broker-3')])
+    const world = inject([kill('broker-1'), power('broker-2'), kill('broker-3')])
     // A killed broker is dropped from ISR and ELR all the same, so the second may not lose data.
     expect(world.nemesis.skipped).toEqual([{ id: 1, why: SKIPPED.budget }])
     expect(firedIn(world)).toEqual([0, 2])
-    expect(strike([power('broker-1'), kill('broker-2')]).nemesis.skipped).toEqual([{ id: 1, why: SKIPPED.budget }])
+    expect(inject([power('broker-1'), kill('broker-2')]).nemesis.skipped).toEqual([{ id: 1, why: SKIPPED.budget }])
   })
 
   it('does not count a controlled restart, unless the broker has no epoch to write down', () => {
-    expect(firedIn(strike([restart('broker-1'), power('broker-2')]))).toEqual([0, 1])
-    const world = strike([kill('broker-1'), restart('broker-1'), power('broker-2')], {
+    expect(firedIn(inject([restart('broker-1'), power('broker-2')]))).toEqual([0, 1])
+    const world = inject([kill('broker-1'), restart('broker-1'), power('broker-2')], {
       between: (each, index) => {
         if (index === 0) each.tell({ kind: 'broker-fenced', brokerId: 1, brokerEpoch: 1 })
       },
@@ -106,15 +106,15 @@ describe('the budget', () => {
 
   it('follows what the configuration survives', () => {
     const actions = [power('broker-1'), power('broker-2'), power('broker-3')]
-    expect(firedIn(strike(actions, { maxLossy: 0 }))).toEqual([])
-    expect(firedIn(strike(actions, { maxLossy: 2 }))).toEqual([0, 1])
-    expect(firedIn(strike(actions, { maxLossy: 0, beyond: true }))).toEqual([0, 1, 2])
+    expect(firedIn(inject(actions, { maxLossy: 0 }))).toEqual([])
+    expect(firedIn(inject(actions, { maxLossy: 2 }))).toEqual([0, 1])
+    expect(firedIn(inject(actions, { maxLossy: 0, beyond: true }))).toEqual([0, 1, 2])
     // Nothing is lost by killing them.
-    expect(firedIn(strike([kill('broker-1'), kill('broker-2'), kill('broker-3')], { maxLossy: 0 }))).toEqual([0, 1, 2])
+    expect(firedIn(inject([kill('broker-1'), kill('broker-2'), kill('broker-3')], { maxLossy: 0 }))).toEqual([0, 1, 2])
   })
 
   it('leaves the quorum its disks', () => {
-    const world = strike([wipe('controller-101'), power('controller-101'), power('controller-102')], { beyond: true })
+    const world = inject([wipe('controller-101'), power('controller-101'), power('controller-102')], { beyond: true })
     expect(world.nemesis.skipped).toEqual([{ id: 0, why: SKIPPED.voterDisk }])
     expect(firedIn(world)).toEqual([1, 2])
   })
@@ -167,7 +167,7 @@ describe('a broker that stays down', () => {
   })
 
   it('comes back when a partition could be led by nobody else', () => {
-    const world = strike([kill('broker-1'), kill('broker-2')], { permanent: true })
+    const world = inject([kill('broker-1'), kill('broker-2')], { permanent: true })
     world.nemesis.healAll()
     world.partition({ leader: 3, isr: [3] })
     world.nemesis.completeCore()
@@ -187,7 +187,7 @@ describe('a broker that stays down', () => {
   })
 
   it('is shut down in good order, and started again only if it is needed', () => {
-    const world = strike([restart('broker-1')], { permanent: true })
+    const world = inject([restart('broker-1')], { permanent: true })
     world.nemesis.healAll()
     world.run(200)
     expect([world.machine('broker-1').isRunning, world.starts, world.faults]).toEqual([
@@ -202,7 +202,7 @@ describe('a broker that stays down', () => {
   })
 
   it('does not when it was taken into the ISR as it left, or before it was back: nobody is to wait for it', () => {
-    const world = strike([kill('broker-1')], { permanent: true })
+    const world = inject([kill('broker-1')], { permanent: true })
     world.nemesis.healAll()
     world.partition({ leader: 2, isr: [2] })
     world.partition({ leader: 2, isr: [2, 1], inactive: [1] })
@@ -217,7 +217,7 @@ describe('a broker that stays down', () => {
   })
 
   it('does not when an ELR member that lives may lead', () => {
-    const world = strike([kill('broker-1')], { permanent: true })
+    const world = inject([kill('broker-1')], { permanent: true })
     world.nemesis.healAll()
     world.partition({ leader: -1, isr: [1], elr: [3] })
     world.nemesis.completeCore()

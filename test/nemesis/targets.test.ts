@@ -1,5 +1,5 @@
 /**
- * When a fault strikes, and which host. It waits for the n-th event of a kind, perhaps of one topic, partition or API,
+ * When a fault fires, and which host. It waits for the n-th event of a kind, perhaps of one topic, partition or API,
  * and then for some time. A role such as `leader` means the host that has it at that moment, by the observations of the
  * newest controller.
  */
@@ -87,7 +87,7 @@ describe('a trigger', () => {
 })
 
 describe('a role', () => {
-  /** The host that a fault with this target strikes, in a cluster that `prepare` has arranged. */
+  /** The host that a fault with this target fires, in a cluster that `prepare` has arranged. */
   function met(
     role: Role,
     pick = 0,

@@ -100,7 +100,7 @@ describe('every plan', () => {
 })
 
 describe('what the user fixes', () => {
-  it('is kept: brokers, operations, length, defects, mends, wire, budget', () => {
+  it('is kept: brokers, operations, length, defects, fixes, wire, budget', () => {
     for (const workload of WORKLOAD_NAMES) {
       const plan = drawn(1, {
         workload,
@@ -224,7 +224,7 @@ describe('survivability', () => {
   it('at most one broker stays down, never one with a vote, and only where replicas are to spare', () => {
     const plans = drawnPlans(400)
     const permanent = plans.filter(({ faults }) =>
-      faults.some(({ permanent: isForGood, action }) => isForGood === true && action.kind !== 'partition'),
+      faults.some(({ permanent: isPermanent, action }) => isPermanent === true && action.kind !== 'partition'),
     )
     expect(permanent.length).toBeGreaterThan(3)
     for (const plan of permanent) {

@@ -20,7 +20,7 @@ test('each means is in some plans, and in none without it', () => {
   }
 })
 
-test('the same faults strike, at other times within the fault phase', () => {
+test('the same faults fire, at other times within the fault phase', () => {
   for (const plan of plans) {
     const { faults, ...rest } = leaveOut(plan, 'triggers')
     expect({ ...rest, faults: plan.faults }).toEqual(plan)

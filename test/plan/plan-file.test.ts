@@ -229,7 +229,7 @@ describe('a plan file', () => {
       plan => (plan.faults[1].action.kind = 'flood'),
     ],
     ["plan.defects[0] is 'toString'; it must be the id of a defect", plan => (plan.defects = ['toString'])],
-    ['plan.mends[0] is 1; it must be the id of a mend', plan => (plan.mends = [1])],
+    ['plan.mends[0] is 1; it must be the id of a fix', plan => (plan.mends = [1])],
     [
       'plan.latency.minUs is null; it must be a whole number from 0 to 86400000000',
       plan => (plan.latency.minUs = null),

@@ -12,7 +12,7 @@ const plansOf = (workload: string): Plan[] => Array.from({ length: 60 }, (_, ind
 const closeUps = (plans: Plan[]): number => plans.filter(({ swarm }) => swarm.includes('close-up')).length
 const hasFewRecords = ({ cluster }: Plan): boolean => cluster.server.metadataMaxIdleIntervalMs > 500
 
-test('produce-consume has more close-ups, fewer empty records and an early end; other workloads do not', () => {
+test('produce-consume has more single-partition plans, fewer empty records and an early end than others', () => {
   const [saving, other] = [plansOf('produce-consume'), plansOf('idempotent')]
   expect(closeUps(saving)).toBeGreaterThan(closeUps(other) + 10)
   expect(saving.filter(hasFewRecords).length).toBeGreaterThan(8)
@@ -39,8 +39,8 @@ function secondsOf(faults: readonly Omit<Fault, 'id'>[], { endsWhenIdle = true, 
     faults: faults.map((fault, id) => ({ id, ...fault })),
     timing: { startUs: 0, chaosUs: 5_000_000, settleUs: 60_000_000, ...(endsWhenIdle ? { endsWhenIdle } : {}) },
   }
-  const { verdict, virtualUs, faults: struck } = runPlan(plan, produceConsume)
-  expect([verdict, struck.length]).toEqual(['valid', faults.length])
+  const { verdict, virtualUs, faults: injected } = runPlan(plan, produceConsume)
+  expect([verdict, injected.length]).toEqual(['valid', faults.length])
   return virtualUs / 1e6
 }
 

@@ -43,7 +43,8 @@ it('adds no fault to a campaign without faults', () => {
 it('leaves the run unchanged until the moment of a branch, and changes it afterwards', () => {
   const run = (plan: Plan) => {
     const seen: { readonly time: number; readonly event: Observation }[] = []
-    const observe = (event: Observation, _node: string, _life: number, time: number) => void seen.push({ time, event })
+    const observe = (event: Observation, _node: string, _incarnation: number, time: number) =>
+      void seen.push({ time, event })
     const wants = (kind: string): boolean => kind === 'high-watermark' || kind === 'fault'
     return { seen, ...runPlan(plan, produceConsume, { situations: true, observers: [{ wants, observe }] }) }
   }

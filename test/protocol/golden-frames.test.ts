@@ -78,7 +78,7 @@ describe.each(recorded)('$client $version', ({ client, frames }) => {
     }
   })
 
-  it('what it took as an answer is still what we would answer', () => {
+  it('what it took as a response is still what we would answer', () => {
     for (const { api, version, response } of frames) {
       const frame = decodeResponse(bytesOf(response), ApiKey[api], version)
       expect(hex(encodeFrame(frame)), `${apiDescription(ApiKey[api]).response} ${version}`).toBe(hex(bytesOf(response)))

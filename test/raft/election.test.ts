@@ -33,7 +33,7 @@ describe('an election', () => {
     expectOneLeaderAnEpoch(quorum)
   })
 
-  it('follows the loss of a leader, after the fetch time-out, in a later epoch', () => {
+  it('follows the loss of a leader, after the fetch timeout, in a later epoch', () => {
     const quorum = new Quorum()
     const old = quorum.settled()
     const { epoch } = quorum.node(old).raft.leaderAndEpoch
@@ -203,7 +203,7 @@ describe('a vote', () => {
 })
 
 describe('check-quorum', () => {
-  it('makes a leader that nobody fetches from resign after one and a half fetch time-outs', () => {
+  it('makes a leader that nobody fetches from resign after one and a half fetch timeouts', () => {
     const quorum = new Quorum()
     const leader = quorum.settled()
     const { epoch } = quorum.node(leader).raft.leaderAndEpoch
@@ -244,7 +244,7 @@ describe('a defect', () => {
     expect([led([]), led(['KAFKA-15489']) > 0]).toEqual([-1, true])
   })
 
-  it('KAFKA-15345 tells a leader of its reign before it was handed what its predecessors committed', () => {
+  it('KAFKA-15345 tells a leader of its leader epoch before it was handed what its predecessors committed', () => {
     const unread = (defects: readonly ['KAFKA-15345'] | readonly []): number => {
       const quorum = new Quorum({ defects })
       const first = quorum.settled()

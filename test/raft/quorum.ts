@@ -14,7 +14,7 @@ import {
 } from '../../src/config/cluster.ts'
 import type { BuggifySite } from '../../src/config/buggify.ts'
 import type { DefectId } from '../../src/config/defects.ts'
-import type { MendId } from '../../src/config/mends.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { controllerApiVersions } from '../../src/controller/controller-apis.ts'
 import { MetadataImage } from '../../src/metadata/metadata-image.ts'
 import type { Env } from '../../src/env/env.ts'
@@ -74,7 +74,7 @@ export class Quorum {
       initial?: readonly number[]
       buggify?: readonly BuggifySite[]
       defects?: readonly DefectId[]
-      mends?: readonly MendId[]
+      fixes?: readonly KnownIssueId[]
       config?: Partial<ServerConfig>
     } = {},
   ) {
@@ -94,7 +94,7 @@ export class Quorum {
       disk: { fsyncMinUs: fsyncUs, fsyncMaxUs: fsyncUs },
       defects: new Set(o.defects),
       buggify: new Set(o.buggify),
-      mends: new Set(o.mends),
+      fixes: new Set(o.fixes),
       observers: [
         {
           observe: (event, node, _incarnation, time) =>

@@ -161,16 +161,16 @@ describe('the metadata log', () => {
   })
 })
 
-describe('known behaviour: a restart forgets the start of the metadata log, but not that its epochs were cut there', () => {
+describe('known issue: a restart forgets the start of the metadata log, but not that its epochs were cut there', () => {
   /**
    * Restarts a former leader. Its log starts in the middle of a segment and ends with a record that no other node has.
    */
-  function truncatedToStart(mends: readonly ['metadata-log-start-forgotten'] | readonly []): {
+  function truncatedToStart(fixes: readonly ['metadata-log-start-forgotten'] | readonly []): {
     readonly quorum: Quorum
     readonly old: number
     readonly end: number
   } {
-    const quorum = new Quorum({ mends, config: { ...SMALL, metadataLogSegmentBytes: 1_000_000 } })
+    const quorum = new Quorum({ fixes, config: { ...SMALL, metadataLogSegmentBytes: 1_000_000 } })
     const old = quorum.settled()
     for (const prefix of ['t', 'u']) {
       append(quorum, old, names(5, prefix))
@@ -201,7 +201,7 @@ describe('known behaviour: a restart forgets the start of the metadata log, but 
     expect(quorum.node(old).committed).toEqual([...names(5), ...names(5, 'u'), 'kept'])
   })
 
-  it('mended, the log starts at its earliest snapshot again, and the truncation leaves it empty', () => {
+  it('fixed, the log starts at its earliest snapshot again, and the truncation leaves it empty', () => {
     const { quorum, old } = truncatedToStart(['metadata-log-start-forgotten'])
     expect([quorum.isUp(old), quorum.seen('raft-epochs-lost')]).toEqual([true, []])
     expect(quorum.node(old).committed).toEqual([...names(5), ...names(5, 'u'), 'kept'])

@@ -3,7 +3,7 @@
  * that build find them, over all workloads, profiles and families of faults.
  */
 import { expect, it } from 'vitest'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { resolveToken } from '../../src/trial/input/resolve-token.ts'
 import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
@@ -16,7 +16,7 @@ oneIn(20).each(tokens.map(({ token, anomaly }, index) => [index, anomaly, token]
   'released token %i shows %s',
   async (_, anomaly, token) => {
     const { plan } = await resolveToken(token, WORKLOADS)
-    const { findings } = await runExcused(plan, findWorkload(plan.workload)!, {})
+    const { findings } = await runAttributed(plan, findWorkload(plan.workload)!, {})
     expect(
       findings.map(finding => finding.anomaly),
       token,

@@ -219,7 +219,7 @@ describe('building a report', () => {
     ['fenced-living-producer', 'no-loss', 'allowed', 'A record acknowledged with acks=all'],
     ['torn-transaction', 'integrity', 'bad', 'Atomicity: '],
     ['handled-twice', 'read-stays', 'bad', undefined],
-  ] as const)('quotes the promise that fits %s (%s, %s)', (anomaly, guarantee, status, start) => {
+  ] as const)('quotes the guarantee that fits %s (%s, %s)', (anomaly, guarantee, status, start) => {
     const { promise } = built({ finding: { ...FINDING, anomaly, guarantee, status } }).verdict
     expect(promise?.text.slice(0, start?.length)).toBe(start)
   })
@@ -233,7 +233,7 @@ describe('building a report', () => {
       without.map((each, id) => ({ element: { kind: 'fault' as const, id }, text: `plan text ${id}`, without: each }))
     const firedFaults = [{ id: 0, text: 'plan text 0' }]
     const sentence = (o: Partial<ReportInput>): string => built({ firedFaults, ...o }).verdict.whichFaults
-    expect(sentence({})).toBe('1 fault struck; the plan was not shrunk.')
+    expect(sentence({})).toBe('1 fault fired; the plan was not shrunk.')
     expect(sentence({ remaining: [{ element: { kind: 'operation', id: 1 }, text: 'op', without: 'passes' }] })).toBe(
       'None: it happens without any fault.',
     )

@@ -60,7 +60,7 @@ describe('the Markdown summary', () => {
   it('holds the verdict and the command', () => {
     const text = summaryMarkdown(model())
     expect(text).toMatch(/^## SAFETY: lost-write\n\n\*\*Record 17 is gone\.\*\*/)
-    expect(text).toContain('What Kafka promises: It is not lost. ([source](https://kafka.apache.org/))')
+    expect(text).toContain('What Kafka guarantees: It is not lost. ([source](https://kafka.apache.org/))')
     expect(text).toContain('1. client-1 sends 17\n2. broker-1 dies')
     expect(text).toContain('```\ntrial replay t3-ABC-12\n```')
   })

@@ -62,7 +62,7 @@ describe('a run without a part of the plan', () => {
     expect(html).toContain('shrinking found that this failure does not occur without it')
   })
 
-  it('is not promised where all were tried', () => {
+  it('is not guaranteed where all were tried', () => {
     const html = whatIfHtml(reportOf([fault('a')], { variants: [run('a', 'valid')] }))
     expect(html).not.toContain('--what-if')
   })

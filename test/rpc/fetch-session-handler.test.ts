@@ -58,7 +58,7 @@ describe('fetch sessions (KIP-227)', () => {
     expect(session.request([target(0, 2)], 100)).toMatchObject({ sessionId: 0, sessionEpoch: 0 })
   })
 
-  it('ignore an answer about partitions that were not asked', () => {
+  it('ignore a response about partitions that were not asked', () => {
     const session = new FetchSessionHandler()
     session.request([target(0, 0)], 100)
     expect(session.accept(response(9), keys(0, 1))).toBe(false)

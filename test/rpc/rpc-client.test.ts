@@ -1,5 +1,5 @@
 /**
- * Tests request time-outs: a single timer for each destination detects all of them, each at its own time, and responses
+ * Tests request timeouts: a single timer for each destination detects all of them, each at its own time, and responses
  * in time are not affected.
  */
 import { describe, expect, it } from 'vitest'
@@ -44,7 +44,7 @@ function pair(answer: (request: RpcRequest, later: (ms: number, again: () => voi
 
 const silent = (): void => undefined
 
-describe('a request that gets no answer', () => {
+describe('a request that gets no response', () => {
   it('times out at its own time, and what is in flight beside it is disconnected', () => {
     const { settled, ask, run } = pair(silent)
     ask('a')
@@ -84,14 +84,14 @@ describe('a request that gets no answer', () => {
 })
 
 describe('a client that was paused', () => {
-  it('reads the answer that came meanwhile before it looks for time-outs', () => {
+  it('reads the response that came meanwhile before it looks for timeouts', () => {
     const { simulation, settled, ask, run } = pair((request, later) => later(30, () => request.respond({})))
     ask('a')
     run(75)
     ask('b')
     run(5)
-    // While the client is paused, three things happen in this order: the time-out of `a`, the response to `b`, and the
-    // time-out of `b`.
+    // While the client is paused, three things happen in this order: the timeout of `a`, the response to `b`, and the
+    // timeout of `b`.
     simulation.machine('client').pause()
     run(200)
     simulation.machine('client').resume()
@@ -101,7 +101,7 @@ describe('a client that was paused', () => {
 })
 
 describe('throttling (KIP-219)', () => {
-  it('the client sends nothing for the time that an answer asks for, whatever the server would read', () => {
+  it('the client sends nothing for the time that a response asks for, whatever the server would read', () => {
     const arrived: number[] = []
     const { simulation, settled, ask, run } = pair(request => {
       arrived.push(simulation.now / MS)

@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
 import type { LogDirDescription } from '../../src/client/cluster-calls.ts'
-import type { MendId } from '../../src/config/mends.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { type Clients, SmallCluster } from './small-cluster.ts'
 
 function* directoriesOf(clients: Clients, broker: number): Task<readonly LogDirDescription[]> {
@@ -125,15 +125,15 @@ describe('a replica moves', () => {
 })
 
 /**
- * Known behaviour shorter-copy-replaces-log: the only replica of a partition moves while records arrive. Its broker
+ * Known issue shorter-copy-replaces-log: the only replica of a partition moves while records arrive. Its broker
  * crashes after the controller has accepted the move, and before the last record is copied. Returns the number of
  * acknowledged records and of records left.
  */
 function stoppedInBetween(
   rootKey: number,
-  mends: readonly MendId[],
+  fixes: readonly KnownIssueId[],
 ): { acknowledged: number; left: number; cluster: SmallCluster } {
-  const cluster = new SmallCluster({ rootKey, mends, server: { logDirs: 2, minInsyncReplicas: 1 } })
+  const cluster = new SmallCluster({ rootKey, fixes, server: { logDirs: 2, minInsyncReplicas: 1 } })
   let acknowledged = 0
   const registrations = (): number =>
     cluster.of('partition-registered').filter(({ topic }) => topic === 'orders').length
@@ -156,7 +156,7 @@ function stoppedInBetween(
         if (registrations() > known) atConsent = Math.min(atConsent, acknowledged)
       }
     },
-    { when: () => acknowledged > atConsent, strike: () => cluster.simulation.machine('broker-1').crashProcess() },
+    { when: () => acknowledged > atConsent, inject: () => cluster.simulation.machine('broker-1').crashProcess() },
   )
   cluster.run(3_000)
   cluster.start('broker-1')
@@ -168,14 +168,14 @@ function stoppedInBetween(
 }
 
 describe('a broker that stops between the consent of the controller and the change', () => {
-  test('begins with the copy, and what that had not got yet is gone (known behaviour)', () => {
+  test('begins with the copy, and what that had not got yet is gone (known issue)', () => {
     const { acknowledged, left, cluster } = stoppedInBetween(1, [])
     expect(left).toBeLessThan(acknowledged)
     expect(cluster.of('shorter-copy-kept')).toMatchObject([{ endOffset: left, previousEnd: acknowledged }])
     expect(cluster.violations(true)).toContain('leader-completeness')
   })
 
-  test('mended: completes the copy first', () => {
+  test('fixed: completes the copy first', () => {
     const { acknowledged, left, cluster } = stoppedInBetween(1, ['shorter-copy-replaces-log'])
     expect(left).toBe(acknowledged)
     cluster.run(2_000)
@@ -208,7 +208,7 @@ test('a directory that has no room when the copy takes over leaves the log where
     },
     {
       when: () => registrations() > known,
-      strike: () => cluster.simulation.machine('broker-1').disks[1]!.setFull(true),
+      inject: () => cluster.simulation.machine('broker-1').disks[1]!.setFull(true),
     },
   )
   expect(records).toEqual(VALUES.slice(0, 6).map((value, offset) => [offset, value]))
@@ -217,11 +217,15 @@ test('a directory that has no room when the copy takes over leaves the log where
 })
 
 /**
- * Known behaviour KAFKA-15608: while a follower is down, all records are deleted and the leader moves its log. Returns
+ * Known issue KAFKA-15608: while a follower is down, all records are deleted and the leader moves its log. Returns
  * the size of the ISR some seconds after the follower has restarted, and after the next record.
  */
-function movedWithoutEpochs(mends: readonly MendId[]): { cluster: SmallCluster; later: number; afterRecord: number } {
-  const cluster = new SmallCluster({ mends, server: { logDirs: 2, minInsyncReplicas: 1 } })
+function movedWithoutEpochs(fixes: readonly KnownIssueId[]): {
+  cluster: SmallCluster
+  later: number
+  afterRecord: number
+} {
+  const cluster = new SmallCluster({ fixes, server: { logDirs: 2, minInsyncReplicas: 1 } })
   cluster.client(function* (clients) {
     yield* clients.createTopic('orders', [[1, 2]])
     yield* clients.send(clients.producer(), 'orders', ['a'])
@@ -247,13 +251,13 @@ function movedWithoutEpochs(mends: readonly MendId[]): { cluster: SmallCluster; 
 }
 
 describe('a leader that moves an empty log', () => {
-  test('forgets its epochs, and keeps followers out until the next record (known behaviour)', () => {
+  test('forgets its epochs, and keeps followers out until the next record (known issue)', () => {
     const { cluster, later, afterRecord } = movedWithoutEpochs([])
     expect([later, afterRecord]).toEqual([1, 2])
     expect(cluster.of('epochs-left-behind')).toMatchObject([{ topic: 'orders', epoch: 0 }])
   })
 
-  test('mended: takes them along', () => {
+  test('fixed: takes them along', () => {
     const { cluster, later, afterRecord } = movedWithoutEpochs(['KAFKA-15608'])
     expect([later, afterRecord]).toEqual([2, 2])
     expect(cluster.of('epochs-left-behind')).toEqual([])

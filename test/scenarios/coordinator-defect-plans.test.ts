@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest'
 import type { DefectId } from '../../src/config/defects.ts'
 import { expectationOf } from '../../src/cli/commands/corpus.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { LONG } from '../long.ts'
@@ -23,13 +23,13 @@ describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
 
   test(`shows clients ${sees}`, async () => {
     expect(plan.defects).toEqual([defect])
-    const result = await runExcused(plan, workload, { checkers: ['black-box'] })
+    const result = await runAttributed(plan, workload, { checkers: ['black-box'] })
     expect([result.verdict, result.skippedFaults]).toEqual(['invalid', []])
     expect(expectationOf(result).anomalies).toContain(sees)
   })
 
   test('switched off shows nothing', LONG, async () => {
-    const result = await runExcused({ ...plan, defects: [] }, workload, {})
+    const result = await runAttributed({ ...plan, defects: [] }, workload, {})
     expect([result.verdict, result.drained]).toEqual(['valid', true])
   })
 })

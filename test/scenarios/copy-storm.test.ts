@@ -1,6 +1,6 @@
 /**
  * Tests applications that copy records exactly once (transactions, offsets committed with group membership) under many
- * faults. Instances and brokers crash, restart and pause, also for longer than every time-out. In the end, the output
+ * faults. Instances and brokers crash, restart and pause, also for longer than every timeout. In the end, the output
  * must hold each input exactly once.
  */
 import { expect, test } from 'vitest'
@@ -125,7 +125,7 @@ class CopyStorm {
     })
   }
 
-  strike(): void {
+  inject(): void {
     const { simulation } = this.cluster
     const victim = this.draw(2) === 0 ? INSTANCES[this.draw(INSTANCES.length)]! : `broker-${1 + this.draw(3)}`
     const machine = simulation.machine(victim)
@@ -146,7 +146,7 @@ class CopyStorm {
     for (const host of INSTANCES) this.instance(host)
     for (let round = 0; round < 8; round++) {
       this.produce(4)
-      this.strike()
+      this.inject()
     }
     return this.finish()
   }

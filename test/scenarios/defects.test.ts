@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest'
 import { type DefectId, HISTORICAL_DEFECTS } from '../../src/config/defects.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { expectationOf } from '../../src/cli/commands/corpus.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { sizeOf } from '../../src/trial/shrink-failure.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'
@@ -35,13 +35,13 @@ const SCENARIOS = [
 const fileOf = (name: string) => readPlanFile(`test/corpus/${name}.trial.json`)
 
 function seenByClients(plan: Plan): Promise<TrialResult> {
-  return runExcused(plan, produceConsume, { checkers: ['black-box'] })
+  return runAttributed(plan, produceConsume, { checkers: ['black-box'] })
 }
 
 describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
   const { plan, expect: expected } = fileOf(file)
 
-  test('is what the plan is about, and nothing in it is left to chance', () => {
+  test('is what the plan is about, and nothing in it is random', () => {
     expect(plan.defects).toEqual([defect])
     expect([plan.latency.kind, plan.fsync.kind, plan.choices.mode]).toEqual(['constant', 'constant', 'explicit'])
   })
@@ -53,11 +53,11 @@ describe.each(SCENARIOS)('$defect', ({ defect, file, sees }) => {
   })
 
   test('shows all checkers what the plan file says', LONG, async () => {
-    expect(expectationOf(await runExcused(plan, produceConsume, {}))).toEqual(expected)
+    expect(expectationOf(await runAttributed(plan, produceConsume, {}))).toEqual(expected)
   })
 
   test('switched off shows nothing', LONG, async () => {
-    const result = await runExcused({ ...plan, defects: [] }, produceConsume, {})
+    const result = await runAttributed({ ...plan, defects: [] }, produceConsume, {})
     expect([result.verdict, result.drained, expectationOf(result).known]).toEqual(['valid', true, []])
   })
 })

@@ -92,7 +92,7 @@ oneIn(3).describe.each<[string, Partial<ConsumerConfig>]>([
     expect(read.toSorted((a, b) => Number(a) - Number(b))).toEqual(Array.from({ length: 60 }, (_each, i) => `${i}`))
   })
 
-  it('copies exactly once, also when an instance is killed in a transaction and when one hangs past every time-out', () => {
+  it('copies exactly once, also when an instance is killed in a transaction and when one hangs past every timeout', () => {
     const cluster = new SmallCluster({ server: SERVER })
     const total = 90
     cluster.client(function* (clients) {

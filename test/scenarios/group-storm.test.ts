@@ -99,7 +99,7 @@ class Storm {
     })
   }
 
-  strike(): void {
+  inject(): void {
     const { simulation } = this.cluster
     const coordinator =
       this.cluster.of('coordinator-loaded').findLast(({ lastOffset }) => lastOffset >= 0)?.node ?? 'broker-1'
@@ -160,7 +160,7 @@ oneIn(5).describe.each([
     for (const host of MEMBERS) storm.member(host)
     for (let round = 0; round < 6; round++) {
       storm.produce(3)
-      storm.strike()
+      storm.inject()
     }
     expect(storm.calm()).toEqual(Array.from({ length: PARTITIONS }, (_, i) => i))
     expect(storm.committed()).toEqual(Array.from({ length: PARTITIONS }, () => 18))

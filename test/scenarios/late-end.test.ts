@@ -4,8 +4,8 @@
  */
 import { expect, test } from 'vitest'
 import type { DefectId } from '../../src/config/defects.ts'
-import type { MendId } from '../../src/config/mends.ts'
-import { MechanismRecorder } from '../../checkers/known-behaviour/mechanism-recorder.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import { MechanismRecorder } from '../../checkers/known-issues/mechanism-recorder.ts'
 import { SmallCluster } from './small-cluster.ts'
 import { TransactionClient } from './transaction-client.ts'
 import type { Producer } from './transaction-client.ts'
@@ -13,7 +13,7 @@ import type { Producer } from './transaction-client.ts'
 /** Result of the late EndTxn, and the values that readers see. The application aborts its second transaction. */
 function lateCopy(
   version: 1 | 2,
-  o: { defects?: readonly DefectId[]; mends?: readonly MendId[] } = {},
+  o: { defects?: readonly DefectId[]; fixes?: readonly KnownIssueId[] } = {},
 ): { late: string; values: string[]; cluster: SmallCluster } {
   const cluster = new SmallCluster({
     ...o,
@@ -70,5 +70,5 @@ test('the trace shows the mechanism to whoever knows what the client meant', () 
     if (event === opened.event) recorder.observe(told('begin'), 'client-1', 0, time)
   }
   recorder.observe(told('abort'), 'client-1', 0, 0)
-  expect(recorder.seen.list.map(({ mend, key }) => `${mend} ${key}`)).toEqual(['KAFKA-17754 orders-0'])
+  expect(recorder.seen.list.map(({ issue, key }) => `${issue} ${key}`)).toEqual(['KAFKA-17754 orders-0'])
 })

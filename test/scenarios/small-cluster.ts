@@ -15,7 +15,7 @@ import type { BuggifySite } from '../../src/config/buggify.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../src/config/cluster.ts'
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../src/config/cluster.ts'
 import type { DefectId } from '../../src/config/defects.ts'
-import type { MendId } from '../../src/config/mends.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import { objectFrameCodec } from '../../src/protocol/frame-codec.ts'
@@ -171,7 +171,7 @@ export class SmallCluster {
       server?: Partial<ServerConfig>
       rootKey?: number
       defects?: readonly DefectId[]
-      mends?: readonly MendId[]
+      fixes?: readonly KnownIssueId[]
       buggify?: readonly BuggifySite[]
       recordsVoters?: boolean
     } = {},
@@ -205,7 +205,7 @@ export class SmallCluster {
       interleaving: { kind: 'random', probability: 0.05, depth: 3 },
       choices: { mode: 'explicit', fired: [] },
       defects: new Set(o.defects),
-      mends: new Set(o.mends),
+      fixes: new Set(o.fixes),
       ...(o.buggify === undefined ? {} : { buggify: new Set(o.buggify) }),
       observers: [
         { observe: (event, node, _incarnation, time) => void this.events.push({ event, node, time }) },
@@ -235,7 +235,7 @@ export class SmallCluster {
    */
   client<T>(
     script: (clients: Clients) => Task<T>,
-    interrupt?: { readonly when: () => boolean; readonly strike: () => void },
+    interrupt?: { readonly when: () => boolean; readonly inject: () => void },
   ): T {
     let result: { value: T } | undefined
     const machine = this.simulation.machine('client-1')
@@ -250,7 +250,7 @@ export class SmallCluster {
     const isOver = (): boolean => result !== undefined || this.simulation.crashes.length > 0
     if (interrupt !== undefined) {
       this.simulation.run(this.simulation.now + 60 * US_PER_SECOND, () => interrupt.when() || isOver())
-      if (!isOver()) interrupt.strike()
+      if (!isOver()) interrupt.inject()
     }
     this.simulation.run(this.simulation.now + 60 * US_PER_SECOND, isOver)
     machine.crashProcess()

@@ -46,7 +46,7 @@ test.each<[string, readonly DefectId[], unknown]>([
     ['KAFKA-6119'],
     { second: 'NONE', committed: 'NONE', values: ['b'] },
   ],
-])('a producer that knows nothing of the time-out %s', (_, defects, expected) => {
+])('a producer that knows nothing of the timeout %s', (_, defects, expected) => {
   const cluster = clusterWith(1, defects)
   const seen = cluster.client(function* (clients) {
     const raw = new TransactionClient(clients.env, 'copier', 1)
@@ -92,7 +92,7 @@ test.each<[string, readonly DefectId[], boolean]>([
     },
     {
       when: rotates,
-      strike: () => cluster.simulation.machine(cluster.of('transaction-state').at(-1)!.node).crashProcess(),
+      inject: () => cluster.simulation.machine(cluster.of('transaction-state').at(-1)!.node).crashProcess(),
     },
   )
   expect(answer === 'NONE').toBe(isKnown)

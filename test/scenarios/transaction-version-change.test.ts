@@ -93,9 +93,9 @@ it.each([
         )
       return { committed, others, found }
     },
-    { when: () => begun === 10, strike: () => roll(1) },
+    { when: () => begun === 10, inject: () => roll(1) },
   )
-  // Known behaviour of Kafka's client, described at class Transactions: nothing is committed, and a new instance
+  // Known issue of Kafka's client, described at class Transactions: nothing is committed, and a new instance
   // continues.
   expect(seen.others).toEqual(after === 2 ? [] : ['TRANSACTION_ABORTABLE true', 'abort: INVALID_TXN_STATE false'])
   expect(seen.found).toEqual([seen.committed, seen.committed])

@@ -88,13 +88,13 @@ describe.each([1, 2] as const)('transaction.version %i', transactionVersion => {
     let done = 0
     let victim = 1
     const restarts: string[] = []
-    const strike = (): void => {
+    const inject = (): void => {
       const host = `broker-${victim}`
       cluster.simulation.machine(host).crashProcess()
       restarts.push(host)
       cluster.simulation.schedule(2_500_000, () => cluster.start(host))
       victim = (victim % 3) + 1
-      if (victim !== 1) cluster.simulation.schedule(6_000_000, strike)
+      if (victim !== 1) cluster.simulation.schedule(6_000_000, inject)
     }
     const committed = cluster.client(
       function* (clients) {
@@ -107,7 +107,7 @@ describe.each([1, 2] as const)('transaction.version %i', transactionVersion => {
         }
         return yield* read(clients)
       },
-      { when: () => done === 2, strike },
+      { when: () => done === 2, inject },
     )
     expect(restarts).toHaveLength(3)
     const numbers = Array.from({ length: 40 }, (_, i) => i)

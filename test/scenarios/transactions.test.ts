@@ -1,5 +1,5 @@
 /**
- * Tests transactions in a whole cluster, request by request: atomic across partitions, fencing, time-outs, and
+ * Tests transactions in a whole cluster, request by request: atomic across partitions, fencing, timeouts, and
  * completion by another coordinator.
  */
 import { afterEach, describe, expect, test } from 'vitest'
@@ -147,7 +147,7 @@ describe.each([1, 2] as const)('transactions of version %i', version => {
       },
       {
         when: decided,
-        strike: () => cluster.simulation.machine(cluster.of('transaction-state').at(-1)!.node).crashProcess(),
+        inject: () => cluster.simulation.machine(cluster.of('transaction-state').at(-1)!.node).crashProcess(),
       },
     )
     expect(values).toEqual(commit ? ['a0', 'a1'] : [])
@@ -168,7 +168,7 @@ describe.each([1, 2] as const)('transactions of version %i', version => {
       },
       {
         when: decided,
-        strike: () => {
+        inject: () => {
           const coordinator = cluster.of('transaction-state').at(-1)!.node
           const leader = cluster
             .of('became-leader')

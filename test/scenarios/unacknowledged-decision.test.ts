@@ -1,12 +1,12 @@
 /**
  * A new coordinator reads its log to the end, beyond the high watermark, and at once sends markers for the decisions
  * that it finds (Kafka: TransactionStateManager loads with FetchIsolation.LOG_END). If it crashes before such a
- * decision is replicated, the next coordinator does not have it and may decide differently: known behaviour
+ * decision is replicated, the next coordinator does not have it and may decide differently: known issue
  * markers-before-replication.
  */
 import { expect, test } from 'vitest'
-import { MechanismRecorder } from '../../checkers/known-behaviour/mechanism-recorder.ts'
-import type { MendId } from '../../src/config/mends.ts'
+import { MechanismRecorder } from '../../checkers/known-issues/mechanism-recorder.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { SmallCluster } from './small-cluster.ts'
 import { TransactionClient } from './transaction-client.ts'
 
@@ -14,9 +14,9 @@ import { TransactionClient } from './transaction-client.ts'
  * Values that readers see of a transaction over two partitions, after two coordinators have crashed while the third
  * replica was cut off.
  */
-function twoFailovers(...mends: readonly MendId[]): { values: string[][]; cluster: SmallCluster } {
+function twoFailovers(...fixes: readonly KnownIssueId[]): { values: string[][]; cluster: SmallCluster } {
   const cluster = new SmallCluster({
-    mends,
+    fixes,
     server: { transactionStateLogNumPartitions: 1, transactionVersion: 2, replicaLagTimeMaxMs: 60_000 },
   })
   const { network } = cluster.simulation
@@ -74,8 +74,8 @@ test('half of a transaction is seen, and the trace shows why', () => {
   expect(cluster.violations(true)).toEqual(['two-outcomes'])
   const recorder = new MechanismRecorder()
   for (const { event, node, time } of cluster.events) recorder.observe(event, node, 0, time)
-  expect(recorder.seen.list.map(({ mend, key }) => `${mend} ${key}`)).toEqual(
-    ['orders-0', 'orders-1', 'transaction app'].map(key => `markers-before-replication ${key}`),
+  expect(recorder.seen.list.map(({ issue, key }) => `${issue} ${key}`)).toEqual(
+    ['orders-0', 'orders-1', 'transaction payer'].map(key => `markers-before-replication ${key}`),
   )
 })
 

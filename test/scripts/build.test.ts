@@ -63,7 +63,7 @@ it('compiles what has changed, and deletes what a deleted source has left', () =
     expect(existsSync(join(root, 'dist', left)), left).toBe(false)
 })
 
-it('mends a file of dist that was edited or deleted', () => {
+it('fixes a file of dist that was edited or deleted', () => {
   write('dist/src/index.js', 'broken')
   rmSync(join(root, 'dist/src/parts/two.js'))
   expect(build(root)).toBe(0)

@@ -45,7 +45,7 @@ describe('a definition of services', () => {
     [{ services: { prices: {} } }, 'has no entry in services.prices'],
     [{ standIns: ['ioredis'] }, 'has standIns: ["ioredis"]'],
     [{ standIns: { ioredis: {} } }, 'has standIns with ioredis: {}'],
-    [{ standIns: { ioredis: './redis.js' } }, 'has a stand-in for ioredis that does not exist: ./redis.js'],
+    [{ standIns: { ioredis: './redis.js' } }, 'has a stub for ioredis that does not exist: ./redis.js'],
     [{ requires: ['luck'] }, "has requires with 'luck'"],
   ])('is refused: %j', (given, problem) => {
     expect(problemOf(given)).toContain(problem)

@@ -158,7 +158,7 @@ describe('a broken connection', () => {
     expect(lateness).toEqual(new Set([true, false]))
   })
 
-  it('by chance loses its request or not, while the client sees a reset', () => {
+  it('randomly loses its request or not, while the client sees a reset', () => {
     const outcomes = new Set<string>()
     for (let rootKey = 0; rootKey < 12; rootKey++) {
       const simulation = world(HOSTS, {
@@ -271,7 +271,7 @@ describe('an operating system that hears nothing from the other end', () => {
     expect(seconds(log.slice(1))).toEqual(['7875 s client timed-out'])
   })
 
-  it('waits for ever in a simulation whose clients have time-outs of their own', () => {
+  it('waits for ever in a simulation whose clients have timeouts of their own', () => {
     const simulation = world(HOSTS)
     const log: string[] = []
     const { client } = connected(simulation, log)

@@ -55,7 +55,7 @@ export function world(hosts: readonly string[], options: Partial<SimulationOptio
     interleaving: { kind: 'off', probability: 0, depth: 0 },
     choices: { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 0 },
     defects: new Set(),
-    mends: new Set(),
+    fixes: new Set(),
     observers: [],
     epochMs: 1_700_000_000_000,
     ...options,

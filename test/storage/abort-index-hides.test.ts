@@ -1,5 +1,5 @@
 /**
- * Known behaviour abort-index-hides-next: a follower may fetch the end of a transaction together with later batches
+ * Known issue abort-index-hides-next: a follower may fetch the end of a transaction together with later batches
  * (UnifiedLog#append). Tests the entry that it writes into its abort index, and the aborted transactions that
  * read_committed consumers get once it leads.
  */
@@ -28,8 +28,8 @@ function leader() {
  * A follower copies this log in one fetch or batch by batch. It then becomes leader, and the second transaction of
  * producer 7 is aborted.
  */
-function follower(pieces: 'one' | 'each', mended = false) {
-  const env = new FakeEnv(new FakeDisk(), mended ? { mends: new Set(['abort-index-hides-next']) } : {})
+function follower(pieces: 'one' | 'each', fixed = false) {
+  const env = new FakeEnv(new FakeDisk(), fixed ? { fixes: new Set(['abort-index-hides-next']) } : {})
   const log = openLog(env, {
     server: { transactionPartitionVerificationEnable: false },
     config: { indexIntervalBytes: 0 },
@@ -60,7 +60,7 @@ describe('the abort index of a follower', () => {
     expect(firstOffsets(10_000)).toEqual([2, 3])
   })
 
-  it('does not when each batch comes by itself, or mended', () => {
+  it('does not when each batch comes by itself, or fixed', () => {
     expect(follower('each')).toMatchObject({ aborted: [[7, 2]], told: [] })
     expect(follower('one', true).aborted).toEqual([[7, 2]])
   })

@@ -76,7 +76,7 @@ class Book {
   }
 }
 
-function* life(env: Env, book: Book, logRecoveryMs: number): Task<void> {
+function* runIncarnation(env: Env, book: Book, logRecoveryMs: number): Task<void> {
   const manager = new LogManager(env, { ...SERVER, logRecoveryMs }, () => CONFIG)
   book.starts++
   const { cleanShutdown } = yield* manager.load()
@@ -127,7 +127,7 @@ describe('a log that is killed again and again', () => {
         const book = new Book()
         let now = 0
         for (let incarnation = 0; incarnation < 5; incarnation++) {
-          machine.start(env => env.spawn('life', life(env, book, logRecoveryMs)))
+          machine.start(env => env.spawn('life', runIncarnation(env, book, logRecoveryMs)))
           simulation.run((now += 10_000 + ((rootKey * 7919 + incarnation * 104_729) % 50_000)))
           if (simulation.crashes.length > 0)
             throw Object.assign(new Error(`root key ${rootKey}, incarnation ${incarnation}`), {

@@ -1,10 +1,10 @@
 /**
- * Known behaviour expired-producer-repeats: a broker forgets producers that were silent for producer.id.expiration.ms,
+ * Known issue expired-producer-repeats: a broker forgets producers that were silent for producer.id.expiration.ms,
  * and then appends a late copy of an old batch again (ProducerStateManager#removeExpiredProducers,
  * ProducerAppendInfo#checkSequence).
  */
 import { expect, it } from 'vitest'
-import type { MendId } from '../../src/config/mends.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { buildEndTxnMarker } from '../../src/protocol/records/control-records.ts'
 import { FakeEnv } from './fake-env.ts'
 import { openLog, sequenced, transactional } from './log-fixture.ts'
@@ -14,10 +14,10 @@ const DAY_MS = 86_400_000
 
 /** Length of the log after a copy of its only batch has arrived two days later. */
 function lengthAfterCopy(
-  mends: readonly MendId[],
+  fixes: readonly KnownIssueId[],
   forget: (log: ReturnType<typeof openLog>, env: FakeEnv) => ReturnType<typeof openLog>,
 ): { readonly length: number; readonly told: number } {
-  const env = new FakeEnv(undefined, { mends: new Set(mends) })
+  const env = new FakeEnv(undefined, { fixes: new Set(fixes) })
   const log = openLog(env)
   log.appendAsLeader(sequenced(PRODUCER, 0), 0, 'client')
   env.clock += 2 * DAY_MS
@@ -44,10 +44,10 @@ it('appends a repeat of a producer that has expired, and says whom it has forgot
 it.each([
   [[], { aborted: 0, told: 1 }],
   [['empty-state-skips-replay'], { aborted: 1, told: 0 }],
-] satisfies [MendId[], object][])(
-  'truncates the marker of an expired producer, with the mends %j',
-  (mends, expected) => {
-    const env = new FakeEnv(undefined, { mends: new Set(mends) })
+] satisfies [KnownIssueId[], object][])(
+  'truncates the marker of an expired producer, with the fixes %j',
+  (fixes, expected) => {
+    const env = new FakeEnv(undefined, { fixes: new Set(fixes) })
     const log = openLog(env)
     const abort = buildEndTxnMarker({
       commit: false,

@@ -8,7 +8,7 @@ import { Future as FutureCell } from '../../src/base/task.ts'
 import type { Buggify } from '../../src/config/buggify.ts'
 import { NO_BUGGIFY } from '../../src/config/buggify.ts'
 import type { Defects } from '../../src/config/defects.ts'
-import type { Mends } from '../../src/config/mends.ts'
+import type { Fixes } from '../../src/config/known-issues/known-issues.ts'
 import type { Disk, File } from '../../src/env/disk.ts'
 import type { Env, Timer } from '../../src/env/env.ts'
 import type { Network } from '../../src/env/network.ts'
@@ -128,7 +128,7 @@ export class FakeEnv implements Env {
   readonly disks: readonly Disk[]
   readonly buggify: Buggify
   readonly defects: Defects
-  readonly mends: Mends
+  readonly fixes: Fixes
   readonly newestRequests = new Map<string, number>()
   readonly observations: Observation[] = []
   clock: number
@@ -137,11 +137,11 @@ export class FakeEnv implements Env {
   private readonly ready: (() => void)[] = []
   private timers: { at: number; callback: () => void }[] = []
 
-  constructor(disk = new FakeDisk(), o: { defects?: Defects; mends?: Mends; buggify?: Buggify; clock?: number } = {}) {
+  constructor(disk = new FakeDisk(), o: { defects?: Defects; fixes?: Fixes; buggify?: Buggify; clock?: number } = {}) {
     this.disk = disk
     this.disks = [disk]
     this.defects = o.defects ?? new Set()
-    this.mends = o.mends ?? new Set()
+    this.fixes = o.fixes ?? new Set()
     this.buggify = o.buggify ?? NO_BUGGIFY
     this.clock = o.clock ?? 1_000_000
     disk.delay = () => this.turn()

@@ -1,6 +1,6 @@
 /** A write to an index fails without an I/O error: what the log is like afterwards, and after a restart. */
 import { describe, expect, it } from 'vitest'
-import type { MendId } from '../../src/config/mends.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { DiskError } from '../../src/env/disk.ts'
 import type { Env } from '../../src/env/env.ts'
 import { buildEndTxnMarker } from '../../src/protocol/records/control-records.ts'
@@ -59,7 +59,7 @@ describe('an index that fills up during the append of a follower', () => {
   })
 
   it('lacks the further entries with the fix', () => {
-    const log = openLog(new FakeEnv(new FakeDisk(), { mends: new Set(['failed-index-repeats-offsets']) }), SMALL_INDEX)
+    const log = openLog(new FakeEnv(new FakeDisk(), { fixes: new Set(['failed-index-repeats-offsets']) }), SMALL_INDEX)
     log.appendAsFollower(fetched(), 0)
     expect(log.logEndOffset).toBe(5)
     expect(log.segments[0]!.timeIndex.entries).toBe(2)
@@ -168,7 +168,7 @@ describe('a failed write to the transaction index', () => {
 describe.each([
   ['failed-index-repeats-offsets', '.index'],
   ['failed-index-loses-abort', '.txnindex'],
-] satisfies [MendId, string][])('the mend %s', (mend, suffix) => {
+] satisfies [KnownIssueId, string][])('the fix %s', (issue, suffix) => {
   function abortOn(disk: FakeDisk, env: Env): void {
     const log = openLog(env, EVERY_BATCH)
     transactional(log, 7, 0)
@@ -178,13 +178,13 @@ describe.each([
 
   it('makes the failure an I/O error', () => {
     const disk = new FakeDisk()
-    expect(() => abortOn(disk, new FakeEnv(disk, { mends: new Set([mend]) }))).toThrow(DiskError)
+    expect(() => abortOn(disk, new FakeEnv(disk, { fixes: new Set([issue]) }))).toThrow(DiskError)
   })
 
   it('takes one of several log directories offline', () => {
     const disk = new FakeDisk()
     const guarded = new GuardedDisk(disk, () => undefined)
-    const env = new LogDirectoryEnv(new FakeEnv(disk, { mends: new Set([mend]) }), guarded)
+    const env = new LogDirectoryEnv(new FakeEnv(disk, { fixes: new Set([issue]) }), guarded)
     expect(() => abortOn(disk, env)).toThrow('KAFKA_STORAGE_ERROR')
     expect(guarded.isOffline).toBe(true)
   })

@@ -30,7 +30,7 @@ function machine(
     interleaving: { kind: 'off', probability: 0, depth: 0 },
     choices: { mode: 'explicit', fired: [] },
     defects: new Set(),
-    mends: new Set(),
+    fixes: new Set(),
     observers: [],
     epochMs: 1_700_000_000_000,
   })

@@ -197,16 +197,16 @@ it.each([
   [[], 7],
   [['diverged-below-log-start'], 3],
 ] as const)(
-  'below the log start a leader does not know where an epoch ended, unless that is mended (%j)',
-  (mends, endOffset) => {
-    const env = new FakeEnv(undefined, { mends: new Set(mends) })
+  'below the log start a leader does not know where an epoch ended, unless that is fixed (%j)',
+  (fixes, endOffset) => {
+    const env = new FakeEnv(undefined, { fixes: new Set(fixes) })
     const log = openLog(env)
     fill(log, 3)
     fill(log, 9, 1)
     log.updateHighWatermark(12)
     log.maybeIncrementLogStartOffset(7, 'delete-records')
     expect(log.endOffsetForEpoch(0)).toEqual({ epoch: 0, endOffset })
-    const again = openLog(new FakeEnv(env.disk, { mends: new Set(mends) }), {
+    const again = openLog(new FakeEnv(env.disk, { fixes: new Set(fixes) }), {
       clean: true,
       logStartOffset: 7,
       highWatermark: 12,

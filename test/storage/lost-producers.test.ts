@@ -1,10 +1,10 @@
 /**
- * Tests that a replica reports which producers it loses by known behaviours of Kafka, however it rebuilds their state.
+ * Tests that a replica reports which producers it loses by known issues of Kafka, however it rebuilds their state.
  * Recovery builds separate states for segments (LogLoader), and a log that has moved to another log directory is read
  * again.
  */
 import { describe, expect, it } from 'vitest'
-import type { MendId } from '../../src/config/mends.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import type { Log } from '../../src/storage/log.ts'
 import { CompactedLog, RETENTION_MS } from './cleaner/compacted-log.ts'
 import { FakeEnv } from './fake-env.ts'
@@ -20,8 +20,8 @@ function copyInto(copy: Log, log: Log): Log {
 }
 
 /** Replaces `log` by a copy, as a move to another log directory does. */
-function moved(log: Log, mends: readonly MendId[] = []): { readonly env: FakeEnv; readonly log: Log } {
-  const env = new FakeEnv(undefined, { mends: new Set(mends) })
+function moved(log: Log, fixes: readonly KnownIssueId[] = []): { readonly env: FakeEnv; readonly log: Log } {
+  const env = new FakeEnv(undefined, { fixes: new Set(fixes) })
   const copy = openLog(env, { ...EVERY_SEGMENT, observe: false })
   if (log.logStartOffset > 0) copy.truncateFullyAndStartAt(log.logStartOffset)
   copyInto(copy, log)
@@ -66,8 +66,8 @@ describe('the empty marker of a producer', () => {
 
 describe('a producer whose batches lie below the log start', () => {
   /** Retention has removed the producer's batches, and another producer has written since. */
-  function expired(mends: readonly MendId[] = []): { readonly env: FakeEnv; readonly log: Log } {
-    const env = new FakeEnv(undefined, { mends: new Set(mends) })
+  function expired(fixes: readonly KnownIssueId[] = []): { readonly env: FakeEnv; readonly log: Log } {
+    const env = new FakeEnv(undefined, { fixes: new Set(fixes) })
     const log = openLog(env, { config: { segmentBytes: 100, retentionMs: 100 } })
     for (const sequence of [0, 1]) log.appendAsLeader(sequenced(PRODUCER, sequence), 0, 'client')
     log.updateHighWatermark(log.logEndOffset)
@@ -87,17 +87,17 @@ describe('a producer whose batches lie below the log start', () => {
     expect(restarted.observed('producer-forgotten')).toMatchObject(FORGOTTEN)
   })
 
-  it('is lost by a log that has moved, which reports it, and kept with --mend', () => {
+  it('is lost by a log that has moved, which reports it, and kept with --fix', () => {
     const plain = moved(expired().log)
     expect([known(plain.log), plain.env.observed('producer-forgotten')]).toMatchObject([[], FORGOTTEN])
-    const mended = moved(expired().log, ['producer-state-behind-log-start'])
-    expect([known(mended.log), mended.env.observed('producer-forgotten')]).toEqual([[PRODUCER], []])
+    const fixed = moved(expired().log, ['producer-state-behind-log-start'])
+    expect([known(fixed.log), fixed.env.observed('producer-forgotten')]).toEqual([[PRODUCER], []])
   })
 
   it('is forgotten where a power cut has taken the files that held the log start', () => {
     const { env } = expired(['producer-state-behind-log-start'])
-    const cut = (mends: readonly MendId[]): { readonly env: FakeEnv; readonly log: Log } => {
-      const restarted = new FakeEnv(env.disk.copy(), { mends: new Set(mends) })
+    const cut = (fixes: readonly KnownIssueId[]): { readonly env: FakeEnv; readonly log: Log } => {
+      const restarted = new FakeEnv(env.disk.copy(), { fixes: new Set(fixes) })
       return { env: restarted, log: openLog(restarted, { logStartOffset: 5 }) }
     }
     const plain = cut([])

@@ -1,11 +1,11 @@
 /**
- * Known behaviour producer-state-behind-log-start: retention removes a producer's batches but keeps its state. The next
+ * Known issue producer-state-behind-log-start: retention removes a producer's batches but keeps its state. The next
  * reload (ProducerStateManager#truncateAndReload) drops the snapshots at or below the log start, and with them this
  * state. A replica that starts at its leader's log start never receives the state
  * (ProducerStateManager#truncateFullyAndStartAt).
  */
 import { describe, expect, it } from 'vitest'
-import type { MendId } from '../../src/config/mends.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import type { Log } from '../../src/storage/log.ts'
 import { FakeEnv } from './fake-env.ts'
 import { batch, openLog, sequenced } from './log-fixture.ts'
@@ -13,8 +13,8 @@ import { batch, openLog, sequenced } from './log-fixture.ts'
 const PRODUCER = 7
 
 /** Retention removes both batches of a producer. Then a batch of another producer is appended and truncated. */
-function truncatedAfterRetention(mends: readonly MendId[]): { env: FakeEnv; producers: () => number[] } {
-  const env = new FakeEnv(undefined, { mends: new Set(mends) })
+function truncatedAfterRetention(fixes: readonly KnownIssueId[]): { env: FakeEnv; producers: () => number[] } {
+  const env = new FakeEnv(undefined, { fixes: new Set(fixes) })
   const log = openLog(env, { config: { retentionMs: 100 } })
   log.appendAsLeader(sequenced(PRODUCER, 0), 0, 'client')
   log.appendAsLeader(sequenced(PRODUCER, 1), 0, 'client')
@@ -37,7 +37,7 @@ describe('a truncation to the log start', () => {
     ])
   })
 
-  it('keeps it when mended', () => {
+  it('keeps it when fixed', () => {
     const { env, producers } = truncatedAfterRetention(['producer-state-behind-log-start'])
     expect(producers()).toEqual([PRODUCER])
     expect(env.observations.some(({ kind }) => kind === 'producer-forgotten')).toBe(false)
@@ -45,10 +45,10 @@ describe('a truncation to the log start', () => {
 })
 
 /** The leader has three batches, the third not replicated yet. A replica starts its log again at offset 2. */
-function begunAnew(mends: readonly MendId[]): { env: FakeEnv; replica: Log } {
+function begunAnew(fixes: readonly KnownIssueId[]): { env: FakeEnv; replica: Log } {
   const leader = openLog(new FakeEnv())
   for (const sequence of [0, 1, 2]) leader.appendAsLeader(sequenced(PRODUCER, sequence), 0, 'client')
-  const env = new FakeEnv(undefined, { mends: new Set(mends) })
+  const env = new FakeEnv(undefined, { fixes: new Set(fixes) })
   const replica = openLog(env)
   // The replica's own batch was never committed.
   replica.appendAsLeader(sequenced(PRODUCER + 1, 0), 0, 'client')
@@ -70,7 +70,7 @@ describe("a replica that begins at its leader's log start", () => {
     expect(replica.logEndOffset).toBe(3)
   })
 
-  it('knows, with --mend, the producers below its start but no batches that it has not copied yet, even after a restart', () => {
+  it('knows, with --fix, the producers below its start but no batches that it has not copied yet, even after a restart', () => {
     const { env, replica } = begunAnew(['producer-state-behind-log-start', 'KAFKA-5494-snapshot'])
     const reopened = openLog(env, { logStartOffset: 2, highWatermark: 2 })
     for (const log of [replica, reopened]) {
@@ -84,8 +84,8 @@ describe("a replica that begins at its leader's log start", () => {
 
 describe('a restart of a follower whose log start has moved before its first snapshot', () => {
   /** The follower has one batch of the producer, which its leader has deleted. */
-  function restarted(mends: readonly MendId[], isSegmentDeleted: boolean): number[] {
-    const env = new FakeEnv(undefined, { mends: new Set(mends) })
+  function restarted(fixes: readonly KnownIssueId[], isSegmentDeleted: boolean): number[] {
+    const env = new FakeEnv(undefined, { fixes: new Set(fixes) })
     const log = openLog(env, { config: { retentionMs: 100 } })
     log.appendAsLeader(sequenced(PRODUCER, 0), 0, 'client')
     log.updateHighWatermark(1)
@@ -97,7 +97,7 @@ describe('a restart of a follower whose log start has moved before its first sna
     return reopened.producers.describe().map(({ producerId }) => producerId)
   }
 
-  it.each([true, false])('keeps the producer only when mended (segment deleted: %s)', isSegmentDeleted => {
+  it.each([true, false])('keeps the producer only when fixed (segment deleted: %s)', isSegmentDeleted => {
     expect(restarted([], isSegmentDeleted)).toEqual([])
     expect(restarted(['producer-state-behind-log-start'], isSegmentDeleted)).toEqual([PRODUCER])
   })

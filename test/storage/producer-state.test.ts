@@ -52,13 +52,13 @@ describe('idempotent append', () => {
     expect(produce(log, 1, 0)).toBe(OUT_OF_ORDER)
   })
 
-  it('accepts any first sequence, unless mended', () => {
+  it('accepts any first sequence, unless fixed', () => {
     const env = new FakeEnv()
     expect(produce(openLog(env), 1, 5)).toBe(0)
     expect(env.observed('first-sequence-accepted')).toMatchObject([{ producerId: 1, firstSequence: 5 }])
-    const mended = openLog(new FakeEnv(undefined, { mends: new Set(['KAFKA-14359']) }))
-    expect(produce(mended, 1, 5)).toBe(OUT_OF_ORDER)
-    expect(produce(mended, 1, 0)).toBe(0)
+    const fixed = openLog(new FakeEnv(undefined, { fixes: new Set(['KAFKA-14359']) }))
+    expect(produce(fixed, 1, 5)).toBe(OUT_OF_ORDER)
+    expect(produce(fixed, 1, 0)).toBe(0)
   })
 
   it('wraps sequences to zero', () => {
@@ -109,13 +109,13 @@ describe('producer snapshots', () => {
     expect(reopened.observed('dedup-window-shrunk').length).toBe(1)
   })
 
-  it('keep all five when mended', () => {
-    const mends = new Set(['KAFKA-5494-snapshot'] as const)
-    const env = new FakeEnv(undefined, { mends })
+  it('keep all five when fixed', () => {
+    const fixes = new Set(['KAFKA-5494-snapshot'] as const)
+    const env = new FakeEnv(undefined, { fixes })
     const log = openLog(env)
     for (let i = 0; i < 7; i++) produce(log, 1, i)
     env.run(log.close())
-    const reloaded = openLog(new FakeEnv(env.disk, { mends }), { clean: true })
+    const reloaded = openLog(new FakeEnv(env.disk, { fixes }), { clean: true })
     for (let i = 2; i < 7; i++) expect(produce(reloaded, 1, i)).toBe(`duplicate of ${i}`)
     expect(produce(reloaded, 1, 1)).toBe(OUT_OF_ORDER)
   })

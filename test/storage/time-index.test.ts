@@ -56,8 +56,8 @@ const filesOf = (env: FakeEnv, suffix: string): string[] =>
 
 describe('the time index', () => {
   it.each(SEEDS)('answers as a walk through the log does (%d)', seed => {
-    const mended = { mends: new Set(['timestamp-below-log-start'] as const) }
-    const env = new FakeEnv(undefined, mended)
+    const fixed = { fixes: new Set(['timestamp-below-log-start'] as const) }
+    const env = new FakeEnv(undefined, fixed)
     const log = openLog(env, { config: SMALL })
     fill(log, seed, 30)
     expect(log.segments.length).toBeGreaterThan(2)
@@ -70,14 +70,14 @@ describe('the time index', () => {
     fill(log, seed + 100, 10)
     log.maybeIncrementLogStartOffset(7, 'delete-records')
     expectRight(log)
-    expectRight(openLog(new FakeEnv(env.disk.copy(), mended), { config: SMALL, logStartOffset: 7 }))
+    expectRight(openLog(new FakeEnv(env.disk.copy(), fixed), { config: SMALL, logStartOffset: 7 }))
     env.run(log.close())
-    expectRight(openLog(new FakeEnv(env.disk, mended), { config: SMALL, clean: true, logStartOffset: 7 }))
+    expectRight(openLog(new FakeEnv(env.disk, fixed), { config: SMALL, clean: true, logStartOffset: 7 }))
   })
 
-  it('known behaviour: a record below the log start hides the younger ones of later segments (UnifiedLog#searchOffsetInLocalLog)', () => {
-    const found = (mends: readonly ['timestamp-below-log-start'] | readonly []) => {
-      const env = new FakeEnv(undefined, { mends: new Set(mends) })
+  it('known issue: a record below the log start hides the younger ones of later segments (UnifiedLog#searchOffsetInLocalLog)', () => {
+    const found = (fixes: readonly ['timestamp-below-log-start'] | readonly []) => {
+      const env = new FakeEnv(undefined, { fixes: new Set(fixes) })
       const log = openLog(env, { config: { ...SMALL, segmentBytes: 200 } })
       for (const timestamp of [EPOCH + 9, EPOCH, EPOCH, EPOCH + 9])
         log.appendAsLeader(batch(['a'], { timestamp }), 0, 'client')
@@ -94,9 +94,9 @@ describe('the time index', () => {
     ])
   })
 
-  it('known behaviour: so do those of any number of segments below the log start that retention has yet to remove', () => {
-    const found = (mends: readonly ['timestamp-below-log-start'] | readonly []) => {
-      const env = new FakeEnv(undefined, { mends: new Set(mends) })
+  it('known issue: so do those of any number of segments below the log start that retention has yet to remove', () => {
+    const found = (fixes: readonly ['timestamp-below-log-start'] | readonly []) => {
+      const env = new FakeEnv(undefined, { fixes: new Set(fixes) })
       const log = openLog(env, { config: { ...SMALL, segmentBytes: 80 } })
       for (let record = 0; record < 4; record++) log.appendAsLeader(batch(['a'], { timestamp: EPOCH + 9 }), 0, 'client')
       log.updateHighWatermark(4)

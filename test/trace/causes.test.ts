@@ -65,7 +65,7 @@ function pair(
 const REQUEST = ['client > server a delivered', 'client > server a sent']
 
 describe('the cause of', () => {
-  it('an answer is the request, and that of what follows the answer', () => {
+  it('an response is the request, and that of what follows the response', () => {
     const { trace, simulation, connection } = pair((env, text, respond) => {
       mark(env, 'handles')
       respond(`re ${text}`)
@@ -151,7 +151,7 @@ describe('the cause of', () => {
     expect(story(trace, 'client refused')).toEqual(['client refused', 'server stopped'])
   })
 
-  it('a frame that a chance event loses is that event, caused by the sending', () => {
+  it('a frame that a random event loses is that event, caused by the sending', () => {
     const choices = { mode: 'explicit', fired: [{ key: 'break:client>server:0:1', value: 0 }] } as const
     const { trace, simulation, connection } = pair(() => {}, { choices })
     connection.send(request('a'))

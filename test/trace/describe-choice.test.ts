@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { describeChoice } from '../../src/trace/words/describe-choice.ts'
 
-describe('a choice of chance in words', () => {
+describe('a random choice in words', () => {
   it.each([
     ['delay:client-1>broker-3:0:46', 766_000, 'the 46th Produce request from client-1 to broker-3 is 766 ms late'],
     [
@@ -18,7 +18,7 @@ describe('a choice of chance in words', () => {
       1,
       'the 2nd handshake packet from a to b never gets past the blocked way, nor does what is behind it',
     ],
-    ['interleave:broker-1:log.flush:7', 3_200, "broker-1 loses the processor for 3.2 ms at its 7th pause 'log.flush'"],
+    ['interleave:broker-1:log.flush:7', 3_200, "broker-1 is preempted for 3.2 ms at its 7th pause 'log.flush'"],
     [
       'lossy:broker-1:data/t-0/0.log:2',
       0,

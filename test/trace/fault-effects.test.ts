@@ -5,7 +5,7 @@ import { at, fault, MS, SmallWorld } from '../nemesis/small-world.ts'
 
 const durationUs = 50 * MS
 
-/** Strikes with one fault, and lists what the trace says of it: `time host {effect}`, with times in milliseconds. */
+/** Injects one fault, and lists what the trace says of it: `time host {effect}`, with times in milliseconds. */
 function effects(action: FaultAction, o: { beyond?: boolean; disks?: number } = {}): readonly string[] {
   const trace = new ColumnarTrace()
   const world = new SmallWorld([fault(action, { id: 7 })], {

@@ -35,7 +35,7 @@ describe('the timeline of a run', () => {
     expect(valueAt(timeline.activeController, CRASHES[0])).toEqual({ host: 'controller-101', epoch: 1 })
   })
 
-  it('has the faults with the hosts that they struck, and their events there', () => {
+  it('has the faults with the hosts that they hit, and their events there', () => {
     expect(timeline.faults.map(({ hosts, from }) => [hosts, from])).toEqual([
       [['broker-2'], CRASHES[0]],
       [['broker-3'], CRASHES[1]],

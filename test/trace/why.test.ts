@@ -9,7 +9,7 @@ import { type TracedRun, traceRun } from '../../src/artifacts/failure-report.ts'
 import { chainLines } from '../../src/cli/commands/why.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { judgePlan } from '../../src/trial/judge-trial.ts'
 import { chainTo } from '../../src/trace/timeline/chain.ts'
@@ -35,7 +35,7 @@ async function occursWithout(
   workload: Workload,
 ): Promise<boolean> {
   const faults = plan.faults.map(one => (one.id === fault ? { ...one, isMoment: true as const } : one))
-  const { findings } = await runExcused({ ...plan, faults }, workload, {})
+  const { findings } = await runAttributed({ ...plan, faults }, workload, {})
   const { anomaly } = finding ?? result.findings[0]!
   return findings.some(other => other.anomaly === anomaly)
 }

@@ -40,7 +40,7 @@ export default { workloads: [defineWorkload({ name: 'hangs', clients: { async ha
   const code = await new Promise(resolve => void child.on('close', resolve))
   expect(code).toBe(143)
   expect(output.text).toMatch(/interrupted: finishing the trials that run/)
-  // A trial that is given up because it hangs would count as undecided.
+  // A trial that is given up because it hangs would count as unknown.
   expect(output.text).toMatch(/^0 trials: /m)
 })
 

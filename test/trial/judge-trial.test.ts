@@ -1,13 +1,13 @@
 /**
- * Tests findings that need two mends to be excused. In this plan, two known behaviours can each duplicate a batch, so a
- * single mend leaves the other.
+ * Tests findings that need two fixes to be explained. In this plan, two known issues can each duplicate a batch, so a
+ * single fix leaves the other.
  */
 import { describe, expect, it } from 'vitest'
 import type { DefectId } from '../../src/config/defects.ts'
-import type { MendId } from '../../src/config/mends.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { shrinkFailure } from '../../src/trial/shrink-failure.ts'
 import { readPlanFile } from '../../src/trial/input/plan-file.ts'
 import { runPlan, runTrial } from '../../src/trial/run-plan.ts'
@@ -19,16 +19,16 @@ const { plan } = readPlanFile('test/corpus/known-forgotten-then-shortened.trial.
 const FORGOTTEN = 'producer-state-behind-log-start'
 const SHORTENED = 'KAFKA-5494-snapshot'
 
-describe('two known behaviours that lead to one anomaly', () => {
-  it('excuse it together, though neither mend alone removes it', LONG, async () => {
-    const left = async (mends: readonly MendId[]): Promise<number> =>
-      (await runTrial({ ...plan, mends }, userActions, {})).findings.filter(
+describe('two known issues that lead to one anomaly', () => {
+  it('explain it together, though neither fix alone removes it', LONG, async () => {
+    const left = async (fixes: readonly KnownIssueId[]): Promise<number> =>
+      (await runTrial({ ...plan, mends: fixes }, userActions, {})).findings.filter(
         ({ anomaly, status }) => anomaly === 'duplicate' && status === 'bad',
       ).length
-    for (const mends of [[], [FORGOTTEN], [SHORTENED]] as const)
-      expect(await left(mends), mends.join()).toBeGreaterThan(0)
+    for (const fixes of [[], [FORGOTTEN], [SHORTENED]] as const)
+      expect(await left(fixes), fixes.join()).toBeGreaterThan(0)
     expect(await left([FORGOTTEN, SHORTENED])).toBe(0)
-    const { verdict, findings } = await runExcused(plan, userActions, {})
+    const { verdict, findings } = await runAttributed(plan, userActions, {})
     expect(verdict).toBe('valid')
     expect([...new Set(findings.map(({ status, known }) => `${status} ${known?.mend}`))]).toEqual([
       `known ${FORGOTTEN}`,
@@ -43,14 +43,15 @@ describe('two known behaviours that lead to one anomaly', () => {
     const observers = [{ observe: ({ kind }: { kind: string }) => void (starts += kind === 'process-started' ? 1 : 0) }]
     await runTrial(plan, userActions, { observers })
     const once = starts
-    await runExcused(plan, userActions, { observers })
+    await runAttributed(plan, userActions, { observers })
     expect(once).toBeGreaterThan(0)
     expect(starts).toBe(2 * once)
   })
 })
 
 it('a cluster that never comes up has failed, whatever was to happen then: three candidates of KAFKA-18345 wait for as long as each other', () => {
-  // Under another name the workload has the usual share of close-ups, and the seed gives a wide plan with three voters.
+  // Under another name the workload has the usual share of single-partition plans, and the seed gives a full-cluster
+  // plan with three voters.
   const wide = generatePlan('ivvgy8lx0', DEFAULT_GENERATE_OPTIONS, { ...produceConsume, name: 'wide' })
   const run = (defects: readonly DefectId[]) => runPlan({ ...wide, defects }, produceConsume)
   const { verdict, findings, faults, drained } = run(['KAFKA-18345'])
@@ -59,9 +60,9 @@ it('a cluster that never comes up has failed, whatever was to happen then: three
   expect(run([]).verdict).toBe('valid')
 })
 
-it('what is known of a plan is known of what it shrinks to, by the same mend', LONG, async () => {
+it('what is known of a plan is known of what it shrinks to, by the same fix', LONG, async () => {
   const whole = readPlanFile('test/corpus/known-producer-snapshot.trial.json').plan
-  const first = await runExcused(whole, userActions, {})
+  const first = await runAttributed(whole, userActions, {})
   const known = first.findings.find(({ status }) => status === 'known')!
   const { finding, before, after } = await shrinkFailure(
     { plan: whole, workload: userActions, result: first, finding: known },
@@ -71,7 +72,7 @@ it('what is known of a plan is known of what it shrinks to, by the same mend', L
   expect(after.operations).toBeLessThan(before.operations)
 })
 
-it("what is nobody's known behaviour does not shrink to what is", LONG, async () => {
+it("what is nobody's known issue does not shrink to what is", LONG, async () => {
   const whole = readPlanFile('test/corpus/known-producer-snapshot.trial.json').plan
   const first = await runTrial(whole, userActions, {})
   const bad = first.findings.find(({ status }) => status === 'bad')!

@@ -8,7 +8,7 @@ import { defineWorkload, type ScriptContext, type Workload } from '../../src/ind
 import type { Fault } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { type Failure, shrinkFailure } from '../../src/trial/shrink-failure.ts'
 import { sameReason, shapeOf } from '../../src/trial/same-failure.ts'
 import { firstBad } from '../../src/trial/trial-result.ts'
@@ -34,7 +34,7 @@ async function shrunk(workload: Workload): Promise<Failure> {
     workload,
   )
   const plan = { ...drawn, faults: [PAUSE, CRASH] }
-  const result = await runExcused(plan, workload, {})
+  const result = await runAttributed(plan, workload, {})
   return shrinkFailure({ plan, workload, result, finding: firstBad(result)! }, { shrinkBudget: 60 })
 }
 

@@ -287,7 +287,7 @@ describe("an error in the user's code", () => {
     )
   })
 
-  it('is found out when a loop waits for nothing, and time stands still', async () => {
+  it('is found out when a loop waits for nothing, and time is paused', async () => {
     const { findings } = await run({
       clients: {
         async billing(context) {
@@ -296,7 +296,7 @@ describe("an error in the user's code", () => {
       },
     })
     expect(findings[0]?.title).toMatch(
-      /^client-3 \(billing\) died of its own error: .*time stands still until it waits for something/,
+      /^client-3 \(billing\) died of its own error: .*time is paused until it waits for something/,
     )
   })
 })

@@ -102,7 +102,7 @@ describe('a right consumer', () => {
 
   it('may end with an error, as long as its supervisor starts it again', LONG, async () => {
     const billing: Client = async context => {
-      // Its first life ends after the faults have healed, with everything still to be done.
+      // Its first incarnation ends after the faults have healed, with everything still to be done.
       while (context.incarnation === 0 && !context.isStopping) await context.sleep(100)
       if (context.incarnation === 0) throw new Error('out of memory')
       const step = write(context)

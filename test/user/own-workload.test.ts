@@ -97,7 +97,7 @@ describe("what a workload of one's own may do", () => {
     expect(seen).toEqual(['0 k hello y 1 1'])
   })
 
-  it('is undecided, and says why, when a script waits for something outside the simulation', LONG, async () => {
+  it('is unknown, and says why, when a script waits for something outside the simulation', LONG, async () => {
     const workload = defineWorkload({ name: 'waits', clients: { waits: () => new Promise(() => {}) } })
     expect(await failureOf(runTrials({ workload, ...one }))).toMatch(/waits for something outside the simulation/)
   })
@@ -133,10 +133,10 @@ describe("what a workload of one's own may do", () => {
     expect(() => defineWorkload({ name: 'odd', records: [5, 2], clients: { a: async () => {} } })).toThrow(/records/)
   })
 
-  it('fails a campaign that stays below a floor, and one of an unknown workload', LONG, async () => {
+  it('fails a campaign that stays below a coverage threshold, and one of an unknown workload', LONG, async () => {
     await expect(
       runTrials({ workload: 'produce-consume', ...one, requireMarks: { 'isr-shrink': 1_000_000 } }),
-    ).rejects.toThrow(/coverage floor missed: isr-shrink/)
+    ).rejects.toThrow(/coverage threshold missed: isr-shrink/)
     await expect(runTrials({ workload: 'nonsense', ...one })).rejects.toThrow(/no workload called 'nonsense'/)
   })
 })

@@ -1,4 +1,4 @@
-/** Known behaviour static-member-locked-out, as a user's consumer meets it. */
+/** Known issue static-member-locked-out, as a user's consumer meets it. */
 import { expect, it } from 'vitest'
 import type { Observation } from '../../src/env/observation.ts'
 import { defineWorkload } from '../../src/index.ts'
@@ -10,7 +10,7 @@ import { runTrial } from '../../src/trial/run-plan.ts'
 it.each([
   [[], { errors: ['UNRELEASED_INSTANCE_ID'], read: 0, refusals: 1 }],
   [['static-member-locked-out'], { errors: [], read: 3, refusals: 0 }],
-] as const)('a static member misses the response to its first heartbeat, with mends %j', async (mends, expected) => {
+] as const)('a static member misses the response to its first heartbeat, with fixes %j', async (fixes, expected) => {
   const errors = new Set<string>()
   let [read, refusals] = [0, 0]
   const workload = defineWorkload({
@@ -48,6 +48,6 @@ it.each([
     },
   ]
   const observers = [{ observe: ({ kind }: Observation) => void (kind === 'static-member-locked-out' && refusals++) }]
-  await runTrial({ ...plan, faults, mends }, workload, { observers })
+  await runTrial({ ...plan, faults, mends: fixes }, workload, { observers })
   expect({ errors: [...errors], read, refusals }).toEqual(expected)
 })

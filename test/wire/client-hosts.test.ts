@@ -11,7 +11,7 @@ it('serves clients whose ids are those of machines of the trial', async () => {
     createTopic(session, 'orders')
     for (const id of [...ids, 'shop']) produce(session.toLeader('orders', 0, id), 'orders', [id])
     // Of these machines some start only now.
-    session.strike({
+    session.inject({
       kind: 'alter-config',
       topic: 'orders',
       name: 'retention.ms',

@@ -65,7 +65,7 @@ export function batchOf(values: readonly (string | null)[], batch: Partial<Batch
   })
 }
 
-/** Sends a batch to partition 0. Returns the number of its answer. */
+/** Sends a batch to partition 0. Returns the number of its response. */
 export function sendBatch(
   client: WireClient,
   topic: string,
@@ -175,7 +175,7 @@ export class GroupMember {
 
   join(topic: string): void {
     const { groupId, client } = this
-    // The first answer only gives the member its id.
+    // The first response only gives the member its id.
     for (let attempt = 0; attempt < 2; attempt++) {
       const joined = client.request<JoinGroupResponse>(ApiKey.JoinGroup, 5, {
         groupId,

@@ -1,4 +1,4 @@
-/** Tests that the requests of a service, and their answers, are observed as our own clients observe theirs. */
+/** Tests that the requests of a service, and their responses, are observed as our own clients observe theirs. */
 import { expect, it } from 'vitest'
 import type { Env } from '../../src/env/env.ts'
 import type { Observation } from '../../src/env/observation.ts'

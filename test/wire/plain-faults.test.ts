@@ -11,8 +11,8 @@ import { SKIPPED } from '../nemesis/skip-reasons.ts'
 /** Kinds that need a field. */
 const NEEDY: readonly FaultKind[] = ['alter-config', 'alter-client-quota']
 
-/** What became of the fault: 'struck', or why it was refused. The session is not judged. */
-async function strikeAlone(kind: FaultKind): Promise<string | undefined> {
+/** What became of the fault: 'injected', or why it was refused. The session is not judged. */
+async function injectAlone(kind: FaultKind): Promise<string | undefined> {
   let outcome: string | undefined
   const isSeen = new Error('seen')
   const plan = sessionPlan({ server: { quorumKraftVersion: 1 } })
@@ -20,9 +20,9 @@ async function strikeAlone(kind: FaultKind): Promise<string | undefined> {
     const session = new Session(trial)
     createTopic(session, 'orders')
     produce(session.toLeader('orders'), 'orders', ['a'])
-    session.strike(askedFault(kind, new Map(), trial.world.hosts))
+    session.inject(askedFault(kind, new Map(), trial.world.hosts))
     const { fired, skipped } = trial.nemesis!
-    outcome = fired.length === 1 ? 'struck' : skipped[0]?.why
+    outcome = fired.length === 1 ? 'injected' : skipped[0]?.why
     throw isSeen
   }).catch((error: unknown) => {
     if (error !== isSeen) throw error
@@ -30,11 +30,11 @@ async function strikeAlone(kind: FaultKind): Promise<string | undefined> {
   return outcome
 }
 
-it('strike without any field, or are refused for a reason', async () => {
+it('fire without any field, or are refused for a reason', async () => {
   const refused: Record<string, string | undefined> = {}
   for (const kind of FAULT_KINDS.filter(one => !NEEDY.includes(one))) {
-    const outcome = await strikeAlone(kind)
-    if (outcome !== 'struck') refused[kind] = outcome
+    const outcome = await injectAlone(kind)
+    if (outcome !== 'injected') refused[kind] = outcome
   }
   const oneDisk = SKIPPED.oneLogDirectory
   expect(refused).toEqual({

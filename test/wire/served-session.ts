@@ -86,7 +86,7 @@ export class Session {
     return this.connect(this.trial.view.leaderOf(topic, partition)!, clientId)
   }
 
-  strike(action: FaultAction): void {
+  inject(action: FaultAction): void {
     this.input(['fault', action])
   }
 
@@ -136,7 +136,7 @@ export class WireClient {
     })
   }
 
-  /** Sends a request and returns the number of its answer. */
+  /** Sends a request and returns the number of its response. */
   send(apiKey: number, apiVersion: number, body: object): number {
     const correlationId = ++this.correlationId
     this.waiting.set(correlationId, [apiKey, apiVersion])

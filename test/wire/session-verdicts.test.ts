@@ -89,9 +89,9 @@ function loseLeader(session: Session, acks: number): void {
   produce(app, 'orders', ['tea'])
   const [leader, ...followers] = session.trial.view.replicasOf('orders', 0)
   for (const follower of followers)
-    session.strike({ kind: 'clog', from: { host: leader! }, to: { host: follower }, durationUs: 2_000_000 })
+    session.inject({ kind: 'clog', from: { host: leader! }, to: { host: follower }, durationUs: 2_000_000 })
   expect(produce(app, 'orders', ['milk'], { acks }).errorCode).toBe(0)
-  session.strike({ kind: 'crash', machine: true, target: { host: leader! }, durationUs: 20_000_000 })
+  session.inject({ kind: 'crash', machine: true, target: { host: leader! }, durationUs: 20_000_000 })
   session.until(() => session.trial.view.leaderOf('orders', 0) !== leader)
 }
 
@@ -125,7 +125,7 @@ describe('an acknowledged record that is lost', () => {
     expect(model.verdict).toMatchObject({
       badge: 'VALID',
       excuse: 'allowed',
-      whatBroke: 'Acknowledged record milk on orders-0 was lost; acks=1 does not promise that a record is kept.',
+      whatBroke: 'Acknowledged record milk on orders-0 was lost; acks=1 does not guarantee that a record is kept.',
     })
   })
 
@@ -137,11 +137,11 @@ describe('an acknowledged record that is lost', () => {
       produce(app, 'orders', ['tea'])
       session.pass(1_000_000)
       expect(produce(app, 'orders', ['milk']).errorCode).toBe(0)
-      session.strike({ kind: 'clog', from: { host: last! }, to: { host: next! }, durationUs: 60_000_000 })
-      session.strike({ kind: 'crash', machine: false, target: { host: leader! }, durationUs: 60_000_000 })
+      session.inject({ kind: 'clog', from: { host: last! }, to: { host: next! }, durationUs: 60_000_000 })
+      session.inject({ kind: 'crash', machine: false, target: { host: leader! }, durationUs: 60_000_000 })
       session.until(() => session.trial.view.leaderOf('orders', 0) === next)
       session.pass(100_000)
-      session.strike({ kind: 'crash', machine: false, target: { host: next! }, durationUs: 60_000_000 })
+      session.inject({ kind: 'crash', machine: false, target: { host: next! }, durationUs: 60_000_000 })
       session.until(() => session.trial.view.leaderOf('orders', 0) === last)
     })
     expect(found(result)).toContainEqual(['bad', 'unseen', 'Acknowledged record milk on orders-0 was never seen.'])

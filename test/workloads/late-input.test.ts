@@ -14,7 +14,7 @@ import type { ClientRecorder, Workload } from '../../workloads/contract.ts'
 import { copyExactlyOnce, outboxWorkloads, rebalance } from '../../workloads/pipeline-workload.ts'
 
 const LATE_ID = 900_000
-const MOST_PLANS = 100
+const MAX_PLANS = 100
 
 const planOf = (workload: Workload, index: number): Plan =>
   generatePlan(
@@ -65,7 +65,7 @@ it.each([copyExactlyOnce, ...outboxWorkloads, rebalance])(
 
 it('the import job ends although a record arrives after the drain has read its topic', () => {
   let index = 0
-  while (index < MOST_PLANS && !planOf(rebalance, index).swarm.includes('import job')) index++
+  while (index < MAX_PLANS && !planOf(rebalance, index).swarm.includes('import job')) index++
   const { result, offset } = runWithLateWrite(planOf(rebalance, index), rebalance, IMPORT.topic, 'replica')
   expect(offset).toBeGreaterThan(0)
   expect(result.history.map(({ f }) => f)).toContain('read-outputs')

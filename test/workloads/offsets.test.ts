@@ -6,7 +6,7 @@ import { committedOffsetsChecker } from '../../checkers/linearizability/committe
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { offsets } from '../../workloads/offsets.ts'
@@ -44,6 +44,6 @@ it('commits are read back, and one that is read as nothing after it was acknowle
 })
 
 oneIn(3).each([2, 3, 4])('trial %s under faults is valid', async index => {
-  const { findings } = await runExcused(planOf(index), offsets, {})
+  const { findings } = await runAttributed(planOf(index), offsets, {})
   expect(findings.filter(({ status }) => status === 'bad')).toEqual([])
 })

@@ -10,7 +10,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import type { Workload } from '../../workloads/contract.ts'
@@ -141,7 +141,7 @@ describe.each(ALL.map(workload => [workload.name, workload] as const))('%s', (_,
   })
 
   oneIn(2).each([11, 12])('trial %s under faults is valid', async index => {
-    const { findings } = await runExcused(planOf(workload, index), workload, {})
+    const { findings } = await runAttributed(planOf(workload, index), workload, {})
     expect(findings.filter(({ status }) => status === 'bad')).toEqual([])
   })
 })

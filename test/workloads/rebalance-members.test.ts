@@ -4,15 +4,15 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { rebalance } from '../../workloads/pipeline-workload.ts'
 import { oneIn } from '../long.ts'
 
 const OPTIONS = { ...DEFAULT_GENERATE_OPTIONS, workload: rebalance.name, families: [] }
-const MOST_TRIALS = 8
+const MAX_TRIALS = 8
 
 function* plansWith(word: string, protocol: string): Generator<Plan> {
-  for (let index = 0, found = 0; index < 500 && found < MOST_TRIALS; index++) {
+  for (let index = 0, found = 0; index < 500 && found < MAX_TRIALS; index++) {
     const plan = generatePlan(trialSeed('members', index), OPTIONS, rebalance)
     const app = plan.clients.find(client => client.kind === 'app')
     if (!plan.swarm.includes(word) || app?.consumer.groupProtocol !== protocol) continue
@@ -28,7 +28,7 @@ oneIn(3).each([
 ])('a plan with "%s" (%s protocol) reaches %s', async (word, protocol, mark) => {
   let reached = 0
   for (const plan of plansWith(word, protocol)) {
-    const { verdict, marks } = await runExcused(plan, rebalance, {})
+    const { verdict, marks } = await runAttributed(plan, rebalance, {})
     expect(verdict).toBe('valid')
     reached = marks[mark] ?? 0
     if (reached > 0) break

@@ -3,11 +3,11 @@ import { expect } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { oneIn } from '../long.ts'
 
-const MOST_PLANS = 100
+const MAX_PLANS = 100
 
 oneIn(2).each([
   ['rebalance', 'import job', 'recreated-topic-records-skipped', 'missing-output by offsets-by-name'],
@@ -15,14 +15,14 @@ oneIn(2).each([
 ])('a plan of %s with "%s" reaches %s: %s', async (name, word, mark, known) => {
   const workload = findWorkload(name)!
   const options = { ...DEFAULT_GENERATE_OPTIONS, workload: name, families: [] }
-  let excused: readonly string[] = []
-  for (let index = 0; index < MOST_PLANS && excused.length === 0; index++) {
+  let attributed: readonly string[] = []
+  for (let index = 0; index < MAX_PLANS && attributed.length === 0; index++) {
     const plan = generatePlan(trialSeed('skipped', index), options, workload)
     if (!plan.swarm.includes(word)) continue
-    const { verdict, marks, findings } = await runExcused(plan, workload, {})
+    const { verdict, marks, findings } = await runAttributed(plan, workload, {})
     expect(verdict).toBe('valid')
     if ((marks[mark] ?? 0) > 0)
-      excused = findings.flatMap(({ anomaly, known: by }) => (by === undefined ? [] : [`${anomaly} by ${by.mend}`]))
+      attributed = findings.flatMap(({ anomaly, known: by }) => (by === undefined ? [] : [`${anomaly} by ${by.mend}`]))
   }
-  expect([...new Set(excused)]).toEqual([known])
+  expect([...new Set(attributed)]).toEqual([known])
 })

@@ -8,7 +8,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
-import { runExcused } from '../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
 import { guaranteeConfigOf } from '../../src/backend/plan-guarantees.ts'
 import { runPlan } from '../../src/trial/run-plan.ts'
 import { transactions } from '../../workloads/transactions.ts'
@@ -23,7 +23,7 @@ const planOf = (index: number, families: Plan['swarm'] | undefined = undefined):
 const plans = Array.from({ length: 80 }, (_, index) => planOf(index))
 
 describe('drawing', () => {
-  it('reaches both protocols, shared ids, both isolation levels, both ends and time-outs', () => {
+  it('reaches both protocols, shared ids, both isolation levels, both ends and timeouts', () => {
     expect(new Set(plans.map(({ cluster }) => cluster.server.transactionVersion))).toEqual(new Set([1, 2]))
     const ids = plans.map(({ clients }) =>
       clients.flatMap(client => (client.kind === 'app' ? [client.producer.transactionalId] : [])),
@@ -97,6 +97,6 @@ describe('a trial without faults', () => {
 })
 
 oneIn(4).each([0, 1, 2, 3])('trial %s under faults is valid', async index => {
-  const result = await runExcused(planOf(100 + index), transactions, {})
+  const result = await runAttributed(planOf(100 + index), transactions, {})
   expect(result.findings.filter(({ status }) => status === 'bad')).toEqual([])
 })

@@ -1,7 +1,7 @@
 /**
  * The final drain. After everything has healed, a fresh reader reads every partition from its first to its last
  * offset. It is done when two successive requests return the same end offsets and it has read up to them. Its fetches
- * wait at the broker for less than any plan's request time-out; otherwise a fetch without records would count as a
+ * wait at the broker for less than any plan's request timeout; otherwise a fetch without records would count as a
  * lost connection. Then every in-sync replica is read as well (see read-replicas.ts).
  *
  * A late request may still delete a topic that the plan creates again while the drain reads it. The drain then begins
@@ -23,7 +23,7 @@ import { recreatedTopics } from './topic-incarnations.ts'
 
 export type IsolationLevel = ConsumerConfig['isolationLevel']
 
-/** Time-out of offset requests if the plan recreates topics. The drain then checks whether the topics still exist. */
+/** Timeout of offset requests if the plan recreates topics. The drain then checks whether the topics still exist. */
 const GIVE_UP_MS = 2_000
 const POLL_MS = 50
 

@@ -1,6 +1,6 @@
 /**
  * Aborts the open transactions of users' clients by taking over their transactional ids. Otherwise read_committed
- * readers would wait for the transaction time-out, which may be longer than a trial.
+ * readers would wait for the transaction timeout, which may be longer than a trial.
  */
 import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'

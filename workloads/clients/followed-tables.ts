@@ -6,7 +6,7 @@ import { shownValue } from '../../src/base/shown-value.ts'
 export type Row = readonly [key: readonly unknown[], values: readonly unknown[]]
 
 /** Only so many columns are shown: the text of a row is too short for more. */
-const MOST_COLUMNS = 30
+const MAX_COLUMNS = 30
 
 export class FollowedTable {
   readonly name: string
@@ -16,7 +16,7 @@ export class FollowedTable {
   constructor(database: SqliteDatabase, name: string) {
     this.name = name
     const info = database.all('SELECT name, pk FROM pragma_table_info(?) ORDER BY cid', [name])
-    this.columns = info.slice(0, MOST_COLUMNS).map(column => String(column['name']))
+    this.columns = info.slice(0, MAX_COLUMNS).map(column => String(column['name']))
     const primary = info.filter(({ pk }) => Number(pk) > 0).sort((a, b) => Number(a['pk']) - Number(b['pk']))
     this.key = primary.length === 0 ? ['rowid'] : primary.map(column => String(column['name']))
   }

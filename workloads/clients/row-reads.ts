@@ -12,8 +12,8 @@ import { concernsRows, withValues } from './sql-text.ts'
 type DatabaseRead = ObservationOf<'database-read'>
 
 /** Rows that are noted for one transaction. Of a query beyond this limit, the SQL text and result are noted instead. */
-const MOST_ROWS = 100
-const MOST_STATEMENTS = 20
+const MAX_ROWS = 100
+const MAX_STATEMENTS = 20
 
 /** A statement that has changed no rows. */
 interface Unchanging {
@@ -42,7 +42,7 @@ export class RowReads {
     database.function('trial_read', (table, row) => {
       const { key, value } = this.tables[Number(table)]!.shown(rowIn(row)!)
       this.ofQuery.set(key, value)
-      if (this.rows.size + this.ofQuery.size > MOST_ROWS) throw new Error('too many rows to name each')
+      if (this.rows.size + this.ofQuery.size > MAX_ROWS) throw new Error('too many rows to name each')
       return 1
     })
   }
@@ -61,7 +61,7 @@ export class RowReads {
         if (!changed.has(key) && !this.rows.has(key)) this.rows.set(key, { key, value, source })
       return
     }
-    if (this.statements.size >= MOST_STATEMENTS || !concernsRows(sql)) return
+    if (this.statements.size >= MAX_STATEMENTS || !concernsRows(sql)) return
     const text = withValues(sql, values)
     if (!this.statements.has(text))
       this.statements.set(text, { sql: text, result: result.length === 0 ? null : shownValue(result), source })

@@ -37,7 +37,7 @@ const REFUSED = [
   'timediff',
 ]
 /** Date functions take any number of modifiers. */
-const MOST_ARGUMENTS = 12
+const MAX_ARGUMENTS = 12
 /** Statements that reach outside the database in memory, or change how it works. */
 const OUTSIDE = /\b(attach|detach|vacuum|pragma|load_extension)\b/i
 
@@ -57,7 +57,7 @@ function openInMemory(): SqliteDatabase {
       )
     }
     // SQLite registers functions by name and number of arguments, which the library reads from `length`.
-    for (let length = 0; length <= MOST_ARGUMENTS; length++)
+    for (let length = 0; length <= MAX_ARGUMENTS; length++)
       database.function(
         name,
         Object.defineProperty(() => refuse(), 'length', { value: length }),

@@ -17,7 +17,7 @@ import { encodeRecord, type PayloadOf } from './records.ts'
 
 const RETRY_MS = 50
 const ATTEMPTS = 3
-/** Transaction time-out of the new application: longer than any delay that can remain after healing. */
+/** Transaction timeout of the new application: longer than any delay that can remain after healing. */
 const TIMEOUT_MS = 60_000
 /** Value of the first record that this check sends: above the values of all other records. */
 const FIRST_VALUE = 2_000_000_000
@@ -109,7 +109,7 @@ function* takeOver(
   return undefined
 }
 
-/** Repeats a call until it succeeds or fails for good. */
+/** Repeats a call until it succeeds or fails permanently. */
 function* untilDecided({ env }: DrainContext, call: () => Task<TransactionOutcome>): Task<TransactionOutcome> {
   for (;;) {
     const outcome = yield* call()

@@ -3,7 +3,7 @@
  * processed at least once.
  *
  * With `commitsEach` it commits after every record, like frameworks that hide the poll from their users. When a
- * commit fails because of a rebalance, the next record's commit covers it. When a commit fails for good
+ * commit fails because of a rebalance, the next record's commit covers it. When a commit fails permanently
  * (COMMIT_FAILED: the member has lost its partitions), the new owner of the partitions gets the remaining records.
  * Only groups with the classic protocol use `commitsEach`: in a KIP-848 group the commit of a valid member also fails
  * when its epoch rises meanwhile.

@@ -38,7 +38,7 @@ export interface PipelinePlans {
   readonly mostInstances: number
 }
 
-/** Time-outs in the proportions of Kafka's defaults, in milliseconds before the plan's scale. */
+/** Timeouts in the proportions of Kafka's defaults, in milliseconds before the plan's scale. */
 const TRANSACTION_TIMEOUT_MS = 1_200
 const SESSION_TIMEOUT_MS = 900
 const HEARTBEAT_MS = 120

@@ -119,7 +119,7 @@ export function* drainForUser(
   const changes = requestedChanges(outside)
   const operations = [...context.operations, ...changes]
   const topics = withCreated(context.topics, changes)
-  // The drain takes its time-outs from the first client. Those of consumers fit the cluster, but `producerConfig` may
+  // The drain takes its timeouts from the first client. Those of consumers fit the cluster, but `producerConfig` may
   // have changed those of the producers.
   const own = {
     ...context,

@@ -1,6 +1,6 @@
 /**
- * Holds conversations with a lone controller. The answer to a request also contains what the controller has appended to
- * the metadata log because of it.
+ * Holds conversations with a lone controller. The response to a request also contains what the controller has appended
+ * to the metadata log because of it.
  */
 import { decodeEnvelopeResponse } from '../../../src/controller/envelope.ts'
 import { ApiKey, apiName } from '../../../src/protocol/api-keys.ts'

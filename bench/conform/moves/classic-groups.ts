@@ -38,8 +38,8 @@ const join = move('JoinGroup', 8, turn => {
     groupId: groupOf(turn),
     memberId: memberOf(turn).memberId,
     groupInstanceId: instanceOf(turn),
-    sessionTimeoutMs: dice.chance(0.96) ? SESSION_MS : dice.pick(1, 2_000_000),
-    protocolType: dice.chance(0.94) ? 'consumer' : dice.pick('connect', ''),
+    sessionTimeoutMs: dice.withProbability(0.96) ? SESSION_MS : dice.pick(1, 2_000_000),
+    protocolType: dice.withProbability(0.94) ? 'consumer' : dice.pick('connect', ''),
     names: dice.usually<readonly string[]>(['range'], ['sticky', 'range'], ['sticky'], []),
   })
   return { ...asking, broker: coordinatorOf(turn) }

@@ -26,16 +26,16 @@ const join = move('ConsumerGroupHeartbeat', 4, turn => {
   const { dice } = turn
   const body = {
     groupId: groupOf(turn),
-    memberId: turn.version === 0 || dice.chance(0.97) ? chosenIdOf(turn) : '',
+    memberId: turn.version === 0 || dice.withProbability(0.97) ? chosenIdOf(turn) : '',
     memberEpoch: 0,
     instanceId: instanceOf(turn),
     rackId: dice.usually(null, 'rack', ''),
-    rebalanceTimeoutMs: dice.chance(0.97) ? 600_000 : -1,
-    subscribedTopicNames: dice.chance(0.97) ? subscriptionOf(turn) : null,
+    rebalanceTimeoutMs: dice.withProbability(0.97) ? 600_000 : -1,
+    subscribedTopicNames: dice.withProbability(0.97) ? subscriptionOf(turn) : null,
     // Kafka resolves a valid pattern in the background, and at most every ten seconds.
-    subscribedTopicRegex: dice.chance(0.95) ? null : dice.pick('', '('),
+    subscribedTopicRegex: dice.withProbability(0.95) ? null : dice.pick('', '('),
     serverAssignor: dice.usually(null, 'range', 'uniform', 'nonsense'),
-    topicPartitions: dice.chance(0.97) ? [] : null,
+    topicPartitions: dice.withProbability(0.97) ? [] : null,
   }
   return { body, broker: coordinatorOf(turn), learn: learnMembership(turn) }
 })
@@ -48,7 +48,7 @@ const heartbeat = move('ConsumerGroupHeartbeat', 10, turn => {
     memberId,
     memberEpoch: dice.usually(epoch, -1, -1, -2, -3),
     instanceId: instanceOf(turn),
-    subscribedTopicNames: dice.chance(0.15) ? subscriptionOf(turn) : null,
+    subscribedTopicNames: dice.withProbability(0.15) ? subscriptionOf(turn) : null,
     topicPartitions: dice.pick(memory.members[client]!.assignment, memory.members[client]!.assignment, null, []),
   }
   return { body, broker: coordinatorOf(turn), learn: learnMembership(turn) }
@@ -58,7 +58,10 @@ const MOVES: readonly Move[] = [
   join,
   heartbeat,
   move('ConsumerGroupDescribe', 3, turn => ({
-    body: { groupIds: turn.dice.some(() => groupOf(turn)), includeAuthorizedOperations: turn.dice.chance(0.3) },
+    body: {
+      groupIds: turn.dice.some(() => groupOf(turn)),
+      includeAuthorizedOperations: turn.dice.withProbability(0.3),
+    },
     broker: coordinatorOf(turn),
   })),
   ...GROUP_MOVES,

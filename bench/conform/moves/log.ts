@@ -53,7 +53,7 @@ export const FETCH = move('Fetch', 6, turn => {
     lastFetchedEpoch: dice.usually(-1, 0, 3),
     partitionMaxBytes: dice.usually(10_000, 0, 1),
   }
-  const inSession = dice.chance(0.5)
+  const inSession = dice.withProbability(0.5)
   const sessionEpoch = inSession ? dice.usually(own.sessionEpoch, 0, -1, 9) : -1
   const body = {
     maxWaitMs: dice.pick(0, 0, 5),
@@ -62,8 +62,8 @@ export const FETCH = move('Fetch', 6, turn => {
     isolationLevel: dice.pick(0, 1),
     sessionId: inSession ? dice.usually(own.sessionId, 0, 12_345) : 0,
     sessionEpoch,
-    topics: dice.chance(inSession ? 0.7 : 0.97) ? [{ topic, topicId, partitions: [partition] }] : [],
-    forgottenTopicsData: dice.chance(0.1) ? [{ topic, topicId, partitions: [0] }] : [],
+    topics: dice.withProbability(inSession ? 0.7 : 0.97) ? [{ topic, topicId, partitions: [partition] }] : [],
+    forgottenTopicsData: dice.withProbability(0.1) ? [{ topic, topicId, partitions: [0] }] : [],
   }
   const learn = ({ errorCode, sessionId }: T.FetchResponse): void => {
     if (errorCode === 0 && inSession) Object.assign(own, { sessionId, sessionEpoch: sessionId && sessionEpoch + 1 })
@@ -83,7 +83,7 @@ function fetchInSession(epochOf: (expected: number, dice: Dice) => number): Move
       const sessionEpoch = epochOf(own.sessionEpoch, turn.dice)
       const { name: topic, topicId } = namedTopic(turn)
       const partitions = [{ partition: 0, fetchOffset: turn.dice.int(0, 2), partitionMaxBytes: 10_000 }]
-      const topics = sessionEpoch === 0 || turn.dice.chance(0.5) ? [{ topic, topicId, partitions }] : []
+      const topics = sessionEpoch === 0 || turn.dice.withProbability(0.5) ? [{ topic, topicId, partitions }] : []
       return {
         body: { sessionId: own.sessionId, sessionEpoch, topics },
         learn: ({ errorCode, sessionId }) =>

@@ -19,7 +19,7 @@ export const groupOf = ({ dice, memory }: Turn): string =>
   dice.usually(memory.name('g'), memory.name('h'), memory.name('h'), '')
 /** For commits: Kafka would keep offsets for the group without a name, which all conversations share. */
 export const namedGroupOf = (turn: Turn): string => groupOf(turn) || turn.memory.name('h')
-export const coordinatorOf = ({ dice }: Turn): number => (dice.chance(0.96) ? COORDINATOR : 2)
+export const coordinatorOf = ({ dice }: Turn): number => (dice.withProbability(0.96) ? COORDINATOR : 2)
 /** All partitions begin in leader epoch 0. */
 export const leaderEpochOf = ({ dice }: Turn): number => dice.pick(-1, -1, -1, 0, 0, 0, 1, 2)
 

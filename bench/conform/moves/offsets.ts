@@ -12,16 +12,16 @@ export function memberOf({ dice, memory, client }: Turn): { memberId: string; ep
 
 /** Client 2 is a static member. */
 export const instanceOf = ({ dice, client }: Turn): string | null =>
-  dice.chance(client === 2 ? 0.85 : 0.03) ? 'instance2' : null
+  dice.withProbability(client === 2 ? 0.85 : 0.03) ? 'instance2' : null
 
 export const OFFSET_FETCH = move('OffsetFetch', 3, turn => {
   const { dice, version } = turn
   const named = dice.some(() => ({ ...namedTopic(turn), partitionIndexes: [partitionOf(turn)] }))
-  const topics = version >= 2 && dice.chance(0.3) ? null : named
+  const topics = version >= 2 && dice.withProbability(0.3) ? null : named
   const { memberId, epoch } = memberOf(turn)
-  const member = dice.chance(0.4) ? { memberId, memberEpoch: epoch } : {}
+  const member = dice.withProbability(0.4) ? { memberId, memberEpoch: epoch } : {}
   const groupId = groupOf(turn)
-  const body = { groupId, topics, groups: [{ groupId, ...member, topics }], requireStable: dice.chance(0.5) }
+  const body = { groupId, topics, groups: [{ groupId, ...member, topics }], requireStable: dice.withProbability(0.5) }
   return { body, broker: coordinatorOf(turn) }
 })
 
@@ -29,7 +29,7 @@ export const GROUP_MOVES: readonly Move[] = [
   OFFSET_FETCH,
   move('OffsetCommit', 4, turn => {
     const { dice } = turn
-    const { memberId, epoch } = dice.chance(0.7) ? memberOf(turn) : { memberId: '', epoch: -1 }
+    const { memberId, epoch } = dice.withProbability(0.7) ? memberOf(turn) : { memberId: '', epoch: -1 }
     const partition = {
       partitionIndex: partitionOf(turn),
       committedOffset: dice.usually(dice.int(0, 9), -1),
@@ -49,7 +49,7 @@ export const GROUP_MOVES: readonly Move[] = [
     broker: coordinatorOf(turn),
   })),
   move('DescribeGroups', 2, turn => ({
-    body: { groups: turn.dice.some(() => groupOf(turn)), includeAuthorizedOperations: turn.dice.chance(0.3) },
+    body: { groups: turn.dice.some(() => groupOf(turn)), includeAuthorizedOperations: turn.dice.withProbability(0.3) },
     broker: coordinatorOf(turn),
   })),
   move('ListGroups', 1, ({ dice }) => ({
@@ -65,7 +65,7 @@ export const GROUP_MOVES: readonly Move[] = [
   move('FindCoordinator', 1, turn => {
     const { dice, memory } = turn
     const keyType = dice.usually(dice.pick(0, 1), 2, 2, 9)
-    const key = keyType === 2 && dice.chance(0.7) ? `g:${memory.topicId(memory.name('a'))}:0` : groupOf(turn)
+    const key = keyType === 2 && dice.withProbability(0.7) ? `g:${memory.topicId(memory.name('a'))}:0` : groupOf(turn)
     return { body: { key, keyType, coordinatorKeys: dice.some(() => key) }, broker: dice.int(1, 3) }
   }),
 ]

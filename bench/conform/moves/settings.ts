@@ -34,8 +34,10 @@ const describeConfigs = move('DescribeConfigs', 5, turn => {
     resourceName: dice.usually('1', '2', 'one'),
     configurationKeys: ['num.partitions'],
   }
-  const resources = [dice.chance(0.85) ? { ...own, configurationKeys: keys } : ofBroker]
-  return { body: { resources, includeSynonyms: dice.chance(0.5), includeDocumentation: dice.chance(0.2) } }
+  const resources = [dice.withProbability(0.85) ? { ...own, configurationKeys: keys } : ofBroker]
+  return {
+    body: { resources, includeSynonyms: dice.withProbability(0.5), includeDocumentation: dice.withProbability(0.2) },
+  }
 })
 
 function entityOf({ dice, memory }: Turn): { entityType: string; entityName: string }[] {
@@ -54,7 +56,7 @@ const userOf = ({ dice, memory }: Turn): string => dice.usually(memory.name(dice
 const MOVES: readonly Move[] = [
   describeConfigs,
   move('AlterConfigs', 2, turn => ({
-    body: { resources: turn.dice.some(() => resourceOf(turn)), validateOnly: turn.dice.chance(0.2) },
+    body: { resources: turn.dice.some(() => resourceOf(turn)), validateOnly: turn.dice.withProbability(0.2) },
     settles: 'metadata',
   })),
   // An operation without a name makes Kafka's controller resign, which would disturb all other conversations.
@@ -69,7 +71,7 @@ const MOVES: readonly Move[] = [
           configOperation: dice.usually(dice.pick(0, 0, 1), 2, 3),
         })),
       }))
-    return { body: { resources, validateOnly: dice.chance(0.2) }, settles: 'metadata' }
+    return { body: { resources, validateOnly: dice.withProbability(0.2) }, settles: 'metadata' }
   }),
   move('ListConfigResources', 1, ({ dice }) => ({
     body: { resourceTypes: dice.pick([TOPIC], [GROUP], [BROKER], [CLIENT_METRICS], [], [99]) },
@@ -79,10 +81,10 @@ const MOVES: readonly Move[] = [
     const op = () => ({
       key: dice.usually(dice.pick('producer_byte_rate', 'request_percentage'), 'connection_creation_rate', 'nonsense'),
       value: dice.usually(1_000, 0.5, 0, -1),
-      remove: dice.chance(0.2),
+      remove: dice.withProbability(0.2),
     })
     const entries = dice.some(() => ({ entity: entityOf(turn), ops: dice.some(op) }))
-    return { body: { entries, validateOnly: dice.chance(0.2) }, settles: 'metadata' }
+    return { body: { entries, validateOnly: dice.withProbability(0.2) }, settles: 'metadata' }
   }),
   move('DescribeClientQuotas', 2, turn => {
     const components = entityOf(turn).map(({ entityType, entityName }) => ({
@@ -90,17 +92,20 @@ const MOVES: readonly Move[] = [
       matchType: turn.dice.usually(0, 1, 7),
       match: entityName,
     }))
-    return { body: { components, strict: components.length === 0 || turn.dice.chance(0.5) } }
+    return { body: { components, strict: components.length === 0 || turn.dice.withProbability(0.5) } }
   }),
   move('AlterUserScramCredentials', 2, turn => {
     const { dice } = turn
     const credential = () => ({ name: userOf(turn), mechanism: dice.usually(dice.pick(1, 2), 0, 9) })
     const secret = { iterations: dice.usually(4_096, 1, 20_000), salt: bytes('salt'), saltedPassword: bytes('secret') }
-    const upsertions = dice.chance(0.7) ? dice.some(() => ({ ...credential(), ...secret })) : []
-    return { body: { deletions: dice.chance(0.4) ? dice.some(credential) : [], upsertions }, settles: 'metadata' }
+    const upsertions = dice.withProbability(0.7) ? dice.some(() => ({ ...credential(), ...secret })) : []
+    return {
+      body: { deletions: dice.withProbability(0.4) ? dice.some(credential) : [], upsertions },
+      settles: 'metadata',
+    }
   }),
   move('DescribeUserScramCredentials', 1, turn => ({
-    body: { users: turn.dice.chance(0.2) ? null : turn.dice.some(() => ({ name: userOf(turn) })) },
+    body: { users: turn.dice.withProbability(0.2) ? null : turn.dice.some(() => ({ name: userOf(turn) })) },
   })),
 ]
 

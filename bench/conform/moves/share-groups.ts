@@ -24,7 +24,7 @@ const join = move('ShareGroupHeartbeat', 2, turn => ({
 const heartbeat = move('ShareGroupHeartbeat', 4, turn => {
   const { dice } = turn
   const { memberId, epoch } = memberOf(turn)
-  const subscribedTopicNames = dice.chance(0.3) ? subscriptionOf(turn) : null
+  const subscribedTopicNames = dice.withProbability(0.3) ? subscriptionOf(turn) : null
   const body = { groupId: groupOf(turn), memberId, memberEpoch: dice.usually(epoch, -1, -1, -2), subscribedTopicNames }
   return { body, broker: coordinatorOf(turn), learn: learnMembership(turn), settles: 'background' }
 })
@@ -51,7 +51,7 @@ function sessionOf(turn: Turn) {
 const shareFetch = move('ShareFetch', 10, turn => {
   const { dice, memory, client } = turn
   const { head, advance } = sessionOf(turn)
-  const acknowledgementBatches = acknowledgementsOf(turn).filter(() => dice.chance(0.5))
+  const acknowledgementBatches = acknowledgementsOf(turn).filter(() => dice.withProbability(0.5))
   const topics = [{ ...namedTopic(turn), partitions: [{ partitionIndex: partitionOf(turn), acknowledgementBatches }] }]
   const limits = { maxWaitMs: 150, minBytes: 1, maxBytes: 100_000, maxRecords: dice.pick(1, 2, 100), batchSize: 100 }
   const learn = (response: T.ShareFetchResponse): void => {
@@ -60,7 +60,7 @@ const shareFetch = move('ShareFetch', 10, turn => {
     memory.members[client]!.acquired = span && [span.firstOffset, span.lastOffset]
   }
   return {
-    body: { ...head, ...limits, shareAcquireMode: dice.pick(0, 1), isRenewAck: dice.chance(0.03), topics },
+    body: { ...head, ...limits, shareAcquireMode: dice.pick(0, 1), isRenewAck: dice.withProbability(0.03), topics },
     learn,
     // Kafka responds to the last request of a session before it has released the member's records.
     ...(head.shareSessionEpoch === -1 && { settles: 'background' }),
@@ -71,7 +71,11 @@ const shareAcknowledge = move('ShareAcknowledge', 5, turn => {
   const { head, advance } = sessionOf(turn)
   const partitions = [{ partitionIndex: partitionOf(turn), acknowledgementBatches: acknowledgementsOf(turn) }]
   const topics = [{ ...namedTopic(turn), partitions }]
-  return { body: { ...head, isRenewAck: turn.dice.chance(0.15), topics }, learn: advance, settles: 'background' }
+  return {
+    body: { ...head, isRenewAck: turn.dice.withProbability(0.15), topics },
+    learn: advance,
+    settles: 'background',
+  }
 })
 
 const MOVES: readonly Move[] = [
@@ -81,11 +85,16 @@ const MOVES: readonly Move[] = [
   shareAcknowledge,
   APPEND,
   move('ShareGroupDescribe', 2, turn => ({
-    body: { groupIds: turn.dice.some(() => groupOf(turn)), includeAuthorizedOperations: turn.dice.chance(0.3) },
+    body: {
+      groupIds: turn.dice.some(() => groupOf(turn)),
+      includeAuthorizedOperations: turn.dice.withProbability(0.3),
+    },
     broker: coordinatorOf(turn),
   })),
   move('DescribeShareGroupOffsets', 2, turn => {
-    const topics = turn.dice.chance(0.3) ? null : [{ topicName: topicOf(turn), partitions: [partitionOf(turn)] }]
+    const topics = turn.dice.withProbability(0.3)
+      ? null
+      : [{ topicName: topicOf(turn), partitions: [partitionOf(turn)] }]
     return { body: { groups: [{ groupId: groupOf(turn), topics }] }, broker: coordinatorOf(turn) }
   }),
   move('AlterShareGroupOffsets', 1, turn => {
@@ -112,7 +121,7 @@ export const SHARE_GROUPS: Theme = {
 /** A request about the state of one share-partition. */
 function stateMove(name: Parameters<typeof move>[0], weight: number, fields: (turn: Turn) => object): Move {
   return move(name, weight, turn => {
-    const partitions = turn.dice.chance(0.97) ? [{ partition: partitionOf(turn), ...fields(turn) }] : []
+    const partitions = turn.dice.withProbability(0.97) ? [{ partition: partitionOf(turn), ...fields(turn) }] : []
     return {
       body: { groupId: groupOf(turn), topics: [{ ...namedTopic(turn), partitions }] },
       broker: coordinatorOf(turn),

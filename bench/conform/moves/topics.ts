@@ -29,12 +29,12 @@ export const CONFIGS: readonly (readonly [string, string | null])[] = [
   ['no.such.setting', '1'],
 ]
 
-/** Where the controller places replicas is left to chance, so only trials without effect leave that to it. */
+/** Where the controller places replicas is random, so only trials without effect leave that to it. */
 const createTopics = move('CreateTopics', 5, turn => {
   const { dice, memory } = turn
-  const validateOnly = dice.chance(0.4)
+  const validateOnly = dice.withProbability(0.4)
   const topics = dice.some(() => {
-    const isAssigned = !validateOnly || dice.chance(0.3)
+    const isAssigned = !validateOnly || dice.withProbability(0.3)
     const assignments = [0, dice.usually(1, 0, 2)].map(partitionIndex => ({
       partitionIndex,
       brokerIds: replicasOf(dice),
@@ -44,7 +44,7 @@ const createTopics = move('CreateTopics', 5, turn => {
       numPartitions: isAssigned ? dice.usually(-1, 2) : dice.pick(-1, 1, 3, 0, -2),
       replicationFactor: isAssigned ? dice.usually(-1, 1) : dice.pick(-1, 1, 3, 4, 0),
       assignments: isAssigned ? assignments : [],
-      configs: (dice.chance(0.4) ? [dice.pick(...CONFIGS)] : []).map(([name, value]) => ({ name, value })),
+      configs: (dice.withProbability(0.4) ? [dice.pick(...CONFIGS)] : []).map(([name, value]) => ({ name, value })),
     }
   })
   const learn = (response: T.CreateTopicsResponse): void => {
@@ -69,13 +69,13 @@ const metadata = move(
   3,
   turn => {
     const { dice, version } = turn
-    const byId = version >= 10 && dice.chance(0.3)
+    const byId = version >= 10 && dice.withProbability(0.3)
     const topics = [0, 1]
       .slice(dice.int(0, 1))
       .map(() => (byId ? { ...namedTopic(turn), name: null } : { name: anyTopic(turn) }))
     const operations = {
-      includeClusterAuthorizedOperations: dice.chance(0.3),
-      includeTopicAuthorizedOperations: dice.chance(0.3),
+      includeClusterAuthorizedOperations: dice.withProbability(0.3),
+      includeTopicAuthorizedOperations: dice.withProbability(0.3),
     }
     return { body: { topics, allowAutoTopicCreation: false, ...operations }, broker: anyBroker(turn) }
   },
@@ -87,7 +87,7 @@ const oldMetadata = move(
   'Metadata',
   1,
   turn => ({
-    body: { topics: turn.dice.chance(0.7) ? [{ name: '.' }] : turn.version === 0 ? [] : null },
+    body: { topics: turn.dice.withProbability(0.7) ? [{ name: '.' }] : turn.version === 0 ? [] : null },
     broker: anyBroker(turn),
   }),
   [0, 3],
@@ -101,18 +101,19 @@ const MOVES: readonly Move[] = [
   oldMetadata,
   move('CreatePartitions', 3, turn => {
     const { dice } = turn
-    const validateOnly = dice.chance(0.3)
+    const validateOnly = dice.withProbability(0.3)
     const topics = dice.some(() => ({
       name: topicOf(turn),
       count: dice.usually(3, 4, 2, 0),
-      assignments: validateOnly && dice.chance(0.5) ? null : [{ brokerIds: dice.usually(replicasOf(dice), [1, 2]) }],
+      assignments:
+        validateOnly && dice.withProbability(0.5) ? null : [{ brokerIds: dice.usually(replicasOf(dice), [1, 2]) }],
     }))
     return { body: { topics, timeoutMs: TIMEOUT_MS, validateOnly }, broker: anyBroker(turn), settles: 'metadata' }
   }),
   move('DescribeTopicPartitions', 2, turn => {
     const { dice } = turn
     const topics = [{ name: topicOf(turn) }, ...dice.some(() => ({ name: anyTopic(turn) }))]
-    const cursor = dice.chance(0.3) ? { topicName: topicOf(turn), partitionIndex: partitionOf(turn) } : null
+    const cursor = dice.withProbability(0.3) ? { topicName: topicOf(turn), partitionIndex: partitionOf(turn) } : null
     return {
       body: { topics, responsePartitionLimit: dice.pick(2_000, 2_000, 1, 2, 0), cursor },
       broker: anyBroker(turn),
@@ -126,14 +127,16 @@ const MOVES: readonly Move[] = [
   // A move to another broker ends at a moment that differs between the clusters, so these ask for none.
   move('AlterPartitionReassignments', 2, turn => {
     const { dice } = turn
-    const isWidened = turn.version >= 1 && dice.chance(0.3)
+    const isWidened = turn.version >= 1 && dice.withProbability(0.3)
     const replicas = isWidened ? [1, 2, 3] : dice.pick(null, null, [], [1, 1], [9], [-1])
     const topics = [{ name: topicOf(turn), partitions: [{ partitionIndex: partitionOf(turn), replicas }] }]
     const body = { timeoutMs: TIMEOUT_MS, allowReplicationFactorChange: !isWidened, topics }
     return { body, broker: anyBroker(turn), settles: 'metadata' }
   }),
   move('ListPartitionReassignments', 1, turn => {
-    const topics = turn.dice.chance(0.3) ? null : [{ name: topicOf(turn), partitionIndexes: [partitionOf(turn)] }]
+    const topics = turn.dice.withProbability(0.3)
+      ? null
+      : [{ name: topicOf(turn), partitionIndexes: [partitionOf(turn)] }]
     return { body: { timeoutMs: TIMEOUT_MS, topics }, broker: anyBroker(turn) }
   }),
   move('DescribeLogDirs', 1, turn => ({

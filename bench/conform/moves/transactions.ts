@@ -26,7 +26,7 @@ function producerOf(turn: Turn): { transactionalId: string; producerId: number; 
   const { producerId, producerEpoch } = memory.producers[client]!
   return {
     transactionalId: transactionalIdOf(turn),
-    producerId: dice.chance(0.97) ? producerId : NO_SUCH_PRODUCER,
+    producerId: dice.withProbability(0.97) ? producerId : NO_SUCH_PRODUCER,
     producerEpoch: Math.max(-1, producerEpoch + dice.usually(0, -1, -1, 1)),
   }
 }
@@ -51,7 +51,7 @@ const begin = move('InitProducerId', 2, turn => ({
 
 const initProducerId = move('InitProducerId', 2, turn => {
   const { dice } = turn
-  const own = dice.chance(0.5) ? producerOf(turn) : {}
+  const own = dice.withProbability(0.5) ? producerOf(turn) : {}
   const transactionalId = dice.pick(transactionalIdOf(turn), transactionalIdOf(turn), null, dice.usually(null, ''))
   const body = { ...own, transactionalId, transactionTimeoutMs: dice.usually(600_000, 0, 2_000_000) }
   return { body, learn: learnProducer(turn), isBusy: isLoading, settles: 'background' }
@@ -64,7 +64,7 @@ const produce = move('Produce', 8, turn => {
   const [topic, index] = [namedTopic(turn), partitionOf(turn)]
   const place = `${topic.name}-${index}`
   const baseSequence = Math.max(0, (sequences.get(place) ?? 0) + dice.usually(0, -1, -1, 2))
-  const isTransactional = dice.chance(0.75) && producer.producerId >= 0
+  const isTransactional = dice.withProbability(0.75) && producer.producerId >= 0
   const one = [{ timestamp: 1, key: null, value: null }]
   const records = batchOf(dice, { ...producer, baseSequence, isTransactional, records: one })
   const topicData = [{ ...topic, partitionData: [{ index, records }] }]
@@ -79,7 +79,7 @@ const addPartitions = move('AddPartitionsToTxn', 5, turn => {
   const producer = producerOf(turn)
   const topics = [{ name: topicOf(turn), partitions: turn.dice.some(() => partitionOf(turn)) }]
   const body = {
-    transactions: [{ ...producer, verifyOnly: turn.dice.chance(0.3), topics }],
+    transactions: [{ ...producer, verifyOnly: turn.dice.withProbability(0.3), topics }],
     v3AndBelowTransactionalId: producer.transactionalId,
     v3AndBelowProducerId: producer.producerId,
     v3AndBelowProducerEpoch: producer.producerEpoch,
@@ -94,7 +94,7 @@ const addOffsets = move('AddOffsetsToTxn', 2, turn => ({
 }))
 
 const endTransaction = move('EndTxn', 5, turn => ({
-  body: { ...producerOf(turn), committed: turn.dice.chance(0.6) },
+  body: { ...producerOf(turn), committed: turn.dice.withProbability(0.6) },
   broker: coordinatorOf(turn),
   learn: learnProducer(turn),
   settles: 'background',
@@ -109,7 +109,9 @@ const MOVES: readonly Move[] = [
   move('TxnOffsetCommit', 3, turn => {
     const { dice } = turn
     const partitions = [{ partitionIndex: partitionOf(turn), committedOffset: dice.int(0, 9), committedMetadata: '' }]
-    const member = dice.chance(0.9) ? {} : { generationId: dice.pick(-1, 1), memberId: dice.pick('', 'stranger') }
+    const member = dice.withProbability(0.9)
+      ? {}
+      : { generationId: dice.pick(-1, 1), memberId: dice.pick('', 'stranger') }
     const topics = [{ name: topicOf(turn), partitions }]
     return { body: { ...producerOf(turn), groupId: namedGroupOf(turn), ...member, topics } }
   }),
@@ -119,7 +121,13 @@ const MOVES: readonly Move[] = [
     const { producerId, producerEpoch } = producerOf(turn)
     const topics = [{ name: topicOf(turn), partitionIndexes: [partitionOf(turn)] }]
     // A marker of a later coordinator would fence the real one, which then never ends its transactions.
-    const marker = { producerId, producerEpoch, transactionResult: dice.chance(0.5), topics, coordinatorEpoch: -1 }
+    const marker = {
+      producerId,
+      producerEpoch,
+      transactionResult: dice.withProbability(0.5),
+      topics,
+      coordinatorEpoch: -1,
+    }
     return { body: { markers: producerId < 0 ? [] : [{ ...marker, transactionVersion: dice.pick(0, 1, 2) }] } }
   }),
   move('DescribeTransactions', 2, turn => ({

@@ -22,9 +22,9 @@ const MOVES: readonly Move[] = [
   })),
   move('DescribeCluster', 2, ({ dice }) => ({
     body: {
-      includeClusterAuthorizedOperations: dice.chance(0.5),
+      includeClusterAuthorizedOperations: dice.withProbability(0.5),
       endpointType: dice.usually(1, 2, 9),
-      includeFencedBrokers: dice.chance(0.5),
+      includeFencedBrokers: dice.withProbability(0.5),
     },
   })),
   move('DescribeQuorum', 2, ({ dice }) => {
@@ -69,8 +69,8 @@ const MOVES: readonly Move[] = [
   move('PushTelemetry', 4, ({ dice, memory }) => ({
     body: {
       clientInstanceId: memory.telemetry.clientInstanceId,
-      subscriptionId: dice.chance(0.75) ? memory.telemetry.subscriptionId : 0,
-      terminating: dice.chance(0.3),
+      subscriptionId: dice.withProbability(0.75) ? memory.telemetry.subscriptionId : 0,
+      terminating: dice.withProbability(0.3),
       compressionType: dice.pick(0, 0, 4, 9),
       metrics: bytes(dice.pick('', 'metrics')),
     },

@@ -5,7 +5,7 @@ import { type Track, valueAt } from '../../../src/trace/timeline/track.ts'
 import type { ExplorerState } from './explorer-state.ts'
 import { hostStatus } from './host-status.ts'
 
-const MOST_LINES = 8
+const MAX_LINES = 8
 
 interface Line {
   readonly name: string
@@ -22,13 +22,13 @@ function Lines({ title, lines, children }: { title: string; lines: readonly Line
     <section>
       <h3>{title}</h3>
       {children}
-      {lines.slice(0, MOST_LINES).map(({ name, text, isWrong, level }) => (
+      {lines.slice(0, MAX_LINES).map(({ name, text, isWrong, level }) => (
         <p key={name}>
           {level !== undefined && <i class={`dot ${level}`} />}
           {name} <span class={isWrong === true ? 'wrong' : 'dim'}>{text}</span>
         </p>
       ))}
-      {lines.length > MOST_LINES && <p class="dim">and {lines.length - MOST_LINES} more</p>}
+      {lines.length > MAX_LINES && <p class="dim">and {lines.length - MAX_LINES} more</p>}
     </section>
   )
 }

@@ -28,7 +28,7 @@ export function Explorer({ state, bodies, showKeys }: Props) {
   )
 }
 
-const MOST_AT_ONCE = 30
+const MAX_AT_ONCE = 30
 
 /** Drawn again only when it changes, not while the reader pans and zooms the diagram. */
 class ClusterState extends Component<{ readonly state: ExplorerState }> {
@@ -47,8 +47,8 @@ class ClusterState extends Component<{ readonly state: ExplorerState }> {
     return (
       <div class="state">
         <div class="partitions">
-          <PartitionList state={state} names={own.slice(0, MOST_AT_ONCE)} />
-          <Folded state={state} names={own.slice(MOST_AT_ONCE)} title="more partitions" />
+          <PartitionList state={state} names={own.slice(0, MAX_AT_ONCE)} />
+          <Folded state={state} names={own.slice(MAX_AT_ONCE)} title="more partitions" />
           <Folded state={state} names={internal} title="internal partitions" />
         </div>
         <Cluster state={state} />

@@ -27,20 +27,20 @@ export function hostStatus(timeline: Timeline, host: number, time: number): Host
 export interface Trouble {
   readonly from: number
   readonly to: number
-  /** The process was down or paused; false: a fault struck the host. */
+  /** The process was down or paused; false: a fault hit the host. */
   readonly isDown: boolean
   readonly text: string
 }
 
 export function troubleOf({ hosts, faults, end }: Timeline, host: number): Trouble[] {
   const { name, process } = hosts[host]!
-  const struck = faults
+  const injected = faults
     .filter(fault => fault.hosts.includes(name))
     .map(({ from, to, text }) => ({ from, to: to ?? end, isDown: false, text }))
   const down = process.flatMap(([from, { status, why }], row) =>
     status === 'up' ? [] : [{ from, to: process[row + 1]?.[0] ?? end, isDown: true, text: `${status}: ${why}` }],
   )
-  return [...struck, ...down]
+  return [...injected, ...down]
 }
 
 /** What is wrong with a host at a time; empty: nothing. */

@@ -6,7 +6,7 @@ import { messageFate, messageTitle } from './message-words.ts'
 import { firstAtLeast } from '../search-sorted.ts'
 import type { Run } from './run.ts'
 
-const MOST_SHOWN = 3
+const MAX_SHOWN = 3
 
 export function Moment({ state, bodies }: { state: ExplorerState; bodies: MessageBodies }) {
   const { run } = state
@@ -71,11 +71,11 @@ function Happenings({ run, time, here }: { run: Run; time: number; here: readonl
   return (
     <>
       {told.map(({ text }) => line('', text, true))}
-      {here.slice(0, MOST_SHOWN).map(event => {
+      {here.slice(0, MAX_SHOWN).map(event => {
         const { host, text } = run.timeline.events[event]!
         return line(host, text, run.eventWeights[event]! >= 3)
       })}
-      {here.length > MOST_SHOWN && <p class="dim">and {here.length - MOST_SHOWN} more</p>}
+      {here.length > MAX_SHOWN && <p class="dim">and {here.length - MAX_SHOWN} more</p>}
     </>
   )
 }

@@ -34,7 +34,7 @@ export function Partition({ state, name }: Props) {
   )
 }
 
-const MOST_CELL = 190
+const MAX_CELL = 190
 /** For the names of the hosts and the high watermarks, in pixels. */
 const NAMES = 178
 /** For what only a wide page shows: longer names, and the column with the state of the cluster beside the logs. */
@@ -97,7 +97,7 @@ function Logs({ state, name, partition }: Props & { partition: PartitionTimeline
 }
 
 function LogRows({ state, name, table, width }: Props & { table: LogTable; width: number }) {
-  const cellWidth = Math.min(MOST_CELL, Math.floor(width / Math.max(1, table.to - table.from)) - 6)
+  const cellWidth = Math.min(MAX_CELL, Math.floor(width / Math.max(1, table.to - table.from)) - 6)
   const { timeline } = state.run
   const levelOf = (host: string): string =>
     hostStatus(

@@ -20,7 +20,7 @@ export interface Run extends Times {
  * If more events than this have a weight above 0, the cursor would stop at too many moments: it then stops only at
  * events with a weight of 2 or 3.
  */
-const MOST_MOMENTS = 3_000
+const MAX_MOMENTS = 3_000
 /** In a run with at most this many hosts, `hostsOfStory` leaves out only clients of the harness. */
 const SMALL = 8
 /** Clients of the harness that prepare the cluster and read everything at the end. */
@@ -35,7 +35,7 @@ export function buildRun(data: PageContents, timeline: Timeline): Run {
   const eventHosts = Int16Array.from(events, ({ host }) => hostIndex.get(host) ?? -1)
   const eventWeights = Uint8Array.from(events, ({ weight }) => weight)
   for (const { event } of data.story) if (event !== null && event < events.length) eventWeights[event] = 3
-  const least = eventWeights.filter(Boolean).length > MOST_MOMENTS ? 2 : 1
+  const least = eventWeights.filter(Boolean).length > MAX_MOMENTS ? 2 : 1
   const storyTimes = distinct(data.story.flatMap(({ time }) => (time === null ? [] : [time])))
   const isMoment = (event: number): boolean => eventWeights[event]! >= least && !isHarness(events[event]!.host)
   const moments = distinct([...storyTimes, ...eventTimes.filter((_, event) => isMoment(event))])

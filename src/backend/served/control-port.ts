@@ -1,5 +1,5 @@
 /**
- * A small HTTP server on the loopback interface, with which a test in any language looks at the cluster, strikes with
+ * A small HTTP server on the loopback interface, with which a test in any language looks at the cluster, injects
  * faults and heals them. docs/serve.md lists its requests.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
@@ -14,12 +14,12 @@ import type { ClusterState } from './cluster-state.ts'
 export interface Controlled {
   state(): ClusterState
   /** `fields`: of the fault, by name. Returns what happened, or why nothing did. */
-  strike(kind: string, fields: ReadonlyMap<string, string>): Struck
+  inject(kind: string, fields: ReadonlyMap<string, string>): Injected
   /** Ends the faults that last, on one host or on all. */
   heal(host?: string): void
 }
 
-export type Struck = { readonly struck: readonly string[]; readonly text: string } | { readonly refused: string }
+export type Injected = { readonly struck: readonly string[]; readonly text: string } | { readonly refused: string }
 
 interface Answer {
   readonly status: number
@@ -36,7 +36,7 @@ interface Request {
 const WAIT_MS = 20
 const LONGEST_WAIT_S = 600
 const USUAL_WAIT_S = 60
-const MOST_BODY = 65_536
+const MAX_BODY = 65_536
 
 /**
  * A web page can point its own name at this machine (DNS rebinding). Its GET requests then carry no `Origin`, but that
@@ -48,7 +48,7 @@ const ROUTES = {
   'GET /': 'the state of brokers, controllers and partitions, and the faults that last',
   'GET /healthy': 'waits until the cluster is healthy; ?within=30 gives up after 30 s',
   'GET /faults': 'the kinds of faults, each with its fields',
-  'POST /faults/KIND': 'strikes: ?target=broker-1 or ?target=leader&topic=orders&partition=0, &for=5s',
+  'POST /faults/KIND': 'injects the fault: ?target=broker-1 or ?target=leader&topic=orders&partition=0, &for=5s',
   'POST /start/HOST': 'starts a server again',
   'POST /heal': 'ends all faults; /heal/HOST those of one host',
 }
@@ -112,7 +112,7 @@ export class ControlPort {
 
   private change({ path: [first, name], parameters }: Request): Answer {
     if (first === 'faults' && name !== undefined) {
-      const result = this.cluster.strike(name, parameters)
+      const result = this.cluster.inject(name, parameters)
       return { status: 'refused' in result ? 409 : 200, body: result }
     }
     if (name !== undefined) this.requireHost(name)
@@ -183,7 +183,7 @@ async function formOf(request: IncomingMessage): Promise<Iterable<readonly [stri
   let text = ''
   for await (const part of request.setEncoding('utf8')) {
     text += part as string
-    if (text.length > MOST_BODY) throw new TrialError('usage', 'the body of the request is too long')
+    if (text.length > MAX_BODY) throw new TrialError('usage', 'the body of the request is too long')
   }
   if (!text.trimStart().startsWith('{')) return new URLSearchParams(text)
   try {

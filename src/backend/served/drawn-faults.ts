@@ -1,6 +1,6 @@
 /**
  * Draws faults for a session of unknown length: one part after another, each from the seed and its number. A part has
- * as many faults as a trial of `trial run`, over as many session time-outs of a broker.
+ * as many faults as a trial of `trial run`, over as many session timeouts of a broker.
  */
 import fc from 'fast-check'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
@@ -26,7 +26,7 @@ export interface DrawnFaults {
   readonly seed: string
 }
 
-/** In session time-outs of a broker. */
+/** In session timeouts of a broker. */
 const LENGTH = 8
 
 /** Kinds that need no prepared cluster. */

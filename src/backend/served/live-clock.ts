@@ -1,6 +1,6 @@
 /**
  * Lets virtual time follow real time. It slips when this process did not get the processor, or could not keep up: so
- * time-outs of the cluster do not expire while requests of real clients wait to be read.
+ * timeouts of the cluster do not expire while requests of real clients wait to be read.
  *
  * Answers need not wait for a timer: what a request leads to within `HOP_US` of the event before happens at once, as
  * long as virtual time is at most `LEAD_US` ahead.

@@ -49,7 +49,7 @@ export class OutsideClients {
         this.connections.get(input[2])?.close()
         return void this.connections.delete(input[2])
       case 'fault':
-        return this.nemesis()?.strikeNow(input[2])
+        return this.nemesis()?.injectNow(input[2])
       case 'faults':
         return this.nemesis()?.add(input[2])
       case 'heal':

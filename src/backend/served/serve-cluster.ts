@@ -11,7 +11,7 @@ import { BrokerPort, LOOPBACK } from './broker-port.ts'
 import { Authentication } from '../../wire/sasl/authentication.ts'
 import type { Users } from '../../wire/sasl/exchange.ts'
 import { type ClusterState, stateOf } from './cluster-state.ts'
-import type { Controlled, Struck } from './control-port.ts'
+import type { Controlled, Injected } from './control-port.ts'
 import { type DrawnFaults, drawFaults, partUs } from './drawn-faults.ts'
 import { LiveClock } from './live-clock.ts'
 import { RequestGate } from './request-gate.ts'
@@ -92,14 +92,14 @@ export class ServedCluster implements Controlled {
   }
 
   /** @throws TrialError('usage') for a fault that there is not */
-  strike(kind: string, fields: ReadonlyMap<string, string>): Struck {
+  inject(kind: string, fields: ReadonlyMap<string, string>): Injected {
     const { world, nemesis } = this.trial
     const action = askedFault(kind, fields, [...world.hosts, ...world.clients])
-    // Drawn faults may strike or be skipped at the same moment.
+    // Drawn faults may fire or be skipped at the same moment.
     const asked = nemesis!.nextId
     this.input(['fault', action])
-    const struck = nemesis!.fired.find(({ id }) => id === asked)
-    if (struck !== undefined) return { struck: struck.hosts, text: struck.text }
+    const injected = nemesis!.fired.find(({ id }) => id === asked)
+    if (injected !== undefined) return { struck: injected.hosts, text: injected.text }
     return { refused: nemesis!.skipped.find(({ id }) => id === asked)?.why ?? 'the session is over' }
   }
 

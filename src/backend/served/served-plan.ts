@@ -56,7 +56,7 @@ export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
     latency: QUICK,
     fsync: QUICK,
     interleaving: { kind: 'off', probability: 0, depth: 0 },
-    // Only a power failure leaves something to chance: what it leaves of the writes that were not flushed.
+    // Only a power failure has a random outcome: what it leaves of the writes that were not flushed.
     choices: { mode: 'drawn', delay: 0, delayMaxUs: 0, break: 0, tornWrite: 0.5 },
     timing,
     defects: [],

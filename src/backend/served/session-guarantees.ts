@@ -1,6 +1,6 @@
 /**
  * What a served cluster owes. Its clients differ, and so do its topics, which they create: each topic is judged by its
- * own settings, by the weakest producer that wrote to it, and by the faults that struck.
+ * own settings, by the weakest producer that wrote to it, and by the faults that fired.
  */
 import { type GuaranteeConfig, type GuaranteeSet, guaranteesFor } from '../../../checkers/guarantees.ts'
 import type { OwedTopics } from '../../../checkers/kafka-log/owed-by-topic.ts'
@@ -71,7 +71,7 @@ export class SessionGuarantees implements GuaranteeSet {
 
   private configOf(topic: TopicSettings, writers = STRONGEST): GuaranteeConfig {
     const { plan, nemesis } = this.trial
-    const struck = nemesis?.struck.actions ?? []
+    const injected = nemesis?.injected.actions ?? []
     return {
       ...writers,
       replicationFactor: topic.replicationFactor,
@@ -87,8 +87,8 @@ export class SessionGuarantees implements GuaranteeSet {
       lossyCrashes: nemesis?.mostUnclean ?? 0,
       eligibleLeaderReplicas: plan.cluster.server.eligibleLeaderReplicasEnable,
       voters: controllersOf(plan.cluster).length,
-      lossyVoterCrashes: struck.filter(losesData).length,
-      clocksDisagree: struck.some(({ kind }) => kind.startsWith('clock-')),
+      lossyVoterCrashes: injected.filter(losesData).length,
+      clocksDisagree: injected.some(({ kind }) => kind.startsWith('clock-')),
     }
   }
 }

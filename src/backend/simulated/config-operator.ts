@@ -1,6 +1,6 @@
 /**
  * The administrator that changes topic configurations and client quotas (`kafka-configs.sh --alter`), one after
- * another, and repeats each until the cluster has accepted it, at most `MOST_ATTEMPTS` times. It also requests moves of
+ * another, and repeats each until the cluster has accepted it, at most `MAX_ATTEMPTS` times. It also requests moves of
  * replicas to other log directories, once each. Runs on its own machine, which no fault affects.
  */
 import type { Task } from '../../base/task.ts'
@@ -11,7 +11,7 @@ import { DEFAULT_ADMIN_CONFIG } from '../../config/client.ts'
 import type { Env } from '../../env/env.ts'
 
 const BACKOFF_MS = 50
-const MOST_ATTEMPTS = 200
+const MAX_ATTEMPTS = 200
 
 /** A null value restores the default. */
 export type ConfigChange =
@@ -40,7 +40,7 @@ export function* alterConfigs(env: Env, bootstrapServers: readonly string[], cha
       if (moved?.ok === true) env.observe({ kind: 'mark', name: 'replica-move-begun' })
       continue
     }
-    for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const [result] =
         'topic' in change
           ? yield* admin.incrementalAlterConfigs([

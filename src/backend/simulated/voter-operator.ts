@@ -15,7 +15,7 @@ import { LISTENER_NAME } from '../../raft/voter-set.ts'
 import { RpcClient } from '../../rpc/rpc-client.ts'
 
 const BACKOFF_MS = 50
-const MOST_ATTEMPTS = 60
+const MAX_ATTEMPTS = 60
 const RPC_CONFIG = {
   clientId: 'operator',
   requestTimeoutMs: 1_000,
@@ -32,7 +32,7 @@ export interface VoterChange {
   readonly directoryId: string
 }
 
-/** `kafka-features.sh upgrade`: retries until the active controller succeeds, or stops after `MOST_ATTEMPTS`. */
+/** `kafka-features.sh upgrade`: retries until the active controller succeeds, or stops after `MAX_ATTEMPTS`. */
 export function* updateMetadataVersion(env: Env, controllers: readonly string[], level: number): Task<void> {
   const rpc = new RpcClient(env, RPC_CONFIG)
   // Upgrade type 1 permits only a higher level (FeatureUpdate.UpgradeType.UPGRADE).
@@ -43,7 +43,7 @@ export function* updateMetadataVersion(env: Env, controllers: readonly string[],
     ],
     validateOnly: false,
   }
-  for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const result = yield* rpc
       .send(controllers[attempt % controllers.length]!, CONTROLLER_PORT, ApiKey.UpdateFeatures, body)
       .wait()

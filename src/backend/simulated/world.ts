@@ -16,7 +16,7 @@ import {
 import type { Env } from '../../env/env.ts'
 import type { Observer } from '../../env/observation.ts'
 import type { Capability, WorldPort } from '../../nemesis/ports.ts'
-import type { Mends } from '../../config/mends.ts'
+import type { Fixes } from '../../config/known-issues/known-issues.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { bytesFrameCodec, objectFrameCodec } from '../../protocol/frame-codec.ts'
 import { diskId } from '../../sim/disk-id.ts'
@@ -32,7 +32,7 @@ export interface WorldOptions {
   readonly epochMs?: Millis
   readonly trace?: TraceSink
   /** Switches fixes on in the middle of the run, beside those of the plan. */
-  readonly lateFixes?: { switches(always: Mends, simulation: () => Simulation): Mends } | undefined
+  readonly lateFixes?: { switches(always: Fixes, simulation: () => Simulation): Fixes } | undefined
   /** For tests of the digest: inverts one bit of the n-th frame hash, disk write or draw. */
   readonly flip?: { readonly kind: 'frame' | 'disk' | 'draw'; readonly nth: number }
 }
@@ -49,7 +49,7 @@ export class World implements WorldPort {
   /** Records what a fault changes, and then changes it. Only in runs with a trace. */
   readonly disturb?: NonNullable<WorldPort['disturb']>
   private readonly backend: Backend
-  private readonly mends: Mends
+  private readonly fixes: Fixes
   private readonly cluster: ClusterConfig
   private readonly specs: ReadonlyMap<string, ServerSpec>
   private readonly handles = new Map<string, ServerHandle>()
@@ -79,8 +79,8 @@ export class World implements WorldPort {
               host,
             })),
     }
-    const ofPlan: Mends = new Set(plan.mends)
-    this.mends = options.lateFixes?.switches(ofPlan, () => this.simulation) ?? ofPlan
+    const ofPlan: Fixes = new Set(plan.mends)
+    this.fixes = options.lateFixes?.switches(ofPlan, () => this.simulation) ?? ofPlan
     this.specs = new Map(plan.cluster.servers.map(spec => [spec.host, spec]))
     this.hosts = plan.cluster.servers.map(spec => spec.host)
     this.clients = plan.clients.map(client => client.host)
@@ -92,7 +92,7 @@ export class World implements WorldPort {
       interleaving: plan.interleaving,
       choices: plan.choices,
       defects: new Set(plan.defects),
-      mends: this.mends,
+      fixes: this.fixes,
       buggify: new Set(plan.buggify),
       observers: [
         { wants: kind => kind === 'process-stopped', observe: (_event, node) => this.watchStops(node) },
@@ -115,7 +115,7 @@ export class World implements WorldPort {
 
   /** True: file systems have checksums of their own, so a damaged file cannot be read. */
   get checksFiles(): boolean {
-    return this.mends.has('served-beyond-crc')
+    return this.fixes.has('served-beyond-crc')
   }
 
   get now(): number {
@@ -180,7 +180,7 @@ export class World implements WorldPort {
     this.simulation.machine(host).start(env => env.spawn('script', script(env)))
   }
 
-  /** Adds a machine that stands for a client outside the simulation. Faults may strike its network. */
+  /** Adds a machine that stands for a client outside the simulation. Faults may hit its network. */
   addOutsideClient(host: string): void {
     this.simulation.addMachine(host)
     this.clients.push(host)

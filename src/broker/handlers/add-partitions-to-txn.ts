@@ -93,7 +93,7 @@ function* addOne(
     const errors = transactions.verifyPartitions(transactionalId, { producerId, producerEpoch }, partitions)
     // An error of the transaction itself applies to all its partitions. Otherwise each partition has its own result:
     // NONE, or TRANSACTION_ABORTABLE if it is not in the transaction.
-    // `TransactionStates#confirmed` returns the error that it is given. Only with the mend deposed-coordinator-answers,
+    // `TransactionStates#confirmed` returns the error that it is given. Only with the fix deposed-coordinator-answers,
     // and if this broker is no longer the coordinator, it returns NOT_COORDINATOR, which applies to all partitions.
     const [first = ErrorCode.NONE] = errors.values()
     const confirmed = yield* transactions.states.confirmed(transactionalId, first)

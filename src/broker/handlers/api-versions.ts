@@ -36,9 +36,9 @@ export function handleApiVersions(
 ): void {
   const { offset } = context.image
   const features = new Map(context.image.features)
-  // `--mend KAFKA-17754` corrects the effect of delayed copies of EndTxn and of markers: clients then use
+  // `--fix KAFKA-17754` corrects the effect of delayed copies of EndTxn and of markers: clients then use
   // transaction.version 2, where producer epochs identify such copies.
-  if (context.env.mends.has('KAFKA-17754')) features.set(TRANSACTION_VERSION_FEATURE, EPOCH_BUMP_VERSION)
+  if (context.env.fixes.has('KAFKA-17754')) features.set(TRANSACTION_VERSION_FEATURE, EPOCH_BUMP_VERSION)
   const finalized = {
     finalizedFeaturesEpoch: offset,
     finalizedFeatures: [...features].map(([name, level]) => ({ name, maxVersionLevel: level, minVersionLevel: level })),

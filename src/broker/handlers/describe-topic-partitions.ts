@@ -14,7 +14,7 @@ import { NO_AUTHORIZED_OPERATIONS, TOPIC_OPERATIONS } from '../authorized-operat
 import { type BrokerContext, isExact } from '../broker-context.ts'
 
 /** max.request.partition.size.limit */
-const MOST_PARTITIONS = 2_000
+const MAX_PARTITIONS = 2_000
 
 type Request = RpcRequest<'DescribeTopicPartitions'>
 
@@ -30,7 +30,7 @@ export function handleDescribeTopicPartitions(context: BrokerContext, request: R
     .filter(name => cursor === null || name >= cursor.topicName)
     .sort()
   const topicAuthorizedOperations = isExact(context) ? TOPIC_OPERATIONS : NO_AUTHORIZED_OPERATIONS
-  let remaining = Math.max(1, Math.min(MOST_PARTITIONS, responsePartitionLimit))
+  let remaining = Math.max(1, Math.min(MAX_PARTITIONS, responsePartitionLimit))
   const topics: DescribeTopicPartitionsResponse['topics'] = []
   let nextCursor: DescribeTopicPartitionsResponse['nextCursor'] = null
   for (const name of names) {

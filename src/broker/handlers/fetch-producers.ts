@@ -1,6 +1,6 @@
 /**
- * Returns a partition's producer state in response to FetchSnapshot; only with `--mend
- * producer-state-behind-log-start`, which corrects a known behaviour of Kafka.
+ * Returns a partition's producer state in response to FetchSnapshot; only with `--fix
+ * producer-state-behind-log-start`, which corrects a known issue of Kafka.
  *
  * Kafka's brokers do not serve FetchSnapshot. Here, a replica that starts at its leader's log start offset also fetches
  * the leader's producer state. In Kafka a replica gets this state only from producer snapshots in remote storage
@@ -19,7 +19,7 @@ import type { BrokerContext } from '../broker-context.ts'
 import { requireLog } from '../replication/partition-reads.ts'
 
 export function handleFetchProducers(context: BrokerContext, request: RpcRequest<'FetchSnapshot'>): void {
-  if (!context.env.mends.has('producer-state-behind-log-start')) return request.close()
+  if (!context.env.fixes.has('producer-state-behind-log-start')) return request.close()
   const { topics } = request.body
   request.respond({
     topics: topics.map(({ name, partitions }) => ({

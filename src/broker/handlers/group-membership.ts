@@ -50,7 +50,7 @@ export function* handleSyncGroup({ groups }: BrokerContext, request: RpcRequest<
 }
 
 /**
- * The mend deposed-coordinator-keeps-members: before it handles a heartbeat, the coordinator commits a record, which
+ * The fix deposed-coordinator-keeps-members: before it handles a heartbeat, the coordinator commits a record, which
  * proves that it has no successor. @throws ApiError
  */
 function* confirmCoordinator(
@@ -58,7 +58,7 @@ function* confirmCoordinator(
   { body }: RpcRequest<'Heartbeat' | 'ConsumerGroupHeartbeat'>,
 ): Task<void> {
   const { groupId } = body
-  if (!env.mends.has('deposed-coordinator-keeps-members') || groupId === '') return
+  if (!env.fixes.has('deposed-coordinator-keeps-members') || groupId === '') return
   const decision = { records: [recordWithoutEffect(groupId)], response: undefined }
   yield* groups.write(groupId, 'confirm-coordinator', () => decision).wait()
 }

@@ -298,7 +298,7 @@ function withTopicIds<T extends { readonly name: string; readonly topicId: strin
  * Reads the latest state if the response must be stable; undefined: the committed state is sufficient. Only the latest
  * state contains open transactions, and the records behind that state must be committed before the response is sent.
  *
- * In Kafka, a coordinator may respond although another broker has already replaced it. With `--mend
+ * In Kafka, a coordinator may respond although another broker has already replaced it. With `--fix
  * deposed-coordinator-answers`, which corrects this, every response waits until one more record is committed.
  */
 function readLatest<T>(
@@ -307,7 +307,7 @@ function readLatest<T>(
   requireStable: boolean,
   read: (scope: GroupScope) => T,
 ): Future<T> | undefined {
-  if (env.mends.has('deposed-coordinator-answers'))
+  if (env.fixes.has('deposed-coordinator-answers'))
     return groups.write(groupId, 'fetch-offsets', scope => ({
       records: [recordWithoutEffect(groupId)],
       response: read(scope),
@@ -316,7 +316,7 @@ function readLatest<T>(
 }
 
 /**
- * A record without effect, for `--mend deposed-coordinator-answers`. Committing it proves that no newer coordinator had
+ * A record without effect, for `--fix deposed-coordinator-answers`. Committing it proves that no newer coordinator had
  * taken over before the response.
  */
 export function recordWithoutEffect(group: string): CoordinatorRecord {

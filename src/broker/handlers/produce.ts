@@ -1,7 +1,7 @@
 /**
  * Produce (KafkaApis#handleProduceRequest, ReplicaManager#handleProduceAppend). Appends the batch of every partition to
  * its leader's log. With acks=1 the broker responds after the append; with acks=all when the records are committed or
- * the time-out expires; with acks=0 not at all. Transactional records are first verified with the transaction
+ * the timeout expires; with acks=0 not at all. Transactional records are first verified with the transaction
  * coordinator.
  *
  * At each `env.pause` other threads of the broker may run first, as in Kafka. So the high watermark may advance between

@@ -174,8 +174,8 @@ function* acquired(
     params.maxWaitMs,
   )
   const found = yield* results.wait()
-  // Kafka's leader delivers records without this check (known behaviour deposed-leader-delivers). `confirmLeadership`
-  // can return an error only with `--mend deposed-leader-delivers`, which corrects this.
+  // Kafka's leader delivers records without this check (known issue deposed-leader-delivers). `confirmLeadership`
+  // can return an error only with `--fix deposed-leader-delivers`, which corrects this.
   const confirmed: ShareFetchResult[] = []
   for (const [index, result] of found.entries()) {
     const { share } = targets[index]!

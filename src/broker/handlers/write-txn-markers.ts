@@ -1,7 +1,7 @@
 /**
  * WriteTxnMarkers (KafkaApis#handleWriteTxnMarkersRequest): ends transactions in partitions that this broker leads.
  * Sent by a transaction coordinator, or by an admin client that aborts a hanging transaction. The response is sent when
- * all markers are committed or have failed, or after a time-out.
+ * all markers are committed or have failed, or after a timeout.
  *
  * The group coordinator writes the markers for `__consumer_offsets`, see GroupCoordinator#completeTransaction.
  */

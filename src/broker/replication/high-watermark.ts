@@ -44,9 +44,9 @@ export function maybeIncrementHighWatermark(partition: Partition, now: Millis): 
 }
 
 /**
- * Called for a fetch with which the follower has not advanced. Known behaviour watermark-waits-for-write: after
+ * Called for a fetch with which the follower has not advanced. Known issue watermark-waits-for-write: after
  * min.insync.replicas is lowered, the high watermark could advance, but Kafka checks this only when records are
- * appended, a follower advances or the ISR changes. With `--mend watermark-waits-for-write`, which corrects this, the
+ * appended, a follower advances or the ISR changes. With `--fix watermark-waits-for-write`, which corrects this, the
  * high watermark advances here; otherwise it is only reported as left behind.
  */
 export function catchUpHighWatermark(partition: Partition, now: Millis): void {
@@ -62,7 +62,7 @@ export function catchUpHighWatermark(partition: Partition, now: Millis): void {
     replicatedEnd(partition, now) <= offset
   )
     return
-  if (!env.mends.has('watermark-waits-for-write'))
+  if (!env.fixes.has('watermark-waits-for-write'))
     env.observe({ kind: 'watermark-left-behind', ...partition.names(), offset })
   else if (maybeIncrementHighWatermark(partition, now)) partition.completeDelayedRequests()
 }

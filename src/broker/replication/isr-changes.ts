@@ -119,8 +119,8 @@ function handleUpdate(partition: Partition, accepted: Extract<IsrChangeReply, { 
   const { env } = partition.host
   if (accepted.leaderEpoch !== partition.leaderEpoch || accepted.partitionEpoch < partition.partitionEpoch) return
   // The response is newer than this broker's metadata, which may therefore lack the min.insync.replicas that the
-  // controller has used. `--mend min-isr-applied-late` corrects this: the leader then waits for the metadata.
-  if (accepted.partitionEpoch > partition.partitionEpoch && env.mends.has('min-isr-applied-late')) return
+  // controller has used. `--fix min-isr-applied-late` corrects this: the leader then waits for the metadata.
+  if (accepted.partitionEpoch > partition.partitionEpoch && env.fixes.has('min-isr-applied-late')) return
   partition.isrState = committedIsr(accepted.isr)
   partition.partitionEpoch = accepted.partitionEpoch
   observeCommittedIsr(partition)

@@ -34,15 +34,15 @@ export function isReplicaIsrEligible({ host }: Partition, follower: RemoteReplic
 }
 
 /**
- * True if the follower built its fetch before it had the response to its registration (known behaviour
- * fetch-without-broker-epoch). With the defect KIP-903 no fetch has an epoch, which this behaviour must not excuse.
+ * True if the follower built its fetch before it had the response to its registration (known issue
+ * fetch-without-broker-epoch). With the defect KIP-903 no fetch has an epoch, which this behaviour must not explain.
  */
 export function isFetchBeforeRegistration(defects: Defects, brokerEpoch: number | undefined): boolean {
   return brokerEpoch === -1 && !defects.has('KIP-903')
 }
 
 /**
- * True if the follower has all records that may be committed. With `--mend deleted-records-return`, it must also have
+ * True if the follower has all records that may be committed. With `--fix deleted-records-return`, it must also have
  * deleted all records that the leader has deleted; otherwise they would return when the follower becomes leader.
  */
 export function isFollowerInSync(partition: Partition, follower: RemoteReplica): boolean {
@@ -52,7 +52,7 @@ export function isFollowerInSync(partition: Partition, follower: RemoteReplica):
   } = partition
   const { logEndOffset, logStartOffset } = follower.state
   if (logEndOffset < log.highWatermark) return false
-  if (logStartOffset < log.logStartOffset && env.mends.has('deleted-records-return')) return false
+  if (logStartOffset < log.logStartOffset && env.fixes.has('deleted-records-return')) return false
   if (hasReachedEpochStart(partition, logEndOffset)) return true
   env.observe({ kind: 'mark', name: 'isr-expand-refused-below-leso' })
   return false

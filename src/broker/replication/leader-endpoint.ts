@@ -124,7 +124,7 @@ export class LeaderEndpoint {
 
   /**
    * Returns the leader's producer state (LogProducers#encode). Kafka has no request for it; FetchSnapshot is used only
-   * to transport it, and only with `--mend producer-state-behind-log-start`, which corrects a behaviour of Kafka.
+   * to transport it, and only with `--fix producer-state-behind-log-start`, which corrects a behaviour of Kafka.
    */
   *producers({ partition: { topic, partition }, leaderEpoch }: FetchState): Task<LeaderProducers> {
     const result = yield* this.client

@@ -4,7 +4,7 @@
  *
  * A leader with a smaller ISR commits nothing. A replica whose removal makes the ISR that small therefore has every
  * committed record, and the controller keeps it in the ELR (KIP-966). This is safe only while leader and controller use
- * the same min.insync.replicas; see the known behaviour min-isr-applied-late.
+ * the same min.insync.replicas; see the known issue min-isr-applied-late.
  */
 import type { PartitionHost } from './partition-host.ts'
 

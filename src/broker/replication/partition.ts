@@ -113,7 +113,7 @@ export class Partition {
   }
 
   /**
-   * The ISR after a metadata update. Known behaviour pending-isr-overwritten: metadata with the same partition epoch
+   * The ISR after a metadata update. Known issue pending-isr-overwritten: metadata with the same partition epoch
    * replaces a pending ISR change (Partition#makeLeader, #updateAssignmentAndIsr). The controller may still accept that
    * change. Until the metadata record of that change arrives, the leader's ISR may be too small.
    */
@@ -122,7 +122,7 @@ export class Partition {
     const hasSameEpochs =
       registration.partitionEpoch === this.partitionEpoch && registration.leaderEpoch === this.leaderEpoch
     if (this.isrState.kind === 'committed' || !hasSameEpochs) return committedIsr(registration.isr)
-    if (env.mends.has('pending-isr-overwritten')) return this.isrState
+    if (env.fixes.has('pending-isr-overwritten')) return this.isrState
     env.observe({
       kind: 'isr-proposal-forgotten',
       ...this.names(),
@@ -142,16 +142,16 @@ export class Partition {
   }
 
   /**
-   * Known behaviour follower-offsets-outlive-epoch: a leader that leads again without having heard of the epochs in
+   * Known issue follower-offsets-outlive-epoch: a leader that leads again without having heard of the epochs in
    * between keeps the end offsets of its followers (Partition#makeLeader, Replica#resetReplicaState). They may have
-   * truncated their uncommitted records meanwhile. True only with the mend.
+   * truncated their uncommitted records meanwhile. True only with the fix.
    */
   private mustForgetFollowers({ leaderEpoch }: PartitionImage): boolean {
     if (leaderEpoch <= this.leaderEpoch + 1) return false
     const ahead = [...this.followers.values()].filter(({ state }) => state.logEndOffset > this.log.highWatermark)
     if (ahead.length === 0) return false
     const { env } = this.host
-    if (env.mends.has('follower-offsets-outlive-epoch')) return true
+    if (env.fixes.has('follower-offsets-outlive-epoch')) return true
     const followers = ahead.map(({ brokerId }) => brokerId)
     env.observe({ kind: 'follower-offsets-kept', ...this.names(), leaderEpoch, followers })
     return false
@@ -273,11 +273,11 @@ export class Partition {
    * Records a validated follower fetch, which may expand the ISR and advance the high watermark
    * (Partition#updateFollowerFetchState). Throws NOT_LEADER_OR_FOLLOWER for a fetch of an earlier incarnation of the
    * follower (KIP-903). A fetch without a broker epoch (-1) is not checked, and does not count at all with
-   * `--mend fetch-without-broker-epoch`.
+   * `--fix fetch-without-broker-epoch`.
    */
   *recordFollowerFetch(follower: RemoteReplica, fetch: FollowerFetch): Task<void> {
     const { env } = this.host
-    if (isFetchBeforeRegistration(env.defects, fetch.brokerEpoch) && env.mends.has('fetch-without-broker-epoch')) return
+    if (isFetchBeforeRegistration(env.defects, fetch.brokerEpoch) && env.fixes.has('fetch-without-broker-epoch')) return
     const aliveEpoch = this.aliveBrokerEpoch(follower.brokerId)
     if (fetch.brokerEpoch !== -1 && aliveEpoch !== undefined && aliveEpoch > fetch.brokerEpoch) {
       env.observe({ kind: 'mark', name: 'fetch-of-stale-broker-epoch' })
@@ -288,7 +288,7 @@ export class Partition {
     if (fetch.logStartOffset > previousStart) this.host.delayedDeleteRecords.checkAndComplete(this.key)
     if (needsExpandIsr(this, follower)) yield* expandIsr(this, follower)
     // Kafka checks the high watermark only if the follower has advanced. `catchUpHighWatermark` reports a high
-    // watermark that this rule leaves behind, or advances it with `--mend watermark-waits-for-write`.
+    // watermark that this rule leaves behind, or advances it with `--fix watermark-waits-for-write`.
     if (previousEnd === follower.state.logEndOffset) catchUpHighWatermark(this, fetch.timeMs)
     else if (this.isLeader && maybeIncrementHighWatermark(this, fetch.timeMs)) {
       yield* env.pause('high-watermark-moved')

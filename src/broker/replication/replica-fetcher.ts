@@ -245,7 +245,7 @@ export class ReplicaFetcher {
     const point = truncationPoint(diverging, own, log.logEndOffset)
     this.mark(point.isFinal ? 'follower-truncated' : 'follower-truncated-one-step')
     if (point.offset < log.highWatermark) this.mark('truncation-below-high-watermark')
-    // Known behaviour diverged-below-log-start: the follower keeps only records that the leader has already deleted.
+    // Known issue diverged-below-log-start: the follower keeps only records that the leader has already deleted.
     if (point.offset === leaderStart && log.logStartOffset < leaderStart)
       this.env.observe({ kind: 'kept-below-leader-start', topicId, topic, partition, offset: leaderStart })
     log.truncateTo(point.offset, 'diverging-epoch')
@@ -279,9 +279,9 @@ export class ReplicaFetcher {
       const earliest = yield* this.leader.listOffset(state, EARLIEST_TIMESTAMP)
       if (!earliest.ok) return this.onListOffsetError(state, earliest.errorCode)
       if (earliest.offset > partition.log.logEndOffset) {
-        // Kafka deletes the producer state together with the log. The `--mend` switch corrects this: the follower then
+        // Kafka deletes the producer state together with the log. The `--fix` switch corrects this: the follower then
         // takes over the leader's state.
-        const producers = this.env.mends.has('producer-state-behind-log-start')
+        const producers = this.env.fixes.has('producer-state-behind-log-start')
           ? yield* this.leader.producers(state)
           : undefined
         if (producers?.ok === false) return this.onListOffsetError(state, producers.errorCode)

@@ -5,7 +5,7 @@
  * coordinator are counted separately.
  *
  * Kafka's backoffs are fixed, and add up to 30 s: enough for a failover with the default broker.session.timeout.ms.
- * Plans shorten that time-out, so here the backoffs keep their proportion to it.
+ * Plans shorten that timeout, so here the backoffs keep their proportion to it.
  *
  * Requests for one share-partition are sent in order, one at a time. Kafka instead batches the requests to one
  * coordinator and may send a retry after a later write; its PersisterStateBatchCombiner then corrects the order (see

@@ -275,22 +275,22 @@ export class SharePartition {
   }
 
   /**
-   * Delivery limit for records that return without an acknowledgement. Known behaviour lost-deliveries-count: a
+   * Delivery limit for records that return without an acknowledgement. Known issue lost-deliveries-count: a
    * delivery counts when the record is acquired, even if the response is lost. A record is therefore archived without
    * ever reaching a client if all these responses are lost.
    */
   private get limitOfLost(): number {
-    if (this.host.env.mends.has('lost-deliveries-count')) return Number.MAX_SAFE_INTEGER
+    if (this.host.env.fixes.has('lost-deliveries-count')) return Number.MAX_SAFE_INTEGER
     return this.host.settings.groupShareDeliveryCountLimit
   }
 
   /**
-   * Known behaviour deposed-leader-delivers: a leader delivers records without checking that it still is the leader, so
-   * a replaced leader may deliver records that were acknowledged at its successor. `--mend deposed-leader-delivers`
+   * Known issue deposed-leader-delivers: a leader delivers records without checking that it still is the leader, so
+   * a replaced leader may deliver records that were acknowledged at its successor. `--fix deposed-leader-delivers`
    * corrects this: the share coordinator must then first confirm the leader epoch.
    */
   confirmLeadership(): Future<number> {
-    if (!this.host.env.mends.has('deposed-leader-delivers')) return Future.completed(ErrorCode.NONE)
+    if (!this.host.env.fixes.has('deposed-leader-delivers')) return Future.completed(ErrorCode.NONE)
     const { stateEpoch, leaderEpoch } = this
     // A write that changes no record. -1: the start offset stays, and the number of completed deliveries is unknown.
     return this.host.persister.write(this.id, {

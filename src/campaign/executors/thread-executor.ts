@@ -22,17 +22,17 @@ interface JobLoop {
 
 /**
  * When virtual time has stood still for this long, the trial hangs and is stopped together with its worker. The total
- * duration of a trial has no limit, because a busy machine may slow it down. Virtual time also stands still while the
+ * duration of a trial has no limit, because a busy machine may slow it down. Virtual time is also paused while the
  * history is judged, so a trial that ran for longer than this may be judged for as long as it ran.
  */
 const HANGS_AFTER_MS = 90_000
 /**
- * The same limit after an interrupt. Virtual time also stands still while a failure is judged, so `look` adds four
- * times the duration of the slowest trial to this limit and to MOST_INTERRUPTED_MS.
+ * The same limit after an interrupt. Virtual time is also paused while a failure is judged, so `look` adds four
+ * times the duration of the slowest trial to this limit and to MAX_INTERRUPTED_MS.
  */
 const INTERRUPTED_MS = 1_000
 /** After an interrupt a trial is stopped after this time even if virtual time advances. */
-const MOST_INTERRUPTED_MS = 5_000
+const MAX_INTERRUPTED_MS = 5_000
 const LOOK_EVERY_MS = 250
 
 /** Measures for how long the virtual time of a worker has stood still. */
@@ -153,7 +153,7 @@ class WorkerLoop {
     this.interruptedAt ??= Date.now()
     const extraMs = 4 * this.slowestMs
     const isSoonOver =
-      stillMs < INTERRUPTED_MS + extraMs && Date.now() - this.interruptedAt < MOST_INTERRUPTED_MS + extraMs
+      stillMs < INTERRUPTED_MS + extraMs && Date.now() - this.interruptedAt < MAX_INTERRUPTED_MS + extraMs
     if (isSoonOver) return
     // The trial gets no result. If it has failed and was being shrunk, its failure is reported unshrunk.
     this.leave()

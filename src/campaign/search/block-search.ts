@@ -33,7 +33,7 @@ const PLAIN_SHARE = PLACES.filter(place => place === 'plain').length / PLACES.le
 const CORPUS_TRIALS = OPEN_ROUNDS * ROUND_TRIALS * (1 - PLAIN_SHARE)
 const VARIATIONS = ['redraw', 'redraw', 'reschedule', 'branch'] as const
 /** Keeps the lists of variations short. */
-const MOST_VARIATIONS = 12
+const MAX_VARIATIONS = 12
 
 export class BlockSearch {
   private readonly options: SearchOptions
@@ -121,7 +121,7 @@ export class BlockSearch {
   private varied(place: number): Recipe | undefined {
     const { plans } = this.knowledge
     const promise = ({ worth, cost, children, recipe }: KnownPlan): number =>
-      recipe.variations.length < MOST_VARIATIONS ? worth / cost / (1 + children) : 0
+      recipe.variations.length < MAX_VARIATIONS ? worth / cost / (1 + children) : 0
     const parent = plans[this.pick(plans.map(promise), place, 'parent')]
     if (parent === undefined) return undefined
     parent.children++

@@ -5,7 +5,7 @@ import type { Outcome, Recipe } from './knowledge.ts'
 
 /** Limits of the corpus: plans from each block, and plans in all. */
 const BEST_OF_BLOCK = 24
-const MOST_IN_CORPUS = 480
+const MAX_IN_CORPUS = 480
 
 export class LearningSearch {
   private readonly options: SearchOptions
@@ -36,7 +36,7 @@ export class LearningSearch {
     for (const [block, search] of this.running) this.best.set(block, search.best(BEST_OF_BLOCK))
     const found = [...this.best].sort(([a], [b]) => a - b).flatMap(([, recipes]) => recipes)
     const distinct = new Map([...found, ...this.options.corpus].map(recipe => [JSON.stringify(recipe), recipe]))
-    return [...distinct.values()].slice(0, MOST_IN_CORPUS)
+    return [...distinct.values()].slice(0, MAX_IN_CORPUS)
   }
 
   private searchOf(index: number): BlockSearch {

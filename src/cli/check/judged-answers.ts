@@ -7,13 +7,13 @@ import type { Operation } from '../../history/operation.ts'
 import type { RunningCheck } from './running-check.ts'
 
 /** Limit of operation names in the message. */
-const MOST_NAMED = 6
+const MAX_NAMED = 6
 
 export class JudgedAnswers {
   private answered = false
   /**
    * Checkers that have found nothing to judge so far. `functions`: names of the operations that have completed with ok,
-   * at most `MOST_NAMED`.
+   * at most `MAX_NAMED`.
    */
   private readonly idle: Set<RunningCheck>
   private readonly functions = new Set<string>()
@@ -25,7 +25,7 @@ export class JudgedAnswers {
   add(operation: Operation): void {
     if (this.idle.size === 0 || operation.type !== 'ok' || operation.process === 'nemesis') return
     this.answered = true
-    if (this.functions.size < MOST_NAMED) this.functions.add(operation.f)
+    if (this.functions.size < MAX_NAMED) this.functions.add(operation.f)
     for (const check of this.idle) if (check.judges(operation)) this.idle.delete(check)
   }
 

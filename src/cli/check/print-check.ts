@@ -60,7 +60,7 @@ const stepLine = ({ text, operation }: ExplanationStep, index: number): string =
   `  ${index + 1}. ${text}${operation === undefined ? '' : ` (operation ${operation})`}`
 
 function printResult(result: CheckResult, output: Output): void {
-  if (result.reason !== undefined) output.line(`  undecided: ${result.reason}`)
+  if (result.reason !== undefined) output.line(`  unknown: ${result.reason}`)
   for (const [anomaly, count] of Object.entries(result.counts)) {
     if (count === 0) continue
     // Only isolation checkers rule out consistency models, and only they have names in common with Elle.

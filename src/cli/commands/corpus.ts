@@ -13,7 +13,7 @@ import { DEFAULT_OUT, planFileOf, prepareOut, seedInName, toJson } from '../../a
 import { reasonOf, writeWhole } from '../../artifacts/write-file.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { findWrongValue, isListOf, isOneOf, isOptional, isShaped, isText } from '../../base/value-checks.ts'
-import { runExcused } from '../../trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { parsePlanFile, readPlanFile } from '../../trial/input/plan-file.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import { takesRuns } from '../arrange-words.ts'
@@ -63,7 +63,7 @@ async function add(input: string, flags: CorpusFlags, output: Output): Promise<E
   if (old !== undefined && !isDeepStrictEqual(old.plan, JSON.parse(JSON.stringify(plan)))) {
     throw new TrialError('usage', `'${path}' already contains another plan`, 'choose another --name')
   }
-  const result = await runExcused(plan, workload, {})
+  const result = await runAttributed(plan, workload, {})
   const note = flags.note ?? old?.note
   writeWhole(
     path,
@@ -95,7 +95,7 @@ async function runAll(names: readonly string[], flags: CorpusFlags, output: Outp
   for (const path of paths) {
     const expected = expectationIn(path)
     const reproduction = await findReproduction(path, workloads)
-    const result = await runExcused(reproduction.plan, reproduction.workload, {})
+    const result = await runAttributed(reproduction.plan, reproduction.workload, {})
     const likeness = await compareRun(reproduction, result)
     const seen = expectationOf(result)
     const isExpected = expected === undefined || describe(expected) === describe(seen)
@@ -177,7 +177,7 @@ export function corpusFiles(dir: string): string[] {
 export interface Expectation {
   readonly verdict: string
   readonly anomalies: readonly string[]
-  /** Anomalies that come from known behaviour of Kafka. */
+  /** Anomalies that come from known issues of Kafka. */
   readonly known: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-/** `trial explain THING`: explains an anomaly, defect, mend, guarantee, checker, fault, exit code or run. */
+/** `trial explain THING`: explains an anomaly, defect, fix, guarantee, checker, fault, exit code or run. */
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Command } from 'commander'
@@ -10,7 +10,7 @@ import { LATEST } from '../../artifacts/stored-runs.ts'
 import { DEFAULT_OUT } from '../../artifacts/write-artifacts.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { DEFECTS } from '../../config/defects.ts'
-import { MENDS } from '../../config/mends.ts'
+import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
 import { describeFault, FAULT_DESCRIPTIONS } from '../../nemesis/describe-fault.ts'
 import type { FaultKind } from '../../nemesis/fault.ts'
 import { describeChoice } from '../../trace/words/describe-choice.ts'
@@ -48,7 +48,7 @@ export function explainName(name: string): string[] {
   const lines =
     explainAnomaly(name) ??
     explainDefect(name) ??
-    explainMend(name) ??
+    explainKnownIssue(name) ??
     explainGuarantee(name) ??
     explainChecker(name) ??
     explainFault(name) ??
@@ -97,16 +97,16 @@ function explainDefect(name: string): string[] | undefined {
   ]
 }
 
-function explainMend(name: string): string[] | undefined {
-  const mend = MENDS.find(({ id }) => id === name)
+function explainKnownIssue(name: string): string[] | undefined {
+  const issue = KNOWN_ISSUES.find(({ id }) => id === name)
   return (
-    mend && [
-      `${mend.id}: a known behaviour of Kafka 4.3.1 that breaks a promise`,
+    issue && [
+      `${issue.id}: a known issue of Kafka 4.3.1 that breaks a guarantee`,
       '',
-      mend.mechanism,
+      issue.mechanism,
       '',
-      mend.link,
-      `Switch it off: ${trialCommand('run', '--mend', mend.id)}`,
+      issue.link,
+      `Switch it off: ${trialCommand('run', '--fix', issue.id)}`,
     ]
   )
 }
@@ -141,7 +141,7 @@ function explainExitCode(name: string): string[] | undefined {
 }
 
 function nothingCalled(name: string): TrialError {
-  const known = [...ANOMALIES, ...DEFECTS, ...MENDS, ...GUARANTEES]
+  const known = [...ANOMALIES, ...DEFECTS, ...KNOWN_ISSUES, ...GUARANTEES]
     .map(({ id }) => id)
     .concat(
       CHECKERS.map(checker => checker.name),
@@ -152,7 +152,7 @@ function nothingCalled(name: string): TrialError {
     'usage',
     `there is nothing called '${name}' to explain`,
     near === undefined
-      ? 'give an anomaly, defect, mend, guarantee, checker, fault, exit code or token; see `trial list`'
+      ? 'give an anomaly, defect, fix, guarantee, checker, fault, exit code or token; see `trial list`'
       : `did you mean '${near}'?`,
   )
 }
@@ -173,13 +173,13 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<string[]> 
   const { plan, sameBuild } = await findReproduction(runNamed(name, flags.out, config), workloads)
   return [
     `workload ${plan.workload}, seed ${plan.seed}; made by ${sameBuild === true ? 'this build' : 'another build'}`,
-    `defects ${plan.defects.join(', ') || 'none'}; mends ${plan.mends.join(', ') || 'none'}; wire ${plan.wire}`,
+    `defects ${plan.defects.join(', ') || 'none'}; fixes ${plan.mends.join(', ') || 'none'}; wire ${plan.wire}`,
     `servers: ${plan.cluster.servers.map(({ host }) => host).join(', ')}`,
     `topics: ${plan.topics.map(({ name, partitions, replicationFactor }) => `${name} (${partitions} partitions, RF ${replicationFactor})`).join(', ')}`,
     `${plan.operations.length} client operations by ${plan.clients.map(({ host, kind }) => `${host} (${kind})`).join(', ')}`,
     ...plan.faults.map(fault => `fault: ${describeFault(fault)}`),
     ...(plan.choices.mode === 'explicit'
-      ? plan.choices.fired.map(choice => `chance: ${describeChoice(choice)}`)
-      : ['chance: drawn']),
+      ? plan.choices.fired.map(choice => `randomness: ${describeChoice(choice)}`)
+      : ['randomness: drawn']),
   ]
 }

@@ -36,7 +36,7 @@ export function defineGuarantees(command: Command): void {
     .option('--without-mechanism', 'disable the mechanism behind each row that holds, to show that the row then breaks')
     .addHelpText(
       'after',
-      '\nExit codes: 0 every expectation is met, 1 a promised row is broken, 2 a witness is missing or a row has ' +
+      '\nExit codes: 0 every expectation is met, 1 a guaranteed row is broken, 2 a witness is missing or a row has ' +
         'too little evidence.\n',
     )
     .action((flags: GuaranteesFlags) => runAction(flags, output => guarantees(flags, output)))
@@ -179,7 +179,7 @@ function seen(totals: CampaignTotals): string {
   const text = Object.entries(counts)
     .map(([name, count]) => `${count} ${name}`)
     .join(', ')
-  return `${text === '' ? 'nothing amiss' : text}${totals.unknown > 0 ? `; ${totals.unknown} trials undecided` : ''}`
+  return `${text === '' ? 'nothing amiss' : text}${totals.unknown > 0 ? `; ${totals.unknown} trials unknown` : ''}`
 }
 
 function rowJson({ row, verdict, totals, witness, missedMarks, notes }: RowOutcome, name: string | undefined): object {

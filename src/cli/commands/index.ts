@@ -83,7 +83,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     usage: 'explain <thing>',
-    describes: 'explain an anomaly, defect, mend, guarantee, checker, fault, exit code or token',
+    describes: 'explain an anomaly, defect, fix, guarantee, checker, fault, exit code or token',
     load: async () => (await import('./explain.ts')).defineExplain,
   },
   {

@@ -7,7 +7,7 @@ import { CHECKER_GROUPS, CHECKERS } from '../../../checkers/index.ts'
 import { DEFAULT_OUT } from '../../artifacts/write-artifacts.ts'
 import { BUGGIFY_SITES } from '../../config/buggify.ts'
 import { DEFECTS } from '../../config/defects.ts'
-import { MENDS } from '../../config/mends.ts'
+import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
 import { definitionOf, FAULT_KINDS } from '../../nemesis/fault.ts'
 import { PROFILES } from '../../plan/generate-options.ts'
 import { API_CATALOGUE } from '../../trial/api-catalogue.ts'
@@ -59,9 +59,9 @@ const LISTS: Readonly<
       mechanism,
     ]),
   }),
-  mends: async () => ({
-    columns: ['id', 'known behaviour of Kafka 4.3.1', 'link'],
-    rows: MENDS.map(({ id, mechanism, link }) => [id, mechanism, link]),
+  fixes: async () => ({
+    columns: ['id', 'known issue of Kafka 4.3.1', 'link'],
+    rows: KNOWN_ISSUES.map(({ id, mechanism, link }) => [id, mechanism, link]),
   }),
   checkers: async () => ({
     columns: ['name', 'kind', 'describes'],
@@ -94,7 +94,7 @@ export function defineList(command: Command): void {
     .option('--out <DIR>', 'where runs are kept', DEFAULT_OUT)
     .action((things: string, flags: ListFlags) =>
       runAction(flags, async output => {
-        const list = LISTS[oneOf('list', things, LIST_NAMES)]
+        const list = things === 'mends' ? releasedFixes : LISTS[oneOf('list', things, LIST_NAMES)]
         const { columns, rows } = await list(flags)
         if (flags.json === true)
           output.line(
@@ -111,6 +111,12 @@ export function defineList(command: Command): void {
       }),
     )
 }
+
+/** `trial list mends`: the list of fixes under its released name, with the released keys in JSON. */
+const releasedFixes: typeof LISTS.fixes = async flags => ({
+  ...(await LISTS.fixes(flags)),
+  columns: ['id', 'known behaviour of Kafka 4.3.1', 'link'],
+})
 
 function storedRuns(out: string): Row[] {
   if (!existsSync(out)) return []

@@ -1,14 +1,14 @@
 /** `trial merge FILE...`: one summary, one set of reports and one exit code for the shards of a campaign. */
 import type { Command } from 'commander'
 import { trialCommand } from '../../artifacts/shell-command.ts'
-import { missedFloors } from '../../trial/coverage/coverage.ts'
+import { missedThresholds } from '../../trial/coverage/coverage.ts'
 import { type ClusterBugFlags, clusterBugOption } from '../cluster-bug-option.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
 import { createReporters, isReporter, REPORTER_NAMES } from '../reporters/index.ts'
 import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
-import { readFloors, UNKNOWN_MEANINGS } from '../run/run-request.ts'
+import { readThresholds, UNKNOWN_MEANINGS } from '../run/run-request.ts'
 import { CampaignTally } from '../../campaign/campaign-tally.ts'
 import { MergedFiles } from '../../campaign/merge-files.ts'
 import { printOutcome } from '../run/print-outcome.ts'
@@ -35,7 +35,7 @@ export function defineMerge(command: Command): void {
         isReporter,
       ).default(['pretty']),
     )
-    .option('--unknown <WHAT>', 'what an undecided trial means: fail, warn or ignore', 'fail')
+    .option('--unknown <WHAT>', 'what an unknown verdict means: fail, warn or ignore', 'fail')
     .addOption(clusterBugOption())
     .option(
       '--require-marks <FILE>',
@@ -54,7 +54,7 @@ export function defineMerge(command: Command): void {
 
 async function merge(files: readonly string[], flags: MergeFlags, output: Output): Promise<ExitCode> {
   const unknown = oneOf('meaning of unknown', flags.unknown, UNKNOWN_MEANINGS)
-  const floors = flags.requireMarks === undefined ? {} : readFloors(flags.requireMarks)
+  const thresholds = flags.requireMarks === undefined ? {} : readThresholds(flags.requireMarks)
   const reporters = createReporters(flags.reporter, output)
   const tally = new CampaignTally(unknown === 'fail')
   const failsOnClusterBug = isSwitchedOn('failOnClusterBug', flags.failOnClusterBug)
@@ -68,7 +68,7 @@ async function merge(files: readonly string[], flags: MergeFlags, output: Output
     for (const reporter of reporters) reporter.onResult?.(trial, campaign)
   }
   if (merged.note !== undefined) output.note(merged.note)
-  const missed = [...merged.missing, ...missedFloors(tally.totals.marks, floors)]
+  const missed = [...merged.missing, ...missedThresholds(tally.totals.marks, thresholds)]
   const outcome: CampaignOutcome = {
     ...tally.result,
     campaign: commonName(merged.campaigns),

@@ -12,12 +12,12 @@ import { firstDifference } from '../../campaign/campaign-trial.ts'
 import { placeCountsOf, placeLines } from '../../trial/users/place-counts.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import { CHECKPOINT_EVERY } from '../../sim/digest.ts'
-import type { MendId } from '../../config/mends.ts'
+import type { KnownIssueId } from '../../config/known-issues/known-issues.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type ClusterBugFlags, clusterBugOption, decidingVerdict } from '../cluster-bug-option.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
-import { mendIds, mendOption } from '../generate-flags.ts'
+import { knownIssueIds, fixOption } from '../generate-flags.ts'
 import type { Output } from '../output.ts'
 import { rerun } from '../rerun.ts'
 import { isSwitchedOn } from '../settings.ts'
@@ -41,7 +41,7 @@ export function defineReplay(command: Command): void {
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
     .option('--no-report', 'write no report')
     .option('--trace <KIND>', 'full or off: keep the trace beside the report', 'full')
-    .addOption(mendOption('correct known behaviours of Kafka, to see whether the anomaly disappears'))
+    .addOption(fixOption('correct known issues of Kafka, to see whether the anomaly disappears'))
     .option(
       '--what-if <N>',
       'runs without one fault or operation that the page compares, at most; default: 8, and fewer of long runs',
@@ -60,7 +60,7 @@ export function defineReplay(command: Command): void {
 }
 
 async function replay(name: string, flags: ReplayFlags, output: Output): Promise<ExitCode> {
-  const mends: readonly MendId[] = mendIds(flags.mend ?? [])
+  const fixes: readonly KnownIssueId[] = knownIssueIds(flags.mend ?? [])
   const file = flags.write
   const isLook = flags.until !== undefined || flags.step === true
   const until = flags.until === undefined ? undefined : virtualTime('--until', flags.until)
@@ -74,7 +74,7 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
       `leave out ${isLook ? '--until and --step' : '--no-report'}`,
     )
   const { reproduction, run, config } = await rerun(name, flags, output, {
-    mends,
+    fixes,
     prepare: () => {
       if (file !== undefined) checkWritable(file)
       if (flags.report && !isLook) prepareOut(flags.out)
@@ -82,7 +82,7 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
   })
   const { isWitness } = reproduction
   const { plan, result } = run
-  const diverged = mends.length === 0 && (await hasDiverged(reproduction, result, output))
+  const diverged = fixes.length === 0 && (await hasDiverged(reproduction, result, output))
   if (isLook) {
     const { timeline } = run
     if (until !== undefined) showUntil(timeline, until, output)
@@ -106,12 +106,12 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
   const [path, model] = prepared === undefined ? ['(not written)', run.model] : [prepared.report, prepared.model]
   if (run.finding !== undefined)
     output.line(flags.markdown === true ? summaryMarkdown(model) : terminalDigest(model, path))
-  const corrected = mends.length === 0 ? await correctedRule(reproduction, result) : undefined
+  const corrected = fixes.length === 0 ? await correctedRule(reproduction, result) : undefined
   if (corrected !== undefined) output.line(corrected)
   if (run.finding === undefined && flags.report) output.note(`report ${path}`)
   const isWitnessed = run.finding !== undefined && isWitness?.(run.finding.anomaly) === true
   if (isWitnessed && run.finding?.status === 'allowed')
-    output.note('  The configuration allows this anomaly: the token shows what it does not promise.')
+    output.note('  The configuration allows this anomaly: the token shows what it does not guarantee.')
   if (file !== undefined) output.attempt(() => writeWhole(file, toJson(planFileOf(run))))
   if (prepared !== undefined) {
     const whatIf = prepared.isKept ? undefined : await runWhatIf(run, reproduction.workload, budgetOf(runs))

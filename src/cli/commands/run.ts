@@ -58,7 +58,7 @@ export function defineRun(command: Command): void {
       ),
     )
     .option('--require-marks <FILE>', 'JSON file with required counts of marks; exit code 4 if a campaign has fewer')
-    .option('--unknown <WHAT>', 'what an undecided trial means: fail, warn or ignore', 'fail')
+    .option('--unknown <WHAT>', 'what an unknown verdict means: fail, warn or ignore', 'fail')
     .addOption(clusterBugOption())
     .addOption(
       new ValueOption(

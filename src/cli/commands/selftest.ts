@@ -60,7 +60,7 @@ async function selftest(flags: SelftestFlags, output: Output): Promise<ExitCode>
   const isClean = totals.invalid === 0 && totals.unknown === 0
   output.line(
     `${isClean ? 'ok  ' : 'FAIL'} faithful build: ${totals.trials} trials, ${totals.invalid} invalid, ` +
-      `${totals.unknown} undecided`,
+      `${totals.unknown} unknown`,
   )
   const pool = new WorkerPool()
   let code: ExitCode = totals.crashes > 0 ? ExitCode.Internal : isClean ? ExitCode.Valid : ExitCode.Invalid

@@ -36,7 +36,7 @@ export function defineServe(command: Command): void {
     .option('--user <NAME:PASSWORD>', 'who may log in with SASL; may be repeated; default: everybody', collect, [])
     .option(
       '--faults <LIST>',
-      `families of faults that strike all the time: ${DRAWN_FAMILIES.join(',')}, all or none`,
+      `families of faults that fire all the time: ${DRAWN_FAMILIES.join(',')}, all or none`,
       'none',
     )
     .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')

@@ -12,7 +12,7 @@ import { checkWritable, writeWhole } from '../../artifacts/write-file.ts'
 import { backendOf } from '../../backend/backend.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
-import { runExcused } from '../../trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../trial/attribution/attribute-findings.ts'
 import { boundsOf, followViolations, violationsOf } from '../../trial/follow/follow-violation.ts'
 import { type FailedTrial, shrinkFailure } from '../../trial/shrink-failure.ts'
 import { firstBad } from '../../trial/trial-result.ts'
@@ -70,7 +70,7 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Pr
     )
   const file = flags.write
   if (file !== undefined) checkWritable(file)
-  const first = await runExcused(plan, workload, {})
+  const first = await runAttributed(plan, workload, {})
   const finding =
     flags.anomaly === undefined ? firstBad(first) : first.findings.find(({ anomaly }) => anomaly === flags.anomaly)
   if (finding === undefined) {

@@ -35,7 +35,7 @@ const LINES = 500
 
 export function defineTrace(command: Command): void {
   takesRuns(command)
-    .option('--host <HOST>', 'events at this host, and faults that strike it')
+    .option('--host <HOST>', 'events at this host, and faults that hit it')
     .option('--from <TIME>', 'begin at this virtual time, such as 2.1s')
     .option('--to <TIME>', 'end at this virtual time')
     .option('--about <NAME>', 'events about a partition, topic, group, transactional id or kind of fault')

@@ -18,7 +18,7 @@ export async function tellTry(file: string, output: Output): Promise<boolean> {
   const { verdict, records, sideEffects, finding, reason, log } = tried
   const start = 'tried it once, without faults'
   const works = verdict === 'valid' || finding?.anomaly === 'handled-twice'
-  if (verdict === 'valid') output.line(`${start}: all ${records} records left a trace`)
+  if (verdict === 'valid') output.line(`${start}: all ${records} records were processed`)
   else if (works)
     output.line(
       `${start}: it works, but may do its work twice. ${finding!.title} If that is right, set \`allowed\` in ${file}`,

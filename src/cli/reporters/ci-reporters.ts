@@ -16,7 +16,7 @@ import { sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
 /** GitHub shows only a few annotations of a step. */
-const MOST_ANNOTATIONS = 5
+const MAX_ANNOTATIONS = 5
 
 export const JUNIT = textReporter('junit', junitOf)
 // `false`: GitHub finds annotations among other output, so other text may appear on standard output.
@@ -46,7 +46,7 @@ function junitOf(outcome: CampaignOutcome): string {
     })),
     ...undecided.map(({ seed, workload, reason, isFailing }) => ({
       name: `${workload} seed ${seed}`,
-      ...(isFailing ? { error: `undecided: ${reason}` } : { skipped: reason }),
+      ...(isFailing ? { error: `unknown: ${reason}` } : { skipped: reason }),
     })),
     ...known.map(({ seed, workload, anomaly, mend, link }) => ({
       name: `${workload} seed ${seed}`,
@@ -60,12 +60,12 @@ function githubOf(outcome: CampaignOutcome): string {
   const { failures } = outcome
   const lines = [
     ...allProblems(outcome).map(problem => annotation('campaign', problem)),
-    ...failures.slice(0, MOST_ANNOTATIONS).map(failure => annotation(anomalyOf(failure), failureText(failure))),
+    ...failures.slice(0, MAX_ANNOTATIONS).map(failure => annotation(anomalyOf(failure), failureText(failure))),
     ...outcome.clusterBugs
-      .slice(0, MOST_ANNOTATIONS)
+      .slice(0, MAX_ANNOTATIONS)
       .map(bug => annotation(anomalyOf(bug), failureText(bug), 'warning')),
   ]
-  if (failures.length > MOST_ANNOTATIONS) lines.push(`::error::and ${failures.length - MOST_ANNOTATIONS} more`)
+  if (failures.length > MAX_ANNOTATIONS) lines.push(`::error::and ${failures.length - MAX_ANNOTATIONS} more`)
   return `${lines.join('\n')}\n`
 }
 
@@ -87,7 +87,7 @@ function markdownTable(failures: readonly DistinctFailure[]): string[] {
 export function markdownOf(outcome: CampaignOutcome): string {
   const { totals, failures, undecided, known } = outcome
   return [
-    `## Kafka Trial: ${totals.trials} trials, ${totals.invalid} invalid, ${totals.unknown} undecided, ` +
+    `## Kafka Trial: ${totals.trials} trials, ${totals.invalid} invalid, ${totals.unknown} unknown, ` +
       `${totals.known} known`,
     '',
     `${(totals.virtualUs / 3.6e9).toFixed(2)} virtual hours.`,
@@ -100,7 +100,7 @@ export function markdownOf(outcome: CampaignOutcome): string {
     ...markdownTable(failures),
     ...clusterBugLines(outcome).flatMap(line => [markdownText(line), '']),
     ...markdownTable(outcome.clusterBugs),
-    ...undecided.map(({ seed, reason }) => `- undecided: seed ${markdownText(seed)}: ${markdownText(reason)}`),
+    ...undecided.map(({ seed, reason }) => `- unknown: seed ${markdownText(seed)}: ${markdownText(reason)}`),
     ...known.map(
       ({ seed, anomaly, mend, link }) =>
         `- ${sourceOf({ mend })}: seed ${markdownText(seed)}: ${markdownText(anomaly)} by ` +

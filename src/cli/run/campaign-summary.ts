@@ -21,8 +21,8 @@ export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output:
         'ran with that sum instead. Raise deliveryTimeoutMs, or set a lower requestTimeoutMs',
     )
   for (const line of allowedLines(totals)) output.note(line)
-  const mends = new Map(known.map(({ mend, link }) => [mend, link]))
-  for (const [mend, link] of mends)
+  const issues = new Map(known.map(({ mend, link }) => [mend, link]))
+  for (const [mend, link] of issues)
     output.line(
       `known: ${known.filter(one => one.mend === mend).length} findings by ${mend} (${sourceOf({ mend })}), ${link}`,
     )
@@ -60,7 +60,7 @@ export function sideEffectLines({ workloads }: CampaignOutcome): readonly string
 export function totalsOf({ totals, wallSeconds }: CampaignOutcome): string {
   const { trials, valid, invalid, unknown, known, virtualUs } = totals
   return (
-    `${trials} trials: ${valid} valid, ${invalid} invalid, ${unknown} undecided, ${known} known; ` +
+    `${trials} trials: ${valid} valid, ${invalid} invalid, ${unknown} unknown, ${known} known; ` +
     `${(virtualUs / 3.6e9).toFixed(3)} virtual hours${wallSeconds === null ? '' : ` in ${wallSeconds.toFixed(1)} s`}`
   )
 }

@@ -4,7 +4,7 @@
 import type { Workload } from '../../../workloads/contract.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { DEFECTS } from '../../config/defects.ts'
-import { MENDS } from '../../config/mends.ts'
+import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
 import type { LoadedConfig } from '../load-workloads.ts'
 import { closest, oneOf } from '../suggest.ts'
 
@@ -39,8 +39,8 @@ export function chooseWorkloads(
 
 function nameAmong(known: readonly string[], name: string): string {
   // In `--defect KIP-101 KAFKA-712` the second word is parsed as a workload, but meant as a defect.
-  const ids = [...DEFECTS, ...MENDS].map(({ id }) => id)
+  const ids = [...DEFECTS, ...KNOWN_ISSUES].map(({ id }) => id)
   const near = known.includes(name) || closest(name, known) !== undefined ? undefined : closest(name, ids)
   if (near === undefined) return oneOf('workload', name, known)
-  throw new TrialError('usage', `there is no workload, defect or mend called '${name}'`, `did you mean '${near}'?`)
+  throw new TrialError('usage', `there is no workload, defect or fix called '${name}'`, `did you mean '${near}'?`)
 }

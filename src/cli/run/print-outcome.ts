@@ -11,7 +11,7 @@ import type { CampaignOutcome } from '../../campaign/campaign-outcome.ts'
 import { summarise } from './campaign-summary.ts'
 
 /** GitHub drops the whole summary of a step that is longer than 1 MiB. */
-const MOST_BYTES = 1_000_000
+const MAX_BYTES = 1_000_000
 
 export function printOutcome(
   outcome: CampaignOutcome,
@@ -33,7 +33,7 @@ export function printOutcome(
 function addStepSummary(path: string, outcome: CampaignOutcome, output: Output): void {
   try {
     // With `--reporter markdown >> $GITHUB_STEP_SUMMARY`, standard output is this file and already has the summary.
-    if (!isStandardOutput(path)) appendFileSync(path, cut(markdownOf(outcome), MOST_BYTES - (sizeOf(path) ?? 0)))
+    if (!isStandardOutput(path)) appendFileSync(path, cut(markdownOf(outcome), MAX_BYTES - (sizeOf(path) ?? 0)))
   } catch (error) {
     output.warn(`cannot write $GITHUB_STEP_SUMMARY: ${reasonOf(error)}`)
   }

@@ -10,7 +10,7 @@ import type { Output } from '../output.ts'
 import { isShardWithoutBlock } from '../../campaign/campaign-request.ts'
 import type { RunRequest } from './run-request.ts'
 
-const MOST_LISTED = 1_000
+const MAX_LISTED = 1_000
 
 /** `--print-config`. */
 export function printConfig(request: RunRequest, output: Output): ExitCode {
@@ -39,8 +39,8 @@ export function listTrials(request: RunRequest, output: Output): ExitCode {
   const { workloads, generate, search } = request
   let listed = 0
   for (const job of plannedJobs({ ...request, workloads: workloads.map(({ name }) => name) })) {
-    if (listed++ === MOST_LISTED) {
-      output.warn(`the first ${MOST_LISTED} trials are listed`)
+    if (listed++ === MAX_LISTED) {
+      output.warn(`the first ${MAX_LISTED} trials are listed`)
       break
     }
     const { seed } = job
@@ -61,7 +61,7 @@ export function printHeader(request: RunRequest, output: Output): void {
   const { baseSeed, trials, workloads, isOwn, jobs, shard, generate, configFile, flags, stored } = request
   const count = Number.isFinite(trials) ? `${trials} trials` : 'until stopped'
   const part = shard === undefined ? '' : `; shard ${shard.index + 1} of ${shard.of}`
-  const { families, faultRate, profile, defects, mends, wire, beyondBudget } = generate
+  const { families, faultRate, profile, defects, mends: fixes, wire, beyondBudget } = generate
   output.note(`kafka-trial ${packageVersion()}, build ${buildId()}, Node ${process.versions.node}`)
   output.note(
     `base seed ${baseSeed}; ${count} of ${workloads.map(({ name }) => name).join(', ')}; ${jobs} workers${part}`,
@@ -75,7 +75,7 @@ export function printHeader(request: RunRequest, output: Output): void {
       `faults ${families.join(',') || 'none'} at ${faultRate} rate`,
       `configuration ${profile}`,
       `defects ${defects.join(',') || 'none'}`,
-      `mends ${mends.join(',') || 'none'}`,
+      `fixes ${fixes.join(',') || 'none'}`,
       `wire ${wire}`,
       ...(beyondBudget ? ['beyond the survivability budget'] : []),
     ].join('; '),

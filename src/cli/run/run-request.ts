@@ -108,7 +108,7 @@ function requestOf(
     corpus: corpus.filter(recipe => workloads.some(({ name }) => name === recipe.workload)),
     jobs: jobsOf(flags.jobs),
     checkers: checkersOf(flags.checkers),
-    floors: flags.requireMarks === undefined ? {} : readFloors(flags.requireMarks),
+    thresholds: flags.requireMarks === undefined ? {} : readThresholds(flags.requireMarks),
     unknown: oneOf('meaning of unknown', flags.unknown, UNKNOWN_MEANINGS),
     writesReports: oneOf('value of --report', flags.report, ['on-failure', 'never'] as const) === 'on-failure',
     keepsTraces: oneOf('kind of trace', flags.trace, ['full', 'off'] as const) === 'full',
@@ -190,7 +190,7 @@ function verifyEveryOf(value: string | boolean | undefined): number {
   return value === true ? 1 : wholeNumber('--verify-determinism', value, 1, 1_000_000)
 }
 
-export function readFloors(path: string): MarkCounts {
+export function readThresholds(path: string): MarkCounts {
   let parsed: unknown
   try {
     parsed = JSON.parse(decodeFile(readFileSync(path), path))

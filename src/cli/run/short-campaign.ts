@@ -6,7 +6,7 @@ import { setFlagsFromString } from 'node:v8'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 
 /** With more trials, the slower code costs more than the compiler saves. */
-const MOST_TRIALS_OF_A_WORKER = 50
+const MAX_TRIALS_OF_A_WORKER = 50
 /** Flags of V8, each with its value for short campaigns and its default in Node 20. */
 const FLAGS = [
   ['max-inlined-bytecode-size', 40, 460],
@@ -22,7 +22,7 @@ type Campaign = Pick<CampaignRequest, 'trials' | 'jobs' | 'configFile'>
  */
 export function isShortCampaign({ trials, jobs, configFile }: Campaign, processors: number, node: string): boolean {
   return (
-    node.startsWith('20.') && configFile === undefined && jobs >= processors && trials <= MOST_TRIALS_OF_A_WORKER * jobs
+    node.startsWith('20.') && configFile === undefined && jobs >= processors && trials <= MAX_TRIALS_OF_A_WORKER * jobs
   )
 }
 

@@ -18,7 +18,7 @@ import { withImports } from './imported-files.ts'
 /** Environment variable that gives the runs their common base seed, for a campaign that names none. */
 const WATCHED = 'KAFKA_TRIAL_WATCHED'
 const LOOK_EVERY_MS = 250
-const MOST_LISTED = 4
+const MAX_LISTED = 4
 
 export const seedOfWatch = (): string | undefined => process.env[WATCHED]
 
@@ -45,8 +45,8 @@ export async function watchRuns(config: string | undefined, output: Output): Pro
 }
 
 function listed(files: readonly string[]): string {
-  const more = files.length - MOST_LISTED
-  return `${files.slice(0, MOST_LISTED).map(pathHere).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+  const more = files.length - MAX_LISTED
+  return `${files.slice(0, MAX_LISTED).map(pathHere).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }
 
 /** Without a config file, watches for the creation of one. */

@@ -20,7 +20,7 @@ interface Session {
   readonly trace: LimitedTrace
 }
 
-const MOST_LINES = 8
+const MAX_LINES = 8
 const SCOPE = 'this verdict is about the cluster, not your service: what it did with its records was not checked'
 
 export interface Reported {
@@ -65,10 +65,10 @@ export function reportSession(
   else output.note(`${verdict}: ${answered === 0 ? 'no client wrote or read' : `${answered} operations of clients`}`)
   const deciding = decidingVerdict(result, failsOnClusterBug, output)
   output.note(SCOPE)
-  const excused = findings.filter(({ status }) => status !== 'bad')
-  const others = excused.filter(finding => finding !== run.finding)
-  for (const { status, anomaly, title } of others.slice(0, MOST_LINES)) output.line(`  ${status}: ${anomaly}: ${title}`)
-  if (others.length > MOST_LINES) output.line(`  and ${others.length - MOST_LINES} more, in the report`)
+  const attributed = findings.filter(({ status }) => status !== 'bad')
+  const others = attributed.filter(finding => finding !== run.finding)
+  for (const { status, anomaly, title } of others.slice(0, MAX_LINES)) output.line(`  ${status}: ${anomaly}: ${title}`)
+  if (others.length > MAX_LINES) output.line(`  and ${others.length - MAX_LINES} more, in the report`)
   const isWritten = output.attempt(() => prepared.write())
   if (isWritten && trace.isFull)
     output.note(`the report has only what clients did; with all messages: ${trialCommand('replay', prepared.folder)}`)
@@ -76,7 +76,7 @@ export function reportSession(
   return { verdict: exitCodeOf({ verdict: deciding, findings }, isStrict), isWritten }
 }
 
-/** `isStrict`: what the configuration allows fails, too, but not a known behaviour of Kafka. */
+/** `isStrict`: what the configuration allows fails, too, but not a known issue of Kafka. */
 export function exitCodeOf(
   { verdict, findings }: Pick<TrialResult, 'verdict'> & { readonly findings: readonly Pick<Finding, 'status'>[] },
   isStrict: boolean,

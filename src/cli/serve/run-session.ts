@@ -1,6 +1,6 @@
 /** One session of `trial serve`: the cluster runs until its command ends or the user stops it, and is judged then. */
 import { setTimeout } from 'node:timers/promises'
-import { MechanismRecorder } from '../../../checkers/known-behaviour/mechanism-recorder.ts'
+import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
 import { served } from '../../../workloads/served.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { reasonOf } from '../../artifacts/write-file.ts'
@@ -13,7 +13,7 @@ import { runCommand } from '../../backend/served/run-command.ts'
 import { ServedCluster } from '../../backend/served/serve-cluster.ts'
 import type { SessionRecorder } from '../../backend/served/session-recorder.ts'
 import { LimitedTrace } from '../../trace/limited-trace.ts'
-import { excuseRun } from '../../trial/attribution/attribute-findings.ts'
+import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
 import { runServed } from '../../trial/run-plan.ts'
 import type { RunningTrial } from '../../trial/running-trial.ts'
 import { ExitCode } from '../../base/exit-code.ts'
@@ -27,7 +27,7 @@ import type { ServeRequest } from './serve-request.ts'
 const TOLD_SLIP_US = US_PER_SECOND
 
 /** The page of a longer session would take longer than most of them: an hour without traffic, or 3 MB of records. */
-const MOST_TRACE = { events: 1_000_000, bytes: 32 << 20 }
+const MAX_TRACE = { events: 1_000_000, bytes: 32 << 20 }
 
 /** With the ports that were free. */
 export interface SessionRequest extends ServeRequest {
@@ -37,7 +37,7 @@ export interface SessionRequest extends ServeRequest {
 export async function runSession(request: SessionRequest, plan: Plan, output: Output): Promise<ExitCode> {
   const recorder = recordSession(request.out, plan)
   const mechanisms = new MechanismRecorder()
-  const trace = new LimitedTrace(MOST_TRACE)
+  const trace = new LimitedTrace(MAX_TRACE)
   let code: number = ExitCode.Valid
   let isServed = false
   const tellKept = (): void => output.warn(`the session is kept: ${trialCommand('replay', recorder.folder)}`)
@@ -53,7 +53,7 @@ export async function runSession(request: SessionRequest, plan: Plan, output: Ou
       { trace, observers: [mechanisms] },
     )
     const recorded = { ...plan, served: { ...plan.served!, inputs: recorder.session } }
-    const judged = await excuseRun({ plan: recorded, result, seen: mechanisms.seen }, served)
+    const judged = await attributeRun({ plan: recorded, result, seen: mechanisms.seen }, served)
     const { verdict, isWritten } = reportSession({ plan: recorded, result: judged, trace }, request, output)
     // Without a report, the record is the only copy of the session.
     if (isWritten) recorder.remove()

@@ -67,13 +67,13 @@ function isWanted(event: TraceEvent, words: EventWords, hosts: readonly string[]
 /** `orders-0` -> `orders`; other names stay as they are. */
 const topicOf = (subject: string): string => subject.replace(/-\d+$/, '')
 
-const MOST_LISTED = 12
+const MAX_LISTED = 12
 
 function mustBeKnown(sentence: string, name: string, known: ReadonlySet<string>): void {
   if (known.has(name)) return
   const near = closest(name, [...known])
   const all = [...known].sort()
-  const more = all.length > MOST_LISTED ? `, and ${all.length - MOST_LISTED} more` : ''
-  const list = all.length === 0 ? 'the run has none' : `there are ${all.slice(0, MOST_LISTED).join(', ')}${more}`
+  const more = all.length > MAX_LISTED ? `, and ${all.length - MAX_LISTED} more` : ''
+  const list = all.length === 0 ? 'the run has none' : `there are ${all.slice(0, MAX_LISTED).join(', ')}${more}`
   throw new TrialError('usage', `${sentence} '${name}'`, near === undefined ? list : `did you mean '${near}'?`)
 }

@@ -297,12 +297,12 @@ export class ConsumerMember implements GroupMembership {
     return Infinity
   }
 
-  /** Known behaviour withdrawn-partitions-taken: new partitions are taken over even if the target has lost them. */
+  /** Known issue withdrawn-partitions-taken: new partitions are taken over even if the target has lost them. */
   private partitionsToTakeOver({ partitions }: ResolvedAssignment): readonly TopicPartition[] {
     const { assignment, coordinator, env } = this.context
     const withdrawn = without(without(partitions, assignment.partitions), this.names.resolve(this.target).partitions)
     if (withdrawn.length === 0) return partitions
-    if (!env.mends.has('withdrawn-partitions-taken')) {
+    if (!env.fixes.has('withdrawn-partitions-taken')) {
       env.observe({ kind: 'client-took-withdrawn', groupId: coordinator.groupId, partitions: withdrawn })
       return partitions
     }

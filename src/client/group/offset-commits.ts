@@ -94,7 +94,7 @@ export class OffsetCommits {
     return Infinity
   }
 
-  /** Retries until the commit succeeds, fails for good, or `deadline`. */
+  /** Retries until the commit succeeds, fails permanently, or `deadline`. */
   *commitSync(offsets: readonly OffsetToCommit[], deadline: Micros): Task<CommitOutcome> {
     let mayHaveHappened = false
     for (let failures = 0; ; failures++) {

@@ -1,7 +1,7 @@
 /**
- * Known behaviour offsets-by-name: the classic consumer knows the topic of an offset only by its name, so an offset of
+ * Known issue offsets-by-name: the classic consumer knows the topic of an offset only by its name, so an offset of
  * a deleted topic counts for a new topic of that name. This class notes the topic id that each position belongs to, for
- * the trace. With `--mend offsets-by-name` the consumer uses these ids, and begins a new topic at its first record.
+ * the trace. With `--fix offsets-by-name` the consumer uses these ids, and begins a new topic at its first record.
  */
 import { partitionName } from '../../base/partition-name.ts'
 import type { Env } from '../../env/env.ts'
@@ -33,24 +33,24 @@ export class OffsetOrigins {
     this.isClassic = config.groupProtocol === 'classic'
   }
 
-  private get isMended(): boolean {
-    return this.isClassic && this.env.mends.has('offsets-by-name')
+  private get isFixed(): boolean {
+    return this.isClassic && this.env.fixes.has('offsets-by-name')
   }
 
   /** Chooses between topic names and ids for OffsetCommit and OffsetFetch. */
   versionFor(topics: readonly { readonly topicId: string }[]): { readonly version: number } | undefined {
-    const usesNames = (this.isClassic && !this.isMended) || topics.some(({ topicId }) => topicId === ZERO_UUID)
+    const usesNames = (this.isClassic && !this.isFixed) || topics.some(({ topicId }) => topicId === ZERO_UUID)
     return usesNames ? { version: NAMES_VERSION } : undefined
   }
 
-  /** With the mend, a partition waits for the id of its topic before its committed offset is fetched. */
+  /** With the fix, a partition waits for the id of its topic before its committed offset is fetched. */
   mayFetchOffset(topic: string): boolean {
-    return !this.isMended || this.metadata.topicId(topic) !== ZERO_UUID
+    return !this.isFixed || this.metadata.topicId(topic) !== ZERO_UUID
   }
 
   /** The topic id for a commit. */
   committedId(topic: string): string {
-    return (this.isMended ? this.readIds.get(topic) : undefined) ?? this.metadata.topicId(topic)
+    return (this.isFixed ? this.readIds.get(topic) : undefined) ?? this.metadata.topicId(topic)
   }
 
   commits(offsets: readonly Offset[]): void {
@@ -68,7 +68,7 @@ export class OffsetOrigins {
   }
 
   /**
-   * Notes the records of a poll. Returns the partitions that must begin again (none without the mend). The poll must
+   * Notes the records of a poll. Returns the partitions that must begin again (none without the fix). The poll must
    * not return their records.
    */
   reads(records: readonly ConsumerRecord[]): readonly TopicPartition[] {
@@ -81,13 +81,13 @@ export class OffsetOrigins {
       this.starts.delete(key)
       if (start.topicId === topicId) continue
       this.observe('read', { topic, partition, offset: start.offset }, topicId)
-      if (this.isMended) replaced.push({ topic, partition })
+      if (this.isFixed) replaced.push({ topic, partition })
     }
     return replaced
   }
 
   private observe(use: 'commit' | 'start' | 'read', { topic, partition, offset }: Offset, topicId: string): void {
-    if (this.isMended) return
+    if (this.isFixed) return
     this.env.observe({ kind: 'client-offset-by-name', use, groupId: this.groupId, topic, topicId, partition, offset })
   }
 }

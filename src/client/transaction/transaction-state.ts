@@ -17,7 +17,7 @@
  * has no effect while the producer aborts it anyway.
  *
  * If a call of the application would cause a transition that is not in the table, the call throws a usage error and the
- * state stays. If a response, a time-out or a failed send would cause one, the producer fails for good (fatal-error,
+ * state stays. If a response, a timeout or a failed send would cause one, the producer fails permanently (fatal-error,
  * KAFKA-14831). Unlike in Kafka, a producer in fatal-error keeps its first fatal error in `lastError`.
  */
 import { TrialError } from '../../base/trial-error.ts'
@@ -111,7 +111,7 @@ export class TransactionState {
     this.move(target)
   }
 
-  /** A transition caused by a response or a time-out. */
+  /** A transition caused by a response or a timeout. */
   advance(target: TransactionPhase): void {
     if (SOURCES[target].includes(this.phase)) this.move(target)
     else this.fail(`ILLEGAL_STATE (${this.phase} to ${target})`)

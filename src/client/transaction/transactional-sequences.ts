@@ -53,7 +53,7 @@ export class TransactionalSequences extends ProducerSequences {
   failed(batch: ProducerBatch, errorCode: number, error: string, sequenceLost: boolean): void {
     const wasTracked = this.isTracked(batch)
     const { topic, partition, producerId } = batch
-    // Known behaviour KAFKA-17754, only with transaction version 1: after a call of commit or abort,
+    // Known issue KAFKA-17754, only with transaction version 1: after a call of commit or abort,
     // TransactionManager#maybeTransitionToErrorState requests no new epoch, so the next transaction keeps the epoch of
     // this one. With version 2, every transaction has its own epoch.
     if (!this.state.isV2 && this.state.isCompleting && batch.hasSequence)

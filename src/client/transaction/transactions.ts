@@ -330,7 +330,7 @@ export class Transactions {
     this.queue.splice(index, 0, request)
   }
 
-  /** A call that may be repeated after a time-out; the repeated call waits for the same outcome. */
+  /** A call that may be repeated after a timeout; the repeated call waits for the same outcome. */
   private repeatable(call: Call, start: () => PendingOutcome): PendingOutcome {
     const { pendingCall } = this
     if (pendingCall !== undefined && !pendingCall.outcome.isSeen) {

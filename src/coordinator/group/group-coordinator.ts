@@ -345,7 +345,7 @@ export class GroupCoordinator implements ElectedCoordinator {
   }
 }
 
-/** Known behaviour deposed-coordinator-keeps-members: most heartbeats are answered without a write. */
+/** Known issue deposed-coordinator-keeps-members: most heartbeats are answered without a write. */
 function noteHeartbeat({ shard: { env, partition, coordinatorEpoch } }: GroupScope): void {
   env.observe({ kind: 'coordinator-read', isHeartbeat: true, topic: GROUP_TOPIC, partition, coordinatorEpoch })
 }

@@ -66,12 +66,12 @@ export class GroupScope {
 
   /**
    * Returns the error for an unknown member id with a known instance id. The static member may have joined at another
-   * coordinator, which did not write its new id to the log. Kafka fences it like a replaced member (known behaviour
+   * coordinator, which did not write its new id to the log. Kafka fences it like a replaced member (known issue
    * unrecorded-join).
    */
   private errorOfUnknownMember(groupId: string, memberId: string): number {
     const { env, partition, coordinatorEpoch } = this.shard
-    if (env.mends.has('unrecorded-join')) return ErrorCode.UNKNOWN_MEMBER_ID
+    if (env.fixes.has('unrecorded-join')) return ErrorCode.UNKNOWN_MEMBER_ID
     env.observe({ kind: 'stranger-fenced', groupId, memberId, partition, coordinatorEpoch })
     return ErrorCode.FENCED_INSTANCE_ID
   }

@@ -241,13 +241,13 @@ export class CoordinatorRuntime<S extends CoordinatorState> implements ElectedCo
    * (CoordinatorLoaderImpl, SnapshottableCoordinator). Until it has reached the loaded records, a read may miss an
    * acknowledged commit.
    *
-   * For ListOffsets KIP-207 prevents this, but Kafka has no such check for coordinators: the known behaviour
-   * coordinator-reads-stale-watermark. The mend of this name corrects it: the read then fails with a retriable error.
+   * For ListOffsets KIP-207 prevents this, but Kafka has no such check for coordinators: the known issue
+   * coordinator-reads-stale-watermark. The fix of this name corrects it: the read then fails with a retriable error.
    */
   private noteStaleReads(shard: Shard<S>): void {
     const { partition, loadedOffset } = shard
     if (loadedOffset < (this.options.logs.leading(this.topic, partition)?.highWatermark ?? 0)) return
-    if (this.env.mends.has('coordinator-reads-stale-watermark'))
+    if (this.env.fixes.has('coordinator-reads-stale-watermark'))
       throw new ApiError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
     this.env.observe({ kind: 'coordinator-read-stale', topic: this.topic, partition, loadedOffset })
   }

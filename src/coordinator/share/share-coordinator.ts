@@ -83,14 +83,14 @@ export class ShareCoordinator implements ElectedCoordinator {
   }
 
   /**
-   * Known behaviour late-initialization-resets: a late copy of the request empties the state again.
-   * `--mend late-initialization-resets` ignores the copy.
+   * Known issue late-initialization-resets: a late copy of the request empties the state again.
+   * `--fix late-initialization-resets` ignores the copy.
    */
   initialize(id: SharePartitionId, stateEpoch: number, startOffset: number): Future<undefined> {
     const { env, image } = this
     return this.write(id, 'share-initialize', context => {
       if (isLateInitialization(context.state, id, stateEpoch, startOffset)) {
-        if (env.mends.has('late-initialization-resets')) return { records: [], response: undefined }
+        if (env.fixes.has('late-initialization-resets')) return { records: [], response: undefined }
         env.observe({ kind: 'share-state-emptied', ...id, topic: image.topics.get(id.topicId)?.name ?? id.topicId })
       }
       return initializeState(context, id, stateEpoch, startOffset)

@@ -4,7 +4,7 @@
  * be far too high, and the transaction is aborted at once. Or it may be negative, and the transaction cannot time out
  * until the clock has caught up.
  *
- * This is a known behaviour. With `--mend transaction-timeout-by-wall-clock`, which corrects it, the age counts from
+ * This is a known issue. With `--fix transaction-timeout-by-wall-clock`, which corrects it, the age counts from
  * when this coordinator first saw the transaction, independent of the wall clock.
  */
 import type { Micros, Millis } from '../../base/time.ts'
@@ -25,7 +25,7 @@ export class TransactionAges {
     this.env = env
   }
 
-  /** Age of an ongoing transaction. Must be called regularly, because the mend counts from the first call. */
+  /** Age of an ongoing transaction. Must be called regularly, because the fix counts from the first call. */
   ageMs(metadata: TransactionMetadata): Millis {
     const { startedMs, partitions } = metadata.fields
     const age = this.env.wallClock() - startedMs
@@ -40,6 +40,6 @@ export class TransactionAges {
           partitions: [...partitions.keys()],
         })
     }
-    return this.env.mends.has('transaction-timeout-by-wall-clock') ? usToMs(this.env.now() - firstSeen.since) : age
+    return this.env.fixes.has('transaction-timeout-by-wall-clock') ? usToMs(this.env.now() - firstSeen.since) : age
   }
 }

@@ -180,14 +180,14 @@ export class TransactionCoordinator implements ElectedCoordinator {
   /**
    * During an open transaction Kafka does not check the epoch in an InitProducerId request. A fenced producer can
    * therefore abort its successor's transaction (TransactionCoordinator#prepareInitProducerIdTransit): a known
-   * behaviour. The mend stale-epoch-fences corrects it: the request then fails with PRODUCER_FENCED.
+   * issue. The fix stale-epoch-fences corrects it: the request then fails with PRODUCER_FENCED.
    */
   private checkEpoch(
     { producerId, producerEpoch }: ProducerIdAndEpoch,
     { transactionalId, fields }: TransactionMetadata,
   ): void {
     if (producerId === fields.producerId && producerEpoch === fields.producerEpoch) return
-    if (this.env.mends.has('stale-epoch-fences')) throw new ApiError(ErrorCode.PRODUCER_FENCED)
+    if (this.env.fixes.has('stale-epoch-fences')) throw new ApiError(ErrorCode.PRODUCER_FENCED)
     this.env.observe({ kind: 'stale-epoch-taken', transactionalId })
   }
 

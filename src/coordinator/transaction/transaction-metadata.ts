@@ -248,7 +248,7 @@ export class TransactionMetadata {
       `${transition} with epoch ${next.producerEpoch} of ${next.producerId} after ${current.producerEpoch} of ` +
         `${current.producerId}`,
     )
-    if (next.state !== 'Empty') invariant(next.timeoutMs === current.timeoutMs, `${transition} with another time-out`)
+    if (next.state !== 'Empty') invariant(next.timeoutMs === current.timeoutMs, `${transition} with another timeout`)
     if (next.state === 'Ongoing')
       for (const name of current.partitions.keys())
         invariant(next.partitions.has(name), `${transition} without ${name}`)

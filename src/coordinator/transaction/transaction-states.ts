@@ -137,7 +137,7 @@ export class TransactionStates {
   /**
    * Confirms an error that the coordinator derived from its memory. The two errors below reject a producer id or epoch,
    * which the producer may have received from a newer coordinator. Kafka does not check whether this broker still is
-   * the coordinator: a known behaviour. The mend deposed-coordinator-answers corrects it: the coordinator first writes
+   * the coordinator: a known issue. The fix deposed-coordinator-answers corrects it: the coordinator first writes
    * a tombstone for the empty id, which no producer uses, and returns the error only if that record is acknowledged.
    */
   *confirmed(transactionalId: string, errorCode: number): Task<number> {
@@ -145,7 +145,7 @@ export class TransactionStates {
     const partition = this.partitionFor(transactionalId)
     const led = this.led.get(partition)
     if (led === undefined) return errorCode
-    if (this.env.mends.has('deposed-coordinator-answers'))
+    if (this.env.fixes.has('deposed-coordinator-answers'))
       return (yield* this.writer.writeTombstones(partition, [''])).status === ErrorCode.NONE
         ? errorCode
         : ErrorCode.NOT_COORDINATOR
@@ -197,16 +197,16 @@ export class TransactionStates {
     if (!isCurrent()) return
     if (!loaded.isWhole) {
       // Leadership has moved, and `unload` will follow soon, or the log is unreadable. Kafka serves requests from the
-      // partial state: a known behaviour.
-      if (this.env.mends.has('half-loaded-coordinator')) return
+      // partial state: a known issue.
+      if (this.env.fixes.has('half-loaded-coordinator')) return
       this.observeHalfLoaded(partition, coordinatorEpoch, loaded)
     }
     // Kafka serves requests before the loaded records are replicated. It may then verify partitions of a transaction
-    // whose record is lost later: a known behaviour.
+    // whose record is lost later: a known issue.
     const isUnreplicated = lastOffset >= this.highWatermark(partition)
     if (
       isUnreplicated &&
-      this.env.mends.has('verified-before-replication') &&
+      this.env.fixes.has('verified-before-replication') &&
       (!(yield* this.writer.awaitReplication(partition, coordinatorEpoch, lastOffset)) || !isCurrent())
     )
       return
@@ -220,11 +220,11 @@ export class TransactionStates {
       .filter(({ fields: { state } }) => state === 'PrepareCommit' || state === 'PrepareAbort')
       .map(metadata => ({ coordinatorEpoch, metadata }))
     if (prepared.some(({ metadata: { transactionalId } }) => offsets.get(transactionalId)! >= highWatermark)) {
-      // Kafka does not wait, although these decisions can still be lost: a known behaviour
+      // Kafka does not wait, although these decisions can still be lost: a known issue
       // (markers-before-replication).
       this.env.observe({ kind: 'mark', name: 'unreplicated-decision-resumed' })
       if (
-        this.env.mends.has('markers-before-replication') &&
+        this.env.fixes.has('markers-before-replication') &&
         !(yield* this.writer.awaitReplication(partition, coordinatorEpoch, lastOffset))
       )
         return
@@ -265,7 +265,7 @@ export class TransactionStates {
     })
   }
 
-  /** Includes older epochs: under a mend, their loads may have ended without a state. */
+  /** Includes older epochs: under a fix, their loads may have ended without a state. */
   private doneLoading(partition: number, coordinatorEpoch: number): void {
     const epochs = this.loading.get(partition)
     if (epochs === undefined) return

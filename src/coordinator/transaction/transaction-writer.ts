@@ -66,7 +66,7 @@ export class TransactionWriter {
 
   /**
    * Waits, without a time limit, until the high watermark has passed `offset`. Returns false when leadership moves
-   * first. Only mends, which correct behaviours of Kafka, need this: Kafka's coordinator acts on what it has loaded
+   * first. Only fixes, which correct behaviours of Kafka, need this: Kafka's coordinator acts on what it has loaded
    * without waiting.
    */
   *awaitReplication(partition: number, coordinatorEpoch: number, offset: number): Task<boolean> {

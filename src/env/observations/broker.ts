@@ -43,14 +43,14 @@ export type BrokerObservation =
       /** The ISR with the replicas that a pending proposal adds. */
       readonly maximalIsr: readonly number[]
     })
-  /** Known behaviour pending-isr-overwritten: old metadata makes a leader drop its pending ISR proposal. */
+  /** Known issue pending-isr-overwritten: old metadata makes a leader drop its pending ISR proposal. */
   | (Replica & {
       readonly kind: 'isr-proposal-forgotten'
       readonly leaderEpoch: number
       readonly proposed: readonly number[]
     })
   /**
-   * Known behaviour follower-offsets-outlive-epoch: a leader that has missed an epoch begins `leaderEpoch`, and still
+   * Known issue follower-offsets-outlive-epoch: a leader that has missed an epoch begins `leaderEpoch`, and still
    * assumes that these followers have uncommitted records that they had fetched before.
    */
   | (Replica & {
@@ -59,12 +59,12 @@ export type BrokerObservation =
       readonly followers: readonly number[]
     })
   /**
-   * Known behaviour fetch-without-broker-epoch: the leader has proposed the follower `brokerId` for the ISR because of
+   * Known issue fetch-without-broker-epoch: the leader has proposed the follower `brokerId` for the ISR because of
    * a fetch at `offset` that had no broker epoch.
    */
   | (Replica & { readonly kind: 'joins-without-broker-epoch'; readonly brokerId: number; readonly offset: number })
   /**
-   * Known behaviour deleted-records-return: the leader proposes the follower `brokerId` for the ISR, although that
+   * Known issue deleted-records-return: the leader proposes the follower `brokerId` for the ISR, although that
    * follower still has records below the leader's log start.
    */
   | (Replica & {
@@ -85,12 +85,12 @@ export type BrokerObservation =
   /** Upper bound of reads by read_committed consumers. Only in runs with a trace. */
   | (Replica & { readonly kind: 'last-stable-offset'; readonly offset: number })
   /**
-   * Known behaviour watermark-waits-for-write: the ISR is large enough and has records above `offset`, but the high
+   * Known issue watermark-waits-for-write: the ISR is large enough and has records above `offset`, but the high
    * watermark does not advance.
    */
   | (Replica & { readonly kind: 'watermark-left-behind'; readonly offset: number })
   /**
-   * Known behaviour deposed-leader-resets-readers: a leader responded that its log ends below `offset`, or that it does
+   * Known issue deposed-leader-resets-readers: a leader responded that its log ends below `offset`, or that it does
    * not know `epoch` (-1: none in the request).
    */
   | (Replica & {
@@ -112,7 +112,7 @@ export type BrokerObservation =
       readonly fetchable: number
     })
   /**
-   * Known behaviour timestamp-below-log-start: the first segment with a matching record has it below the log start, and
+   * Known issue timestamp-below-log-start: the first segment with a matching record has it below the log start, and
    * later segments are not searched.
    */
   | (Replica & { readonly kind: 'timestamp-hidden'; readonly timestamp: number })
@@ -135,10 +135,10 @@ export type BrokerObservation =
       readonly startOffset: number
     })
   /**
-   * Known behaviour lost-deliveries-count: a record is archived because of deliveries that no client has responded to.
+   * Known issue lost-deliveries-count: a record is archived because of deliveries that no client has responded to.
    */
   | (Replica & { readonly kind: 'share-record-given-up'; readonly groupId: string; readonly offset: number })
-  /** Known behaviour late-initialization-resets: a share coordinator empties a state that is in use. */
+  /** Known issue late-initialization-resets: a share coordinator empties a state that is in use. */
   | (Replica & { readonly kind: 'share-state-emptied'; readonly groupId: string })
-  /** Known behaviour KAFKA-20742: a new partition of a share group's topic does not begin at its first record. */
+  /** Known issue KAFKA-20742: a new partition of a share group's topic does not begin at its first record. */
   | (Replica & { readonly kind: 'share-partition-added'; readonly groupId: string })

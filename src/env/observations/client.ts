@@ -17,7 +17,7 @@ export type ClientObservation =
       readonly reason: string
     }
   /**
-   * Known behaviour KAFKA-14034: the producer assigned new sequence numbers to a batch that may already be in the log.
+   * Known issue KAFKA-14034: the producer assigned new sequence numbers to a batch that may already be in the log.
    */
   | {
       readonly kind: 'client-renumbered'
@@ -62,7 +62,7 @@ export type ClientObservation =
       readonly commit: boolean
     }
   /**
-   * Known behaviour KAFKA-17754: a transactional record failed while its transaction was being ended, and the next
+   * Known issue KAFKA-17754: a transactional record failed while its transaction was being ended, and the next
    * transaction has the same epoch.
    */
   | {
@@ -173,7 +173,7 @@ export type ClientObservation =
       readonly divergence: number
     }
   /**
-   * Known behaviour validation-ignores-epoch: the leader does not know the epoch of the consumer's position, but its
+   * Known issue validation-ignores-epoch: the leader does not know the epoch of the consumer's position, but its
    * log reaches that position in an older epoch. `found`: this older epoch; `endOffset`: its end in the leader's log.
    */
   | {
@@ -186,7 +186,7 @@ export type ClientObservation =
       readonly endOffset: number
     }
   /**
-   * Known behaviour offsets-by-name: a classic consumer commits an offset of the topic with this id (`commit`), takes a
+   * Known issue offsets-by-name: a classic consumer commits an offset of the topic with this id (`commit`), takes a
    * committed offset as its position (`start`), or gets its first records behind it from a topic with this id (`read`).
    */
   | {

@@ -57,17 +57,17 @@ export type ControllerObservation =
       readonly reason: 'isr' | 'elr' | 'last-known-leader' | 'unclean' | 'preferred' | 'none' | 'kept'
     })
   | (Replica & { readonly kind: 'alter-partition-rejected'; readonly brokerId: number; readonly errorCode: number })
-  /** Known behaviour late-heartbeat-unfences: a delayed heartbeat unfences a broker that has shut down. */
+  /** Known issue late-heartbeat-unfences: a delayed heartbeat unfences a broker that has shut down. */
   | { readonly kind: 'unfenced-after-shutdown'; readonly brokerId: number; readonly brokerEpoch: number }
   /**
-   * Known behaviour elr-cleared-without-leader: the ISR is too small to commit records, and no replica outside it is
+   * Known issue elr-cleared-without-leader: the ISR is too small to commit records, and no replica outside it is
    * eligible any more.
    */
   | (Replica & { readonly kind: 'elr-cleared-without-leader' })
-  /** Known behaviour elr-outlives-replica: the ELR contains a broker that is no longer a replica. */
+  /** Known issue elr-outlives-replica: the ELR contains a broker that is no longer a replica. */
   | (Replica & { readonly kind: 'elr-kept-removed-replica'; readonly brokers: readonly number[] })
   /**
-   * Known behaviour last-leader-outlives-replica: an election considered a broker that is not a replica, so the
+   * Known issue last-leader-outlives-replica: an election considered a broker that is not a replica, so the
    * controller gives up leadership.
    */
   | (Replica & { readonly kind: 'unassigned-replica-considered'; readonly broker: number })

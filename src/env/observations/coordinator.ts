@@ -39,7 +39,7 @@ export type CoordinatorObservation =
       readonly digest: number
     }
   /**
-   * Known behaviour coordinator-reads-stale-watermark: a coordinator answers from committed state, although its high
+   * Known issue coordinator-reads-stale-watermark: a coordinator answers from committed state, although its high
    * watermark has not reached the loaded records.
    */
   | {
@@ -94,10 +94,10 @@ export type CoordinatorObservation =
       readonly protocol: 'classic' | 'share'
       readonly isReplaced: boolean
     }
-  /** Known behaviour late-join-fences: a delayed JoinGroup of a static member is treated as new. */
+  /** Known issue late-join-fences: a delayed JoinGroup of a static member is treated as new. */
   | { readonly kind: 'late-join-taken'; readonly groupId: string; readonly instanceId: string }
   /**
-   * Known behaviour unrecorded-join. `static-member-joined`: a static member got a new id before the log has it.
+   * Known issue unrecorded-join. `static-member-joined`: a static member got a new id before the log has it.
    * `stranger-fenced`: a coordinator fenced a static member because its id is unknown.
    */
   | { readonly kind: 'static-member-joined'; readonly groupId: string; readonly memberId: string }
@@ -109,11 +109,11 @@ export type CoordinatorObservation =
       readonly coordinatorEpoch: number
     }
   /**
-   * Known behaviour static-member-reverted: a static member joined under a new id, but the coordinator restores the old
+   * Known issue static-member-reverted: a static member joined under a new id, but the coordinator restores the old
    * id.
    */
   | { readonly kind: 'static-member-reverted'; readonly groupId: string; readonly instanceId: string }
-  /** Known behaviour static-member-locked-out: a KIP-848 group refuses a static member under the id that it has. */
+  /** Known issue static-member-locked-out: a KIP-848 group refuses a static member under the id that it has. */
   | { readonly kind: 'static-member-locked-out'; readonly groupId: string; readonly memberId: string }
   /** A coordinator confirmed the commit of these offsets. Offsets of a transaction stay pending until its marker. */
   | {
@@ -131,11 +131,11 @@ export type CoordinatorObservation =
       readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
     }
   /**
-   * Known behaviour late-commit-wins: a coordinator is about to write an offset commit that was sent before an already
+   * Known issue late-commit-wins: a coordinator is about to write an offset commit that was sent before an already
    * accepted commit of the same `committer` (a member or a producer).
    */
   | { readonly kind: 'late-commit-taken'; readonly groupId: string; readonly committer: string }
-  /** Known behaviour former-member-commits: an empty or deleted group accepts a commit of a former member. */
+  /** Known issue former-member-commits: an empty or deleted group accepts a commit of a former member. */
   | {
       readonly kind: 'former-member-commit-taken'
       readonly groupId: string
@@ -171,7 +171,7 @@ export type CoordinatorObservation =
       readonly partitions: readonly string[]
     }
   /**
-   * Known behaviour half-loaded-coordinator: a transaction coordinator serves a partly loaded state, up to
+   * Known issue half-loaded-coordinator: a transaction coordinator serves a partly loaded state, up to
    * `lastOffset` (-1: nothing loaded), because it lost leadership while loading, or found no log or a log that cannot
    * be read. `partitions`: partitions of the known transactions.
    */
@@ -183,7 +183,7 @@ export type CoordinatorObservation =
       readonly partitions: readonly string[]
     }
   /**
-   * Known behaviour transaction-timeout-by-wall-clock: by its coordinator's clock, an ongoing transaction began in the
+   * Known issue transaction-timeout-by-wall-clock: by its coordinator's clock, an ongoing transaction began in the
    * future.
    */
   | {
@@ -195,13 +195,13 @@ export type CoordinatorObservation =
   /** A transaction is aborted, because by its coordinator's clock it has exceeded its timeout. */
   | { readonly kind: 'transaction-timed-out'; readonly transactionalId: string; readonly timeoutMs: number }
   /**
-   * Known behaviour late-init-fences: a delayed InitProducerId request is treated as that of a newer producer instance.
+   * Known issue late-init-fences: a delayed InitProducerId request is treated as that of a newer producer instance.
    */
   | { readonly kind: 'late-init-taken'; readonly transactionalId: string }
-  /** Known behaviour late-add-opens-transaction: a delayed request to add partitions opens a new transaction. */
+  /** Known issue late-add-opens-transaction: a delayed request to add partitions opens a new transaction. */
   | { readonly kind: 'late-add-taken'; readonly transactionalId: string }
   /**
-   * Known behaviour stale-epoch-fences: a fenced producer requests the next epoch, which aborts its successor's
+   * Known issue stale-epoch-fences: a fenced producer requests the next epoch, which aborts its successor's
    * transaction.
    */
   | { readonly kind: 'stale-epoch-taken'; readonly transactionalId: string }

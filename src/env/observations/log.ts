@@ -79,21 +79,21 @@ export type LogObservation =
     })
   | (Replica & { readonly kind: 'log-deleted' })
   /**
-   * Known behaviour shorter-copy-replaces-log: a broker that was moving a log to another directory restarts, and
+   * Known issue shorter-copy-replaces-log: a broker that was moving a log to another directory restarts, and
    * replaces the log by its unfinished copy. The records after the end of the copy are lost.
    */
   | (Replica & { readonly kind: 'shorter-copy-kept'; readonly endOffset: number; readonly previousEnd: number })
   /**
-   * Known behaviour KAFKA-15608: a log from another directory replaced this log, but does not know this leader epoch.
+   * Known issue KAFKA-15608: a log from another directory replaced this log, but does not know this leader epoch.
    */
   | (Replica & { readonly kind: 'epochs-left-behind'; readonly epoch: number })
   /**
-   * Known behaviour diverged-below-log-start: a follower truncates its log to `offset`, the leader's log start. Below
+   * Known issue diverged-below-log-start: a follower truncates its log to `offset`, the leader's log start. Below
    * that, the leader no longer knows where the logs diverge.
    */
   | (Replica & { readonly kind: 'kept-below-leader-start'; readonly offset: number })
   /**
-   * Known behaviour epoch-start-behind-gap: a replica copies a compacted log, and the first batch of an epoch comes
+   * Known issue epoch-start-behind-gap: a replica copies a compacted log, and the first batch of an epoch comes
    * after a gap. The epoch may have begun anywhere in that gap, from `earliest` on.
    */
   | (Replica & {
@@ -103,21 +103,21 @@ export type LogObservation =
       readonly earliest: number
     })
   /**
-   * Known behaviour cleaned-before-copied: a replica did not get the offsets from `from` to before `to`, because the
+   * Known issue cleaned-before-copied: a replica did not get the offsets from `from` to before `to`, because the
    * leader's cleaner had removed them.
    */
   | (Replica & { readonly kind: 'copied-past-gap'; readonly from: number; readonly to: number })
   /**
-   * Known behaviour cleaner-trusts-crc: the cleaner processed a batch that fails its CRC check, and wrote it with a
+   * Known issue cleaner-trusts-crc: the cleaner processed a batch that fails its CRC check, and wrote it with a
    * correct CRC.
    */
   | (Replica & { readonly kind: 'cleaner-trusted-crc'; readonly baseOffset: number })
   /**
-   * Known behaviours failed-index-repeats-offsets and failed-index-loses-abort: the batch that ends at `offset` is in
+   * Known issues failed-index-repeats-offsets and failed-index-loses-abort: the batch that ends at `offset` is in
    * the log, but the write of its index entry has failed.
    */
   | (Replica & { readonly kind: 'index-write-failed'; readonly index: IndexName; readonly offset: number })
-  /** Known behaviour empty-state-skips-replay: after a truncation, transactions from `offset` on were not read. */
+  /** Known issue empty-state-skips-replay: after a truncation, transactions from `offset` on were not read. */
   | (Replica & { readonly kind: 'transactions-not-replayed'; readonly offset: number })
-  /** Known behaviour served-beyond-crc: a log on the disk of `host` has damage that no CRC covers. */
+  /** Known issue served-beyond-crc: a log on the disk of `host` has damage that no CRC covers. */
   | { readonly kind: 'damaged-beyond-crc'; readonly host: string; readonly topic: string; readonly partition: number }

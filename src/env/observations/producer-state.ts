@@ -63,7 +63,7 @@ export type ProducerStateObservation =
       readonly errorCode: number
     })
   /**
-   * Known behaviour KAFKA-14359: the leader accepts a first batch with a non-zero sequence, because it has no state for
+   * Known issue KAFKA-14359: the leader accepts a first batch with a non-zero sequence, because it has no state for
    * the producer.
    */
   | (Replica & {
@@ -73,7 +73,7 @@ export type ProducerStateObservation =
       readonly firstSequence: number
     })
   /**
-   * Known behaviour KAFKA-5494-snapshot: a duplicate batch is older than the batches that a snapshot kept of its
+   * Known issue KAFKA-5494-snapshot: a duplicate batch is older than the batches that a snapshot kept of its
    * producer.
    */
   | (Replica & {
@@ -83,19 +83,19 @@ export type ProducerStateObservation =
       readonly keptBatches: number
     })
   /**
-   * Known behaviour producer-state-behind-log-start: a reload drops the state of a producer, because retention has
+   * Known issue producer-state-behind-log-start: a reload drops the state of a producer, because retention has
    * removed its batches.
    */
   | (Replica & { readonly kind: 'producer-forgotten'; readonly producerId: number })
   /**
-   * Known behaviour expired-producer-repeats: a producer was silent for producer.id.expiration.ms, so a duplicate of
+   * Known issue expired-producer-repeats: a producer was silent for producer.id.expiration.ms, so a duplicate of
    * its batches would be accepted as new.
    */
   | (Replica & { readonly kind: 'producer-expired'; readonly producerId: number })
-  /** Known behaviour empty-marker-forgets-epoch: a reload takes no producer epoch from an emptied marker batch. */
+  /** Known issue empty-marker-forgets-epoch: a reload takes no producer epoch from an emptied marker batch. */
   | (Replica & { readonly kind: 'producer-epoch-skipped'; readonly producerId: number; readonly producerEpoch: number })
   /**
-   * Known behaviour abort-index-hides-next: an entry of the abort index ends searches too early. They miss the
+   * Known issue abort-index-hides-next: an entry of the abort index ends searches too early. They miss the
    * producer's next transaction, which begins at `firstOffset`.
    */
   | (Replica & { readonly kind: 'abort-entry-hides'; readonly producerId: number; readonly firstOffset: number })

@@ -73,6 +73,6 @@ export type QuorumObservation =
       readonly highWatermark: number
     }
   /**
-   * Known behaviour metadata-log-start-forgotten: after a truncation the metadata log has records, but no leader epoch.
+   * Known issue metadata-log-start-forgotten: after a truncation the metadata log has records, but no leader epoch.
    */
   | { readonly kind: 'raft-epochs-lost'; readonly startOffset: number; readonly endOffset: number }

@@ -26,7 +26,7 @@ export const alterClientQuota = defineFault('alter-client-quota', fields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike({ world }, { clientId, name, value }) {
+  inject({ world }, { clientId, name, value }) {
     world.admin.alterClientQuota(clientId, name, value)
     return { hosts: [], heal: () => world.admin.alterClientQuota(clientId, name, null) }
   },

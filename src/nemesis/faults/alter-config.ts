@@ -24,7 +24,7 @@ export const alterConfig = defineFault('alter-config', fields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike({ world }, { topic, name, value, former }) {
+  inject({ world }, { topic, name, value, former }) {
     world.admin.alterConfig(topic, name, value)
     return { hosts: [], heal: () => world.admin.alterConfig(topic, name, former) }
   },

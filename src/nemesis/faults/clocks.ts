@@ -11,11 +11,11 @@ const TEN_MINUTES_MS = 600_000
 const stepMs = fc.integer({ min: -TEN_MINUTES_MS, max: TEN_MINUTES_MS })
 
 /** A hundred years, so that a clock may fall back to 1970. */
-const MOST_STEP_MS = 3_155_760_000_000
+const MAX_STEP_MS = 3_155_760_000_000
 
 const describeStep = (ms: number): string => `${duration(Math.abs(ms) * US_PER_MS)} ${ms < 0 ? 'back' : 'forward'}`
 
-const stepFields = { target: isTarget, stepMs: isNumberWithin(-MOST_STEP_MS, MOST_STEP_MS), durationUs: isCount }
+const stepFields = { target: isTarget, stepMs: isNumberWithin(-MAX_STEP_MS, MAX_STEP_MS), durationUs: isCount }
 
 export const clockStep = defineFault('clock-step', stepFields, {
   family: 'clock',
@@ -27,7 +27,7 @@ export const clockStep = defineFault('clock-step', stepFields, {
   weight: 1,
   draw: sources => ({ target: sources.server('any-client'), stepMs, durationUs: sources.outageUs() }),
 
-  strike(context, action) {
+  inject(context, action) {
     const host = context.hostOf(action.target)
     const clock = context.world.clock(host)
     clock.step(action.stepMs)
@@ -57,7 +57,7 @@ export const clockDrift = defineFault('clock-drift', driftFields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike(context, { target, driftPpm }) {
+  inject(context, { target, driftPpm }) {
     const host = context.hostOf(target)
     const clock = context.world.clock(host)
     clock.setDriftPpm(driftPpm)
@@ -86,7 +86,7 @@ export const clockStrobe = defineFault('clock-strobe', strobeFields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike(context, action) {
+  inject(context, action) {
     const { world } = context
     const host = context.hostOf(action.target)
     const clock = world.clock(host)

@@ -3,7 +3,7 @@ import { isCount } from '../../base/value-checks.ts'
 import { isTarget } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, HARMLESS, UNTIL_HEALED } from './define-fault.ts'
-import { refuse } from './strike.ts'
+import { refuse } from './injection.ts'
 
 const fields = { from: isTarget, to: isTarget, durationUs: isCount }
 
@@ -11,10 +11,10 @@ export const clog = defineFault('clog', fields, {
   family: 'partition',
   needs: ['network'],
   summary: 'messages from one host to another are held up, and arrive late but in order',
-  describe: ({ from, to, durationUs }, { nameOf, struck = `${nameOf(from)} to ${nameOf(to)}` }) =>
+  describe: ({ from, to, durationUs }, { nameOf, affected = `${nameOf(from)} to ${nameOf(to)}` }) =>
     durationUs >= UNTIL_HEALED
-      ? `messages from ${struck} are held up until this is healed`
-      : `messages from ${struck} are delayed by ${duration(durationUs)}`,
+      ? `messages from ${affected} are held up until this is healed`
+      : `messages from ${affected} are delayed by ${duration(durationUs)}`,
 
   schedule: 'general',
   weight: 2,
@@ -24,7 +24,7 @@ export const clog = defineFault('clog', fields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike(context, action) {
+  inject(context, action) {
     const { network } = context.world
     const from = context.find(action.from)
     const to = context.find(action.to)

@@ -22,7 +22,7 @@ export const breakConnections = defineFault('break', breakFields, {
   weight: 2,
   draw: sources => ({ target: sources.server('any-client') }),
 
-  strike(context, { target, lateUs }) {
+  inject(context, { target, lateUs }) {
     const host = context.hostOf(target)
     for (const other of context.othersThan(host)) context.world.network.breakConnections(host, other, lateUs)
     return { hosts: [host] }
@@ -43,7 +43,7 @@ export const halfOpen = defineFault('half-open', halfOpenFields, {
   weight: 1,
   draw: sources => ({ target: sources.server('any-client') }),
 
-  strike(context, { target }) {
+  inject(context, { target }) {
     const host = context.hostOf(target)
     for (const other of context.othersThan(host)) context.world.network.loseConnections(host, other)
     return { hosts: [host] }

@@ -26,7 +26,7 @@ export const crash = defineFault('crash', fields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike(context, { machine, target }) {
+  inject(context, { machine, target }) {
     const host = context.runningHost(target)
     if (machine) context.refuseLoneVoter([host])
     context.requireBudget([host])

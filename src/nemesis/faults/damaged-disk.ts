@@ -16,7 +16,7 @@ import type { DiskPort } from '../ports.ts'
 import { isTarget, partitionOf, type Target } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, ONE_LOSS } from './define-fault.ts'
-import { type Outcome, refuse, type StrikeContext } from './strike.ts'
+import { type Outcome, refuse, type InjectionContext } from './injection.ts'
 
 const replaced = (durationUs: Micros): string => `the disk is replaced after ${duration(durationUs)}`
 
@@ -35,7 +35,7 @@ export const bitFlip = defineFault('bit-flip', bitFlipFields, {
   weight: 1,
   draw: sources => ({ target: sources.broker(), covered: fc.boolean(), pick, durationUs: sources.outageUs() }),
 
-  strike: (context, action) =>
+  inject: (context, action) =>
     damageDisk(context, action, action.covered, ({ bytes, batch }) => {
       const crcAt = batch.start + CRC_AT
       const [from, to] = action.covered ? [crcAt, batch.end] : [batch.start, crcAt]
@@ -57,7 +57,7 @@ export const misdirectedWrite = defineFault('misdirected-write', fields, {
   weight: 1,
   draw: sources => ({ target: sources.broker(), pick, durationUs: sources.outageUs() }),
 
-  strike: (context, action) =>
+  inject: (context, action) =>
     damageDisk(context, action, false, ({ bytes, batches, batch }) => {
       const { start } = batches[(mix(action.pick, 4) >>> 0) % batches.length]!
       if (start === batch.start) return undefined
@@ -82,7 +82,7 @@ export const badSector = defineFault('bad-sector', fields, {
   weight: 1,
   draw: sources => ({ target: sources.broker(), pick, durationUs: sources.outageUs() }),
 
-  strike: (context, action) => damageDisk(context, action, true, () => 'unreadable'),
+  inject: (context, action) => damageDisk(context, action, true, () => 'unreadable'),
   cost: () => ONE_LOSS,
 })
 
@@ -107,10 +107,10 @@ type Damage = { readonly position: number; readonly bytes: Uint8Array; readonly 
 
 /**
  * `isNoticed`: Kafka notices the damage when it reads the file. Other damage makes the whole file unreadable if the
- * file system has checksums (`--mend served-beyond-crc`).
+ * file system has checksums (`--fix served-beyond-crc`).
  */
 function damageDisk(
-  context: StrikeContext<'process' | 'disks'>,
+  context: InjectionContext<'process' | 'disks'>,
   action: Action,
   isNoticed: boolean,
   damageOf: (stored: Stored) => Damage | undefined,
@@ -137,7 +137,7 @@ function damageDisk(
 }
 
 /** Replaces the damaged disk, unless another fault has done so already: the data on the new disk may be needed. */
-function replaceMedium(context: StrikeContext<'process' | 'disks'>, host: string, damagedId: string): void {
+function replaceMedium(context: InjectionContext<'process' | 'disks'>, host: string, damagedId: string): void {
   const machine = context.world.process(host)
   if (!context.world.disks(host).some(({ id }) => id === damagedId)) return
   if (machine.isPaused) machine.resume()
@@ -153,7 +153,7 @@ interface LogFile {
 }
 
 /** A log file of the target's partition on that host; if there is none, a log file of any partition. */
-function pickFile(context: StrikeContext<'disks'>, host: string, action: Action): LogFile | undefined {
+function pickFile(context: InjectionContext<'disks'>, host: string, action: Action): LogFile | undefined {
   const { topic, partition } = partitionOf(action.target, context.view)
   const all = context.world
     .disks(host)

@@ -10,7 +10,7 @@ import type { Check, Checked } from '../../base/value-checks.ts'
 import type { FieldSources } from '../draw-fields.ts'
 import type { Capability } from '../ports.ts'
 import type { Target } from '../target.ts'
-import type { Outcome, StrikeContext } from './strike.ts'
+import type { Outcome, InjectionContext } from './injection.ts'
 
 /** Groups of kinds, for `--faults`. What a seed draws depends on the order: add at the end only. */
 export const FAMILIES = ['partition', 'network', 'crash', 'disk', 'clock', 'membership', 'rolling', 'config'] as const
@@ -38,16 +38,16 @@ export type DrawnFields<F extends FieldChecks> = {
 } & { readonly [N in OptionalNames<F>]?: Arbitrary<Exclude<Checked<F[N]>, undefined>> }
 
 export interface Words {
-  /** Name of the part that was struck; undefined while the fault is only planned. */
-  readonly struck?: string
+  /** Name of the part that was hit; undefined while the fault is only planned. */
+  readonly affected?: string
   /**
-   * `struck`, or the target of the plan. May end in `, which had just ...,`, so it must not come before a comma or at
+   * `affected`, or the target of the plan. May end in `, which had just ...,`, so it must not come before a comma or at
    * the end of the sentence.
    */
   readonly target: string
   /** For actions with several targets. */
   readonly nameOf: (target: Target) => string
-  /** `for 2.1 s`, or `for good`. */
+  /** `for 2.1 s`, or `permanently`. */
   readonly lasting: string
   /** `and restarts after 2.1 s`, or `and never restarts`. */
   readonly restart: string
@@ -82,7 +82,7 @@ interface Rules<K extends string, F extends FieldChecks, C extends Capability = 
    */
   draw(sources: FieldSources): DrawnFields<F>
   /** Applies the fault to the world, and returns how to undo it. */
-  strike(context: StrikeContext<NoInfer<C>>, action: ActionFor<K, F>): Outcome
+  inject(context: InjectionContext<NoInfer<C>>, action: ActionFor<K, F>): Outcome
   cost(action: ActionFor<K, F>): Cost
 }
 

@@ -8,7 +8,7 @@ import type { DiskPort } from '../ports.ts'
 import { isTarget, type Target } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, HARMLESS, ONE_CRASH } from './define-fault.ts'
-import { type Outcome, refuse, type StrikeContext } from './strike.ts'
+import { type Outcome, refuse, type InjectionContext } from './injection.ts'
 
 const fields = { target: isTarget, durationUs: isCount }
 
@@ -22,7 +22,7 @@ export const diskFull = defineFault('disk-full', fields, {
   weight: 1,
   draw: sources => ({ target: sources.server(), durationUs: sources.outageUs() }),
 
-  strike: (context, { target }) => failDisk(context, target, (disk, isFull) => disk.setFull(isFull)),
+  inject: (context, { target }) => failDisk(context, target, (disk, isFull) => disk.setFull(isFull)),
   cost: () => ONE_CRASH,
 })
 
@@ -36,7 +36,7 @@ export const fsyncError = defineFault('fsync-error', fields, {
   weight: 1,
   draw: sources => ({ target: sources.server(), durationUs: sources.outageUs() }),
 
-  strike: (context, { target }) => failDisk(context, target, (disk, isFailing) => disk.setFailingSync(isFailing)),
+  inject: (context, { target }) => failDisk(context, target, (disk, isFailing) => disk.setFailingSync(isFailing)),
   cost: () => ONE_CRASH,
 })
 
@@ -52,7 +52,7 @@ export const diskSlow = defineFault('disk-slow', slowFields, {
   weight: 1,
   draw: sources => ({ target: sources.server(), extraUs: micros(5, 500), durationUs: sources.outageUs() }),
 
-  strike(context, { target, extraUs }) {
+  inject(context, { target, extraUs }) {
     const host = context.hostOf(target)
     const disk = context.world.disks(host)[0]!
     disk.slowSync(extraUs)
@@ -61,7 +61,7 @@ export const diskSlow = defineFault('disk-slow', slowFields, {
   cost: () => HARMLESS,
 })
 
-function failDisk(context: StrikeContext<'disks'>, at: Target, set: (disk: DiskPort, on: boolean) => void): Outcome {
+function failDisk(context: InjectionContext<'disks'>, at: Target, set: (disk: DiskPort, on: boolean) => void): Outcome {
   const { world, survival } = context
   const host = context.runningHost(at)
   if (!world.hosts.includes(host)) refuse('a client keeps nothing on its disk')

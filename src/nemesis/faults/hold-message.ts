@@ -47,7 +47,7 @@ export const holdMessage = defineFault('hold-message', fields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike(context, { target, isSender, peers, apiKeys, isResponse }) {
+  inject(context, { target, isSender, peers, apiKeys, isResponse }) {
     const { world, view } = context
     const host = context.hostOf(target)
     const others = peers === 'clients' ? world.clients : view[peers]

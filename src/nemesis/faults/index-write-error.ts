@@ -12,7 +12,7 @@ import { isCount, isFlag, isOneOf } from '../../base/value-checks.ts'
 import { INDEX_NAMES, type IndexName } from '../../env/disk.ts'
 import { isTarget, partitionOf } from '../target.ts'
 import { defineFault, ONE_CRASH } from './define-fault.ts'
-import { refuse, type StrikeContext } from './strike.ts'
+import { refuse, type InjectionContext } from './injection.ts'
 
 const SUFFIXES: Readonly<Record<IndexName, string>> = { offset: '.index', time: '.timeindex', transaction: '.txnindex' }
 
@@ -35,7 +35,7 @@ export const indexWriteError = defineFault('index-write-error', fields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike(context, { target, index, endsWithKill }) {
+  inject(context, { target, index, endsWithKill }) {
     const host = context.hostOf(target)
     if (!context.view.brokers.includes(host)) refuse('only brokers have such indexes')
     const { topic, partition } = partitionOf(target, context.view)
@@ -62,7 +62,7 @@ export const indexWriteError = defineFault('index-write-error', fields, {
   cost: () => ONE_CRASH,
 })
 
-function restartBroker({ world, revive }: StrikeContext<'process'>, host: string, isKilled: boolean): void {
+function restartBroker({ world, revive }: InjectionContext<'process'>, host: string, isKilled: boolean): void {
   const machine = world.process(host)
   if (!machine.isRunning) return revive(host)
   if (machine.isPaused) machine.resume()

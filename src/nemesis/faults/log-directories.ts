@@ -8,7 +8,7 @@ import { pick } from '../draw-fields.ts'
 import type { DiskPort, ProcessPort } from '../ports.ts'
 import { isTarget, partitionOf, type Target } from '../target.ts'
 import { defineFault, ONE_CRASH, ONE_LOSS } from './define-fault.ts'
-import { type Outcome, refuse, type StrikeContext } from './strike.ts'
+import { type Outcome, refuse, type InjectionContext } from './injection.ts'
 
 const fields = { target: isTarget, pick: isCount, durationUs: isCount }
 
@@ -16,13 +16,13 @@ export const logDirError = defineFault('log-dir-error', fields, {
   family: 'disk',
   needs: ['process', 'disks'],
   summary: 'one of several log directories of a broker fails (KIP-858), and its replicas are offline until a restart',
-  describe: (_, { target, struck = `a log directory of ${target}`, lasting }) => `${struck} fails ${lasting}`,
+  describe: (_, { target, affected = `a log directory of ${target}`, lasting }) => `${affected} fails ${lasting}`,
 
   schedule: 'apart',
   weight: 1,
   draw: sources => ({ target: sources.broker(), pick, durationUs: sources.outageUs() }),
 
-  strike: (context, action) => failLogDir(context, action, (disk, isFailing) => disk.setFailing(isFailing)),
+  inject: (context, action) => failLogDir(context, action, (disk, isFailing) => disk.setFailing(isFailing)),
   cost: () => ONE_CRASH,
 })
 
@@ -30,13 +30,13 @@ export const logDirFull = defineFault('log-dir-full', fields, {
   family: 'disk',
   needs: ['process', 'disks'],
   summary: 'one of several log directories of a broker is full, and goes offline',
-  describe: (_, { target, struck = `a log directory of ${target}`, lasting }) => `${struck} is full ${lasting}`,
+  describe: (_, { target, affected = `a log directory of ${target}`, lasting }) => `${affected} is full ${lasting}`,
 
   schedule: 'apart',
   weight: 1,
   draw: sources => ({ target: sources.broker(), pick, durationUs: sources.outageUs() }),
 
-  strike: (context, action) => failLogDir(context, action, (disk, isFull) => disk.setFull(isFull)),
+  inject: (context, action) => failLogDir(context, action, (disk, isFull) => disk.setFull(isFull)),
   cost: () => ONE_CRASH,
 })
 
@@ -44,14 +44,14 @@ export const replaceLogDir = defineFault('replace-log-dir', fields, {
   family: 'disk',
   needs: ['process', 'disks'],
   summary: 'a broker comes back with one of several log directories empty',
-  describe: (_, { target, struck = `a log directory of ${target}`, lasting }) =>
-    `${struck} is replaced by an empty one, and the broker is down ${lasting}`,
+  describe: (_, { target, affected = `a log directory of ${target}`, lasting }) =>
+    `${affected} is replaced by an empty one, and the broker is down ${lasting}`,
 
   schedule: 'apart',
   weight: 1,
   draw: sources => ({ target: sources.broker(), pick, durationUs: sources.outageUs() }),
 
-  strike(context, action) {
+  inject(context, action) {
     const { host, machine, slot } = findLogDir(context, action)
     context.requireBudget([host])
     context.survival.replaced(host)
@@ -68,7 +68,7 @@ interface LogDirAction {
 }
 
 function failLogDir(
-  context: StrikeContext<'process' | 'disks'>,
+  context: InjectionContext<'process' | 'disks'>,
   action: LogDirAction,
   set: (disk: DiskPort, isOn: boolean) => void,
 ): Outcome {
@@ -100,7 +100,7 @@ interface LogDir {
  * The log directory that holds the target's partition. If that is the first directory, or the broker has no such
  * replica: any directory but the first.
  */
-function findLogDir(context: StrikeContext<'process' | 'disks'>, { target, pick: chosen }: LogDirAction): LogDir {
+function findLogDir(context: InjectionContext<'process' | 'disks'>, { target, pick: chosen }: LogDirAction): LogDir {
   const host = context.runningHost(target)
   const [machine, disks] = [context.world.process(host), context.world.disks(host)]
   if (disks.length < 2) refuse('it has no second log directory')

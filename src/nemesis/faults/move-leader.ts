@@ -1,5 +1,5 @@
 /**
- * An administrator makes an in-sync replica the preferred leader and has it elected. No server stops and no time-out
+ * An administrator makes an in-sync replica the preferred leader and has it elected. No server stops and no timeout
  * has to expire, so leadership can leave a broker and return while a request of that broker is still in flight.
  */
 import fc from 'fast-check'
@@ -7,7 +7,7 @@ import { partitionName } from '../../base/partition-name.ts'
 import { isOneOf } from '../../base/value-checks.ts'
 import { isTarget, partitionOf } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
-import { refuse } from './strike.ts'
+import { refuse } from './injection.ts'
 
 /** `scope`: the partition that the role of `target` refers to, or all partitions that have it in their ISR. */
 const fields = { target: isTarget, scope: isOneOf('partition', 'all') }
@@ -23,7 +23,7 @@ export const moveLeader = defineFault('move-leader', fields, {
   weight: 1,
   draw: sources => ({ target: sources.broker(), scope: fc.constantFrom('partition', 'all') }),
 
-  strike(context, { target, scope }) {
+  inject(context, { target, scope }) {
     const { world, view } = context
     const host = context.hostOf(target)
     const controller = view.activeController ?? refuse('no controller is active')

@@ -4,7 +4,7 @@ import { pick } from '../draw-fields.ts'
 import { isTarget, partitionOf } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { slotOf } from './log-directories.ts'
-import { refuse } from './strike.ts'
+import { refuse } from './injection.ts'
 
 /** `pick`: a drawn number that selects one of the other log directories. */
 const fields = { target: isTarget, pick: isCount }
@@ -13,14 +13,14 @@ export const moveReplica = defineFault('move-replica', fields, {
   family: 'config',
   needs: ['disks', 'admin'],
   summary: 'an administrator moves a replica to another log directory of its broker (KIP-113)',
-  describe: (_, { target, struck = `a replica on ${target} to another log directory` }) =>
-    `an administrator moves ${struck}`,
+  describe: (_, { target, affected = `a replica on ${target} to another log directory` }) =>
+    `an administrator moves ${affected}`,
 
   schedule: 'apart',
   weight: 1,
   draw: sources => ({ target: sources.broker(), pick }),
 
-  strike(context, { target, pick: chosen }) {
+  inject(context, { target, pick: chosen }) {
     const { world, view } = context
     const host = context.hostOf(target)
     const disks = world.disks(host)

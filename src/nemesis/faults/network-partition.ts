@@ -15,7 +15,7 @@ import {
 import { isTarget } from '../target.ts'
 import { listed } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
-import { refuse, type StrikeContext } from './strike.ts'
+import { refuse, type InjectionContext } from './injection.ts'
 
 const fields = {
   shape: isOneOf(...PARTITION_SHAPES),
@@ -28,8 +28,9 @@ export const networkPartition = defineFault('partition', fields, {
   family: 'partition',
   needs: ['network'],
   summary: "hosts are cut into groups, in any of Jepsen's shapes, both ways or one way; messages are held or lost",
-  describe: ({ shape, direction }, { struck, target, lasting }) =>
-    `network partition around ${struck ?? describeGroup(shape, target)} ${lasting}${describeBlocked(shape, direction)}`,
+  describe: ({ shape, direction }, { affected, target, lasting }) =>
+    `network partition around ${affected ?? describeGroup(shape, target)} ${lasting}` +
+    describeBlocked(shape, direction),
 
   schedule: 'general',
   weight: 4,
@@ -40,7 +41,7 @@ export const networkPartition = defineFault('partition', fields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike(context, { shape, direction, target }) {
+  inject(context, { shape, direction, target }) {
     const { world, view } = context
     const host = context.hostOf(target)
     const pick = 'pick' in target ? target.pick : 0
@@ -58,7 +59,7 @@ export const networkPartition = defineFault('partition', fields, {
   cost: () => HARMLESS,
 })
 
-function leadersOf({ view }: StrikeContext<never>): readonly string[] {
+function leadersOf({ view }: InjectionContext<never>): readonly string[] {
   const leaders = view.partitions().map(({ topic, partition }) => view.leaderOf(topic, partition))
   return [...new Set(leaders.filter(leader => leader !== undefined))].sort()
 }

@@ -4,7 +4,7 @@ import { isCount, isFlag, isOneOf } from '../../base/value-checks.ts'
 import { pick } from '../draw-fields.ts'
 import { listed } from '../../base/words.ts'
 import { defineFault } from './define-fault.ts'
-import { refuse, type StrikeContext } from './strike.ts'
+import { refuse, type InjectionContext } from './injection.ts'
 
 const fields = { scope: isOneOf('rack', 'all'), pick: isCount, machine: isFlag, durationUs: isCount }
 
@@ -12,10 +12,10 @@ export const outage = defineFault('outage', fields, {
   family: 'crash',
   needs: ['process'],
   summary: 'a rack, or every server, goes down at the same moment; processes only, or power',
-  describe: ({ scope, machine }, { struck = scope === 'all' ? 'every server' : 'all servers of a rack', lasting }) =>
+  describe: ({ scope, machine }, { affected = scope === 'all' ? 'every server' : 'all servers of a rack', lasting }) =>
     machine
-      ? `a power failure stops ${struck} ${lasting}, and unsynced writes are lost`
-      : `a crash stops ${struck} ${lasting}`,
+      ? `a power failure stops ${affected} ${lasting}, and unsynced writes are lost`
+      : `a crash stops ${affected} ${lasting}`,
 
   schedule: 'general',
   weight: 1,
@@ -26,7 +26,7 @@ export const outage = defineFault('outage', fields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike(context, { scope, pick: chosen, machine }) {
+  inject(context, { scope, pick: chosen, machine }) {
     const { world } = context
     const among = scope === 'all' ? world.hosts : hostsOfRack(context, chosen)
     const hosts = among.filter(host => context.stopProblem(host) === undefined)
@@ -43,7 +43,7 @@ export const outage = defineFault('outage', fields, {
   cost: ({ machine }) => ({ losesData: machine, uncleanStops: 'all' }),
 })
 
-function hostsOfRack({ world }: StrikeContext<never>, chosen: number): readonly string[] {
+function hostsOfRack({ world }: InjectionContext<never>, chosen: number): readonly string[] {
   const racks = [...new Set(world.hosts.map(host => world.rackOf(host)))]
   const rack = racks[chosen % Math.max(1, racks.length)]
   return world.hosts.filter(host => world.rackOf(host) === rack)

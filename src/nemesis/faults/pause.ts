@@ -1,4 +1,4 @@
-/** A process stands still, as in a long garbage collection, and goes on with the state that it had. */
+/** A process is paused, as in a long garbage collection, and goes on with the state that it had. */
 import { isCount } from '../../base/value-checks.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
@@ -8,14 +8,14 @@ const fields = { target: isTarget, durationUs: isCount }
 export const pause = defineFault('pause', fields, {
   family: 'crash',
   needs: ['process'],
-  summary: 'a process stands still, as in a long garbage collection, and goes on with stale state',
+  summary: 'a process is paused, as in a long garbage collection, and goes on with stale state',
   describe: (_, { target, lasting }) => `${target} is paused ${lasting}`,
 
   schedule: 'general',
   weight: 3,
   draw: sources => ({ target: sources.server('any-client'), durationUs: sources.outageUs() }),
 
-  strike(context, { target }) {
+  inject(context, { target }) {
     const host = context.runningHost(target)
     const machine = context.world.process(host)
     machine.pause()

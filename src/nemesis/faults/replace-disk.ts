@@ -2,7 +2,7 @@
 import { isCount } from '../../base/value-checks.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, ONE_LOSS } from './define-fault.ts'
-import { refuse } from './strike.ts'
+import { refuse } from './injection.ts'
 
 const fields = { target: isTarget, durationUs: isCount }
 
@@ -16,7 +16,7 @@ export const replaceDisk = defineFault('replace-disk', fields, {
   weight: 2,
   draw: sources => ({ target: sources.broker(), durationUs: sources.outageUs() }),
 
-  strike(context, { target }) {
+  inject(context, { target }) {
     const host = context.runningHost(target)
     // All controllers, not only the current voters: a removed voter is added again later.
     if (context.view.controllers.includes(host)) refuse('a quorum voter keeps its disk')

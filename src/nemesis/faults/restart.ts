@@ -15,7 +15,7 @@ export const restart = defineFault('restart', fields, {
   weight: 3,
   draw: sources => ({ target: sources.broker(), durationUs: sources.outageUs() }),
 
-  strike(context, { target }) {
+  inject(context, { target }) {
     const host = context.runningHost(target)
     // A fenced broker may write no broker epoch to its clean-shutdown file. Its next start then counts as one after a
     // crash (KIP-966).

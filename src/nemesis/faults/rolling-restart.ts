@@ -2,7 +2,7 @@
  * A rolling change: every server in turn shuts down in a controlled way and comes back with another configuration. In a
  * rolling upgrade, it then also supports the metadata versions of a newer release. The next server follows when the
  * previous server is in sync again, or has had enough time. After all servers have restarted, the metadata version may
- * be raised. Other faults may strike meanwhile. When the fault phase ends, the remaining servers keep their
+ * be raised. Other faults may fire meanwhile. When the fault phase ends, the remaining servers keep their
  * configuration.
  */
 import fc from 'fast-check'
@@ -13,7 +13,7 @@ import { isPartOfServerConfig } from '../../config/server-checks.ts'
 import { micros } from '../draw-fields.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
-import type { StrikeContext } from './strike.ts'
+import type { InjectionContext } from './injection.ts'
 
 /**
  * `metadataVersion`: the version after the last restart; 0: unchanged. `durationUs`: interval of the checks whether a
@@ -42,7 +42,7 @@ export const rollingRestart = defineFault('rolling-restart', fields, {
     durationUs: micros(20, 200),
   }),
 
-  strike(context, { target, server, metadataVersion, durationUs }) {
+  inject(context, { target, server, metadataVersion, durationUs }) {
     const first = context.hostOf(target)
     new RollingRestart(context, { first, server, metadataVersion, pauseUs: durationUs }).start()
     return { hosts: [first] }
@@ -58,15 +58,15 @@ interface Change {
 }
 
 /** How many pauses a server has to come back before the next one is restarted. */
-const MOST_PAUSES = 10
+const MAX_PAUSES = 10
 
 class RollingRestart {
-  private readonly context: StrikeContext<'admin'>
+  private readonly context: InjectionContext<'admin'>
   private readonly change: Change
   private readonly order: readonly string[]
   private isComplete = true
 
-  constructor(context: StrikeContext<'admin'>, change: Change) {
+  constructor(context: InjectionContext<'admin'>, change: Change) {
     const { hosts } = context.world
     const from = hosts.indexOf(change.first)
     this.context = context
@@ -104,7 +104,7 @@ class RollingRestart {
   private awaitReturn(host: string, index: number, pauses: number): void {
     const { world, view } = this.context
     const isBack = world.machine(host).isRunning && (!view.brokers.includes(host) || view.isFullyInSync(host))
-    if (pauses > 0 && (isBack || pauses >= MOST_PAUSES)) this.restart(index + 1)
+    if (pauses > 0 && (isBack || pauses >= MAX_PAUSES)) this.restart(index + 1)
     else world.schedule(this.change.pauseUs, () => this.awaitReturn(host, index, pauses + 1))
   }
 

@@ -22,7 +22,7 @@ export const slow = defineFault('slow', fields, {
     durationUs: sources.outageUs(),
   }),
 
-  strike(context, { target, extraUs }) {
+  inject(context, { target, extraUs }) {
     const { network } = context.world
     const host = context.hostOf(target)
     const others = context.othersThan(host)

@@ -1,5 +1,5 @@
 /**
- * One thread stands still between two of its steps, while the other threads of its process go on. The fault holds the
+ * One thread is paused between two of its steps, while the other threads of its process go on. The fault holds the
  * next thread that reaches the pause point until the fault ends. With `eachUs` it holds every thread that does, each
  * for that long. Other faults can wait until a thread is held: the event is `thread-stalled`.
  */
@@ -20,7 +20,7 @@ const fields = {
 export const stall = defineFault('stall', fields, {
   family: 'crash',
   needs: ['threads'],
-  summary: 'one thread stands still between two steps, while the rest of its process goes on',
+  summary: 'one thread is paused between two steps, while the rest of its process goes on',
   describe: ({ point, eachUs, durationUs }, { target, lasting }) =>
     eachUs === undefined || eachUs >= durationUs
       ? `${eachUs === undefined ? 'a' : 'every'} thread of ${target} stalls ${lasting} ${STALL_POINTS[point]}`
@@ -35,7 +35,7 @@ export const stall = defineFault('stall', fields, {
   }),
 
   // The host may be down: the stall then waits for the next process.
-  strike(context, { target, point, eachUs }) {
+  inject(context, { target, point, eachUs }) {
     const host = context.hostOf(target)
     return { hosts: [host], heal: context.world.threads(host).stall(point, eachUs) }
   },

@@ -8,7 +8,7 @@ import { isCount, isFlag, isOptional } from '../../base/value-checks.ts'
 import { micros, pick } from '../draw-fields.ts'
 import { duration, listed } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
-import { refuse, type StrikeContext } from './strike.ts'
+import { refuse, type InjectionContext } from './injection.ts'
 
 /** Without `inTurn`, as in earlier plans, the servers come back in one or two groups. */
 const fields = {
@@ -23,10 +23,10 @@ export const swizzle = defineFault('swizzle', fields, {
   family: 'partition',
   needs: ['network'],
   summary: 'servers are cut off one after another and come back one after another, in another order',
-  describe: ({ hosts, spacingUs, inTurn }, { struck = `${hosts} servers` }) =>
+  describe: ({ hosts, spacingUs, inTurn }, { affected = `${hosts} servers` }) =>
     inTurn === true
-      ? `${struck} are cut off and reconnected one after another, ${duration(spacingUs)} apart`
-      : `${struck} are cut off one after another, ${duration(spacingUs)} apart, and reconnected in one or two groups`,
+      ? `${affected} are cut off and reconnected one after another, ${duration(spacingUs)} apart`
+      : `${affected} are cut off one after another, ${duration(spacingUs)} apart, and reconnected in one or two groups`,
 
   schedule: 'general',
   weight: 1,
@@ -38,7 +38,7 @@ export const swizzle = defineFault('swizzle', fields, {
     inTurn: fc.constant(true),
   }),
 
-  strike(context, action) {
+  inject(context, action) {
     const { world } = context
     // A hash of each host with `pick` decides which hosts are cut off, and in which order.
     const order = (host: string): number => mixString(action.pick, host) >>> 0
@@ -78,7 +78,7 @@ function cutOffFor({ pick: chosen, inTurn }: { pick: number; inTurn?: boolean },
 }
 
 /** Cuts a host off from all others. Returns a function that reconnects it; further calls do nothing. */
-function isolate(context: StrikeContext<'network'>, host: string): () => void {
+function isolate(context: InjectionContext<'network'>, host: string): () => void {
   const { network } = context.world
   const others = context.othersThan(host)
   for (const other of others) {

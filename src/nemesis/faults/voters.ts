@@ -2,7 +2,7 @@
  * Changes of the voters of the metadata quorum (KIP-853).
  *
  * They need three voters at least, because the voters that are left need a majority. With two voters, a new disk would
- * stop the quorum for good: the new directory is no voter, and no voter can be removed without a majority.
+ * stop the quorum permanently: the new directory is no voter, and no voter can be removed without a majority.
  *
  * A voter with a new disk is removed from the voters and added again. Committed metadata may have been on the old disk
  * and one other disk only, so the next disk may be lost only after this voter has caught up. Until then it is not
@@ -11,7 +11,7 @@
 import { isCount } from '../../base/value-checks.ts'
 import { isTarget, type Target } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
-import { refuse, type StrikeContext } from './strike.ts'
+import { refuse, type InjectionContext } from './injection.ts'
 
 const fields = { target: isTarget, durationUs: isCount }
 
@@ -25,7 +25,7 @@ export const removeVoter = defineFault('remove-voter', fields, {
   weight: 1,
   draw: sources => ({ target: sources.controller(), durationUs: sources.outageUs() }),
 
-  strike(context, { target, durationUs }) {
+  inject(context, { target, durationUs }) {
     const { world } = context
     const host = expendableVoter(context, target)
     world.admin.changeVoters([{ how: 'remove', host, directoryId: world.disks(host)[0]!.id }])
@@ -51,7 +51,7 @@ export const replaceVoter = defineFault('replace-voter', fields, {
   weight: 1,
   draw: sources => ({ target: sources.controller(), durationUs: sources.outageUs() }),
 
-  strike(context, { target }) {
+  inject(context, { target }) {
     const { world, view } = context
     const host = expendableVoter(context, target)
     // The disk of a controller that is also a broker holds replicas, too. Their records may be on no other disk.
@@ -71,7 +71,7 @@ export const replaceVoter = defineFault('replace-voter', fields, {
   cost: () => HARMLESS,
 })
 
-function expendableVoter(context: StrikeContext<'admin'>, target: Target): string {
+function expendableVoter(context: InjectionContext<'admin'>, target: Target): string {
   const { world, view } = context
   const host = context.find(target)
   if (host === undefined || !view.voters.has(host)) return refuse('no such voter now')

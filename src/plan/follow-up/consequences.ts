@@ -25,7 +25,7 @@ interface Course {
   readonly forUs: Micros
 }
 
-/** `plan` has only the faults that have struck before the violation. Undefined: it does not fit this plan. */
+/** `plan` has only the faults that have fired before the violation. Undefined: it does not fit this plan. */
 type Follow = (lead: Lead, plan: Plan) => Course | undefined
 
 const DOWN_US = 20 * US_PER_MS
@@ -121,12 +121,12 @@ const depose: Follow = ({ host }, plan) => {
 /** The broker never returns, although the cluster counts on it. */
 const keepAway: Follow = ({ host }, plan) => {
   if (!isBroker(host, plan) || !mayLoseBroker(plan)) return undefined
-  const forGood = { action: kill(host, 0), permanent: true }
+  const permanently = { action: kill(host, 0), permanent: true }
   return {
     steps: [
-      { when: 0, ...forGood },
+      { when: 0, ...permanently },
       // For a broker that is down already.
-      { when: { on: { kind: 'process-started', host }, nth: 1, after: 0 }, ...forGood },
+      { when: { on: { kind: 'process-started', host }, nth: 1, after: 0 }, ...permanently },
     ],
     forUs: 3 * sessionUs(plan),
   }
@@ -138,7 +138,7 @@ const keepAwayAndKillRest: Follow = (lead, plan) => {
   return away && { ...away, steps: [...away.steps, { when: DOWN_US, action: KILL_ALL }] }
 }
 
-/** The broker is killed, and returns when the rest of the cluster has settled: only to register and die for good. */
+/** The broker is killed, and returns when the rest of the cluster has settled: only to register and die permanently. */
 const keepAwayAfterRegistration: Follow = ({ host }, plan) => {
   if (!isBroker(host, plan) || !mayLoseBroker(plan)) return undefined
   const awayUs = 3 * sessionUs(plan)

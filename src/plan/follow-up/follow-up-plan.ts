@@ -17,7 +17,7 @@ export interface FollowUpBounds {
   readonly isTimeFixed: boolean
 }
 
-/** A plan with the faults that have struck in its run: id, and time from the beginning of the fault phase. */
+/** A plan with the faults that have fired in its run: id, and time from the beginning of the fault phase. */
 export interface Past {
   readonly plan: Plan
   readonly struck: readonly (readonly [id: number, atUs: Micros])[]
@@ -53,7 +53,7 @@ export function followUpPlan(
   }
 }
 
-/** The faults that have struck until this moment. They end when they did, although the fault phase may get longer. */
+/** The faults that have fired until this moment. They end when they did, although the fault phase may get longer. */
 function faultsUntil({ plan, struck }: Past, atUs: Micros): readonly Fault[] {
   const times = new Map(struck.filter(([, time]) => time <= atUs))
   return withPredecessors(plan.faults, ({ id }) => times.has(id)).map(fault => {

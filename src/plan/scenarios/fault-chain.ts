@@ -60,7 +60,7 @@ export class FaultChain {
     this.faults[index] = { ...this.faults[index]!, until: since === id ? own : this.next(on, timing) }
   }
 
-  /** Meant to be ended by `end`. If that event does not happen, the clog lasts for a session time-out. */
+  /** Meant to be ended by `end`. If that event does not happen, the clog lasts for a session timeout. */
   clog(when: Trigger, from: Target, to: Target): number {
     return this.add(when, { kind: 'clog', from, to, durationUs: this.bounds.maxOutageUs / 2 })
   }

@@ -131,7 +131,7 @@ export const SCENARIOS: readonly Scenario[] = [
     stream: 'import',
     draw: drawImport,
     when: isRebalance,
-    // Its job is a copy of a client, without the time-outs of `hasty`.
+    // Its job is a copy of a client, without the timeouts of `hasty`.
     sees: bounds => ({ clients: [...bounds.basis.draft.clients, ...addedClientsOf(bounds)] }),
   },
   {

@@ -68,7 +68,7 @@ export interface Surroundings {
   readonly chaosUs: Micros
   /** The user has asked for this length. */
   readonly isChaosFixed: boolean
-  /** The measure for durations of faults: twice the session time-out (schedule.ts). */
+  /** The measure for durations of faults: twice the session timeout (schedule.ts). */
   readonly maxOutageUs: Micros
   /** True: a crash may take down the whole machine, which then loses unsynced writes. */
   readonly machineCrashes: boolean

@@ -24,7 +24,7 @@ export interface Schedule {
 export const MAX_FAULTS: { readonly [R in FaultRate]: number } = { low: 3, normal: 9, high: 18 }
 /**
  * Runs are chains of faults that belong together. `FaultBounds` (src/nemesis/draw-action.ts) explains the fields. A
- * close-up is a small plan around one partition (swarm.ts).
+ * single-partition plan is a small plan around one partition (swarm.ts).
  */
 export const WIDE_RUNS = { shortest: 2, longest: 4, share: 4, mostGroups: Number.MAX_SAFE_INTEGER }
 const CLOSE_UP_RUNS = { shortest: 3, longest: 6, share: 8, mostGroups: 2 }

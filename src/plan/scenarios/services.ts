@@ -5,10 +5,10 @@
  * repeated. The faults therefore wait for a request with which a service writes, commits or joins its group, and stop
  * the service, or hold the request or its response. In a chain, the next fault waits for such a request after the
  * previous fault: mostly the first steps of a process that has just restarted. A database crashes between a COMMIT and
- * its answer; a service with SQLite is killed or loses power around its commits.
+ * its response; a service with SQLite is killed or loses power around its commits.
  *
- * Services keep the time-outs of their clients, which are far longer than the usual phase with faults. Some plans
- * therefore get a longer phase, in which a service stands still in the middle of its work until its session expires.
+ * Services keep the timeouts of their clients, which are far longer than the usual phase with faults. Some plans
+ * therefore get a longer phase, in which a service is paused in the middle of its work until its session expires.
  *
  * A service needs seconds to join its group again, so a busy schedule of faults would keep it from working at all. Most
  * plans therefore keep only a few of the other faults.
@@ -51,8 +51,8 @@ const RECEIVER: Target = { role: 'other-end', pick: 0 }
 const LONGEST_CHAIN = 3
 /** Percentage of the plans that keep only a few of the other faults, and the largest number of these. */
 const FOCUSED = 75
-const MOST_OTHERS = 3
-/** Percentage of the plans in which a service stands still for longer than its session lasts. */
+const MAX_OTHERS = 3
+/** Percentage of the plans in which a service is paused for longer than its session lasts. */
 const OUTLASTING = 12
 
 export function drawServices(bounds: ServiceBounds, random: Random): ScenarioParts {
@@ -74,13 +74,13 @@ export function drawServices(bounds: ServiceBounds, random: Random): ScenarioPar
       ),
       isFocused: fc.integer({ min: 0, max: 99 }).map(n => n < FOCUSED),
       from: fc.nat(Math.max(0, others.length - 1)),
-      count: fc.nat(MOST_OTHERS),
+      count: fc.nat(MAX_OTHERS),
     }),
     random,
   )
   const isAllowed = ({ action }: Step): boolean => families.some(family => FAULT_FAMILIES[family].includes(action.kind))
   const outlasting = drawOne(pauseBeyondSession(bounds), random).filter(step => isAllowed(step) && !bounds.isChaosFixed)
-  // Another fault might end the process that stands still.
+  // Another fault might end the process that is paused.
   const faults = (outlasting.length > 0 ? [outlasting] : chains)
     .filter(chain => chain.every(isAllowed))
     .reduce<Fault[]>((all, chain) => {
@@ -185,7 +185,7 @@ function pauseOf(bounds: ServiceBounds): Arbitrary<FaultAction> {
   return lengthOf(bounds).map(durationUs => ({ kind: 'pause', target: SENDER, durationUs }))
 }
 
-/** Shorter or longer than the time-outs of clients, which may be seconds. */
+/** Shorter or longer than the timeouts of clients, which may be seconds. */
 function lengthOf({ chaosUs }: ServiceBounds): Arbitrary<Micros> {
   return fc.oneof(micros(5, 500), fc.integer({ min: 500_000, max: chaosUs }))
 }
@@ -202,7 +202,7 @@ function wrote({ services, database }: ServiceBounds): Arbitrary<{ on: TriggerEv
 }
 
 /**
- * After a write a service stands still until the group has given its partitions to another one. Then it goes on with
+ * After a write a service is paused until the group has given its partitions to another one. Then it goes on with
  * the records that it has fetched. Most chains are empty.
  */
 function pauseBeyondSession(bounds: ServiceBounds): Arbitrary<Chain> {
@@ -223,7 +223,7 @@ function pauseBeyondSession(bounds: ServiceBounds): Arbitrary<Chain> {
   return fc.oneof({ weight: 100 - OUTLASTING, arbitrary: fc.constant([]) }, { weight: OUTLASTING, arbitrary: pause })
 }
 
-/** While a service waits for the answer to a write, another instance restarts, so that the group is rebalanced. */
+/** While a service waits for the response to a write, another instance restarts, so that the group is rebalanced. */
 function rebalanceInHandler({ services, chaosUs, database }: ServiceBounds): Arbitrary<Chain> {
   return fc
     .record({
@@ -255,7 +255,7 @@ function rebalanceInHandler({ services, chaosUs, database }: ServiceBounds): Arb
 }
 
 /**
- * Faults between a COMMIT and its answer, also at the first commits after the restart: the database or the connection
+ * Faults between a COMMIT and its response, also at the first commits after the restart: the database or the connection
  * to it fails, or the service does.
  */
 function atCommits(bounds: ServiceBounds, database: string): Arbitrary<Chain> {

@@ -1,7 +1,7 @@
 /**
  * Packs a plan into a few hundred bytes, for tokens, and unpacks it without any knowledge of today's generator or
  * defaults. The plan becomes JSON text. In the text, placeholders (marks) replace the numbers that differ from plan to
- * plan: `#` for the next number of a list that follows the text, `~200` for a time-out of 200 ms at scale 100. The text
+ * plan: `#` for the next number of a list that follows the text, `~200` for a timeout of 200 ms at scale 100. The text
  * is deflated with a dictionary of what plans usually contain.
  *
  * The lists below and the dictionary are part of the token format: a change makes existing tokens unreadable.
@@ -30,7 +30,7 @@ const LISTED: ReadonlySet<string> = new Set(
  * are sorted by them.
  */
 const RISING: ReadonlySet<string> = new Set(['at', 'id'])
-/** Time-outs are drawn as these many milliseconds times the scale of the plan, in percent. */
+/** Timeouts are drawn as these many milliseconds times the scale of the plan, in percent. */
 const SCALED = [
   1100, 900, 700, 150, 300, 1500, 200, 1200, 1000, 250, 500, 80, 400, 3000, 120, 3300, 2800, 8400, 1400,
 ] as const
@@ -138,7 +138,7 @@ function numbersOf(bytes: Uint8Array): number[] {
  */
 const hasListed = (value: unknown): boolean => JSON.stringify(value).includes(`"${LISTED_MARK}"`)
 
-/** The scale of a plan in percent, from a time-out that is 200 ms at scale 100. */
+/** The scale of a plan in percent, from a timeout that is 200 ms at scale 100. */
 const scaleOf = (plan: Pick<Plan, 'cluster'>): number => Math.round(plan.cluster.server.quorumElectionTimeoutMs / 2)
 
 /** Without `swarm`, which describes how the plan was drawn and has no effect. */

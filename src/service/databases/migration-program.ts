@@ -37,7 +37,7 @@ export async function runMigrationProgram(
     interleaving: { kind: 'off', probability: 0, depth: 0 },
     choices: { mode: 'explicit', fired: [] },
     defects: new Set(),
-    mends: new Set(),
+    fixes: new Set(),
     buggify: new Set(),
     observers: [],
     epochMs: START_MS,

@@ -6,7 +6,7 @@ import type { ByteTap } from '../runtime.ts'
 
 /** Codes in the place of a protocol version: the client asks whether it may encrypt, and gets one byte. */
 const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])
-const MOST_ROWS = 3
+const MAX_ROWS = 3
 const LONGEST = 400
 
 interface Statement {
@@ -127,7 +127,7 @@ function rowTexts(result: readonly Message[]): string[] {
   const described = result.findIndex(({ type }) => type === 'T')
   if (described < 0) return []
   const rows = result.slice(described).filter(({ type }) => type === 'T' || type === 'D')
-  return rowsOf(Buffer.concat(rows.slice(0, MOST_ROWS + 1).map(({ bytes }) => bytes))).map(row => JSON.stringify(row))
+  return rowsOf(Buffer.concat(rows.slice(0, MAX_ROWS + 1).map(({ bytes }) => bytes))).map(row => JSON.stringify(row))
 }
 
 /** The parameters of a Bind message, as text. */

@@ -1,4 +1,4 @@
-/** The PostgreSQL database of a service: a machine of the plan, which faults can strike like any client. */
+/** The PostgreSQL database of a service: a machine of the plan, which faults can hit like any client. */
 import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { PostgresDatabase } from './postgres/database.ts'

@@ -5,11 +5,11 @@ import type { Code } from './sources.ts'
 import { nameOf, part, parts, type SyntaxNode } from './syntax.ts'
 import type { Values } from './values.ts'
 
-const MOST_DEPTH = 6
+const MAX_DEPTH = 6
 
 export function shapeOfType({ file, node }: Code, values: Values, depth = 0): Shape {
   const of = (inner: SyntaxNode | undefined): Shape =>
-    inner === undefined || depth > MOST_DEPTH ? UNKNOWN : shapeOfType({ file, node: inner }, values, depth + 1)
+    inner === undefined || depth > MAX_DEPTH ? UNKNOWN : shapeOfType({ file, node: inner }, values, depth + 1)
   switch (node.type) {
     case 'TSTypeAnnotation':
       return of(part(node, 'typeAnnotation'))
@@ -64,7 +64,7 @@ function shapeOfReference({ file, node }: Code, values: Values, depth: number): 
   const name = part(node, 'typeName') ?? part(node, 'expression') ?? part(node, 'superClass')
   const [inner] = parts(part(node, 'typeParameters') ?? part(node, 'typeArguments'), 'params')
   const of = (one: SyntaxNode | undefined): Shape =>
-    one === undefined || depth > MOST_DEPTH ? UNKNOWN : shapeOfType({ file, node: one }, values, depth + 1)
+    one === undefined || depth > MAX_DEPTH ? UNKNOWN : shapeOfType({ file, node: one }, values, depth + 1)
   const text = nameOf(name)
   if (text === 'Date') return { kind: 'date' }
   if (text === 'Array' || text === 'ReadonlyArray') return { kind: 'list', of: of(inner) }
@@ -75,7 +75,7 @@ function shapeOfReference({ file, node }: Code, values: Values, depth: number): 
     return schema === undefined ? UNKNOWN : shapeOfSchema({ file, node: schema }, values, depth + 1)
   }
   const definition = name && values.definition({ file, node: name })
-  return definition === undefined || depth > MOST_DEPTH || definition.node === name
+  return definition === undefined || depth > MAX_DEPTH || definition.node === name
     ? UNKNOWN
     : shapeOfType(definition, values, depth + 1)
 }
@@ -131,7 +131,7 @@ const NUMBERS = /^(?:number|int|integer|int32|bigint|float|float64|positive|nonn
 
 /** A schema such as `z.object({ id: z.number().int(), state: z.enum(['new']) })`. */
 export function shapeOfSchema(code: Code, values: Values, depth = 0): Shape {
-  const found = depth > MOST_DEPTH ? undefined : values.definition(code)
+  const found = depth > MAX_DEPTH ? undefined : values.definition(code)
   if (found === undefined) return UNKNOWN
   const { file } = found
   const calls = callsIn(found.node)

@@ -15,7 +15,7 @@ import {
 } from './syntax.ts'
 
 /** More than programs need; names may be defined in a circle. */
-export const MOST_STEPS = 24
+export const MAX_STEPS = 24
 
 /** `KAFKA_TOPIC` */
 export const VARIABLE = /^[A-Z][A-Z\d]*(?:_[A-Z\d]+)*$/
@@ -57,7 +57,7 @@ export class Definitions {
   definition(code: Code, steps = 0): Code | undefined {
     const { file } = code
     const node = bare(code.node)
-    if (steps > MOST_STEPS) return undefined
+    if (steps > MAX_STEPS) return undefined
     if (node.type === 'Identifier') {
       const found = this.named({ file, node }, nameOf(node)!, steps)
       return found === undefined || found.node === node ? undefined : (this.definition(found, steps + 1) ?? found)
@@ -182,7 +182,7 @@ export class Definitions {
     const own = nameOf(part(node, 'id')) ?? nameOf(part(node, 'key')) ?? nameOf(part(call, 'id'))
     const parameter = parts(node, 'params')[index]!
     const fallback = parameter.type === 'AssignmentPattern' ? part(parameter, 'right') : undefined
-    for (const caller of own === undefined || steps > MOST_STEPS / 2 ? [] : this.files) {
+    for (const caller of own === undefined || steps > MAX_STEPS / 2 ? [] : this.files) {
       for (const one of this.sources.tree(caller)?.nodes ?? []) {
         const given = isCall(one) && calledName(one) === own ? parts(one, 'arguments')[index] : undefined
         const value = parameter.type === 'ObjectPattern' ? valueAt(given, name) : given

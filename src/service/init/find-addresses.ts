@@ -25,7 +25,7 @@ export interface FoundAddresses {
 
 const BROKERS = /^(?:brokers|bootstrapBrokers|bootstrapServers|kafkaHost)$/
 const DATABASES = /^(?:Pool|Client|postgres|knex|Sequelize|DataSource|forRoot|drizzle|pgp)$/
-const MOST_STEPS = 6
+const MAX_STEPS = 6
 
 export function findAddresses(sources: Sources, values: Values, files: readonly string[]): FoundAddresses {
   const brokerVariables = new Set<string>()
@@ -76,7 +76,7 @@ function variablesIn(code: Code, values: Values, steps = 0): readonly string[] {
   const { file, node } = code
   const variable = values.variableOf(code)
   if (variable !== undefined) return [variable]
-  if (steps > MOST_STEPS) return []
+  if (steps > MAX_STEPS) return []
   if (node.type === 'Identifier' || node.type.endsWith('MemberExpression')) {
     const definition = values.definition(code)
     if (definition !== undefined && definition.node !== node) return variablesIn(definition, values, steps + 1)

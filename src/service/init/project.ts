@@ -20,19 +20,19 @@ export const placeText = ({ file, line }: Place): string => `${file}:${line}`
 
 /** Folders that hold what others wrote, or what was built. */
 const SKIPPED = new Set(['node_modules', 'dist', 'build', 'out', 'coverage', 'reports', 'vendor', 'tmp'])
-const MOST_FILES = 5_000
-const MOST_BYTES = 1_000_000
+const MAX_FILES = 5_000
+const MAX_BYTES = 1_000_000
 
 export function openProject(folder: string): Project {
   const files: string[] = []
   // Breadth first, so that a limit cuts off the deepest folders.
   const folders = ['']
   for (const inner of folders) {
-    if (files.length >= MOST_FILES) break
+    if (files.length >= MAX_FILES) break
     for (const entry of entriesOf(join(folder, inner))) {
       const path = inner === '' ? entry.name : `${inner}/${entry.name}`
       if (entry.isDirectory() && !SKIPPED.has(entry.name) && !entry.name.startsWith('.')) folders.push(path)
-      if (entry.isFile() && files.length < MOST_FILES) files.push(path)
+      if (entry.isFile() && files.length < MAX_FILES) files.push(path)
     }
   }
   const texts = new Map<string, string | undefined>()
@@ -63,7 +63,7 @@ function entriesOf(folder: string) {
 
 function readText(path: string): string | undefined {
   try {
-    return statSync(path).size > MOST_BYTES ? undefined : decodeLeniently(readFileSync(path))
+    return statSync(path).size > MAX_BYTES ? undefined : decodeLeniently(readFileSync(path))
   } catch {
     return undefined
   }

@@ -25,7 +25,7 @@ export interface RecordShape {
   readonly place: Place
 }
 
-const MOST_CALLS = 5
+const MAX_CALLS = 5
 const HANDLERS = /^(?:EventPattern|MessagePattern)$/
 const MESSAGE = /^(?:message|msg|record|event|payload|m)$/
 
@@ -108,7 +108,7 @@ class Follower {
   /** What the place of an expression says about its value. */
   uses({ file, node }: Code, calls: number): Shape {
     const outer = this.sources.tree(file)?.parents.get(node)
-    if (outer === undefined || calls > MOST_CALLS) return UNKNOWN
+    if (outer === undefined || calls > MAX_CALLS) return UNKNOWN
     const next = { file, node: outer }
     if (isWrapper(outer)) {
       const type = part(outer, 'typeAnnotation')

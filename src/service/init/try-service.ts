@@ -1,4 +1,4 @@
-/** Tries a service in one trial without faults, to see whether the records that it gets leave a trace. */
+/** Tries a service in one trial without faults, to see whether the records that it gets have a side effect. */
 import type { Finding, PlaceCounts } from '../../../checkers/contract.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'

@@ -2,7 +2,7 @@
  * Finds out which texts an expression may have: through constants, imports, enumerations, parameters, and environment
  * variables with their defaults.
  */
-import { Definitions, MOST_STEPS } from './definitions.ts'
+import { Definitions, MAX_STEPS } from './definitions.ts'
 import type { Code, Sources } from './sources.ts'
 import {
   bare,
@@ -33,7 +33,7 @@ export class Values extends Definitions {
   }
 
   texts(code: Code, steps = 0): readonly KnownText[] {
-    if (steps > MOST_STEPS) return []
+    if (steps > MAX_STEPS) return []
     const { file } = code
     const node = bare(code.node)
     const of = (inner: SyntaxNode | undefined): readonly KnownText[] =>

@@ -1,6 +1,7 @@
 /**
  * Runs a program for Node as it is, as one process of the simulation: its modules, in CommonJS, ES modules or
- * TypeScript, are loaded anew for every life of the process, and see virtual time, timers, chance, network and disk.
+ * TypeScript, are loaded anew for every incarnation of the process, and see virtual time, timers, randomness, network
+ * and disk.
  */
 import { builtinsOf } from './builtins/builtins.ts'
 import { dynamicCodeOf } from './builtins/dynamic-code.ts'
@@ -8,7 +9,7 @@ import { globalsOf } from './builtins/globals.ts'
 import { threadStreamOf } from './builtins/log-thread.ts'
 import { lazy, partsOf } from './builtins/parts.ts'
 import { scopeOf } from './builtins/scope.ts'
-import { Life } from './life.ts'
+import { Incarnation } from './incarnation.ts'
 import { ModuleLoader } from './modules/module-loader.ts'
 import { ModuleResolver } from './modules/module-resolver.ts'
 import { ModuleSources } from './modules/module-source.ts'
@@ -21,17 +22,17 @@ const resolver = new ModuleResolver()
 let sources: ModuleSources | undefined
 
 /** Starts the service. It ends with the process of `surroundings.env`. */
-export function startService(surroundings: Surroundings, options: StartOptions): Life {
-  const life = new Life(surroundings)
+export function startService(surroundings: Surroundings, options: StartOptions): Incarnation {
+  const incarnation = new Incarnation(surroundings)
   // Traces name the lines that began what runs.
-  life.keepsContext = surroundings.env.isTraced
-  enlist(life, options.environment['TZ'] ?? 'UTC')
+  incarnation.keepsContext = surroundings.env.isTraced
+  enlist(incarnation, options.environment['TZ'] ?? 'UTC')
   const builtin = (name: string): unknown => builtins(name)
-  const parts = partsOf(life, { ...options, builtin, loader: () => loader })
-  const sqlite = sqliteOf(life, parts.process.cwd)
-  const builtins = builtinsOf(life, parts, sqlite.builtin)
-  const globals = globalsOf(life, parts)
-  const scope = scopeOf(life, globals, (id, from) => loader.import(id, from))
+  const parts = partsOf(incarnation, { ...options, builtin, loader: () => loader })
+  const sqlite = sqliteOf(incarnation, parts.process.cwd)
+  const builtins = builtinsOf(incarnation, parts, sqlite.builtin)
+  const globals = globalsOf(incarnation, parts)
+  const scope = scopeOf(incarnation, globals, (id, from) => loader.import(id, from))
   const names = ['global', 'globalThis', 'Function', ...Object.keys(globals)]
   sources ??= new ModuleSources(names, resolver.packages)
   const loader: ModuleLoader = new ModuleLoader({
@@ -45,13 +46,13 @@ export function startService(surroundings: Surroundings, options: StartOptions):
     replaced: new Map([['thread-stream', lazy(() => threadStreamOf(parts.output))]]),
   })
   // In an event of its own: promise jobs of services that start together would all run as those of the last one.
-  life.later(() => {
-    life.isStarting = true
-    const started = (): void => void (life.isStarting = false)
+  incarnation.later(() => {
+    incarnation.isStarting = true
+    const started = (): void => void (incarnation.isStarting = false)
     loader.run(options.entry, options.preload, options.folder).then(started, (error: unknown) => {
       started()
-      life.fail(error)
+      incarnation.fail(error)
     })
   })
-  return life
+  return incarnation
 }

@@ -1,4 +1,4 @@
-/** Finds the records of aborted transactions in the answer to a fetch, as a consumer with read_committed must. */
+/** Finds the records of aborted transactions in the response to a fetch, as a consumer with read_committed must. */
 import { decodeUtf8 } from '../../base/utf8.ts'
 import {
   baseOffsetOf,

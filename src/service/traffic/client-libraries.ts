@@ -214,7 +214,7 @@ export class ClientBugs {
 function naming(finding: Finding, fault: SeenFault | undefined): Finding {
   if (fault === undefined) return finding
   const { client, text, link } = fault
-  const contradiction = `${finding.contradiction} A known fault of ${client} struck in this trial: it ${text} (${link}).`
+  const contradiction = `${finding.contradiction} A known fault of ${client} fired in this trial: it ${text} (${link}).`
   return { ...finding, contradiction }
 }
 

@@ -23,7 +23,7 @@ import { optionalKey, type Outside, OutsideKey } from '../../../workloads/outsid
 
 /** Longer than clients wait between two attempts. */
 const QUIET_US = msToUs(8_000)
-/** The same while something that was read is not committed: its handler may wait for a time-out of 30 s. */
+/** The same while something that was read is not committed: its handler may wait for a timeout of 30 s. */
 const UNCOMMITTED_QUIET_US = msToUs(32_000)
 /** Brokers answer a request within the 30 s that clients allow by default. */
 const SILENT_US = msToUs(35_000)
@@ -175,7 +175,7 @@ export class ServiceTraffic {
   }
 
   /**
-   * True when the services have nothing left to do, for good: all must stop together, because the one that goes on
+   * True when the services have nothing left to do, permanently: all must stop together, because the one that goes on
    * would take over the partitions of the others.
    *
    * @param topics those that the trial fills

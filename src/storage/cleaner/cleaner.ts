@@ -29,15 +29,15 @@ import type { LogToClean } from './log-to-clean.ts'
 import { OffsetMap } from './offset-map.ts'
 import { CleaningObserver } from './observe-cleaning.ts'
 
-/** 100 years: with `--mend cleaned-before-copied`, tombstones and markers are never removed. */
-const FOR_GOOD: Millis = 36_525 * 86_400_000
+/** 100 years: with `--fix cleaned-before-copied`, tombstones and markers are never removed. */
+const PERMANENT: Millis = 36_525 * 86_400_000
 
 /** The cleaner may not change the log any more, for instance after a truncation (see LogCleaner); the round stops. */
 export class CleaningAborted extends Error {
   override readonly name = 'CleaningAborted'
 }
 
-/** With `--mend cleaner-trusts-crc`: a batch fails its CRC, and the log is excluded from further cleaning. */
+/** With `--fix cleaner-trusts-crc`: a batch fails its CRC, and the log is excluded from further cleaning. */
 export class UncleanableLog extends Error {
   override readonly name = 'UncleanableLog'
 }
@@ -164,7 +164,7 @@ export class Cleaner {
   }
 
   private deleteRetentionMs(): Millis {
-    if (this.env.mends.has('cleaned-before-copied')) return FOR_GOOD
+    if (this.env.fixes.has('cleaned-before-copied')) return PERMANENT
     return this.cleanable.log.config.deleteRetentionMs
   }
 
@@ -178,12 +178,12 @@ export class Cleaner {
   }
 
   /**
-   * Called before records are read or rewritten; reports a batch that fails its CRC. Known behaviour
+   * Called before records are read or rewritten; reports a batch that fails its CRC. Known issue
    * cleaner-trusts-crc: Kafka does not check the CRC here, and the new batch gets a valid CRC.
    */
   private checkCrc(bytes: Uint8Array, at: number): void {
     if (isValidBatch(bytes, at)) return
-    if (this.env.mends.has('cleaner-trusts-crc')) throw new UncleanableLog(`a batch at ${at} fails its CRC`)
+    if (this.env.fixes.has('cleaner-trusts-crc')) throw new UncleanableLog(`a batch at ${at} fails its CRC`)
     this.observer.trusted(bytes, at)
   }
 

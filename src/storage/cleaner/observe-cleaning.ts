@@ -41,7 +41,7 @@ export class CleaningObserver {
     this.now = now
   }
 
-  /** Reports the known behaviour cleaner-trusts-crc. */
+  /** Reports the known issue cleaner-trusts-crc. */
   trusted(bytes: Uint8Array, at: number): void {
     const { topic, topicId, partition } = this.cleanable.log
     this.env.observe({ kind: 'cleaner-trusted-crc', topic, topicId, partition, baseOffset: baseOffsetOf(bytes, at) })

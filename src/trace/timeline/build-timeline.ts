@@ -5,7 +5,7 @@ import { timelineEvent } from './events.ts'
 import { Faults } from './faults.ts'
 import { Groups } from './groups.ts'
 import { Hosts, type TimelineServer } from './hosts.ts'
-import { KnownNames, type StruckFault } from '../words/known-names.ts'
+import { KnownNames, type InjectedFault } from '../words/known-names.ts'
 import { MessageColumns } from './messages.ts'
 import { Partitions } from './partitions.ts'
 import { RecordContents } from './record-contents.ts'
@@ -14,8 +14,8 @@ import { Transactions } from './transactions.ts'
 
 export interface TimelineInput {
   readonly servers: readonly TimelineServer[]
-  /** The faults that struck, with their hosts. */
-  readonly faults: readonly StruckFault[]
+  /** The faults that fired, with their hosts. */
+  readonly faults: readonly InjectedFault[]
 }
 
 export function buildTimeline(trace: ColumnarTrace, input: TimelineInput): Timeline {
@@ -116,7 +116,7 @@ class TimelineBuilder {
     if (event.kind === 'fault') this.faults.observe(event, time)
   }
 
-  /** The host that an event is listed under: for a fault, the first host that it struck. */
+  /** The host that an event is listed under: for a fault, the first host that it hit. */
   private hostOf(event: TraceEvent): string {
     if (event.type === 'observation' && event.event.kind === 'fault') return this.faults.hostOf(event.event.id)
     return 'node' in event ? event.node : ''

@@ -24,9 +24,9 @@ export interface Cause {
 
 const LONGEST_CHAIN = 12
 /** At most this many messages are followed back, to what their senders knew. */
-const MOST_MESSAGES = 6
+const MAX_MESSAGES = 6
 /** Events that are looked at on the way back to a related one. */
-const MOST_EVENTS = 5_000
+const MAX_EVENTS = 5_000
 /** An event that follows its message later than this has waited. A message that arrives later than this was delayed. */
 const WAIT_US = 20_000
 /** Events that follow from a decision. They do not explain why it was made. */
@@ -137,10 +137,10 @@ function inSameHandling(events: readonly TimelineEvent[], index: number): number
 
 /** The fault that begins or ends on the host at the moment of the event, or else lasts there. */
 function faultAt({ faults, events }: Timeline, { host, time }: TimelineEvent): number {
-  const struck = faults.filter(fault => isOn(fault, host))
+  const injected = faults.filter(fault => isOn(fault, host))
   const fault =
-    struck.findLast(({ from, to }) => from === time || to === time) ??
-    struck.findLast(({ from, to }) => from <= time && (to ?? Infinity) > time)
+    injected.findLast(({ from, to }) => from === time || to === time) ??
+    injected.findLast(({ from, to }) => from <= time && (to ?? Infinity) > time)
   return fault === undefined ? -1 : beginningOf(events, fault)
 }
 
@@ -211,7 +211,7 @@ function fromSender(timeline: Timeline, index: number): Cause | null {
   const event = events[index]!
   let best: Cause = { event: lastRelated(timeline, index, event.host, event.time), message: -1 }
   let { message } = event
-  for (let count = 0; message >= 0 && count < MOST_MESSAGES; count++) {
+  for (let count = 0; message >= 0 && count < MAX_MESSAGES; count++) {
     const delay = faultThatDelayed(timeline, message)
     if (delay >= 0) return { event: delay, message }
     const sender = hosts[messages.from[message]!]!.name
@@ -276,7 +276,7 @@ export function lastWhere(
   before: number,
   isWanted: (event: TimelineEvent) => boolean,
 ): number {
-  for (let index = before - 1; index >= Math.max(0, before - MOST_EVENTS); index--)
+  for (let index = before - 1; index >= Math.max(0, before - MAX_EVENTS); index--)
     if (isWanted(events[index]!)) return index
   return -1
 }

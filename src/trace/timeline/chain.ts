@@ -15,7 +15,7 @@ export interface ChainLink {
 }
 
 /** A longer chain is hard to read, so it loses routine events. */
-const MOST_LINKS = 10
+const MAX_LINKS = 10
 
 interface Link {
   /** Null: none is known. */
@@ -104,7 +104,7 @@ function isBehind(links: Links, event: number, earlier: number, seen = new Set<n
 
 function leaveOutRoutine({ events }: Timeline, links: Links, ends: readonly number[]): void {
   const routine = [...links.keys()].filter(event => events[event]!.weight < 2 && !ends.includes(event))
-  for (const event of routine.sort((a, b) => a - b)) if (links.size > MOST_LINKS) leaveOut(links, event)
+  for (const event of routine.sort((a, b) => a - b)) if (links.size > MAX_LINKS) leaveOut(links, event)
 }
 
 const withoutNumbers = ({ text }: TimelineEvent): string => text.replace(/\d+/g, '')

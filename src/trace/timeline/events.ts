@@ -34,7 +34,7 @@ export function timelineEvent(
   if (words === undefined || (isLong && words.weight === 0)) return undefined
   const { kind, weight, text, label, about } = words
   // `source` is the line of the user's code that made the call which led here. Only what its own client did is shown
-  // with that line: not what brokers did for the call, and no fault that struck the client meanwhile.
+  // with that line: not what brokers did for the call, and no fault that hit the client meanwhile.
   const isOfCode = host.startsWith('client') && !NOT_OF_CODE.has(kind)
   return { time: event.time, host, kind, weight, text, label, about, row, message, source: isOfCode ? source : null }
 }

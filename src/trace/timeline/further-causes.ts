@@ -167,7 +167,7 @@ function whyNotOthers(timeline: Timeline, { partition, leader, time }: Election,
   })
 }
 
-/** The first fault in this time that struck both hosts, or else the first host. Index of its event; -1: none. */
+/** The first fault in this time that hit both hosts, or else the first host. Index of its event; -1: none. */
 function faultOn(
   { faults, events }: Timeline,
   { from, to }: { readonly from: number; readonly to: number },

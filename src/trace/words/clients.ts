@@ -69,7 +69,7 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     return {
       kind: 'database',
       weight: 1,
-      text: `writes to its database ${texts.slice(0, MOST_ROWS).join(', ')}${texts.length > MOST_ROWS ? ', ...' : ''}`,
+      text: `writes to its database ${texts.slice(0, MAX_ROWS).join(', ')}${texts.length > MAX_ROWS ? ', ...' : ''}`,
       label: label(`writes ${rows.map(({ key }) => shown(key)).join(', ')}`, 'writes to its database'),
       about: rows.map(({ key }) => key),
     }
@@ -82,7 +82,7 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     return {
       kind: 'database',
       weight: 0,
-      text: `reads from its database ${texts.slice(0, MOST_ROWS).join(', ')}${texts.length > MOST_ROWS ? ', ...' : ''}`,
+      text: `reads from its database ${texts.slice(0, MAX_ROWS).join(', ')}${texts.length > MAX_ROWS ? ', ...' : ''}`,
       label: label(`reads ${rows.map(({ key }) => shown(key)).join(', ')}`, 'reads its database'),
       about: rows.map(({ key }) => key),
     }
@@ -122,7 +122,7 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
 }
 
 /** Rows of one transaction that its sentence names. */
-const MOST_ROWS = 4
+const MAX_ROWS = 4
 
 const rowValue = (value: string | null): string => (value === null ? 'no row' : shown(value))
 

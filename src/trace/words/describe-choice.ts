@@ -12,7 +12,7 @@ export function describeChoice({ key, value }: { readonly key: string; readonly 
   const [from, to] = where.split('>')
   switch (purpose) {
     case 'interleave':
-      return `${where} loses the processor for ${time(value)} at its ${ordinal(nth)} pause '${what}'`
+      return `${where} is preempted for ${time(value)} at its ${ordinal(nth)} pause '${what}'`
     case 'lossy':
       return `the ${ordinal(nth)} power cut of ${where} leaves ${value === 0 ? 'nothing' : `${value} ${what.endsWith('/') ? 'changes' : 'bytes or changes'}`} of what was unsynced in ${what}`
   }

@@ -39,7 +39,7 @@ const WORDS: WordsFor<Observation> = {
   ...EFFECT_WORDS,
 }
 
-/** The host to name before the text; '' for faults and chance events, because their texts name their hosts. */
+/** The host to name before the text; '' for faults and random events, because their texts name their hosts. */
 export function hostOf(event: TraceEvent): string {
   if (event.type === 'frame') return event.kind === 'delivered' ? event.to : event.from
   return event.type === 'choice' ? '' : event.node
@@ -49,7 +49,7 @@ export function hostOf(event: TraceEvent): string {
 export function hostsOf(event: TraceEvent, names: Names): readonly string[] {
   if (event.type === 'frame') return [event.from, event.to]
   if (event.type === 'connection') return [event.node, event.peer]
-  // Keys of chance events are described in src/sim/choices.ts.
+  // Keys of random events are described in src/sim/choices.ts.
   if (event.type === 'choice') return event.key.split(':')[1]?.split('>') ?? []
   if (event.type === 'observation' && event.event.kind === 'fault') return names.fault(event.event.id).match(HOST) ?? []
   return [event.node]
@@ -79,7 +79,7 @@ function wordsOf(event: TraceEvent, names: Names): EventWords | Unlisted {
         return {
           kind: 'stopped',
           weight: 1,
-          text: 'stands still: its process is paused',
+          text: 'is paused',
           label: 'is paused',
           about: [],
         }
@@ -104,7 +104,7 @@ function wordsOf(event: TraceEvent, names: Names): EventWords | Unlisted {
         about: [],
       }
     case 'choice':
-      return describeChance(event)
+      return describeRandomEvent(event)
     case 'frame':
       return describeFrame(event, names)
   }
@@ -120,21 +120,21 @@ function observationWords(event: Observation, names: Names, incarnation: number)
   return 'unlisted' in words ? words : { ...words, about: words.about ?? subjectsOf(event) }
 }
 
-/** What a chance event does, by the first part of its key. */
-const CHANCE: Readonly<Record<string, string>> = {
+/** What a random event does, by the first part of its key. */
+const RANDOM_EVENTS: Readonly<Record<string, string>> = {
   delay: 'a message is late',
   break: 'a connection breaks',
   lost: 'a message is lost',
   late: 'a message is very late',
   drop: 'a message is blocked',
-  interleave: 'loses the processor',
+  interleave: 'is preempted',
   lossy: 'loses unsynced data',
 }
 
-function describeChance(event: Extract<TraceEvent, { readonly type: 'choice' }>): EventWords {
+function describeRandomEvent(event: Extract<TraceEvent, { readonly type: 'choice' }>): EventWords {
   const purpose = event.key.slice(0, event.key.indexOf(':'))
   const text = describeChoice(event)
-  return { kind: 'fault', weight: 1, text, label: label(CHANCE[purpose] ?? 'a chance event'), about: [] }
+  return { kind: 'fault', weight: 1, text, label: label(RANDOM_EVENTS[purpose] ?? 'a random event'), about: [] }
 }
 
 const CONNECTION = {

@@ -13,8 +13,8 @@ import { shown } from './phrases.ts'
 /** Ids that Kafka gives to members end with a Uuid: `client-1-J2cgvHAWSnqJb2oFEYhmLw`. */
 const MEMBER_UUID = /^(.+)-[\w-]{22}$/s
 
-/** A fault that struck, as the result of a trial lists it. */
-export interface StruckFault {
+/** A fault that fired, as the result of a trial lists it. */
+export interface InjectedFault {
   readonly id: number
   readonly hosts: readonly string[]
   /** What it did, and how long it lasted. Absent: the text in the trace is used, which has the planned duration. */
@@ -22,7 +22,7 @@ export interface StruckFault {
 }
 
 /** The names in a whole trace. */
-export function namesOf(trace: Iterable<TraceEvent>, faults: readonly StruckFault[] = []): Names {
+export function namesOf(trace: Iterable<TraceEvent>, faults: readonly InjectedFault[] = []): Names {
   const names = new KnownNames([], faults)
   for (const event of trace) {
     if (event.type === 'observation') names.observe(event.event, event.node)
@@ -43,7 +43,7 @@ export class KnownNames implements Names {
   /** @param servers those of the plan, if it is at hand */
   constructor(
     servers: readonly { readonly nodeId: number; readonly host: string }[] = [],
-    faults: readonly StruckFault[] = [],
+    faults: readonly InjectedFault[] = [],
   ) {
     this.hosts = new Map(servers.map(({ nodeId, host }) => [nodeId, host]))
     this.faults = new Map(faults.flatMap(({ id, effect }) => (effect === undefined ? [] : [[id, effect] as const])))

@@ -71,7 +71,7 @@ export const LOG_WORDS: WordsFor<LogObservation> = {
     const { removed, from, to, topic } = event
     if (removed.length === 0)
       return unlisted(() => `compacts ${placeOf(event)} from ${from} to ${to}: no record is removed`)
-    // Compaction promises to keep the newest value of each key.
+    // Compaction guarantees to keep the newest value of each key.
     const lost = removed.find(({ what, newer }) => what === 'value' && newer < 0)
     const detail = lost === undefined ? '' : `; no newer value of key ${shown(lost.key)} is left`
     return {
@@ -180,13 +180,13 @@ function appended(event: Of<'log-append'>, names: Names): string {
 function expiredTombstones({ removed, deleteRetentionMs }: Of<'log-cleaned'>): string {
   const expired = removed.filter(({ what, newer }) => what === 'tombstone' && newer < 0).map(({ offset }) => offset)
   if (expired.length === 0) return ''
-  const places = expired.length > MOST_OFFSETS ? `${expired.length} offsets` : expired.join(', ')
+  const places = expired.length > MAX_OFFSETS ? `${expired.length} offsets` : expired.join(', ')
   const after = duration(deleteRetentionMs * US_PER_MS)
   const what = expired.length === 1 ? 'the tombstone' : 'tombstones'
   return `, among them ${what} at ${places} after delete.retention.ms (${after})`
 }
 
-const MOST_OFFSETS = 4
+const MAX_OFFSETS = 4
 
 function moved(event: Of<'log-start'>): string {
   const { offset, previous } = event

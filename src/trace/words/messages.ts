@@ -20,7 +20,7 @@ import { label, shown } from './phrases.ts'
 
 type FrameEvent = Extract<TraceEvent, { readonly type: 'frame' }>
 
-const MOST_PARTITIONS = 6
+const MAX_PARTITIONS = 6
 
 /** Sent all the time: such a message is worth reading only if it carries an error or records, or is late or lost. */
 const ROUTINE: ReadonlySet<number> = new Set<number>([
@@ -150,8 +150,8 @@ function detailsOf({ apiKey, isResponse, body }: Frame, content: MessageContent,
     // In a request, the name alone tells something. Responses also list partitions of which they have nothing to say.
     return isResponse ? [] : [place]
   })
-  const more = partitions.length - MOST_PARTITIONS
-  const tail = [...partitions.slice(0, MOST_PARTITIONS), ...(more > 0 ? [`and ${more} more`] : [])].join(', ')
+  const more = partitions.length - MAX_PARTITIONS
+  const tail = [...partitions.slice(0, MAX_PARTITIONS), ...(more > 0 ? [`and ${more} more`] : [])].join(', ')
   return [head, tail].filter(text => text !== '').join('; ')
 }
 

@@ -213,7 +213,7 @@ const SHARE_CHANGES: Readonly<
   acquired: ['delivers', 'to'],
   released: ['offers', 'again, released by'],
   acknowledged: ['marks', 'as processed by'],
-  archived: ['archives', 'for good, last delivered to'],
+  archived: ['archives', 'permanently, last delivered to'],
 }
 
 function shareRecords(event: Of<'share-records'>, names: Names): Described {

@@ -4,7 +4,7 @@ import { commitLabel } from './groups.ts'
 import { count, label, offsets as offsetsText, placeOf, shown, shownWithin, type WordsFor } from './phrases.ts'
 
 /** Records of one request that its sentence shows. */
-const MOST_RECORDS = 3
+const MAX_RECORDS = 3
 const LONGEST_LINE = 160
 const CHANGES_ROWS = /\b(?:insert|update|delete|merge)\b/i
 
@@ -17,8 +17,8 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
   'service-sent': ({ batches }) => {
     const places = batches.map(placeOf)
     const records = batches.flatMap(batch => batch.records)
-    const texts = records.slice(0, MOST_RECORDS).map(shown)
-    const named = records.length <= MOST_RECORDS ? texts.join(', ') : `${texts.join(', ')}, ...`
+    const texts = records.slice(0, MAX_RECORDS).map(shown)
+    const named = records.length <= MAX_RECORDS ? texts.join(', ') : `${texts.join(', ')}, ...`
     return {
       kind: 'call',
       weight: 1,

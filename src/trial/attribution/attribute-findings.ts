@@ -1,17 +1,17 @@
 /**
  * Attributes findings to known issues of Kafka. An issue is a suspect if its mechanism touched the subject of a finding
- * in time (checkers/known-behaviour). It is the cause if the plan runs again with the fix switched on where that
+ * in time (checkers/known-issues). It is the cause if the plan runs again with the fix switched on where that
  * mechanism began, equals the original until then, is drained and decided, and no longer has the anomaly. What is left
  * of the anomaly may be attributed to a second issue by the same rule.
  */
 import type { Finding } from '../../../checkers/contract.ts'
-import { asKnown, type Excuse, excusesFor, likeliestFirst } from '../../../checkers/known-behaviour/known-behaviour.ts'
-import { MechanismRecorder } from '../../../checkers/known-behaviour/mechanism-recorder.ts'
-import type { Mechanisms } from '../../../checkers/known-behaviour/mechanisms.ts'
-import { offsetsOf } from '../../../checkers/known-behaviour/subjects.ts'
+import { asKnown, type Suspect, suspectsFor, likeliestFirst } from '../../../checkers/known-issues/known-issues.ts'
+import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
+import type { Mechanisms } from '../../../checkers/known-issues/mechanisms.ts'
+import { offsetsOf } from '../../../checkers/known-issues/subjects.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { backendOf } from '../../backend/backend.ts'
-import type { MendId } from '../../config/mends.ts'
+import type { KnownIssueId } from '../../config/known-issues/known-issues.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { furtherSubjects } from './finding-subjects.ts'
 import { type LateFix, LateFixes } from './late-fixes.ts'
@@ -19,7 +19,7 @@ import { runMasked } from '../users/masked-run.ts'
 import { type RunOptions, runUnmasked } from '../run-plan.ts'
 import { sameAnomaly, type TrialResult } from '../trial-result.ts'
 
-export interface ExcusedRunOptions extends RunOptions {
+export interface AttributedRunOptions extends RunOptions {
   /** Called after each run, including runs with fixes, with the number of its events. */
   readonly onRun?: (eventCount: number) => void
 }
@@ -42,19 +42,23 @@ const MAX_FIXES = 2
  * Runs a plan and marks bad findings that a known issue explains as `known`. Trace and observers get only the run of
  * the original plan, not the runs with fixes.
  */
-export async function runExcused(plan: Plan, workload: Workload, options: ExcusedRunOptions): Promise<TrialResult> {
+export async function runAttributed(
+  plan: Plan,
+  workload: Workload,
+  options: AttributedRunOptions,
+): Promise<TrialResult> {
   const { trace: _trace, observers: _observers, ...withoutObservers } = options
   // Secrets are masked last, so that they cannot change what a finding is attributed to.
   return runMasked(plan, workload, options, async given =>
-    excuseRun(await runObserved(plan, workload, given), workload, withoutObservers),
+    attributeRun(await runObserved(plan, workload, given), workload, withoutObservers),
   )
 }
 
 /** Marks the findings of a run that has ended. `seen`: what a MechanismRecorder saw in it. */
-export async function excuseRun(
+export async function attributeRun(
   run: ObservedRun,
   workload: Workload,
-  options: ExcusedRunOptions = {},
+  options: AttributedRunOptions = {},
 ): Promise<TrialResult> {
   const { result } = run
   if (result.verdict !== 'invalid' || !backendOf(run.plan, options).isDeterministic) return result
@@ -65,7 +69,7 @@ export async function excuseRun(
   return { ...result, findings, verdict: isUnknown ? 'unknown' : 'valid' }
 }
 
-async function runObserved(plan: Plan, workload: Workload, options: ExcusedRunOptions): Promise<ObservedRun> {
+async function runObserved(plan: Plan, workload: Workload, options: AttributedRunOptions): Promise<ObservedRun> {
   const recorder = new MechanismRecorder()
   const result = await runUnmasked(plan, workload, { ...options, observers: [...(options.observers ?? []), recorder] })
   options.onRun?.(result.digests.eventCount)
@@ -74,18 +78,18 @@ async function runObserved(plan: Plan, workload: Workload, options: ExcusedRunOp
 
 /** A known issue that is proven to cause a finding. */
 interface Proof {
-  readonly excuse: Excuse
+  readonly suspect: Suspect
   /** The issues that cause what is left of the anomaly when the first one is fixed. */
-  readonly others: readonly MendId[]
+  readonly others: readonly KnownIssueId[]
 }
 
 class Attribution {
   private readonly workload: Workload
-  private readonly options: ExcusedRunOptions
+  private readonly options: AttributedRunOptions
   /** By their fixes. Undefined: the run parted from its original before the fix could act. */
   private readonly runs = new Map<string, FixedRun | undefined>()
 
-  constructor(workload: Workload, options: ExcusedRunOptions) {
+  constructor(workload: Workload, options: AttributedRunOptions) {
     this.workload = workload
     this.options = options
   }
@@ -96,67 +100,67 @@ class Attribution {
     for (const finding of findings) proofs.set(finding, await this.prove(finding, run, this.suspectsOf(finding, run)))
     // A user's finding follows from a known issue only through a record that Kafka's own checkers saw it harm.
     for (const finding of findings.filter(({ isUsers, status }) => isUsers === true && status === 'bad')) {
-      const suspects = findings.flatMap(other => (harmsAll(other, finding) ? (proofs.get(other)?.excuse ?? []) : []))
+      const suspects = findings.flatMap(other => (harmsAll(other, finding) ? (proofs.get(other)?.suspect ?? []) : []))
       proofs.set(finding, await this.prove(finding, run, suspects))
     }
     return findings.map(finding => {
       const proof = proofs.get(finding)
-      return proof === undefined ? finding : asKnown(finding, proof.excuse, proof.others)
+      return proof === undefined ? finding : asKnown(finding, proof.suspect, proof.others)
     })
   }
 
   /** One fix that suffices comes before any pair. */
-  private async prove(finding: Finding, run: FixedRun, suspects: readonly Excuse[]): Promise<Proof | undefined> {
-    const tried: (readonly [Excuse, FixedRun])[] = []
-    for (const excuse of likeliestFirst(suspects)) {
-      const fixed = await this.runWith(excuse, run)
+  private async prove(finding: Finding, run: FixedRun, suspects: readonly Suspect[]): Promise<Proof | undefined> {
+    const tried: (readonly [Suspect, FixedRun])[] = []
+    for (const suspect of likeliestFirst(suspects)) {
+      const fixed = await this.runWith(suspect, run)
       if (fixed === undefined) continue
-      if (isFreeOf(finding, fixed.result)) return { excuse, others: [] }
-      tried.push([excuse, fixed])
+      if (isFreeOf(finding, fixed.result)) return { suspect, others: [] }
+      tried.push([suspect, fixed])
     }
     if (run.fixes.length + 1 >= MAX_FIXES) return undefined
-    for (const [excuse, fixed] of tried) {
+    for (const [suspect, fixed] of tried) {
       const others = await this.explainRest(finding, fixed)
-      if (others !== undefined) return { excuse, others: others.filter(other => other !== excuse.mend) }
+      if (others !== undefined) return { suspect, others: others.filter(other => other !== suspect.issue) }
     }
     return undefined
   }
 
   /** The known issues by which the run with one fix still has the anomaly, or is stuck. Undefined: there are others. */
-  private async explainRest(finding: Finding, fixed: FixedRun): Promise<readonly MendId[] | undefined> {
+  private async explainRest(finding: Finding, fixed: FixedRun): Promise<readonly KnownIssueId[] | undefined> {
     const { findings, drained } = fixed.result
     const rest = findings.filter(
       other => sameAnomaly(finding, other) || (!drained && other.status === 'bad' && other.anomaly === 'no-progress'),
     )
-    const others = new Set<MendId>()
+    const others = new Set<KnownIssueId>()
     for (const other of rest) {
       const proof = await this.prove(finding, fixed, this.suspectsOf(other, fixed))
       if (proof === undefined) return undefined
-      others.add(proof.excuse.mend)
+      others.add(proof.suspect.issue)
     }
     return rest.length === 0 ? undefined : [...others]
   }
 
   /** All instances of an anomaly must disappear, so each fix begins at the first mechanism behind any of them. */
-  private suspectsOf(finding: Finding, { plan, result: { findings }, seen, fixes }: FixedRun): readonly Excuse[] {
+  private suspectsOf(finding: Finding, { plan, result: { findings }, seen, fixes }: FixedRun): readonly Suspect[] {
     const { workload } = this
-    const of = (one: Finding): readonly Excuse[] =>
-      excusesFor(one, seen, {
+    const of = (one: Finding): readonly Suspect[] =>
+      suspectsFor(one, seen, {
         after: fixes.at(-1)?.id,
         subjects: furtherSubjects(one, { plan, workload, findings, coordinators: seen.coordinators }),
       })
-    const own = of(finding).filter(({ mend }) => !plan.mends.includes(mend))
+    const own = of(finding).filter(({ issue }) => !plan.mends.includes(issue))
     const all = own.length === 0 ? [] : findings.filter(other => sameAnomaly(finding, other)).flatMap(of)
     return own
-      .map(excuse => {
-        const since = Math.min(...all.filter(({ mend }) => mend === excuse.mend).map(other => other.since))
-        return { ...excuse, since }
+      .map(suspect => {
+        const since = Math.min(...all.filter(({ issue }) => issue === suspect.issue).map(other => other.since))
+        return { ...suspect, since }
       })
-      .filter(({ mend, since }) => !fixes.some(fix => fix.id === mend && fix.since <= since))
+      .filter(({ issue, since }) => !fixes.some(fix => fix.id === issue && fix.since <= since))
   }
 
-  private async runWith({ mend, since }: Excuse, original: FixedRun): Promise<FixedRun | undefined> {
-    const fixes = [...original.fixes, { id: mend, since }]
+  private async runWith({ issue, since }: Suspect, original: FixedRun): Promise<FixedRun | undefined> {
+    const fixes = [...original.fixes, { id: issue, since }]
     const key = JSON.stringify(fixes)
     if (!this.runs.has(key)) {
       const lateFixes = new LateFixes(fixes)

@@ -36,7 +36,7 @@ function isConsequence(finding: Finding, causes: readonly Finding[], isServed: b
   if (isUsers === true) return false
   const partitionsOf = (isLiveness: boolean): (Json | undefined)[] =>
     causes.filter(cause => (cause.checker === 'liveness') === isLiveness).map(cause => cause.key)
-  // A session promises to fail when its clients have lost a record.
+  // A session guarantees to fail when its clients have lost a record.
   if (checker === 'kafka-log')
     return !isServed && LOSSES.has(anomaly) && key !== undefined && partitionsOf(false).includes(key)
   const unread = checker === 'liveness' ? fieldOf(finding, 'unread') : undefined

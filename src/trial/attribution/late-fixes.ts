@@ -3,13 +3,18 @@
  * an anomaly that disappears has not just been missed by another interleaving from the start.
  */
 import type { Micros } from '../../base/time.ts'
-import { type FixSwitch, type MendId, type Mends, switchWhileRunning } from '../../config/mends.ts'
+import {
+  type FixSwitch,
+  type KnownIssueId,
+  type Fixes,
+  switchWhileRunning,
+} from '../../config/known-issues/known-issues.ts'
 import { CHECKPOINT_EVERY } from '../../sim/digest.ts'
 import type { Simulation } from '../../sim/simulation.ts'
 import type { TrialResult } from '../trial-result.ts'
 
 export interface LateFix {
-  readonly id: MendId
+  readonly id: KnownIssueId
   readonly since: Micros
 }
 
@@ -25,7 +30,7 @@ export class LateFixes {
   }
 
   /** `always`: the fixes of the plan. */
-  switches(always: Mends, simulation: () => Simulation): Mends {
+  switches(always: Fixes, simulation: () => Simulation): Fixes {
     const fixes = this.fixes.map(({ id, since }) => ({ name: switchWhileRunning(id), since }))
     const isFirst = ++this.runs === 1
     const has = (name: FixSwitch): boolean => {

@@ -211,10 +211,10 @@ export function addCounts(into: MarkCounts, from: MarkCounts): void {
 }
 
 /** One sentence for every mark below its required count. */
-export function missedFloors(marks: MarkCounts, floors: MarkCounts): string[] {
-  return Object.entries(floors).flatMap(([mark, floor]) =>
-    (marks[mark] ?? 0) < floor
-      ? [`coverage floor missed: ${mark} was reached ${marks[mark] ?? 0} times, at least ${floor} are required`]
+export function missedThresholds(marks: MarkCounts, thresholds: MarkCounts): string[] {
+  return Object.entries(thresholds).flatMap(([mark, threshold]) =>
+    (marks[mark] ?? 0) < threshold
+      ? [`coverage threshold missed: ${mark} was reached ${marks[mark] ?? 0} times, at least ${threshold} are required`]
       : [],
   )
 }

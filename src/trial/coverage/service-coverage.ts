@@ -7,7 +7,7 @@
  *   service-killed-at-commit    a process was killed right after it had asked to commit an offset, before its next write
  *   service-rebalanced-in-work  a consumer lost partitions after a write, before it committed the offset, or could not
  *                               commit it because of a rebalance
- *   database-killed-at-commit   the database was killed between a COMMIT and its answer
+ *   database-killed-at-commit   the database was killed between a COMMIT and its response
  */
 import { partitionName } from '../../base/partition-name.ts'
 import { type Micros, US_PER_MS } from '../../base/time.ts'

@@ -1,7 +1,7 @@
 /**
- * What a trial has reached, as the search sees it. A situation is a mark, a kind of fault that strikes, or two of these
+ * What a trial has reached, as the search sees it. A situation is a mark, a kind of fault that fires, or two of these
  * in quick succession. Each is kept with the moment at which the trial has first reached it, so that a varied plan can
- * strike there.
+ * fire there.
  */
 import { mix, mixString } from '../../base/random.ts'
 import { type Micros, US_PER_MS } from '../../base/time.ts'
@@ -18,7 +18,7 @@ export interface Situation {
 export interface Reached {
   /** Packed, because an interrupted campaign keeps hundreds of them for each trial: see `situationsOf`. */
   readonly situations: string
-  /** The faults that have struck: id, and time from the beginning of the fault phase. */
+  /** The faults that have fired: id, and time from the beginning of the fault phase. */
   readonly struck: readonly (readonly [id: number, atUs: Micros])[]
 }
 
@@ -41,7 +41,7 @@ export class SituationRecorder {
     this.servers = servers
   }
 
-  /** Only the fault phase counts: no varied plan can strike before or after it. */
+  /** Only the fault phase counts: no varied plan can fire before or after it. */
   begin(now: Micros, chaosUs: Micros): void {
     this.startUs = now
     this.endUs = now + Math.min(chaosUs, LATEST_US)

@@ -4,13 +4,13 @@
  * earlier stages decide in how many trials of the next stage each anomaly is followed. Workers have no say in that.
  */
 import { mixString } from '../../base/random.ts'
-import { MOST_FOLLOW_UPS } from './follow-violation.ts'
+import { MAX_FOLLOW_UPS } from './follow-violation.ts'
 
 /** By anomaly: it is followed in one of this many trials. Other anomalies are always followed. */
 export type Pace = { readonly [anomaly: string]: number }
 
 /** Follow-ups of one anomaly for each drawn trial, at most, once the first stage is over. */
-const MOST_SHARE = 1 / 4
+const MAX_SHARE = 1 / 4
 const FIRST_STAGE = 16
 const GROWTH = 4
 
@@ -22,7 +22,7 @@ export function paceAfter(seen: readonly (readonly string[])[]): Pace {
   const counts = new Map<string, number>()
   for (const anomaly of seen.flat()) counts.set(anomaly, (counts.get(anomaly) ?? 0) + 1)
   return Object.fromEntries(
-    [...counts].map(([anomaly, count]) => [anomaly, Math.ceil((count * MOST_FOLLOW_UPS) / seen.length / MOST_SHARE)]),
+    [...counts].map(([anomaly, count]) => [anomaly, Math.ceil((count * MAX_FOLLOW_UPS) / seen.length / MAX_SHARE)]),
   )
 }
 

@@ -8,14 +8,14 @@ import { MONITORS } from '../../../checkers/invariants/invariants.ts'
 import { type FollowUpBounds, followUpPlan } from '../../plan/follow-up/follow-up-plan.ts'
 import { type GenerateOptions, type PinnedConfig, PROFILES } from '../../plan/generate-options.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { runExcused } from '../attribution/attribute-findings.ts'
+import { runAttributed } from '../attribution/attribute-findings.ts'
 import type { RunOptions } from '../run-plan.ts'
 import type { FailedTrial } from '../shrink-failure.ts'
 import type { TrialResult } from '../trial-result.ts'
 import { consequencesOf, leadsOf } from './leads.ts'
 
 /** Follow-ups of one trial at most. */
-export const MOST_FOLLOW_UPS = 4
+export const MAX_FOLLOW_UPS = 4
 
 export interface FollowOptions extends RunOptions {
   readonly bounds: FollowUpBounds
@@ -63,10 +63,10 @@ export async function followViolations(
   let executions = 0
   if (violations.length === 0 || !judgesClients(options.checkers)) return { executions, failed: undefined }
   for (const { plan, violation } of followUpsOf(trial, violations, options.bounds)) {
-    if (executions === MOST_FOLLOW_UPS || options.isInterrupted?.() === true) break
+    if (executions === MAX_FOLLOW_UPS || options.isInterrupted?.() === true) break
     executions++
     // As in shrinking, an error in a further run must not cost the trial its result.
-    const result = await runExcused(plan, workload, { ...options, situations: false }).catch(() => undefined)
+    const result = await runAttributed(plan, workload, { ...options, situations: false }).catch(() => undefined)
     if (result === undefined) continue
     const finding = firstForClients(result)
     if (finding !== undefined) return { executions, failed: { plan, workload, result, finding, followed: violation } }
@@ -85,7 +85,7 @@ function followUpsOf(trial: FinishedTrial, violations: readonly Finding[], bound
   if (result.faultPhase === undefined) return []
   const { beganAt, struck } = result.faultPhase
   return leadsOf(violations, plan, beganAt)
-    .slice(0, MOST_FOLLOW_UPS)
+    .slice(0, MAX_FOLLOW_UPS)
     .flatMap(({ violation, lead }, place) =>
       consequencesOf(violation)
         .flatMap(consequence => followUpPlan({ plan, struck }, lead, consequence, bounds) ?? [])

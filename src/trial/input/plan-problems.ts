@@ -9,7 +9,7 @@ import { targetsOf } from '../../nemesis/fault.ts'
 import { topicProblem } from '../../plan/draft-problems.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { isSessionInput } from '../../plan/served-session.ts'
-import { isPlanShaped, LONGEST_SESSION_US, MOST_PARTITIONS } from './plan-shape.ts'
+import { isPlanShaped, LONGEST_SESSION_US, MAX_PARTITIONS } from './plan-shape.ts'
 import { RESERVED_HOSTS } from '../../backend/reserved-hosts.ts'
 
 /** All records of a plan are in memory several times: in requests, in the log of each replica, and in the history. */
@@ -71,8 +71,8 @@ function topicsProblem({ topics, cluster }: Plan): string | undefined {
   const same = repetition(topics, ({ name }) => name)
   if (same !== undefined) return `plan.topics[${same}].name is '${topics[same]!.name}', as for an earlier topic`
   const partitions = topics.reduce((sum, topic) => sum + topic.partitions, 0)
-  return partitions > MOST_PARTITIONS
-    ? `plan.topics have ${partitions} partitions together; at most ${MOST_PARTITIONS} are possible`
+  return partitions > MAX_PARTITIONS
+    ? `plan.topics have ${partitions} partitions together; at most ${MAX_PARTITIONS} are possible`
     : undefined
 }
 
@@ -113,7 +113,7 @@ interface LostTarget {
 
 /**
  * Faults that aim at a host which the plan does not have, and so do nothing. A fault with `isMoment` is not meant to
- * strike, so its host may be missing.
+ * fire, so its host may be missing.
  */
 export function lostTargets({ faults, cluster, clients }: Plan): readonly LostTarget[] {
   const hosts = new Set([...cluster.servers, ...clients].map(({ host }) => host))
@@ -156,6 +156,6 @@ function sessionProblem({ served, cluster }: Plan): string | undefined {
   return undefined
 }
 
-const MOST_LISTED = 10
+const MAX_LISTED = 10
 const listed = (names: readonly string[]): string =>
-  `${names.slice(0, MOST_LISTED).join(', ')}${names.length > MOST_LISTED ? ', …' : ''}`
+  `${names.slice(0, MAX_LISTED).join(', ')}${names.length > MAX_LISTED ? ', …' : ''}`

@@ -21,7 +21,7 @@ import {
 import { BUGGIFY_SITES } from '../../config/buggify.ts'
 import { isClientConfig } from '../../config/client-problems.ts'
 import { isDefectId } from '../../config/defects.ts'
-import { isMendId } from '../../config/mends.ts'
+import { isKnownIssueId } from '../../config/known-issues/known-issues.ts'
 import { isServerConfig } from '../../config/server-checks.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import { isFault } from '../../nemesis/fault.ts'
@@ -31,12 +31,12 @@ const ONE_DAY_US = 86_400_000_000
 /** Virtual time ends after 12.7 days; the rest is for the recovery at the end. */
 export const LONGEST_SESSION_US = 10 * ONE_DAY_US
 /** Every server has connections to all others, so their cost grows with the square. */
-const MOST_SERVERS = 50
-const MOST_CLIENTS = 2_000
+const MAX_SERVERS = 50
+const MAX_CLIENTS = 2_000
 /** Limit for one topic, and for all topics together. */
-export const MOST_PARTITIONS = 10_000
+export const MAX_PARTITIONS = 10_000
 /** The largest record that fits into memory with all its copies: in the request, the logs and the history. */
-const MOST_RECORD_BYTES = 100_000_000
+const MAX_RECORD_BYTES = 100_000_000
 
 const isTime = isWholeWithin(0, ONE_DAY_US)
 const isPeriod = isWholeWithin(1, ONE_DAY_US)
@@ -63,7 +63,7 @@ const isServer = isShaped({
 
 const isTopic = isShaped({
   name: isText,
-  partitions: isWholeWithin(1, MOST_PARTITIONS),
+  partitions: isWholeWithin(1, MAX_PARTITIONS),
   replicationFactor: isWholeWithin(1),
   configs: isShaped({}),
 })
@@ -93,7 +93,7 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Ch
     topic: isText,
     partition: isNullOr(isPartition),
     key: isNullOr(isString),
-    size: isWholeWithin(0, MOST_RECORD_BYTES),
+    size: isWholeWithin(0, MAX_RECORD_BYTES),
     tombstone: isTrueOrAbsent,
   },
   consume: { topic: isText, partitions: isListOf(isPartition), from: isOneOf('earliest', 'latest') },
@@ -136,7 +136,7 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Ch
   'create-topic': { spec: isTopic },
   'delete-topic': { topic: isText },
   'recreate-topic': { topic: isText },
-  'create-partitions': { topic: isText, count: isWholeWithin(0, MOST_PARTITIONS) },
+  'create-partitions': { topic: isText, count: isWholeWithin(0, MAX_PARTITIONS) },
   'delete-records': { topic: isText, partition: isPartition, before: isWholeWithin(-1) },
   reassign: { topic: isText, partition: isPartition, replicas: isNullOr(isListOf(isCount)) },
   'elect-leader': { topic: isText, partition: isPartition, election: isOneOf('preferred', 'unclean') },
@@ -173,7 +173,7 @@ const isSession = isShaped({
 const isNameIn = (what: string, isKnown: (name: string) => boolean): Check<string> =>
   check(`the id of a ${what}, as \`trial list ${what}s\` shows them`, value => isText(value) && isKnown(value))
 
-const isTopics = (least: number): Check<unknown> => isListWithin(isTopic, least, MOST_PARTITIONS)
+const isTopics = (least: number): Check<unknown> => isListWithin(isTopic, least, MAX_PARTITIONS)
 
 const PLAN = {
   workload: isText,
@@ -181,11 +181,11 @@ const PLAN = {
   redraw: isOptional(isCount),
   cluster: isShaped({
     clusterId: isOptional(isText),
-    servers: isListWithin(isServer, 1, MOST_SERVERS),
+    servers: isListWithin(isServer, 1, MAX_SERVERS),
     server: isServerConfig,
   }),
   topics: isTopics(1),
-  clients: isListWithin(isClient, 0, MOST_CLIENTS),
+  clients: isListWithin(isClient, 0, MAX_CLIENTS),
   operations: isListOf(isOperation),
   faults: isListOf(isFault),
   latency: isLatency,
@@ -198,7 +198,7 @@ const PLAN = {
   choices: isChoices,
   timing: isShaped({ startUs: isTime, chaosUs: isTime, settleUs: isTime, endsWhenIdle: isOptional(isFlag) }),
   defects: isListOf(isNameIn('defect', isDefectId)),
-  mends: isListOf(isNameIn('mend', isMendId)),
+  fixes: isListOf(isNameIn('fix', isKnownIssueId)),
   buggify: isOptional(isListOf(isOneOf(...BUGGIFY_SITES.map(({ id }) => id)))),
   wire: isOneOf('objects', 'bytes'),
   served: isOptional(isSession),

@@ -16,7 +16,7 @@ const KINDS: readonly ObservationKind[] = [
   'topic-created',
   'topic-deleted',
 ]
-const MOST_STEPS = 7
+const MAX_STEPS = 7
 
 interface Step {
   readonly text: string
@@ -53,10 +53,10 @@ export class ClientEvents implements Observer {
     else known.count++
   }
 
-  /** The first `MOST_STEPS` different texts, in the order of their first events. */
+  /** The first `MAX_STEPS` different texts, in the order of their first events. */
   get steps(): Finding['steps'] {
     return [...this.seen.values()]
-      .slice(0, MOST_STEPS)
+      .slice(0, MAX_STEPS)
       .map(({ count, text, ...step }) => ({ text: count === 1 ? text : `${text} (${count} times)`, ...step }))
   }
 

@@ -83,7 +83,7 @@ interface Fetch {
   readonly operation: RecordedOperation
 }
 
-/** Completes those that have an answer, and removes them from `open`. */
+/** Completes those that have a response, and removes them from `open`. */
 function endFetches(
   open: Map<string, Fetch>,
   groupId: string,

@@ -19,7 +19,7 @@ export class SentBatch {
   readonly id: string
   isDone = false
   /**
-   * The latest attempt has failed, or will not get an answer. The client may still send the batch again: then this is
+   * The latest attempt has failed, or will not get a response. The client may still send the batch again: then this is
    * false until that attempt fails, too.
    */
   isGivenUp = false

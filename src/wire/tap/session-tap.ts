@@ -38,7 +38,7 @@ export class SessionTap {
     return new ConnectionTap().subscribe(client, ...this.subscribers)
   }
 
-  /** The session is over. What has no answer by now stays unknown. */
+  /** The session is over. What has no response by now stays unknown. */
   finish(): void {
     this.sent.finish()
     this.transactions.finish()

@@ -15,7 +15,7 @@ interface Part {
 }
 
 export class Transaction {
-  /** Requests to commit without an answer that excludes their success. */
+  /** Requests to commit without a response that excludes their success. */
   openCommits = 0
   private readonly operation: RecordedOperation
   private readonly parts: Part[] = []

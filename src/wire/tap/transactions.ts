@@ -76,7 +76,7 @@ export class Transactions implements Subscriber<TappedClient> {
     this.transactionOf(producer, client).commitOffsets(commit)
   }
 
-  /** An answer to a producer: it may learn that it was fenced. */
+  /** A response to a producer: it may learn that it was fenced. */
   private noteError(key: string, { history }: TappedClient, errorCode: number): void {
     const producer = this.producers.get(key)
     // A request of an earlier epoch that comes late says nothing about the producer.

@@ -216,11 +216,11 @@ describe('a served cluster', () => {
   it('answers with the fault that was asked for while a drawn one is skipped', async () => {
     await serve({}, async ({ cluster }) => {
       const crash = { kind: 'crash', target: { host: 'broker-1' }, machine: false, durationUs: 60_000_000 } as const
-      expect(cluster.strike('crash', new Map([['target', 'broker-1']]))).toMatchObject({ struck: ['broker-1'] })
+      expect(cluster.inject('crash', new Map([['target', 'broker-1']]))).toMatchObject({ struck: ['broker-1'] })
       // Comes due, and is skipped, when the clock catches up for the next request.
       cluster.input(['faults', [{ id: 0, when: { at: 1 }, action: crash }]])
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5)
-      expect(cluster.strike('slow', new Map([['target', 'broker-2']]))).toMatchObject({ struck: ['broker-2'] })
+      expect(cluster.inject('slow', new Map([['target', 'broker-2']]))).toMatchObject({ struck: ['broker-2'] })
       expect(cluster.trial.nemesis!.skipped).toMatchObject([{ why: 'already down' }])
     })
   }, 60_000)

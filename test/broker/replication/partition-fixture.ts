@@ -2,7 +2,7 @@
 import { resolveTopicConfig } from '../../../src/config/topic.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
-import type { MendId } from '../../../src/config/mends.ts'
+import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import type { IsrChange, IsrChangeReply } from '../../../src/broker/replication/alter-partition-sender.ts'
 import { maybeShrinkIsr } from '../../../src/broker/replication/isr-changes.ts'
 import { Partition } from '../../../src/broker/replication/partition.ts'
@@ -44,8 +44,8 @@ export class Fixture {
     directories: [],
   }
 
-  constructor(o: { defects?: readonly DefectId[]; mends?: readonly MendId[]; minIsr?: number } = {}) {
-    this.env = new FakeEnv(undefined, { defects: new Set(o.defects), mends: new Set(o.mends) })
+  constructor(o: { defects?: readonly DefectId[]; fixes?: readonly KnownIssueId[]; minIsr?: number } = {}) {
+    this.env = new FakeEnv(undefined, { defects: new Set(o.defects), fixes: new Set(o.fixes) })
     for (const id of [1, 2, 3]) this.setBroker(id, {})
     this.log = openLog(this.env)
     this.minIsr = o.minIsr ?? 1

@@ -108,8 +108,8 @@ describe('reading', () => {
     expect(f.env.observed('read-beyond-end')).toHaveLength(2)
   })
 
-  test('mended, it is to look for a newer leader', () => {
-    const f = new Fixture({ mends: ['deposed-leader-resets-readers'] })
+  test('fixed, it is to look for a newer leader', () => {
+    const f = new Fixture({ fixes: ['deposed-leader-resets-readers'] })
     f.fill(5, 5)
     f.lead()
     expect(attempt(() => readPartition(f.env.defects, f.partition, { ...fetch, fetchOffset: 3 }, how))).toBe(

@@ -49,13 +49,13 @@ describe('joining the ISR', () => {
 
   test.each([
     {
-      name: 'KIP-903: the fetch of a former life, that had it all, is refused',
+      name: 'KIP-903: the fetch of a former incarnation, that had it all, is refused',
       defects: [],
       outcome: 'NOT_LEADER_OR_FOLLOWER',
       isr: undefined,
     },
     {
-      name: 'KIP-903 switched on: the present life joins the ISR for it',
+      name: 'KIP-903 switched on: the present incarnation joins the ISR for it',
       defects: ['KIP-903'] as const,
       outcome: 'NONE',
       isr: [1, 2],
@@ -83,12 +83,12 @@ describe('joining the ISR', () => {
 
   test.each([
     {
-      name: 'KAFKA-15221: position and life of a follower are judged on one look at it',
+      name: 'KAFKA-15221: position and liveness of a follower are judged on one look at it',
       defects: [],
       proposed: undefined,
     },
     {
-      name: 'KAFKA-15221 switched on: it reboots between the two, and its old position counts for the new life',
+      name: 'KAFKA-15221 switched on: it reboots between the two, and its old position counts for the new incarnation',
       defects: ['KAFKA-15221'] as const,
       proposed: { brokerId: 2, brokerEpoch: 50 },
     },
@@ -132,14 +132,14 @@ describe('joining the ISR', () => {
   })
 })
 
-describe('known behaviours', () => {
+describe('known issues', () => {
   test.each([
-    { mends: [], joins: true },
-    { mends: ['deleted-records-return'] as const, joins: false },
+    { fixes: [], joins: true },
+    { fixes: ['deleted-records-return'] as const, joins: false },
   ])(
-    'deleted-records-return: a follower that has not heard of deleted records joins the ISR, mends $mends',
-    ({ mends, joins }) => {
-      const f = new Fixture({ mends })
+    'deleted-records-return: a follower that has not heard of deleted records joins the ISR, fixes $fixes',
+    ({ fixes, joins }) => {
+      const f = new Fixture({ fixes })
       f.lead({ isr: [1] })
       f.append(3)
       f.log.maybeIncrementLogStartOffset(3, 'delete-records')
@@ -155,12 +155,12 @@ describe('known behaviours', () => {
   )
 
   test.each([
-    { mends: [], moves: false },
-    { mends: ['watermark-waits-for-write'] as const, moves: true },
+    { fixes: [], moves: false },
+    { fixes: ['watermark-waits-for-write'] as const, moves: true },
   ])(
-    'watermark-waits-for-write: min.insync.replicas is lowered and nothing is written, mends $mends',
-    ({ mends, moves }) => {
-      const f = new Fixture({ mends, minIsr: 3 })
+    'watermark-waits-for-write: min.insync.replicas is lowered and nothing is written, fixes $fixes',
+    ({ fixes, moves }) => {
+      const f = new Fixture({ fixes, minIsr: 3 })
       f.lead({ isr: [1, 2] })
       f.append()
       f.fetch(2, 1)
@@ -240,12 +240,12 @@ describe('the high watermark', () => {
   })
 
   test.each([
-    { mends: [], highWatermark: 1 },
-    { mends: ['min-isr-applied-late' as const], highWatermark: 0 },
+    { fixes: [], highWatermark: 1 },
+    { fixes: ['min-isr-applied-late' as const], highWatermark: 0 },
   ])(
-    'min-isr-applied-late: a smaller ISR counts when the controller answers; with mends $mends, when metadata says so',
-    ({ mends, highWatermark }) => {
-      const f = new Fixture({ mends })
+    'min-isr-applied-late: a smaller ISR counts when the controller answers; with fixes $fixes, when metadata says so',
+    ({ fixes, highWatermark }) => {
+      const f = new Fixture({ fixes })
       f.lead({ isr: [1, 2] })
       f.append()
       f.env.clock += LAG_MS + 1

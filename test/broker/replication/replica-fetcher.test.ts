@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { Future } from '../../../src/base/task.ts'
 import type { Task } from '../../../src/base/task.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
-import type { MendId } from '../../../src/config/mends.ts'
+import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import type { FetchState } from '../../../src/broker/replication/fetch-state.ts'
 import type { LeaderEndpoint, LeaderProducers, ListedOffset } from '../../../src/broker/replication/leader-endpoint.ts'
 import { LATEST_TIMESTAMP } from '../../../src/broker/replication/partition-reads.ts'
@@ -21,12 +21,12 @@ function following(
     epochs?: readonly number[]
     highWatermark?: number
     defects?: readonly DefectId[]
-    mends?: readonly MendId[]
+    fixes?: readonly KnownIssueId[]
     producers?: LeaderProducers
     listed?: Record<'latest' | 'earliest', number>
   } = {},
 ) {
-  const f = new Fixture({ defects: o.defects ?? [], mends: o.mends ?? [] })
+  const f = new Fixture({ defects: o.defects ?? [], fixes: o.fixes ?? [] })
   f.fill(...(o.epochs ?? []))
   f.log.updateHighWatermark(o.highWatermark ?? 0)
   f.partition.makeFollower({ ...f.registration, leader: 2 })
@@ -196,11 +196,11 @@ describe('an offset out of range', () => {
     ])
   })
 
-  test('with --mend producer-state-behind-log-start, a replica that starts again first fetches the producer state', () => {
+  test('with --fix producer-state-behind-log-start, a replica that starts again first fetches the producer state', () => {
     const source = new Fixture()
     source.log.appendAsLeader(sequenced(7, 0), 5, 'client')
-    const known = (mends: readonly MendId[], producers: LeaderProducers): readonly unknown[] => {
-      const { f, answer } = following({ mends, producers, listed: { latest: 9, earliest: 6 } })
+    const known = (fixes: readonly KnownIssueId[], producers: LeaderProducers): readonly unknown[] => {
+      const { f, answer } = following({ fixes, producers, listed: { latest: 9, earliest: 6 } })
       answer({ errorCode: ErrorCode.OFFSET_OUT_OF_RANGE })
       return [f.log.logStartOffset, ...f.log.producers.describe().map(({ producerId }) => producerId)]
     }

@@ -12,7 +12,7 @@ import { SituationRecorder, situationsOf } from '../../../src/trial/coverage/sit
 const TRIALS = BLOCK_TRIALS + 120
 const RARE_AT_US = 700_000
 
-/** Only close-ups of the workload `rich` reach anything new. */
+/** Only single-partition plans of the workload `rich` reach anything new. */
 function summaryOf(job: CampaignJob, verdict: TrialSummary['verdict']): TrialSummary {
   const recorder = new SituationRecorder(['broker-1', 'broker-2'])
   recorder.begin(0, 1_000_000)

@@ -364,7 +364,7 @@ const TRANSACTIONAL_IDS: readonly CollectionCase[] = [
     verdict: 'valid',
   },
   {
-    name: 'fenced by the time-out of its transaction',
+    name: 'fenced by the timeout of its transaction',
     history: producers(asks('a', 0), begins, fenced),
     verdict: 'valid',
   },

@@ -180,7 +180,7 @@ export const LEADERSHIP_CASES: TraceCases = {
       { name: 'when it has applied nothing yet', trace: t => deposed(t).write(1, '0:a', 1) },
       { name: 'nor since it was started again', trace: t => deposed(t).applied(1, 7).start(1).write(1, '0:a', 1) },
       {
-        name: 'by metadata of an older reign of the quorum',
+        name: 'by metadata of an older leader epoch of the quorum',
         trace: t =>
           deposed(t)
             .active(102, 2)
@@ -261,7 +261,7 @@ export const LEADERSHIP_CASES: TraceCases = {
   'unfenced-too-early': {
     shows: [
       {
-        name: 'by what it knew in another life',
+        name: 'by what it knew in another incarnation',
         trace: t => t.ready().registerBroker(101, 2, 9).unfence(101, 2, 9, 8),
         counts: { 'unfenced-too-early': 1 },
         says: [

@@ -459,7 +459,7 @@ export const LOG_CASES: TraceCases = {
         says: ['broker-1 and broker-2, both in sync, have different logs of orders-0 from offset 1 on'],
       },
       {
-        name: 'unclean elections are no excuse',
+        name: 'unclean elections do not allow it',
         trace: t => t.ready().append(1, '0:a 1:b').append(2, '0:a').append(2, '1:x', 0).settled(),
         unclean: true,
         config: { uncleanLeaderElection: true, ...beyondBudget },

@@ -376,7 +376,7 @@ export const REPLICA_CASES: TraceCases = {
       { name: 'a state of another moment', trace: t => written(t).remembers(1, 5, [7, 0, 4]) },
       { name: 'records without a producer', trace: t => t.append(1, '0:a').remembers(1, 1) },
       {
-        name: 'without idempotent producers nothing is promised',
+        name: 'without idempotent producers nothing is guaranteed',
         trace: t => written(t).remembers(1, 10),
         config: { idempotence: false },
         counts: { 'producer-state-mismatch': 1 },

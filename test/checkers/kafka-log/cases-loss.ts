@@ -156,7 +156,7 @@ export const LOSS_CASES: Cases = {
       { name: 'there was no drain', history: h => h.sends('a b').poll(2, '0:a') },
       { name: 'below the log start', history: h => h.sends('a b').drain(''), logStart: { [KEY]: 2 } },
       {
-        name: 'the log start of another partition excuses nothing',
+        name: 'the log start of another partition explains nothing',
         history: h => h.sends('a b').drain('0:a'),
         logStart: { 'orders-1': 2 },
         counts: { unseen: 1 },
@@ -229,7 +229,7 @@ export const LOSS_CASES: Cases = {
         logStart: { 'orders-1': 1 },
       },
       {
-        name: 'the log start of another topic excuses nothing',
+        name: 'the log start of another topic explains nothing',
         history: h => h.send(1, 'a', 'acks=0').drain(''),
         logStart: { 'refunds-0': 1 },
         counts: { 'unconfirmed-loss': 1 },
@@ -242,7 +242,7 @@ export const LOSS_CASES: Cases = {
       },
     ],
     indeterminate: [
-      { name: 'a time-out is no acks=0', history: h => h.send(1, 'a', 'info').send(2, 'b', 'open').drain('') },
+      { name: 'a timeout is no acks=0', history: h => h.send(1, 'a', 'info').send(2, 'b', 'open').drain('') },
       { name: 'an error is no acks=0', history: h => h.send(1, 'a', 'fail').drain('') },
     ],
   },
@@ -265,7 +265,7 @@ export const LOSS_CASES: Cases = {
         says: ['"foundInstead":"b"', 'finds record b at offset 0'],
       },
       {
-        name: 'acks=1 is no excuse: it was below the high watermark',
+        name: 'acks=1 does not allow it: it was below the high watermark',
         history: h => h.sends('a').poll(2, '0:a').drain(''),
         config: acks1,
         counts: { 'vanished-read': 1 },

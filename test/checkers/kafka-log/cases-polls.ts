@@ -163,22 +163,22 @@ export const POLL_CASES: Cases = {
         counts: { 'poll-skip': 1 },
       },
       {
-        name: 'a seek of another partition excuses nothing',
+        name: 'a seek of another partition explains nothing',
         history: h => h.sends(abc).poll(2, '0:a').move(2, 'seek', 'orders-1').poll(2, '2:c').poll(3, '1:b'),
         counts: { 'poll-skip': 1 },
       },
       {
-        name: 'a reset of another partition excuses nothing',
+        name: 'a reset of another partition explains nothing',
         history: h => h.sends(abc).poll(2, '0:a').poll(2, '2:c').move(2, 'reset', 'orders-1').poll(3, '1:b'),
         counts: { 'poll-skip': 1 },
       },
       {
-        name: 'a seek of another reader excuses nothing',
+        name: 'a seek of another reader explains nothing',
         history: h => h.sends(abc).poll(3, '1:b').poll(2, '0:a').move(3, 'seek', KEY).poll(2, '2:c'),
         counts: { 'poll-skip': 1 },
       },
       {
-        name: 'a reset one poll later excuses nothing',
+        name: 'a reset one poll later explains nothing',
         history: h => h.sends(abc).poll(2, '0:a').poll(2, '2:c').poll(2, '3:d').move(2, 'reset', KEY).poll(3, '1:b'),
         counts: { 'poll-skip': 1 },
       },
@@ -400,7 +400,7 @@ export const POLL_CASES: Cases = {
         says: ['from offset 2 to 0', 'the leader changes'],
       },
       {
-        name: 'a seek of another partition excuses nothing',
+        name: 'a seek of another partition explains nothing',
         history: h => h.sends(abc).poll(2, '0:a 1:b').move(2, 'seek', 'orders-1').poll(2, '0:a'),
         counts: { 'nonmonotonic-poll': 1 },
       },

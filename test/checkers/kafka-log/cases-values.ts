@@ -45,13 +45,13 @@ export const VALUE_CASES: Cases = {
         counts: { 'inconsistent-offsets': 2 },
       },
       {
-        name: 'acks=1 is no excuse where readers disagree',
+        name: 'acks=1 does not allow it where readers disagree',
         history: h => h.send(1, 'a', 'info').send(2, 'b', 'info').poll(3, '4:a').poll(4, '4:b'),
         config: acks1,
         counts: { 'inconsistent-offsets': 1 },
       },
       {
-        name: 'nothing excuses two values in the drained log',
+        name: 'nothing allows two values in the drained log',
         history: h => h.send(1, 'a', 'info').send(2, 'b', 'info').drain('4:a').drain('4:b', 91),
         config: { ...unclean, ...acks1 },
         counts: { 'inconsistent-offsets': 1 },
@@ -337,7 +337,7 @@ export const VALUE_CASES: Cases = {
         counts: { 'aborted-read': 1 },
       },
       {
-        name: 'read_uncommitted excuses only transactions',
+        name: 'read_uncommitted allows only transactions',
         history: h => h.send(1, 'a', 'fail').poll(2, '4:a'),
         config: { isolation: 'read_uncommitted' },
         counts: { 'aborted-read': 1 },
@@ -393,7 +393,7 @@ export const VALUE_CASES: Cases = {
       },
     ],
     indeterminate: [
-      { name: 'a time-out is no failure', history: h => h.send(1, 'a', 'info').poll(2, '4:a') },
+      { name: 'a timeout is no failure', history: h => h.send(1, 'a', 'info').poll(2, '4:a') },
       { name: 'no answer is no failure', history: h => h.send(1, 'a', 'open').poll(2, '4:a') },
       {
         name: 'a transaction of unknown fate',

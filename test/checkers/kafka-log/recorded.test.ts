@@ -119,7 +119,7 @@ const LOSS: { readonly [name: string]: RecordedCase } = {
   'acknowledged without an offset': { history: h => h.send(1, 'a', null), reason: /record a in orders-0/ },
   'acknowledged without an offset, and not there': { history: h => h.send(1, 'a', null).drain({}), bad: { unseen: 1 } },
   'acknowledged without an offset, and there': { history: h => h.send(1, 'a', null).poll(2, '0:a') },
-  'acks=0 promises nothing': { history: h => h.send(1, 'a', null).drain({}), config: { acks: 0 } },
+  'acks=0 guarantees nothing': { history: h => h.send(1, 'a', null).drain({}), config: { acks: 0 } },
   'half of a transaction was read': { history: half('txn'), config: committed, reason: /record b in orders-1/ },
   'half of a transaction is there': {
     history: half('txn'),

@@ -346,7 +346,7 @@ describe('a rebalance', () => {
       ),
     ).counts
 
-  it('excuses the keys that it moved, within the operation and after it', () => {
+  it('explains the keys that it moved, within the operation and after it', () => {
     expect(polled({})).toEqual({
       'nonmonotonic-poll': 1,
       'int-poll-skip': 1,

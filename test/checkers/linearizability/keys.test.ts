@@ -14,7 +14,7 @@ import { alone, historyOf, type Step } from './steps.ts'
 const KEYS = 12
 const HISTORIES = 30
 /** Limit of operations for each key. */
-const MOST = 12
+const MAX = 12
 
 /** Explaining orders of all keys with at least one operation. */
 function ordersOf({ witness }: LinearizabilityResult): readonly Witness['order'][] {
@@ -52,7 +52,7 @@ describe('keys are judged apart', () => {
       const { model } = family
       for (let seed = 0; seed < HISTORIES; seed++) {
         const history = interleaved(
-          Array.from({ length: KEYS }, (_, key) => smallHistory(family, seed * KEYS + key, MOST)),
+          Array.from({ length: KEYS }, (_, key) => smallHistory(family, seed * KEYS + key, MAX)),
         )
         const together = checkLinearizability(history, { model, independent: true })
         const apart = Array.from({ length: KEYS }, (_, key) => {

@@ -170,7 +170,7 @@ describe('membership', () => {
     ])
   })
 
-  it('is not touched by a late answer about the generation before', () => {
+  it('is not touched by a late response about the generation before', () => {
     const bench = new GroupBench().join()
     bench.held.add(ApiKey.Heartbeat)
     bench.env.run(3_100)

@@ -86,7 +86,7 @@ describe('commitSync', () => {
     expect(commit(bench)).toEqual({ ok: true })
   })
 
-  it('is not certainly without effect after an attempt that got no answer', () => {
+  it('is not certainly without effect after an attempt that got no response', () => {
     const bench = new GroupBench({ enableAutoCommit: false }).join()
     bench.fail(ApiKey.OffsetCommit, null, ErrorCode.UNKNOWN_MEMBER_ID)
     expect(commit(bench)).toMatchObject({ ok: false, error: 'COMMIT_FAILED', definite: false })
@@ -110,7 +110,7 @@ describe('commitSync', () => {
     ['is taken', []],
     // The member is still in the group, but the commit fails as if it were not.
     ['with KAFKA-19242 fails as if its partitions were lost', ['KAFKA-19242']],
-  ])('just when the last answer of a rebalance has come %s', (_, defects) => {
+  ])('just when the last response of a rebalance has come %s', (_, defects) => {
     const bench = new GroupBench(
       { enableAutoCommit: false, partitionAssignmentStrategy: ['cooperative-sticky'] },
       2,

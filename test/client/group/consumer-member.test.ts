@@ -144,7 +144,7 @@ it('keeps lost partitions until a poll has called its listener, and commits thei
   expect(bench.committed.get('orders-0')).toBe(10)
 })
 
-it('tells everything again after a heartbeat without an answer, at the coordinator that it finds', () => {
+it('tells everything again after a heartbeat without a response, at the coordinator that it finds', () => {
   const bench = joined()
   bench.fail(ApiKey.ConsumerGroupHeartbeat, null, ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
   bench.polls(30)

@@ -15,7 +15,7 @@ import type { ProducerConfig, ShareConsumerConfig } from '../../../src/config/cl
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import type { ClusterConfig, ServerSpec } from '../../../src/config/cluster.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
-import type { MendId } from '../../../src/config/mends.ts'
+import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import type { ShareSettings } from '../../../src/config/share.ts'
 import type { Env } from '../../../src/env/env.ts'
 import type { Observation, ObservationOf } from '../../../src/env/observation.ts'
@@ -50,7 +50,7 @@ export class ShareCluster {
     o: {
       readonly share?: Partial<ShareSettings>
       readonly defects?: readonly DefectId[]
-      readonly mends?: readonly MendId[]
+      readonly fixes?: readonly KnownIssueId[]
       readonly partitions?: number
       readonly rootKey?: number
     } = {},
@@ -89,7 +89,7 @@ export class ShareCluster {
       interleaving: { kind: 'random', probability: 0.05, depth: 3 },
       choices: { mode: 'drawn', delay: 0, delayMaxUs: 300_000, break: 0, tornWrite: 0 },
       defects: new Set(o.defects),
-      mends: new Set(o.mends),
+      fixes: new Set(o.fixes),
       epochMs: 1_700_000_000_000,
       observers: [{ observe: event => void this.observed.push(event) }],
     })

@@ -112,8 +112,8 @@ it('acquires from one broker at a time with record_limit', () => {
 it.each([
   [[], ['1x1']],
   [['KAFKA-20742'], ['0x1', '1x1']],
-] as const)('begins an added partition at its end, unless %j', (mends, expected) => {
-  const cluster = new ShareCluster({ mends, share: { shareAutoOffsetReset: 'latest' } })
+] as const)('begins an added partition at its end, unless %j', (fixes, expected) => {
+  const cluster = new ShareCluster({ fixes, share: { shareAutoOffsetReset: 'latest' } })
   const read = (ms: number) =>
     cluster.begin(function* (env) {
       const consumer = cluster.consumer(env)
@@ -134,7 +134,7 @@ it.each([
   cluster.sleep(1_300)
   cluster.produce(1, {}, 1)
   expect(cluster.join(member)).toEqual(expected)
-  expect(cluster.observed.some(({ kind }) => kind === 'share-partition-added')).toBe(mends.length === 0)
+  expect(cluster.observed.some(({ kind }) => kind === 'share-partition-added')).toBe(fixes.length === 0)
 })
 
 it('gives back what is released, and archives what is rejected or was delivered too often', () => {

@@ -1,6 +1,6 @@
 /** Tests a KIP-848 group whose subscriptions, patterns, targets or static members change while members reconcile. */
 import { describe, expect, test } from 'vitest'
-import type { MendId } from '../../../src/config/mends.ts'
+import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import { joined, Member, setUp } from './consumer-fixture.ts'
 
 const byPattern = (subscribedTopicRegex: string) => ({ subscribedTopicNames: null, subscribedTopicRegex })
@@ -100,11 +100,11 @@ describe('patterns', () => {
 })
 
 describe('a static member that restarts', () => {
-  test.each<[MendId[], string]>([
+  test.each<[KnownIssueId[], string]>([
     [[], 'UNRELEASED_INSTANCE_ID'],
     [['static-member-locked-out'], 'NONE'],
-  ])('under its old id without having left, with mends %j: %s', (mends, answer) => {
-    expect(joined(setUp({ mends }), 'a', { instanceId: 'one' }).join()).toBe(answer)
+  ])('under its old id without having left, with fixes %j: %s', (fixes, answer) => {
+    expect(joined(setUp({ fixes }), 'a', { instanceId: 'one' }).join()).toBe(answer)
   })
 
   test('owns its partitions since epoch 0', () => {
@@ -114,22 +114,22 @@ describe('a static member that restarts', () => {
     expect(coordinator.commit(1, { memberId: 'a2', generationIdOrMemberEpoch: 0 })).toBe('NONE')
   })
 
-  test.each<[MendId[], string]>([
+  test.each<[KnownIssueId[], string]>([
     [[], 'GROUP_MAX_SIZE_REACHED'],
     [['KAFKA-20601'], 'NONE'],
-  ])('in a full group, with mends %j: %s', (mends, answer) => {
-    const coordinator = setUp({ mends, server: { groupConsumerMaxSize: 1 } })
+  ])('in a full group, with fixes %j: %s', (fixes, answer) => {
+    const coordinator = setUp({ fixes, server: { groupConsumerMaxSize: 1 } })
     joined(coordinator, 'a', { instanceId: 'one' }).send({ memberEpoch: -2 })
     expect(new Member(coordinator, 'b', { instanceId: 'two' }).join()).toBe('GROUP_MAX_SIZE_REACHED')
     expect(new Member(coordinator, 'a2', { instanceId: 'one' }).join()).toBe(answer)
   })
 
-  test.each<[MendId[], string, number]>([
+  test.each<[KnownIssueId[], string, number]>([
     [[], 'range', 2],
     [['KAFKA-20434'], 'range', 3],
     [['KAFKA-20434'], 'uniform', 2],
-  ])('with mends %j and the assignor %s gets epoch %i', (mends, serverAssignor, epoch) => {
-    const coordinator = setUp({ mends })
+  ])('with fixes %j and the assignor %s gets epoch %i', (fixes, serverAssignor, epoch) => {
+    const coordinator = setUp({ fixes })
     joined(coordinator, 'a', { instanceId: 'one' }).send({ memberEpoch: -2 })
     expect(joined(coordinator, 'a2', { instanceId: 'one', serverAssignor }).epoch).toBe(epoch)
   })

@@ -1,6 +1,6 @@
-/** Tests the known behaviour former-member-commits in each form that a group without members can have. */
+/** Tests the known issue former-member-commits in each form that a group without members can have. */
 import { describe, expect, test } from 'vitest'
-import type { MendId } from '../../../src/config/mends.ts'
+import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import { deleteGroups } from '../../../src/coordinator/group/offsets/remove.ts'
 import { joined, setUp } from './consumer-fixture.ts'
 import type { Coordinator } from './group-fixture.ts'
@@ -26,8 +26,8 @@ describe.each([
   ['was deleted', leaveAndDelete],
   ['was deleted and is a simple group now', becomeSimpleGroup],
 ])('a commit without an epoch, if the group %s,', (_, prepare) => {
-  function commit(memberId: string, mends: readonly MendId[]) {
-    const coordinator = setUp({ mends })
+  function commit(memberId: string, fixes: readonly KnownIssueId[]) {
+    const coordinator = setUp({ fixes })
     prepare(coordinator)
     return {
       error: coordinator.commit(7, { memberId }),
@@ -40,12 +40,12 @@ describe.each([
     expect(commit('former', [])).toEqual({ error: 'NONE', isStored: true, observed: 1 })
   })
 
-  test('is refused from a former member with the mend', () => {
+  test('is refused from a former member with the fix', () => {
     const refused = { error: 'UNKNOWN_MEMBER_ID', isStored: false, observed: 0 }
     expect(commit('former', ['former-member-commits'])).toEqual(refused)
   })
 
-  test('is accepted from an admin client, with or without the mend', () => {
+  test('is accepted from an admin client, with or without the fix', () => {
     const accepted = { error: 'NONE', isStored: true, observed: 0 }
     expect([commit('', []), commit('', ['former-member-commits'])]).toEqual([accepted, accepted])
   })

@@ -3,7 +3,7 @@ import { Future } from '../../../src/base/task.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import type { ServerConfig } from '../../../src/config/cluster.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
-import type { MendId } from '../../../src/config/mends.ts'
+import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import { MetadataDelta } from '../../../src/metadata/metadata-delta.ts'
 import { MetadataImage } from '../../../src/metadata/metadata-image.ts'
 import { GroupCoordinator } from '../../../src/coordinator/group/group-coordinator.ts'
@@ -44,11 +44,11 @@ export class Coordinator {
     o: {
       readonly server?: Partial<ServerConfig>
       readonly defects?: readonly DefectId[]
-      readonly mends?: readonly MendId[]
+      readonly fixes?: readonly KnownIssueId[]
       readonly persister?: Pick<SharePersister, 'initialize'>
     } = {},
   ) {
-    this.env = new FakeEnv(new Set(o.mends), undefined, new Set(o.defects))
+    this.env = new FakeEnv(new Set(o.fixes), undefined, new Set(o.defects))
     const server: ServerConfig = {
       ...DEFAULT_SERVER_CONFIG,
       offsetsTopicNumPartitions: 1,

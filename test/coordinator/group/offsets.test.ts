@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest'
 import { deleteGroups, deleteOffsets } from '../../../src/coordinator/group/offsets/remove.ts'
-import type { MendId } from '../../../src/config/mends.ts'
+import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
 import { Coordinator, form, joinNew, settled, topicId } from './group-fixture.ts'
 
@@ -56,8 +56,8 @@ describe('OffsetCommit', () => {
   })
 
   describe('that comes after one which its member sent later', () => {
-    const late = (mends: readonly MendId[], by?: 'another member' | 'another term'): unknown[] => {
-      const coordinator = setUp({ mends })
+    const late = (fixes: readonly KnownIssueId[], by?: 'another member' | 'another term'): unknown[] => {
+      const coordinator = setUp({ fixes })
       const { members, generation } = form(coordinator, 2)
       const commit = (offset: number, sendOrder: number, member = 0): string => {
         coordinator.sendOrder = sendOrder
@@ -77,7 +77,7 @@ describe('OffsetCommit', () => {
       expect(late([])).toEqual(['NONE', 'NONE', 'NONE', 8, 1])
     })
 
-    test('is refused when mended', () => {
+    test('is refused when fixed', () => {
       expect(late(['late-commit-wins'])).toEqual(['NONE', 'NONE', 'REQUEST_TIMED_OUT', 9, 0])
       expect(late(['late-commit-wins'], 'another term')).toEqual(['NONE', 'NONE', 'REQUEST_TIMED_OUT', 9, 0])
     })
@@ -116,9 +116,9 @@ describe('TxnOffsetCommit', () => {
     expect(coordinator.fetch({ requireStable: true })).toBe(5)
   })
 
-  test('that was held up takes back what its producer sent later in the epoch, unless mended', () => {
-    const late = (mends: readonly MendId[], laterProducer = 77): unknown[] => {
-      const coordinator = setUp({ mends })
+  test('that was held up takes back what its producer sent later in the epoch, unless fixed', () => {
+    const late = (fixes: readonly KnownIssueId[], laterProducer = 77): unknown[] => {
+      const coordinator = setUp({ fixes })
       coordinator.sendOrder = 100
       coordinator.txnCommit(9, 77)
       coordinator.sendOrder = 50

@@ -118,9 +118,9 @@ it('takes no epoch from a write (KAFKA-19456)', () => {
 it.each([
   [[], -1],
   [['late-initialization-resets'], 2],
-] as const)('empties the state at a late copy of its initialization, unless %j', (mends, startOffset) => {
+] as const)('empties the state at a late copy of its initialization, unless %j', (fixes, startOffset) => {
   const { env, coordinator, ask, write } = build()
-  Object.assign(env, { mends: new Set(mends) })
+  Object.assign(env, { fixes: new Set(fixes) })
   ask(coordinator.initialize(id, 1, -1))
   write({ stateEpoch: 1, startOffset: 2 })
   expect(ask(coordinator.initialize(id, 1, -1))).toBeUndefined()

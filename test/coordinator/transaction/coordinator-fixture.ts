@@ -5,7 +5,7 @@
 import type { BuggifySite } from '../../../src/config/buggify.ts'
 import { DEFAULT_SERVER_CONFIG } from '../../../src/config/cluster.ts'
 import type { DefectId } from '../../../src/config/defects.ts'
-import type { MendId } from '../../../src/config/mends.ts'
+import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import { MetadataImage } from '../../../src/metadata/metadata-image.ts'
 import type { ProducerSender } from '../../../src/coordinator/late-requests.ts'
 import { TransactionCoordinator } from '../../../src/coordinator/transaction/transaction-coordinator.ts'
@@ -100,14 +100,14 @@ export class CoordinatorFixture {
     version: 1 | 2,
     o: {
       defects?: readonly DefectId[]
-      mends?: readonly MendId[]
+      fixes?: readonly KnownIssueId[]
       buggify?: readonly BuggifySite[]
       interleaves?: boolean
     } = {},
   ) {
     this.env = new FakeEnv(undefined, {
       defects: new Set(o.defects),
-      mends: new Set(o.mends),
+      fixes: new Set(o.fixes),
       ...(o.buggify === undefined ? {} : { buggify: new Set(o.buggify) }),
     })
     this.logs = new MemoryStateLogs()

@@ -150,7 +150,7 @@ describe('a transition', () => {
     const metadata = inState('Empty')
     const next = metadata.prepareAddPartitions(ORDERS, 1, 0)
     expect(() => metadata.complete({ ...next, producerEpoch: 9 })).toThrow('with epoch 9')
-    expect(() => metadata.complete({ ...next, timeoutMs: 1 })).toThrow('another time-out')
+    expect(() => metadata.complete({ ...next, timeoutMs: 1 })).toThrow('another timeout')
     expect(() => metadata.complete({ ...next, state: 'PrepareCommit' })).toThrow('Ongoing is pending')
     metadata.complete(next)
     expect(() => metadata.complete(next)).toThrow('undefined is pending')

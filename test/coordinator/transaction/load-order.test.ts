@@ -41,8 +41,8 @@ describe('two loads of one state partition', () => {
     expect(nameOf(f.peek())).toBe('NOT_COORDINATOR')
   })
 
-  it('end although a mend makes the older load give up', () => {
-    const f = new CoordinatorFixture(2, { mends: ['verified-before-replication'] })
+  it('end although a fix makes the older load give up', () => {
+    const f = new CoordinatorFixture(2, { fixes: ['verified-before-replication'] })
     f.logs.commitsAtOnce = false
     f.init()
     const coordinatorEpoch = electTwice(f)

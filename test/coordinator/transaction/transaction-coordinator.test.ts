@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import type { DefectId } from '../../../src/config/defects.ts'
-import type { MendId } from '../../../src/config/mends.ts'
+import type { KnownIssueId } from '../../../src/config/known-issues/known-issues.ts'
 import type { Task } from '../../../src/base/task.ts'
 import { ErrorCode } from '../../../src/protocol/errors.ts'
 import { CoordinatorFixture, ID, nameOf, PARTITION } from './coordinator-fixture.ts'
@@ -156,8 +156,8 @@ describe('a transaction that takes too long', () => {
   })
 
   it('is waited for as long as the clock of the coordinator before was ahead (transaction-timeout-by-wall-clock)', () => {
-    const states = (...mends: readonly MendId[]): unknown[] => {
-      const f = new CoordinatorFixture(2, { mends })
+    const states = (...fixes: readonly KnownIssueId[]): unknown[] => {
+      const f = new CoordinatorFixture(2, { fixes })
       f.env.clockStepMs = 60_000
       f.add(f.ready())
       f.env.clockStepMs = 0
@@ -172,8 +172,8 @@ describe('a transaction that takes too long', () => {
   })
 
   it('is aborted before its time when the clock steps forward (transaction-timeout-by-wall-clock)', () => {
-    const state = (...mends: readonly MendId[]): unknown => {
-      const f = new CoordinatorFixture(2, { mends })
+    const state = (...fixes: readonly KnownIssueId[]): unknown => {
+      const f = new CoordinatorFixture(2, { fixes })
       f.add(f.ready())
       f.env.clockStepMs = 60_000
       f.env.advance(1_100)
@@ -192,15 +192,15 @@ describe('a transaction that takes too long', () => {
 
 describe('an old wish for a transactional id', () => {
   const wishes = (
-    mends: readonly MendId[],
+    fixes: readonly KnownIssueId[],
     ...from: readonly (readonly [peer: string, sendOrder: number])[]
   ): unknown => {
-    const f = new CoordinatorFixture(1, { mends })
+    const f = new CoordinatorFixture(1, { fixes })
     const answers = from.map(([peer, sendOrder]) => nameOf(f.init(undefined, undefined, { peer, sendOrder })))
     return [...answers, f.env.observed('late-init-taken').length]
   }
 
-  it('is taken like a new one, and refused when mended', () => {
+  it('is taken like a new one, and refused when fixed', () => {
     expect(wishes([], ['a', 5], ['a', 6], ['a', 5])).toEqual(['NONE', 'NONE', 'NONE', 1])
     expect(wishes(['late-init-fences'], ['a', 5], ['a', 6], ['a', 5], ['a', 6])).toEqual([
       'NONE',
@@ -216,9 +216,9 @@ describe('an old wish for a transactional id', () => {
   })
 })
 
-it('a late request to add a partition opens a transaction after the end of its own, unless mended', () => {
-  const late = (...mends: readonly MendId[]): unknown => {
-    const f = new CoordinatorFixture(1, { mends })
+it('a late request to add a partition opens a transaction after the end of its own, unless fixed', () => {
+  const late = (...fixes: readonly KnownIssueId[]): unknown => {
+    const f = new CoordinatorFixture(1, { fixes })
     const producer = f.ready()
     const add = (sendOrder: number) => f.add(producer, 'orders', { peer: 'a', sendOrder }).answer
     const whileOpen = [add(5), add(7), add(4)]
@@ -229,9 +229,9 @@ it('a late request to add a partition opens a transaction after the end of its o
   expect(late('late-add-opens-transaction')).toEqual(['NONE', 'NONE', 'NONE', 'REQUEST_TIMED_OUT', 'CompleteCommit', 0])
 })
 
-it('a producer that was fenced aborts the transaction of its successor when it asks for the next epoch, unless mended', () => {
-  const asked = (...mends: readonly MendId[]): unknown => {
-    const f = new CoordinatorFixture(1, { mends })
+it('a producer that was fenced aborts the transaction of its successor when it asks for the next epoch, unless fixed', () => {
+  const asked = (...fixes: readonly KnownIssueId[]): unknown => {
+    const f = new CoordinatorFixture(1, { fixes })
     const old = f.ready()
     const successor = f.ready()
     f.add(successor)
@@ -256,8 +256,8 @@ it.each(['late', 'stale'])('with version 2, a %s InitProducerId makes the commit
 })
 
 describe('a coordinator that was deposed and does not know it', () => {
-  const refusal = (errorCode: number, ...mends: readonly MendId[]): unknown => {
-    const f = new CoordinatorFixture(1, { mends })
+  const refusal = (errorCode: number, ...fixes: readonly KnownIssueId[]): unknown => {
+    const f = new CoordinatorFixture(1, { fixes })
     f.ready()
     f.logs.loseLeadership(PARTITION)
     let answer: number | undefined
@@ -271,7 +271,7 @@ describe('a coordinator that was deposed and does not know it', () => {
     return [answer, f.env.observed('coordinator-read').length]
   }
 
-  it('refuses producers from memory; mended, it finds out first', () => {
+  it('refuses producers from memory; fixed, it finds out first', () => {
     expect(refusal(ErrorCode.PRODUCER_FENCED)).toEqual([ErrorCode.PRODUCER_FENCED, 1])
     expect(refusal(ErrorCode.PRODUCER_FENCED, 'deposed-coordinator-answers')).toEqual([ErrorCode.NOT_COORDINATOR, 0])
     expect(refusal(ErrorCode.CONCURRENT_TRANSACTIONS, 'deposed-coordinator-answers')).toEqual([
@@ -346,7 +346,7 @@ describe('historical defects', () => {
     expect(late(2, 'KAFKA-17754')).toEqual(['NONE', 'CompleteCommit'])
   })
 
-  it('KAFKA-10080: a transaction is completed once, however many answers find that theirs was the last', () => {
+  it('KAFKA-10080: a transaction is completed once, however many responses find that theirs was the last', () => {
     const completions = (...defects: readonly DefectId[]): number => {
       const f = new CoordinatorFixture(1, { defects, interleaves: true })
       const producer = f.ready()

@@ -1,5 +1,5 @@
 /**
- * Tests faults that only affect transactional producers: producers with short time-outs, and producers that take over a
+ * Tests faults that only affect transactional producers: producers with short timeouts, and producers that take over a
  * transactional id.
  */
 import { expect, it } from 'vitest'
@@ -19,7 +19,7 @@ const applicationsOf = ({ clients }: Plan): readonly Application[] =>
 const waiting = (plans: readonly Plan[], word: string): readonly Plan[] =>
   plans.filter(({ swarm }) => swarm.includes(word))
 
-it('hasty producers give up before others would have got an answer, and what one of them sends is held for as long', () => {
+it('hasty producers give up before others would have got a response, and what one of them sends is held for as long', () => {
   const plans = waiting(drawnPlans(100, { workload: 'transactions' }), 'hasty producers')
   expect(plans.length).toBeGreaterThan(5)
   for (const plan of plans) {
@@ -54,7 +54,7 @@ it('none of this happens without partitions, or without transactions', () => {
   }
 })
 
-it('no producer has a delivery time-out below linger plus request time-out, which Kafka refuses', () => {
+it('no producer has a delivery timeout below linger plus request timeout, which Kafka refuses', () => {
   const plans = [...drawnPlans(60), ...drawnPlans(100, { workload: 'transactions' })]
   const configs = plans.flatMap(({ clients }) =>
     clients.map(client => ({

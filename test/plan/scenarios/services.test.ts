@@ -61,7 +61,7 @@ describe('faults aimed at services', () => {
     }
   })
 
-  it('strike a database before and after its commits are durable', () => {
+  it('hit a database before and after its commits are durable', () => {
     const phases = plansWith(SERVICES, 100, { database: 'postgres' }).flatMap(({ faults }) =>
       faults.flatMap(({ when, action }) =>
         'on' in when &&
@@ -113,7 +113,7 @@ describe('faults aimed at services', () => {
     expect(described).toBeGreaterThan(10)
   })
 
-  it('keep to the families that may strike', () => {
+  it('keep to the families that may fire', () => {
     for (const { swarm } of plansWith(SERVICES, 60, { families: ['clock', 'disk'] })) expect(swarm).not.toContain(WORDS)
   })
 

@@ -96,7 +96,7 @@ function fateOf(given: string, record: string, gone: BatchCell['gone'] = null): 
 
 const STORED = ['client-1 send() fails with TIMEOUT, although its record is stored at offset 4 of mails-0.']
 
-it('tells what became of a record whose send() failed without an answer', () => {
+it('tells what became of a record whose send() failed without a response', () => {
   expect(fateOf("mails, '3'", '3')).toEqual(STORED)
   expect(fateOf("mails, '3'", '3', { time: 95, how: 'truncated' })).toEqual([
     'client-1 send() fails with TIMEOUT.',

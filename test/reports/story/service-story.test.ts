@@ -193,7 +193,7 @@ describe('the story of a service', () => {
     expect(told(run, 'Record 1000017 was never handled.').includes(step)).toBe(isLost)
   })
 
-  it('does not give a killed process the answers of its successor', () => {
+  it('does not give a killed process the responses of its successor', () => {
     const insert = 'insert into bills values (1000017)'
     const run = new ServiceTrace()
       .write(900_000, 'client-1', 'orders', 4, ORDER)

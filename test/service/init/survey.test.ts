@@ -275,7 +275,7 @@ describe('what a trial has or lacks', () => {
     )
   })
 
-  it('names what needs a stand-in', () => {
+  it('names what needs a stub', () => {
     const [service] = findServices(projectOf({ 'index.js': `${CONSUMER}\nrequire('ioredis')` }))
     expect(doubtsOf(service!, [])).toEqual([
       'ioredis (index.js:7) needs Redis, which a trial does not have: replace it by `standIns`',

@@ -40,7 +40,7 @@ const CASES: Readonly<Record<string, readonly [options: string, server: string, 
     'socket => socket.end("hello")',
     'socket => { socket.pause(); setTimeout(() => socket.resume(), 100) }',
   ],
-  'a time-out': ['{}', 'socket => {}', 'socket => { socket.setTimeout(50); socket.on("timeout", () => socket.end()) }'],
+  'a timeout': ['{}', 'socket => {}', 'socket => { socket.setTimeout(50); socket.on("timeout", () => socket.end()) }'],
   'end without a write, twice': ['{}', 'socket => {}', 'socket => { socket.end(); socket.end() }'],
 }
 

@@ -1,4 +1,4 @@
-/** A trial of services that use time, chance, HTTP, files and what Node does in other threads. */
+/** A trial of services that use time, randomness, HTTP, files and what Node does in other threads. */
 import { trial } from './programs.ts'
 
 const SERVER = `

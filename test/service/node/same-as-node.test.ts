@@ -18,7 +18,7 @@ const CASES: Readonly<Record<string, string>> = {
     await sleep(20)
     cleared.refresh(); fired.refresh()
     await sleep(20)`,
-  'a time-out of a socket that receives': `
+  'a timeout of a socket that receives': `
     const net = require('net')
     const server = net.createServer(async socket => {
       for (let i = 0; i < 4; i++) { await sleep(100); socket.write('x') }

@@ -47,13 +47,13 @@ export class CompactedLog {
       config?: Partial<TopicConfig>
       server?: Partial<ServerConfig>
       defects?: FakeEnv['defects']
-      mends?: FakeEnv['mends']
+      fixes?: FakeEnv['fixes']
       clock?: number
     } = {},
   ) {
     this.env = new FakeEnv(o.disk ?? new FakeDisk(), {
       ...(o.defects === undefined ? {} : { defects: o.defects }),
-      ...(o.mends === undefined ? {} : { mends: o.mends }),
+      ...(o.fixes === undefined ? {} : { fixes: o.fixes }),
       clock: o.clock ?? 1_000_000,
     })
     this.config = topicConfig({

@@ -1,5 +1,5 @@
 /**
- * Known behaviour cleaned-before-copied: the leader's cleaner removes a tombstone or a marker while a replica is down.
+ * Known issue cleaned-before-copied: the leader's cleaner removes a tombstone or a marker while a replica is down.
  */
 import { describe, expect, it } from 'vitest'
 import type { Log } from '../../../src/storage/log.ts'
@@ -13,8 +13,8 @@ function copy(from: Log, to: Log): void {
 }
 
 /** The replica copies the first batches, and the rest only after the cleaner has removed some of it. */
-function copiedLate(mended: boolean, write: (leader: CompactedLog) => void, rest: (leader: CompactedLog) => void) {
-  const leader = new CompactedLog(mended ? { mends: new Set(['cleaned-before-copied']) } : {})
+function copiedLate(fixed: boolean, write: (leader: CompactedLog) => void, rest: (leader: CompactedLog) => void) {
+  const leader = new CompactedLog(fixed ? { fixes: new Set(['cleaned-before-copied']) } : {})
   const env = new FakeEnv()
   const log = openLog(env)
   write(leader)
@@ -33,10 +33,10 @@ describe('a replica that comes back when the cleaner has removed', () => {
   it.each([
     [false, ['0:a=1', '1:b=1', '5:z=3'], [[2, 5]]],
     [true, ['0:a=1', '1:b=1', '2:a', '5:z=3'], [[3, 5]]],
-  ])('a tombstone keeps the value, unless that is mended (%s)', (mended, contents, gaps) => {
+  ])('a tombstone keeps the value, unless that is fixed (%s)', (fixed, contents, gaps) => {
     expect(
       copiedLate(
-        mended,
+        fixed,
         leader => leader.write('a=1', 'b=1'),
         leader => leader.write('a', 'z=1'),
       ),
@@ -47,10 +47,10 @@ describe('a replica that comes back when the cleaner has removed', () => {
     [false, []],
     [true, [[0, 1]]],
   ])(
-    'an abort marker takes the next commit of the producer for the end, unless that is mended (%s)',
-    (mended, aborted) => {
+    'an abort marker takes the next commit of the producer for the end, unless that is fixed (%s)',
+    (fixed, aborted) => {
       const { log } = copiedLate(
-        mended,
+        fixed,
         leader => leader.send('a=1', 7, 0),
         leader => leader.end(7, false).send('b=1', 7, 1).end(7, true),
       )

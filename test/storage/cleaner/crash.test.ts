@@ -127,7 +127,7 @@ class Book {
   }
 }
 
-function* life(env: Env, book: Book): Task<void> {
+function* runIncarnation(env: Env, book: Book): Task<void> {
   const manager = new LogManager(env, SERVER, () => CONFIG)
   yield* manager.load()
   const found = manager.get(TOPIC_ID, 0)
@@ -180,7 +180,7 @@ describe('a compacted log that is killed again and again', LONG, () => {
       const book = new Book()
       let now = 0
       for (let incarnation = 0; incarnation < 5; incarnation++) {
-        machine.start(env => env.spawn('life', life(env, book)))
+        machine.start(env => env.spawn('life', runIncarnation(env, book)))
         simulation.run((now += 10_000 + ((rootKey * 7919 + incarnation * 104_729) % 90_000)))
         if (simulation.crashes.length > 0)
           throw Object.assign(new Error(`root key ${rootKey}, incarnation ${incarnation}`), {

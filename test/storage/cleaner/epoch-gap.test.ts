@@ -1,5 +1,5 @@
 /**
- * Known behaviour epoch-start-behind-gap: UnifiedLog#append starts a leader epoch at the base offset of its first
+ * Known issue epoch-start-behind-gap: UnifiedLog#append starts a leader epoch at the base offset of its first
  * batch. A replica that copies a log after compaction has removed this batch therefore records a later start.
  */
 import { describe, expect, it } from 'vitest'
@@ -11,7 +11,7 @@ import { CompactedLog, keyed } from './compacted-log.ts'
 /**
  * Epoch 1 starts at offset 2 of the leader, but compaction has left only its offset 4. A follower then copies the log.
  */
-function copied(mended: boolean, observe = true) {
+function copied(fixed: boolean, observe = true) {
   const leader = new CompactedLog({ config: { segmentBytes: 100 } })
   for (const [index, text] of ['a=1', 'b=1', 'c=1', 'c=2', 'c=3'].entries()) {
     leader.log.appendAsLeader(keyed(text), index < 2 ? 0 : 1, 'client')
@@ -20,7 +20,7 @@ function copied(mended: boolean, observe = true) {
   leader.log.updateHighWatermark(5)
   leader.clean()
   expect(leader.contents()).toEqual(['0:a=1', '1:b=1', '4:c=3'])
-  const env = new FakeEnv(undefined, mended ? { mends: new Set(['epoch-start-behind-gap']) } : {})
+  const env = new FakeEnv(undefined, fixed ? { fixes: new Set(['epoch-start-behind-gap']) } : {})
   const log = openLog(env, { observe })
   for (let offset = 0; offset < 5;) {
     const bytes = leader.log.read(offset, 10_000, 5, true)
@@ -45,7 +45,7 @@ describe('a copy of a compacted log', () => {
     ])
   })
 
-  it('has it begin where the gap does, when mended', () => {
+  it('has it begin where the gap does, when fixed', () => {
     const { log, env } = copied(true)
     expect(log.endOffsetForEpoch(0)).toEqual({ epoch: 0, endOffset: 2 })
     expect([log.epochAt(4), log.latestEpoch, env.observed('epoch-behind-gap').length]).toEqual([1, 1, 1])

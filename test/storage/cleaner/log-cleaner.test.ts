@@ -117,8 +117,8 @@ describe('a batch that fails its CRC', () => {
    * The value at offset 0 is damaged on disk. The cleaner must rewrite the batch, because its other record is
    * superseded.
    */
-  const spoiled = (mended: boolean): CompactedLog => {
-    const compacted = new CompactedLog(mended ? { mends: new Set(['cleaner-trusts-crc']) } : {}).write('a=7 b=1', 'b=2')
+  const spoiled = (fixed: boolean): CompactedLog => {
+    const compacted = new CompactedLog(fixed ? { fixes: new Set(['cleaner-trusts-crc']) } : {}).write('a=7 b=1', 'b=2')
     const file = [...compacted.env.disk.files].find(([path]) => path.endsWith('00000.log'))![1]
     file.bytes[file.bytes.indexOf('7'.charCodeAt(0), 61)] = '9'.charCodeAt(0)
     return compacted.clean()
@@ -130,7 +130,7 @@ describe('a batch that fails its CRC', () => {
     expect(compacted.env.observed('cleaner-trusted-crc').map(({ baseOffset }) => baseOffset)).toEqual([0, 0])
   })
 
-  it('is left alone, and its log with it, when mended', () => {
+  it('is left alone, and its log with it, when fixed', () => {
     const compacted = spoiled(true)
     expect(compacted.contents()).toEqual(['corrupt', '0:a=9', '1:b=1', '2:b=2'])
     expect(compacted.env.observed('log-cleaned')).toEqual([])

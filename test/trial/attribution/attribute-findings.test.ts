@@ -1,7 +1,7 @@
 /** Tests that a finding is attributed to a known issue of Kafka only on evidence. */
 import { describe, expect, it } from 'vitest'
 import type { CheckResult, Finding } from '../../../checkers/contract.ts'
-import { runExcused } from '../../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../../src/trial/attribution/attribute-findings.ts'
 import { LateFixes } from '../../../src/trial/attribution/late-fixes.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
@@ -48,14 +48,14 @@ oneIn(2).each(['never-billed', 'missing-output'])(
   "a user's loss beside a late commit fails, named %s",
   async anomaly => {
     const { plan } = readPlanFile('test/trial/plans/crash-after-late-commit.trial.json')
-    const result = await runExcused(plan, billing(anomaly), {})
+    const result = await runAttributed(plan, billing(anomaly), {})
     expect([result.verdict, statuses(result, anomaly)]).toEqual(['invalid', ['bad']])
   },
 )
 
 it('attributes a stale offset in a served session to the coordinator that read it', async () => {
   const { plan } = readPlanFile('test/trial/plans/stale-offset/repro.trial.json')
-  const result = await runExcused(plan, served, {})
+  const result = await runAttributed(plan, served, {})
   expect([result.verdict, statuses(result, 'commit-regression')]).toEqual([
     'valid',
     ['coordinator-reads-stale-watermark'],
@@ -77,12 +77,12 @@ describe('a duplicate by KAFKA-14359', () => {
 
   it('is known if the run with the fix is decided, and a failure if it is not', LONG, async () => {
     const unknown = { verdict: 'unknown', reason: 'out of time' } as const
-    expect(statuses(await runExcused(plan, checked({}, {}), {}), 'duplicate')).toEqual([FIX])
-    expect(statuses(await runExcused(plan, checked({}, unknown), {}), 'duplicate')).toEqual(['bad'])
+    expect(statuses(await runAttributed(plan, checked({}, {}), {}), 'duplicate')).toEqual([FIX])
+    expect(statuses(await runAttributed(plan, checked({}, unknown), {}), 'duplicate')).toEqual(['bad'])
   })
 
   it('leaves a trial unknown that another check could not decide', LONG, async () => {
-    const result = await runExcused(plan, checked({ verdict: 'unknown', reason: 'out of time' }, {}), {})
+    const result = await runAttributed(plan, checked({ verdict: 'unknown', reason: 'out of time' }, {}), {})
     expect([result.verdict, statuses(result, 'duplicate')]).toEqual(['unknown', [FIX]])
   })
 
@@ -94,7 +94,7 @@ describe('a duplicate by KAFKA-14359', () => {
         return { ...(yield* plain.drain(context)), complete: ++runs === 1 }
       },
     }
-    expect(statuses(await runExcused(plan, workload, {}), 'duplicate')).toEqual(['bad'])
+    expect(statuses(await runAttributed(plan, workload, {}), 'duplicate')).toEqual(['bad'])
   })
 
   it('is a failure if the run with the fix parts from the original before the fix acts', LONG, async () => {
@@ -106,7 +106,7 @@ describe('a duplicate by KAFKA-14359', () => {
         yield* plain.client(context)
       },
     }
-    expect(statuses(await runExcused(plan, workload, {}), 'duplicate')).toEqual(['bad'])
+    expect(statuses(await runAttributed(plan, workload, {}), 'duplicate')).toEqual(['bad'])
   })
 
   it("explains a user's finding about that very record, and no other", LONG, async () => {
@@ -115,7 +115,7 @@ describe('a duplicate by KAFKA-14359', () => {
     const statusOf = async (records: Finding['records']): Promise<readonly string[]> => {
       const finding: Finding = { ...duplicate, anomaly: 'billed-twice', isUsers: true, ...(records && { records }) }
       const workload = checked({ verdict: 'invalid', findings: [finding] }, {})
-      return statuses(await runExcused(plan, workload, {}), 'billed-twice')
+      return statuses(await runAttributed(plan, workload, {}), 'billed-twice')
     }
     expect(await statusOf([{ key: key!, offset: offset! }])).toEqual([FIX])
     expect(await statusOf([{ key: key!, offset: offset! + 100 }])).toEqual(['bad'])

@@ -48,7 +48,7 @@ it('counts partitions that a consumer loses in the middle of its work', () => {
   expect(countsOf([revoked, sent(ApiKey.Produce), revoked, revoked])).toEqual({ 'service-rebalanced-in-work': 1 })
 })
 
-it('tells a database that was killed before its answer from one that was killed later', () => {
+it('tells a database that was killed before its response from one that was killed later', () => {
   const counts: Record<string, number> = {}
   const coverage = new ServiceCoverage(counts, ['client-3'])
   const durable = { kind: 'database-commit', phase: 'durable', client: 'client-3' } as const

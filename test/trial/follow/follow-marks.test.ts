@@ -1,4 +1,4 @@
-/** The marks of follow-ups need an invalid trial, so their floor is in a campaign with defects. */
+/** The marks of follow-ups need an invalid trial, so their threshold is in a campaign with defects. */
 import { expect, it } from 'vitest'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { runCampaign } from '../../../src/campaign/campaign.ts'

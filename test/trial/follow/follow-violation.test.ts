@@ -84,7 +84,7 @@ describe('a follow-up', () => {
     expect(runPlan(plan!, produceConsume).findings).toContainEqual(violation)
   })
 
-  it('drops the faults that have not struck at the violation', () => {
+  it('drops the faults that have not fired at the violation', () => {
     const late = { ...UNHARMED.faults[0]!, id: 50, when: { at: lead.atUs + 1 } }
     const plan = { ...UNHARMED, faults: [...UNHARMED.faults, late] }
     const followUp = followUpPlan({ plan, struck: [...struck, [50, late.when.at]] }, lead, 'carry-on', BOUNDS)

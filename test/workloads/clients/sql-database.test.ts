@@ -28,7 +28,7 @@ test('a transaction is all or nothing, and takes time on both ways', () => {
   expect(database.all('SELECT * FROM accounts')).toEqual([{ name: 'a', balance: 5 }])
 })
 
-test('what happened is there although the answer never came', () => {
+test('what happened is there although the response never came', () => {
   const env = new FakeEnv()
   const database = open()
   const done = database.transaction(env, tx => tx.run('INSERT INTO accounts VALUES (?, ?)', ['a', 5]))

@@ -13,8 +13,8 @@ import type { WorkloadDefinition } from '../define-workload.ts'
 
 const NAME = /^[a-z][a-z0-9-]*$/
 /** More machines or partitions than any trial needs; they would take minutes to start. */
-const MOST_PRODUCERS = 1_000
-const MOST_PARTITIONS = 10_000
+const MAX_PRODUCERS = 1_000
+const MAX_PARTITIONS = 10_000
 const INTERNAL_TOPICS = ['__cluster_metadata', '__consumer_offsets', '__transaction_state', '__share_group_state']
 
 export const isCount = (value: unknown, least: number, most: number): boolean =>
@@ -37,8 +37,8 @@ export function checkDefinition(definition: WorkloadDefinition): void {
       )
   }
   checkRecordCount(records, refuse)
-  if (!isCount(producers, 0, MOST_PRODUCERS))
-    refuse(`has producers: ${shown(producers)}`, `a whole number from 0 to ${MOST_PRODUCERS}`)
+  if (!isCount(producers, 0, MAX_PRODUCERS))
+    refuse(`has producers: ${shown(producers)}`, `a whole number from 0 to ${MAX_PRODUCERS}`)
   if (value !== undefined && typeof value !== 'function')
     refuse(`has a value that is ${shown(value)}`, '`value` is a function of the number of a send and its key')
   if (check !== undefined && typeof check !== 'function')
@@ -136,10 +136,10 @@ export function checkTopics(
         `names both '${other.name}' and '${name}'`,
         "names that differ only in dots and underscores collide in Kafka's metrics, and are refused",
       )
-    if (!isCount(partitions, 1, MOST_PARTITIONS))
+    if (!isCount(partitions, 1, MAX_PARTITIONS))
       refuse(
         `has partitions: ${shown(partitions)} in ${place}, '${name}'`,
-        `a whole number from 1 to ${MOST_PARTITIONS}`,
+        `a whole number from 1 to ${MAX_PARTITIONS}`,
       )
     for (const [config, value] of Object.entries(configs)) {
       const wrong =

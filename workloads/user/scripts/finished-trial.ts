@@ -291,7 +291,7 @@ function placesOf(records: UserFinding['records']): Pick<Finding, 'records'> {
 
 /** Longer than any check needs, even on a busy machine. */
 const CHECKED_WITHIN_MS = 60_000
-const MOST_FINDINGS = 100_000
+const MAX_FINDINGS = 100_000
 
 function findingsOf(name: string, check: UserCheck, trial: JudgedTrial): readonly UserFinding[] {
   const refuse = (what: string): never => {
@@ -304,14 +304,14 @@ function findingsOf(name: string, check: UserCheck, trial: JudgedTrial): readonl
   let returned: unknown
   const findings: UserFinding[] = []
   try {
-    // Only the time-out of `vm` can end synchronous code that never returns.
+    // Only the timeout of `vm` can end synchronous code that never returns.
     runInNewContext(
       'run()',
       {
         run: () => {
           returned = check(trial)
           if (!isIterable(returned)) return
-          for (const finding of returned) if (findings.push(finding as UserFinding) > MOST_FINDINGS) break
+          for (const finding of returned) if (findings.push(finding as UserFinding) > MAX_FINDINGS) break
         },
       },
       { timeout: CHECKED_WITHIN_MS },
@@ -330,7 +330,7 @@ function findingsOf(name: string, check: UserCheck, trial: JudgedTrial): readonl
   if (returned instanceof Promise) refuse('is async, but it must be a plain function: it needs no `await`')
   if (returned !== undefined && returned !== null && !isIterable(returned))
     refuse(`returned ${shownValue(returned)}, which is not a list of findings`)
-  if (findings.length > MOST_FINDINGS) refuse(`yields more than ${MOST_FINDINGS} findings`)
+  if (findings.length > MAX_FINDINGS) refuse(`yields more than ${MAX_FINDINGS} findings`)
   const strange = findings.findIndex(one => typeof one?.anomaly !== 'string' || typeof one.title !== 'string')
   if (strange >= 0) refuse(`yielded ${shownValue(findings[strange])}, which is not a finding`)
   return findings

@@ -3,7 +3,7 @@
  *
  *   the script returns                              the process is done
  *   it goes on polling after the stop signal        the process is done when no poll returns a record for `QUIET_MS`
- *   it has read everything and does something else  the process is stopped, and the trial is undecided
+ *   it has read everything and does something else  the process is stopped, and the trial is unknown
  *   records are unread, or a call has no result     the process stays unfinished: a client without progress
  */
 import { Future, type Task } from '../../../src/base/task.ts'
@@ -19,7 +19,7 @@ import { type ScriptContext, scriptContext, type ScriptSupervisor } from './scri
 /** Longer than scripts wait for more records before they finish by themselves. */
 const QUIET_MS = 5_000
 /**
- * After this many request time-outs without a record, a share group has none left. The lock on a record lasts at most
+ * After this many request timeouts without a record, a share group has none left. The lock on a record lasts at most
  * two of them, and a record may lose its lock more than once while brokers recover.
  */
 const QUIET_SHARES = 8
@@ -64,7 +64,7 @@ export function* runScript(
     // Goes on waiting if records are unread or a call has no result, so that the trial reports an unfinished client.
     if (!supervisor.goesOnForNothing) yield* ended.wait()
     else {
-      // `isIdle`: the script awaits nothing of its context. The reason of the undecided trial depends on it.
+      // `isIdle`: the script awaits nothing of its context. The reason of the unknown trial depends on it.
       supervisor.activity.endless.set(name, supervisor.isIdle)
       env.halt('shutdown')
     }

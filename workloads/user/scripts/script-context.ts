@@ -46,7 +46,7 @@ export interface ScriptContext {
    * read everything or have had enough time for it.
    */
   readonly isStopping: boolean
-  /** Clients with time-outs that fit the cluster of the plan; pass only the settings that you change. */
+  /** Clients with timeouts that fit the cluster of the plan; pass only the settings that you change. */
   consumer(config?: Partial<ConsumerConfig>): AsyncConsumer
   /** A member of a share group, which is a queue: members get single records instead of partitions. */
   shareConsumer(config: Partial<ShareConsumerConfig> & { readonly groupId: string }): AsyncShareConsumer
@@ -202,7 +202,7 @@ function withCopies(operation: OpenOperation): OpenOperation {
   }
 }
 
-/** Time-outs of consumers and producers with which groups and transactions recover before the trial is over. */
+/** Timeouts of consumers and producers with which groups and transactions recover before the trial is over. */
 function timesFor(requestTimeoutMs: number): {
   readonly membership: Partial<ConsumerConfig>
   readonly delivery: Partial<ProducerConfig>

@@ -41,7 +41,7 @@ export class TopicChanges {
     }
   }
 
-  /** Call before the request is sent, because it may have an effect without an answer. */
+  /** Call before the request is sent, because it may have an effect without a response. */
   begin(change: Change): OpenOperation | undefined {
     const { outside, recorder, spec } = this.context
     requestChange(outside, { id: -1, at: 0, client: spec.host, ...change } as TopicChange)

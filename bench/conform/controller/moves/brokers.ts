@@ -1,4 +1,4 @@
-/** The life of brokers, as the controller sees it: registration, heartbeats, log directories and producer ids. */
+/** The lifecycle of brokers, as the controller sees it: registration, heartbeats, log directories and producer ids. */
 import { DirectoryId } from '../../../../src/protocol/directory-id.ts'
 import type * as T from '../../../../src/protocol/generated/types.ts'
 import type { Move, Theme } from '../../move.ts'
@@ -55,13 +55,13 @@ function oddRegistration(turn: ControllerTurn, brokerId: number): Partial<T.Brok
 const register = controllerMove('BrokerRegistration', 5, turn => {
   const { dice, memory } = turn
   const fenced = played(turn).filter(id => memory.image.brokers.get(id)?.fenced !== false)
-  const brokerId = fenced.length > 0 && dice.chance(0.8) ? dice.pick(...fenced) : anyBroker(turn)
+  const brokerId = fenced.length > 0 && dice.withProbability(0.8) ? dice.pick(...fenced) : anyBroker(turn)
   const known = memory.image.brokers.get(brokerId)
   const body = {
     ...registration(turn, brokerId),
     previousBrokerEpoch: dice.pick(epochOf(turn, brokerId), -1),
-    ...(known !== undefined && dice.chance(0.2) && { incarnationId: known.incarnationId }),
-    ...(dice.chance(0.25) && oddRegistration(turn, brokerId)),
+    ...(known !== undefined && dice.withProbability(0.2) && { incarnationId: known.incarnationId }),
+    ...(dice.withProbability(0.25) && oddRegistration(turn, brokerId)),
   }
   return { body }
 })
@@ -80,8 +80,8 @@ function heartbeatOf(turn: ControllerTurn, brokerId: number) {
   return {
     ...sender(turn, brokerId),
     currentMetadataOffset: dice.usually(memory.now.offset, epoch, epoch - 1, -1),
-    offlineLogDirs: dice.chance(0.12) ? someDirectories() : [],
-    cordonedLogDirs: dice.chance(0.2) ? someDirectories() : null,
+    offlineLogDirs: dice.withProbability(0.12) ? someDirectories() : [],
+    cordonedLogDirs: dice.withProbability(0.2) ? someDirectories() : null,
   }
 }
 
@@ -89,8 +89,10 @@ const heartbeat = controllerMove('BrokerHeartbeat', 10, turn => {
   const { dice, memory } = turn
   const brokerId = anyBroker(turn)
   const broker = memory.image.brokers.get(brokerId)
-  const wantFence = dice.chance(broker?.fenced === true ? 0.1 : 0.35)
-  const wantShutDown = dice.chance(broker?.inControlledShutdown === true ? 0.8 : broker?.fenced === true ? 0.1 : 0.3)
+  const wantFence = dice.withProbability(broker?.fenced === true ? 0.1 : 0.35)
+  const wantShutDown = dice.withProbability(
+    broker?.inControlledShutdown === true ? 0.8 : broker?.fenced === true ? 0.1 : 0.3,
+  )
   return { body: { ...heartbeatOf(turn, brokerId), wantFence, wantShutDown } }
 })
 
@@ -128,7 +130,7 @@ const registerController = controllerMove('ControllerRegistration', 1, ({ dice, 
   body: {
     controllerId: dice.usually(STRANGER, -1),
     incarnationId: uuidOf(`run-${dice.int(1, 2)}`),
-    zkMigrationReady: dice.chance(0.2),
+    zkMigrationReady: dice.withProbability(0.2),
     listeners: dice.usually([{ name: 'CONTROLLER', ...memory.address, securityProtocol: dice.usually(0, 3, 99) }], []),
     features: dice.usually(FEATURES, []),
   },
@@ -158,7 +160,7 @@ const { ALTER_PARTITION, ELECT_LEADERS, REASSIGN, LIST_REASSIGNMENTS, ALTER_TOPI
   partitions
 const FORWARDED = [ELECT_LEADERS, REASSIGN, LIST_REASSIGNMENTS, ALTER_TOPIC, TRY_PLACEMENT, unregister, allocate]
 
-export const BROKER_LIFE: Theme = {
+export const BROKER_LIFECYCLE: Theme = {
   name: 'brokers',
   opening: startBrokers(3),
   moves: [

@@ -30,5 +30,5 @@ export const enveloped = (weight: number, moves: readonly Move[]): Move =>
     const apiVersion = drawVersion(dice, move)
     const inner = { apiKey: move.apiKey, apiVersion, body: move.draw({ ...turn, version: apiVersion }).body }
     const envelope = encodeEnvelope({ ...inner, correlationId: 7, clientId: 'forwarded' }, true)
-    return { body: { ...envelope, ...(dice.chance(0.25) && dice.pick(...DAMAGES)(envelope)) }, inner }
+    return { body: { ...envelope, ...(dice.withProbability(0.25) && dice.pick(...DAMAGES)(envelope)) }, inner }
   })

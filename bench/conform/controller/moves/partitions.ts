@@ -11,13 +11,13 @@ function isrChange(turn: ControllerTurn, partitionIndex: number) {
   const { dice, memory } = turn
   const { leader = -1, replicas = [], leaderEpoch = 0, partitionEpoch = 0 } = partitionOf(turn, partitionIndex) ?? {}
   const share = dice.pick(0, 0.5, 1, 1)
-  const mayBeFenced = dice.chance(0.15)
+  const mayBeFenced = dice.withProbability(0.15)
   const followers = replicas.filter(id => id !== leader && (mayBeFenced || memory.image.isActive(id)))
-  const valid = [leader, ...followers.filter(() => dice.chance(share))]
+  const valid = [leader, ...followers.filter(() => dice.withProbability(share))]
   const isr = [
     ...dice.usually<readonly number[]>(valid, valid.toReversed(), followers, [...valid, anyBroker(turn)], []),
   ]
-  const nearly = (epoch: number): number => (dice.chance(0.93) ? epoch : epoch + dice.pick(-1, -1, 1))
+  const nearly = (epoch: number): number => (dice.withProbability(0.93) ? epoch : epoch + dice.pick(-1, -1, 1))
   return {
     partitionIndex,
     leaderEpoch: nearly(leaderEpoch),
@@ -35,14 +35,16 @@ export const ALTER_PARTITION = controllerMove('AlterPartition', 10, turn => {
   const { dice } = turn
   const indexes = somePartitions(dice)
   const leader = partitionOf(turn, indexes[0] ?? 0)?.leader ?? -1
-  const from = sender(turn, leader >= 0 && dice.chance(0.95) ? leader : anyBroker(turn))
+  const from = sender(turn, leader >= 0 && dice.withProbability(0.95) ? leader : anyBroker(turn))
   const topic = { topicId: topicId(turn), partitions: indexes.map(index => isrChange(turn, index)) }
-  return { body: { ...from, topics: dice.chance(0.97) ? [topic] : [] } }
+  return { body: { ...from, topics: dice.withProbability(0.97) ? [topic] : [] } }
 })
 
 export const ELECT_LEADERS = controllerMove('ElectLeaders', 4, turn => {
   const { dice } = turn
-  const topicPartitions = dice.chance(0.2) ? null : [{ topic: topicName(turn), partitions: [...somePartitions(dice)] }]
+  const topicPartitions = dice.withProbability(0.2)
+    ? null
+    : [{ topic: topicName(turn), partitions: [...somePartitions(dice)] }]
   return { body: { electionType: dice.pick(0, 1), topicPartitions, timeoutMs: TIMEOUT_MS } }
 })
 
@@ -54,16 +56,16 @@ export const REASSIGN = controllerMove('AlterPartitionReassignments', 6, turn =>
     const target = dice.usually(someBrokers(turn, dice.pick(1, 2, 2, 3, 3, 4)), original, original.toReversed(), [
       turn.memory.firstBrokerId + STRANGER,
     ])
-    return { partitionIndex, replicas: dice.chance(addingReplicas.length > 0 ? 0.4 : 0.05) ? null : target }
+    return { partitionIndex, replicas: dice.withProbability(addingReplicas.length > 0 ? 0.4 : 0.05) ? null : target }
   })
-  const allowReplicationFactorChange = version === 0 || dice.chance(0.8)
+  const allowReplicationFactorChange = version === 0 || dice.withProbability(0.8)
   return {
     body: { timeoutMs: TIMEOUT_MS, allowReplicationFactorChange, topics: [{ name: topicName(turn), partitions }] },
   }
 })
 
 export const LIST_REASSIGNMENTS = controllerMove('ListPartitionReassignments', 1, turn => {
-  const topics = turn.dice.chance(0.5) ? null : [{ name: topicName(turn), partitionIndexes: [0, 1, 7] }]
+  const topics = turn.dice.withProbability(0.5) ? null : [{ name: topicName(turn), partitionIndexes: [0, 1, 7] }]
   return { body: { timeoutMs: TIMEOUT_MS, topics } }
 })
 
@@ -85,7 +87,7 @@ export const ADD_PARTITION = controllerMove('CreatePartitions', 1, turn => {
   }
 })
 
-/** Shows on how many brokers the controller may place replicas. Which it takes is left to chance. */
+/** Shows on how many brokers the controller may place replicas. Which it takes is random. */
 export const TRY_PLACEMENT = controllerMove('CreateTopics', 1, ({ dice, memory }) => {
   const topic = { name: memory.name('b'), numPartitions: 1, replicationFactor: dice.int(3, 4) }
   return { body: { topics: [topic], timeoutMs: TIMEOUT_MS, validateOnly: true } }

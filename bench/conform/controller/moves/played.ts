@@ -30,7 +30,7 @@ export const directoriesOf = (brokerId: number): string[] =>
 
 export const played = ({ memory }: ControllerTurn): number[] => NUMBERS.map(number => memory.firstBrokerId + number)
 export const anyBroker = (turn: ControllerTurn): number =>
-  turn.dice.chance(0.97) ? turn.dice.pick(...played(turn)) : turn.memory.firstBrokerId + STRANGER
+  turn.dice.withProbability(0.97) ? turn.dice.pick(...played(turn)) : turn.memory.firstBrokerId + STRANGER
 
 /** `count` different brokers, in any order. */
 export function someBrokers(turn: ControllerTurn, count: number): number[] {
@@ -47,9 +47,10 @@ export function sender(turn: ControllerTurn, brokerId: number): { brokerId: numb
   return { brokerId, brokerEpoch: turn.dice.usually(epoch, epoch, epoch - 1, epoch + 1, -1) }
 }
 
-export const topicName = ({ dice, memory }: ControllerTurn): string => memory.name(dice.chance(0.97) ? 'a' : 'b')
+export const topicName = ({ dice, memory }: ControllerTurn): string =>
+  memory.name(dice.withProbability(0.97) ? 'a' : 'b')
 export const topicId = ({ dice, memory }: ControllerTurn): string =>
-  dice.chance(0.97) ? memory.topicId(memory.name('a')) : UNKNOWN_ID
+  dice.withProbability(0.97) ? memory.topicId(memory.name('a')) : UNKNOWN_ID
 /** No partition twice: both changes would start from the same state, and Kafka stops if they do not fit together. */
 export const somePartitions = (dice: Dice): readonly number[] =>
   dice.usually<readonly number[]>([0], [1], [1], [0, 1], [0, 1], [0, 7], [])
@@ -86,7 +87,7 @@ const createTopic = controllerMove('CreateTopics', 1, turn => {
   const assignments = [0, 1].map(partitionIndex => ({ partitionIndex, brokerIds: someBrokers(turn, count) }))
   const configs = [
     { name: 'min.insync.replicas', value: dice.pick('1', '2', '2', '3') },
-    { name: 'unclean.leader.election.enable', value: String(dice.chance(0.25)) },
+    { name: 'unclean.leader.election.enable', value: String(dice.withProbability(0.25)) },
   ]
   const topic = { name: memory.name('a'), numPartitions: -1, replicationFactor: -1, assignments, configs }
   return { body: { topics: [topic], timeoutMs: TIMEOUT_MS } }

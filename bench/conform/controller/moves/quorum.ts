@@ -45,7 +45,8 @@ function topicsWith<Fields extends object>(dice: Dice, fields: Fields) {
   )
 }
 
-const orNone = <Topic>(dice: Dice, topics: readonly Topic[]): readonly Topic[] => (dice.chance(0.98) ? topics : [])
+const orNone = <Topic>(dice: Dice, topics: readonly Topic[]): readonly Topic[] =>
+  dice.withProbability(0.98) ? topics : []
 
 /** A candidate with an empty log deposes the controller, which is then elected again and has lost its soft state. */
 export const FAIL_OVER = controllerMove(
@@ -67,7 +68,7 @@ const vote = controllerMove('Vote', 5, ({ dice, memory: { now }, version }) => {
     voterDirectoryId,
     lastOffsetEpoch: dice.usually(now.epoch - dice.pick(0, 0, 1, 2), now.epoch + 1, -1),
     lastOffset: dice.usually(now.offset + dice.int(-1, 1), -1),
-    preVote: version >= 2 && dice.chance(0.5),
+    preVote: version >= 2 && dice.withProbability(0.5),
   })
   return { body: { clusterId: clusterIdOf(dice), voterId, topics: orNone(dice, topics) } }
 })
@@ -79,7 +80,9 @@ function leaderOf({ dice, memory: { now }, version }: ControllerTurn) {
     { leaderId: dice.pick(CONTROLLER, STRANGER, -1), leaderEpoch: now.epoch - 1 },
     { leaderId: -1, leaderEpoch: now.epoch + dice.int(0, 1) },
   ]
-  return version >= 1 && dice.chance(0.3) ? { leaderId: STRANGER, leaderEpoch: now.epoch + 1 } : dice.pick(...leaders)
+  return version >= 1 && dice.withProbability(0.3)
+    ? { leaderId: STRANGER, leaderEpoch: now.epoch + 1 }
+    : dice.pick(...leaders)
 }
 
 const beginEpoch = controllerMove('BeginQuorumEpoch', 3, turn => {

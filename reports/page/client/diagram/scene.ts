@@ -46,8 +46,8 @@ export interface Scene {
 export const RULER = 26
 const FOOT = 10
 const TEXT_HEIGHT = 14
-const MOST_LABELS = 160
-const MOST_MARKS = 4_000
+const MAX_LABELS = 160
+const MAX_MARKS = 4_000
 
 export const sceneHeight = (rows: number, rowHeight: number): number => RULER + rows * rowHeight + FOOT
 
@@ -82,7 +82,7 @@ function messageLines(state: ExplorerState, lanes: Scene['lanes'], width: number
 function eventMarks(state: ExplorerState, lanes: Scene['lanes'], width: number): EventMark[] {
   const { eventTimes, eventWeights, eventHosts, timeline } = state.run
   const [first, last] = [firstAtLeast(eventTimes, state.view[0]), firstAtLeast(eventTimes, state.view[1] + 1)]
-  const least = last - first > MOST_MARKS ? 2 : 1
+  const least = last - first > MAX_MARKS ? 2 : 1
   const marks: EventMark[] = []
   for (let event = first; event < last; event++) {
     const weight = eventWeights[event]!
@@ -105,7 +105,7 @@ function placeTexts(state: ExplorerState, layout: Layout, { lanes, lines, marks 
   const shown = lines.filter(({ isFaint }) => !isFaint)
   const wishes = [...eventWishes(state, layout, marks), ...messageWishes(state, layout, shown)]
     .sort((a, b) => b.rank - a.rank)
-    .slice(0, MOST_LABELS)
+    .slice(0, MAX_LABELS)
   const cursor = state.x(state.cursor, width)
   const boxes = placeLabels(wishes, {
     frame: { x: 1, y: RULER - 4, width: width - 2, height: height - RULER + 3 },

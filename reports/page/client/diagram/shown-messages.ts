@@ -7,10 +7,10 @@ import type { Scene } from './scene.ts'
  * More strong lines than this cannot be told apart. If there are more, and no filter is set, only the messages of the
  * story and the chosen message stay strong.
  */
-const MOST_STRONG = 220
-const MOST_FAINT = 2_500
+const MAX_STRONG = 220
+const MAX_FAINT = 2_500
 /** Limits the strong messages that match the reader's filter, or belong to the story. */
-const MOST_CHOSEN = 1_500
+const MAX_CHOSEN = 1_500
 
 export function chooseMessages(state: ExplorerState, lanes: Scene['lanes']): { strong: number[]; faint: number[] } {
   const { run, view, message: chosen, withRoutine } = state
@@ -32,13 +32,13 @@ export function chooseMessages(state: ExplorerState, lanes: Scene['lanes']): { s
     if (isFiltered || messageWeights[message]! >= 1 || message === chosen) strong.push(message)
     else if (withRoutine) faint.push(message)
   }
-  if (isFiltered) return { strong: thinned(strong, MOST_CHOSEN), faint }
-  if (strong.length <= MOST_STRONG) return { strong, faint: thinned(faint, MOST_FAINT) }
+  if (isFiltered) return { strong: thinned(strong, MAX_CHOSEN), faint }
+  if (strong.length <= MAX_STRONG) return { strong, faint: thinned(faint, MAX_FAINT) }
   const isOfStory = (message: number): boolean => messageWeights[message]! >= 3 || message === chosen
   const others = strong.filter(message => !isOfStory(message))
   return {
-    strong: thinned(strong.filter(isOfStory), MOST_CHOSEN),
-    faint: thinned([...others, ...faint], withRoutine ? MOST_FAINT : 300),
+    strong: thinned(strong.filter(isOfStory), MAX_CHOSEN),
+    faint: thinned([...others, ...faint], withRoutine ? MAX_FAINT : 300),
   }
 }
 

@@ -13,7 +13,7 @@ export interface Bar {
 
 export const BAR_HEIGHT = 20
 const LEAST_WIDTH = 3
-const MOST_PROCESSES = 40
+const MAX_PROCESSES = 40
 
 export interface ProcessRow {
   readonly process: string
@@ -36,7 +36,7 @@ export function processRows(all: readonly PageOperation[]): ProcessRow[] {
   const [from, to] = [Math.min(...marked.map(one => one.from)), Math.max(...marked.map(one => one.to ?? one.from))]
   const near = all.filter(one => one.from <= to && (one.to ?? Infinity) >= from)
   const chosen = new Set([...marked, ...near, ...all].map(({ process }) => process))
-  const kept = new Set([...chosen].slice(0, MOST_PROCESSES))
+  const kept = new Set([...chosen].slice(0, MAX_PROCESSES))
   return [...rows]
     .flatMap(([process, operations]) => (kept.has(process) ? [{ process, operations }] : []))
     .sort((a, b) => Number(a.process) - Number(b.process))

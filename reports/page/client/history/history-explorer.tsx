@@ -26,7 +26,7 @@ interface Props {
   readonly showKeys: () => void
 }
 
-const MOST_SHOWN = 12
+const MAX_SHOWN = 12
 
 export function HistoryExplorer({ view, operations, rows, showKeys }: Props) {
   const time = view.cursor
@@ -38,7 +38,7 @@ export function HistoryExplorer({ view, operations, rows, showKeys }: Props) {
       <div class="moment now">
         <time>{view.shown(time)}</time>
         <div aria-live="polite">
-          {here.slice(0, MOST_SHOWN).map(operation => (
+          {here.slice(0, MAX_SHOWN).map(operation => (
             <p key={operation.index} class={operation.part === 'impossible' ? 'told' : ''}>
               <b>{operation.host || `process ${operation.process}`}</b> {operationText(operation)}
               {operation.part === 'impossible' && ': no order explains it'}
@@ -46,7 +46,7 @@ export function HistoryExplorer({ view, operations, rows, showKeys }: Props) {
             </p>
           ))}
           {here.length === 0 && <p class="dim">No operation is running.</p>}
-          {here.length > MOST_SHOWN && <p class="dim">and {here.length - MOST_SHOWN} more</p>}
+          {here.length > MAX_SHOWN && <p class="dim">and {here.length - MAX_SHOWN} more</p>}
         </div>
       </div>
     </div>

@@ -219,7 +219,7 @@ function addMember(
  * its protocol, the other members are not affected.
  *
  * In this case the response waits until the new id is in the log (KAFKA-10284). Without the wait, a new coordinator
- * might know only the old id and fence the running member. In all other cases Kafka does not wait (known behaviour
+ * might know only the old id and fence the running member. In all other cases Kafka does not wait (known issue
  * unrecorded-join).
  */
 function replaceStaticMember(
@@ -259,7 +259,7 @@ function replaceStaticMember(
       // A rebalance in the meantime has already confirmed the new id, but Kafka still restores the old id
       // (GroupMetadataManager#updateStaticMemberThenRebalanceOrCompleteJoin).
       if (response.isSettled) {
-        if (scope.shard.env.mends.has('static-member-reverted')) return
+        if (scope.shard.env.fixes.has('static-member-reverted')) return
         scope.shard.env.observe({ kind: 'static-member-reverted', groupId: group.groupId, instanceId })
       }
       group.update(member, before)
@@ -291,7 +291,7 @@ function replaceStaticMember(
   }
 }
 
-/** The response contains a member id that is not in the log yet (known behaviour unrecorded-join). */
+/** The response contains a member id that is not in the log yet (known issue unrecorded-join). */
 function noteUnrecorded({ shard }: GroupScope, { groupId }: ClassicGroup, memberId: string): void {
   shard.env.observe({ kind: 'static-member-joined', groupId, memberId })
 }

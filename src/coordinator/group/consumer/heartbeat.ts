@@ -132,10 +132,10 @@ function groupFor(scope: GroupScope, groupId: string, isJoining: boolean, record
 
 type HeartbeatRequest = ConsumerGroupHeartbeatRequest
 
-/** Kafka refuses even a static member that returns under a new member id (known behaviour KAFKA-20601). */
+/** Kafka refuses even a static member that returns under a new member id (known issue KAFKA-20601). */
 function hasRoomFor(scope: GroupScope, group: ConsumerGroup, { memberId, instanceId }: HeartbeatRequest): boolean {
   if (group.members.size < scope.settings.groupConsumerMaxSize || group.members.has(memberId)) return true
-  return scope.shard.env.mends.has('KAFKA-20601') && instanceId !== null && group.staticMembers.has(instanceId)
+  return scope.shard.env.fixes.has('KAFKA-20601') && instanceId !== null && group.staticMembers.has(instanceId)
 }
 
 /** `former`: id of the static member that this member replaces. */
@@ -183,14 +183,14 @@ function memberFor(
 }
 
 /**
- * A static member can be replaced only after it has left temporarily. Known behaviour static-member-locked-out: Kafka
+ * A static member can be replaced only after it has left temporarily. Known issue static-member-locked-out: Kafka
  * refuses even the member itself, such as after a lost response.
  */
 function checkReleased(scope: GroupScope, { groupId, memberId }: HeartbeatRequest, holder: ConsumerMember): void {
   if (holder.memberEpoch === STATIC_LEAVE_EPOCH) return
   if (holder.memberId === memberId) {
     const { env } = scope.shard
-    if (env.mends.has('static-member-locked-out')) return
+    if (env.fixes.has('static-member-locked-out')) return
     env.observe({ kind: 'static-member-locked-out', groupId, memberId })
   }
   throw new ApiError(
@@ -240,10 +240,10 @@ function nextGroupEpoch(
   records: CoordinatorRecord[],
 ): { groupEpoch: number; regexes: ReadonlyMap<string, ResolvedRegex> } {
   const nowMs = scope.nowMs()
-  // In Kafka, another assignor takes effect only when something else changes (known behaviour KAFKA-20434).
+  // In Kafka, another assignor takes effect only when something else changes (known issue KAFKA-20434).
   const hasChanged =
     needsNewTarget(group, member, wanted) ||
-    (scope.shard.env.mends.has('KAFKA-20434') && changesAssignor(group, former ?? wanted.memberId, wanted))
+    (scope.shard.env.fixes.has('KAFKA-20434') && changesAssignor(group, former ?? wanted.memberId, wanted))
   const isRefreshing = scope.refreshes.isDue(group.groupId, group.groupEpoch, nowMs) || isResolutionDue(scope, group)
   if (!hasChanged && !isRefreshing && sameSubscription(wanted, member))
     return { groupEpoch: group.groupEpoch, regexes: group.regexes }

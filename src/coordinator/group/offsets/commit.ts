@@ -89,15 +89,15 @@ export function commitTransactionalOffsets(
 }
 
 /**
- * Known behaviour former-member-commits: a sender with a member id but no epoch was fenced, or has left. Its
+ * Known issue former-member-commits: a sender with a member id but no epoch was fenced, or has left. Its
  * commit has passed the validation if the group is empty, was deleted, or has become a simple group since.
- * @throws ApiError UNKNOWN_MEMBER_ID with the mend
+ * @throws ApiError UNKNOWN_MEMBER_ID with the fix
  */
 function checkFormerMember(scope: GroupScope, request: OffsetCommitRequest): void {
   const { groupId, memberId, generationIdOrMemberEpoch, topics } = request
   if (generationIdOrMemberEpoch >= 0 || memberId === '' || scope.state.consumerGroup(groupId)?.isEmpty === false) return
   const { env } = scope.shard
-  if (env.mends.has('former-member-commits')) throw new ApiError(ErrorCode.UNKNOWN_MEMBER_ID)
+  if (env.fixes.has('former-member-commits')) throw new ApiError(ErrorCode.UNKNOWN_MEMBER_ID)
   const partitions = topics.flatMap(({ name, partitions: committed }) =>
     committed.map(({ partitionIndex }) => ({ topic: name, partition: partitionIndex })),
   )

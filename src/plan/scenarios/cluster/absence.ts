@@ -1,6 +1,6 @@
 /**
  * In some plans a coordinator is away for longer than a failover takes, so that clients and brokers use up their
- * retries and time-outs. The coordinator of a group, a transactional id or a share-partition stops, and so does each
+ * retries and timeouts. The coordinator of a group, a transactional id or a share-partition stops, and so does each
  * successor as soon as it has loaded the state. Either no replica of the state partition is left, or a single one,
  * which mostly cannot write for lack of in-sync replicas.
  *
@@ -28,7 +28,7 @@ export function drawAbsence(bounds: ScenarioBounds, random: Random): ScenarioPar
     ...(families.includes('crash') ? (['restart', 'restart', 'crash'] as const) : []),
     ...(families.includes('partition') ? (['partition'] as const) : []),
   ]
-  // Services have faults of their own. The state partition might need a server that is lost for good.
+  // Services have faults of their own. The state partition might need a server that is lost permanently.
   if (states.length === 0 || stops.length === 0 || bounds.services.length > 0 || others.some(isPermanent)) return {}
   const sessionUs = msToUs(server.brokerSessionTimeoutMs)
   const { share, state, stop, left, at, awayUs } = drawOne(

@@ -1,7 +1,7 @@
 /**
  * Expiry within a trial. Kafka forgets committed offsets, transactional ids and producer ids after days. In some plans
- * one of them expires after a few request time-outs instead, some clients are idle for about that long, and a fault
- * strikes the broker that holds the state just before or after the expiry. An administrator watches the state
+ * one of them expires after a few request timeouts instead, some clients are idle for about that long, and a fault
+ * hits the broker that holds the state just before or after the expiry. An administrator watches the state
  * (checker `expiry`).
  *
  * A workload gets these settings only if its checkers know what may expire, and only while clocks agree. These draws

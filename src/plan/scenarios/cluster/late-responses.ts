@@ -1,5 +1,5 @@
 /**
- * Late answers across "away and back": one response is held up while its sender or its receiver loses a role and
+ * Late responses across "away and back": one response is held up while its sender or its receiver loses a role and
  * regains it, and arrives before the request has timed out. Only an epoch then tells that the response is outdated.
  * Some chains hold up the request instead. The roles are those of a leader, a coordinator and the active controller.
  */

@@ -1,7 +1,7 @@
 /**
  * Overdue requests: one request, and all later requests from the same sender to the same broker, are held for about the
- * delivery time-out, mostly until the sender has given up, and then arrive. Other outages are shorter than a delivery
- * time-out, so without this fault a request that a client has given up, aborted or repeated would never arrive late.
+ * delivery timeout, mostly until the sender has given up, and then arrive. Other outages are shorter than a delivery
+ * timeout, so without this fault a request that a client has given up, aborted or repeated would never arrive late.
  * Only some plans get this fault. These draws have their own random stream, so that the rest of the plan does not
  * depend on them (`scenario.ts`).
  */
@@ -42,7 +42,7 @@ export function drawOverdue(
         ...(coordinators.groups.length > 0 ? [OFFSET_COMMIT] : []),
       ),
       nth: fc.oneof(fc.integer({ min: 1, max: 8 }), fc.integer({ min: 1, max: 40 })),
-      // How long the requests are held, as a percentage of the delivery time-out.
+      // How long the requests are held, as a percentage of the delivery timeout.
       patience: fc.integer({ min: 90, max: 160 }),
     }),
     random,

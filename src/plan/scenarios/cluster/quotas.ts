@@ -44,7 +44,7 @@ const WINDOW_MS = 1_000
 /** Size of a record beside its padding. */
 const RECORD_BYTES = 100
 /** Upper limit, by assumption, of the partitions that one request creates or deletes. */
-const MOST_PARTITIONS = 12
+const MAX_PARTITIONS = 12
 
 /** Approximate number of bytes that these operations send. */
 function bytesSent(operations: readonly PlanOperation[]): number {
@@ -115,7 +115,7 @@ export function drawQuotas(
       case 'request_percentage':
         return [drawn.percentage, WINDOW_MS]
       case 'controller_mutation_rate':
-        return [drawn.partitions, (MOST_PARTITIONS / drawn.partitions) * 1_000]
+        return [drawn.partitions, (MAX_PARTITIONS / drawn.partitions) * 1_000]
       default:
         return [Math.max(1, Math.ceil(mostBytes(limited.name, operations) / drawn.seconds)), 2 * drawn.seconds * 1_000]
     }

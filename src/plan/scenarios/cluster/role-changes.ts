@@ -1,5 +1,5 @@
 /**
- * Some plans get one chain of faults in which a role changes hands faster than time-outs expire: a late answer across
+ * Some plans get one chain of faults in which a role changes hands faster than timeouts expire: a late response across
  * "away and back" (late-responses.ts), or a quick succession (successions.ts). In others a confirmation is
  * outstanding (unconfirmed.ts). The chain is the prelude of its plan (prelude.ts). These draws have their own
  * random stream, see `scenario.ts`.

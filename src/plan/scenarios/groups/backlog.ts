@@ -14,7 +14,7 @@ import { withDrafts } from '../extension.ts'
 /** Percentages of plans with bursts. Only cooperative members that commit each record commit during a rebalance. */
 const USUAL_SHARE = 8
 const SHARE_WITH_COMMITS_IN_REBALANCE = 80
-const MOST_BURSTS = 3
+const MAX_BURSTS = 3
 
 export function drawBacklog({ topics, clients, operations, chaosUs }: ScenarioBounds, random: Random): ScenarioParts {
   const { heartbeatIntervalMs, partitionAssignmentStrategy } = firstApp(clients).consumer
@@ -30,7 +30,7 @@ export function drawBacklog({ topics, clients, operations, chaosUs }: ScenarioBo
     random,
   )
   const changes = others.flatMap(({ at, forUs = Infinity }) => [at, at + forUs]).filter(at => at < chaosUs)
-  const sends = changes.slice(-MOST_BURSTS).flatMap(at =>
+  const sends = changes.slice(-MAX_BURSTS).flatMap(at =>
     Array.from({ length: size }, (_, index): OperationDraft => ({
       at,
       client: feeder.host,

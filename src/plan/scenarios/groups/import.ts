@@ -1,6 +1,6 @@
 /**
  * An import job beside the group of the `rebalance` workload (`workloads/pipeline/import-job.ts`): a classic consumer.
- * Its topic is deleted, created again and filled at about the time of its commit. This reaches the known behaviour
+ * Its topic is deleted, created again and filled at about the time of its commit. This reaches the known issue
  * offsets-by-name. These draws have their own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'

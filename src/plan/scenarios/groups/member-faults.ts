@@ -5,7 +5,7 @@
  * - A member stalls in its work until its group has given its partitions to another member, and then goes on.
  * - A member restarts, and the coordinator moves as soon as the member has its partitions again.
  *
- * Each is in a few of all plans, and in many of those whose settings make Kafka promise most at that moment. Each has
+ * Each is in a few of all plans, and in many of those whose settings make Kafka guarantee most at that moment. Each has
  * its own random stream, see `scenario.ts`.
  */
 import fc, { type Random } from 'fast-check'
@@ -46,7 +46,7 @@ const kill = (target: Target, durationUs: number): FaultAction => ({
   durationUs,
 })
 
-/** A fault can strike in the work only if the work takes time. */
+/** A fault can fire in the work only if the work takes time. */
 function withWork(operations: readonly PlanOperation[]): PlanOperation[] {
   return operations.map(one => (isInstance(one) ? { ...one, workUs: Math.max(one.workUs ?? 0, LEAST_WORK_US) } : one))
 }
@@ -100,7 +100,7 @@ export function drawStallInWork(bounds: ScenarioBounds, random: Random, share = 
   const [, successor] = operations.filter(isInstance)
   // Another member must be there to take over.
   const stay = ({ forUs: _, ...run }: Run): Run => ({ ...run, at: 0 })
-  // The coordinator of the group must fence the member, not the time-out of its transaction.
+  // The coordinator of the group must fence the member, not the timeout of its transaction.
   const outlast = (client: ClientSpec): ClientSpec => {
     if (client.kind !== 'app' || client.producer.transactionTimeoutMs === undefined) return client
     const transactionTimeoutMs = Math.max(client.producer.transactionTimeoutMs, Math.ceil(usToMs(2 * maxOutageUs)))

@@ -32,13 +32,13 @@ export function drawMembers({ basis, clients, operations, chaosUs }: ScenarioBou
   )
   // The first instance runs all the time.
   const [changer, ...others] = operations.filter(operation => operation.f === 'run')
-  const lifeOf = ({ at, forUs = Infinity }: (typeof others)[number]): number => Math.min(forUs, chaosUs - at)
-  const [longest] = others.sort((a, b) => lifeOf(b) - lifeOf(a))
+  const lifetimeOf = ({ at, forUs = Infinity }: (typeof others)[number]): number => Math.min(forUs, chaosUs - at)
+  const [longest] = others.sort((a, b) => lifetimeOf(b) - lifetimeOf(a))
   const app = clients.find(({ host }) => host === changer?.client)
   if (share >= percentage || changer === undefined || longest === undefined || app?.kind !== 'app')
     return { operations }
   const part = (of: number): number => Math.round(of * app.consumer.maxPollIntervalMs! * US_PER_MS)
-  const spareUs = Math.max(0, lifeOf(longest) - part(1))
+  const spareUs = Math.max(0, lifetimeOf(longest) - part(1))
   const at = longest.at + part(JOINED_AFTER) + Math.round((spareUs * when) / 100)
   const change = (operation: PlanOperation): PlanOperation => {
     if (operation === changer) return { ...changer, elsewhere: { at: at + part(BUSY_BEFORE), forUs: part(elsewhere) } }

@@ -1,6 +1,6 @@
 /**
- * Cuts one controller off from the other voters for good in some plans, while brokers and clients still reach it. The
- * remaining voters are a sufficient core: they must make progress alone, and no broker or client may keep using the
+ * Cuts one controller off from the other voters permanently in some plans, while brokers and clients still reach it.
+ * The remaining voters are a sufficient core: they must make progress alone, and no broker or client may keep using the
  * isolated controller (after TigerBeetle, which heals only a core before it demands progress).
  *
  * These draws have their own random stream, so that the rest of the plan does not depend on them (`scenario.ts`).
@@ -17,7 +17,7 @@ export interface CoreBounds extends Place {
   readonly families: readonly FaultFamily[]
   /** Length of the phase with faults, in microseconds. */
   readonly chaosUs: number
-  /** Faults drawn so far. If voters change or are lost for good, the rest might not be a majority. */
+  /** Faults drawn so far. If voters change or are lost permanently, the rest might not be a majority. */
   readonly others: readonly Fault[]
 }
 

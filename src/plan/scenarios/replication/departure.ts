@@ -1,5 +1,5 @@
 /**
- * In some plans one broker leaves for good, and all servers are killed once and restart. The remaining brokers are a
+ * In some plans one broker leaves permanently, and all servers are killed once and restart. The remaining brokers are a
  * sufficient core: they must make progress without the missing broker. These draws have their own random stream, see
  * `scenario.ts`.
  *
@@ -22,11 +22,11 @@ export interface DepartureBounds extends Place {
   readonly chaosUs: Micros
   /** Replicas that a partition can do without. */
   readonly spare: number
-  /** Faults drawn so far. If voters change or another server is lost for good, the rest might not suffice. */
+  /** Faults drawn so far. If voters change or another server is lost permanently, the rest might not suffice. */
   readonly others: readonly Fault[]
 }
 
-/** Of the plans in which a broker can leave for good, this percentage has one that does. */
+/** Of the plans in which a broker can leave permanently, this percentage has one that does. */
 const SHARE = 30
 
 export function drawDeparture(bounds: DepartureBounds, random: Random): ScenarioParts {
@@ -34,7 +34,7 @@ export function drawDeparture(bounds: DepartureBounds, random: Random): Scenario
   const { share, faults } = drawOne(
     fc.record({
       share: fc.integer({ min: 0, max: 99 }),
-      faults: fc.oneof(shutdownForGood(bounds), crashWhileJoiningIsr(bounds), crashAfterRegistration(bounds)),
+      faults: fc.oneof(shutdownPermanently(bounds), crashWhileJoiningIsr(bounds), crashAfterRegistration(bounds)),
     }),
     random,
   )
@@ -60,7 +60,7 @@ const killAllServers = (durationUs: Micros): FaultAction => ({
 })
 
 /** The broker shuts down. All other servers are killed within replica.lag.time.max.ms after the shutdown has begun. */
-const shutdownForGood = ({
+const shutdownPermanently = ({
   firstId,
   partitions,
   chaosUs,
@@ -90,7 +90,7 @@ const shutdownForGood = ({
     ])
 
 /**
- * The broker crashes and restarts. While the leader adds it to the ISR, it is killed for good (`struck`: the host of
+ * The broker crashes and restarts. While the leader adds it to the ISR, it is killed permanently (`struck`: the host of
  * the fault that `since` names).
  */
 const crashWhileJoiningIsr = ({

@@ -3,7 +3,7 @@
  * committed records (see exposure.ts). The first fault cuts this replica off from the other brokers, so that it cannot
  * fetch the missing records. The second fault follows when the controller may have added the replica to the ISR, and
  * cuts off all other brokers, so that the controller can elect only this replica. A correct cluster hardly ever exposes
- * a replica, so there these faults rarely strike. They are drawn from their own random stream and do not change the
+ * a replica, so there these faults rarely fire. They are drawn from their own random stream and do not change the
  * rest of the plan (`scenario.ts`).
  */
 import fc, { type Random } from 'fast-check'
@@ -16,7 +16,7 @@ import { drawOne } from '../../seed-random.ts'
 export interface ExposureBounds extends Place {
   readonly families: readonly FaultFamily[]
   /**
-   * The measure for durations of faults: twice the session time-out, in microseconds (schedule.ts). The faults of
+   * The measure for durations of faults: twice the session timeout, in microseconds (schedule.ts). The faults of
    * this file last 0.7 to 1.5 times as long.
    */
   readonly maxOutageUs: number
@@ -37,7 +37,7 @@ export function drawExposure({ families, maxOutageUs, firstId, room }: ExposureB
 
 /**
  * The two faults. The first waits for the `nth` exposure. The second waits for the next ISR change after the first
- * fault, and strikes without that change after `within`.
+ * fault, and fires without that change after `within`.
  */
 export function stranding(
   firstId: number,

@@ -20,7 +20,7 @@ export interface LateMessageBounds extends Place {
   /** Length of the phase with faults. */
   readonly chaosUs: Micros
   readonly server: ServerConfig
-  /** The measure for durations of faults, in microseconds: twice the session time-out (schedule.ts). */
+  /** The measure for durations of faults, in microseconds: twice the session timeout (schedule.ts). */
   readonly maxOutageUs: number
 }
 
@@ -56,7 +56,7 @@ export function drawLateMessages(bounds: LateMessageBounds, random: Random): Sce
     return {}
   return {
     faults: faults.map((step, index): Fault => ({ id: firstId + index, when: first, ...step })),
-    wordsOfFaults: ['words of a former life'],
+    wordsOfFaults: ['words of a former incarnation'],
   }
 }
 

@@ -65,10 +65,10 @@ export function drawLogDirs(
     random,
   )
   if (!drawn.isSeveral) return { server: {}, faults: [], words: [] }
-  const struck = families.includes('disk') ? drawn.faults.slice(0, Math.max(0, room)) : []
+  const injected = families.includes('disk') ? drawn.faults.slice(0, Math.max(0, room)) : []
   return {
     server: { logDirs: drawn.count, logDirFailureTimeoutMs: 3 * server.brokerSessionTimeoutMs },
-    faults: struck.map(({ when: trigger, kind, role, focus, pick, durationUs }, index): Fault => ({
+    faults: injected.map(({ when: trigger, kind, role, focus, pick, durationUs }, index): Fault => ({
       id: firstId + index,
       when: trigger,
       action: { kind, target: { role, ...focus, pick }, pick, durationUs },

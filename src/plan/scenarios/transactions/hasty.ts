@@ -1,7 +1,7 @@
 /**
  * Hasty producers let a produce request reach its leader after the producer has aborted the transaction. The producer
  * must abort it itself: the coordinator, which aborts a transaction after transaction.timeout.ms, raises the producer
- * epoch, and leaders then refuse the late request. Hasty producers therefore have short time-outs for requests and
+ * epoch, and leaders then refuse the late request. Hasty producers therefore have short timeouts for requests and
  * deliveries, and give up first. When one of them begins a transaction, its requests to one leader are held until it
  * may have aborted, and then arrive. These draws have their own random stream, so the rest of the plan does not depend
  * on them (`scenario.ts`).
@@ -21,14 +21,14 @@ export interface HastyBounds extends Place {
 }
 
 interface Hasty extends ScenarioParts {
-  /** The clients of the plan; some have shorter time-outs. */
+  /** The clients of the plan; some have shorter timeouts. */
   readonly clients: readonly ClientSpec[]
 }
 
 /** Of the plans with transactions, network partitions and room for one fault, this percentage gets hasty producers. */
 const SHARE = 30
 /**
- * Time-outs, and how long requests are held, in hundredths of request.timeout.ms. An idle producer may notice the
+ * Timeouts, and how long requests are held, in hundredths of request.timeout.ms. An idle producer may notice the
  * expiry of its last batch up to one request.timeout.ms late, and ends the transaction only then. Requests may
  * therefore be held much longer than a delivery may take.
  */

@@ -1,7 +1,7 @@
 /**
  * Side applications: further transactional producers beside those of a workload, each with a transactional id of its
  * own and a few transactions that go wrong in one way. Faults of the schedule reach these situations only by luck,
- * because each needs the right time-outs, operations and delay together.
+ * because each needs the right timeouts, operations and delay together.
  *
  * With transaction version 1 all transactions of a producer share one epoch, so the most can go wrong there, and more
  * of these plans have a side application. These draws have their own random streams, see `scenario.ts`.
@@ -37,7 +37,7 @@ type Transaction = Omit<Extract<OperationDraft, { f: 'transact' }>, 'f' | 'sends
 interface Script {
   /**
    * Settings of the producers that differ from the workload's. The time that a plan has to settle includes four request
-   * time-outs, so a transaction must not take longer to time out.
+   * timeouts, so a transaction must not take longer to time out.
    */
   readonly producer: Partial<ProducerConfig> & { readonly transactionTimeoutMs: number }
   readonly transactions: readonly Transaction[]
@@ -55,13 +55,13 @@ interface Situation {
 }
 
 const SITUATIONS: readonly Situation[] = [
-  { name: 'slow-app', words: 'a producer beyond its time-out', share: { 1: 28, 2: 5 }, draw: beyondTimeout },
+  { name: 'slow-app', words: 'a producer beyond its timeout', share: { 1: 28, 2: 5 }, draw: beyondTimeout },
   { name: 'twin-app', words: 'a zombie producer', share: { 1: 30, 2: 5 }, draw: zombie },
   { name: 'hasty-app', words: 'a request behind its transaction', share: { 1: 33, 2: 5 }, draw: lateRequest },
   { name: 'busy-app', words: 'a producer whose epochs run out', share: { 1: 0, 2: 6 }, draw: lastEpochs },
 ]
 
-/** Time in which the first transactions of every side application are over, if no other fault strikes. */
+/** Time in which the first transactions of every side application are over, if no other fault fires. */
 export const firstRoundUs = ({ requestTimeoutMs }: ScenarioBounds): Micros =>
   msToUs(Math.round(200 + 1.5 * requestTimeoutMs))
 

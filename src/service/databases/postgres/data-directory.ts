@@ -1,6 +1,6 @@
 /**
  * The files of a new database, as `initdb` creates them. That takes seconds, so they are kept for later processes. They
- * are the same each time, because the clock stands still and random bytes are fixed.
+ * are the same each time, because the clock is frozen and random bytes are fixed.
  */
 import { createRequire } from 'node:module'
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
@@ -52,7 +52,10 @@ async function createDatabase(pglite: PglitePackage, program: Program): Promise<
   return files
 }
 
-/** `initdb` runs in a process that PGlite starts itself, so clock and chance are replaced for all code meanwhile. */
+/**
+ * `initdb` runs in a process that PGlite starts itself, so clock and random numbers are replaced for all code
+ * meanwhile.
+ */
 async function withFixedAnswers<T>(work: () => Promise<T>): Promise<T> {
   const crypto = createRequire(import.meta.url)('node:crypto') as { randomFillSync: unknown }
   const { randomFillSync } = crypto

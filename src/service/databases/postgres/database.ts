@@ -9,7 +9,7 @@ import { CREATED_MS } from './data-directory.ts'
 import { EXTENSIONS } from '../../definition.ts'
 
 /** How many transactions can be open at once. */
-export const MOST_TRANSACTIONS = 6
+export const MAX_TRANSACTIONS = 6
 
 type Started = Promise<{ readonly processes: Processes; readonly empty: ProcessesState }>
 
@@ -21,7 +21,7 @@ function startOnce(pglite: PglitePackage, wanted: readonly string[]): Started {
   const extensions = EXTENSIONS.filter(name => wanted.includes(name))
   const known =
     started.get(extensions.join()) ??
-    Processes.start(pglite, MOST_TRANSACTIONS + 1, extensions).then(processes => ({
+    Processes.start(pglite, MAX_TRANSACTIONS + 1, extensions).then(processes => ({
       processes,
       empty: processes.take(),
     }))

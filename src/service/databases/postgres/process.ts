@@ -23,7 +23,7 @@ export interface Outside {
 /** The program leaves the code of a failed statement with this status. */
 const STATEMENT_FAILED = 100
 /** A cancelled statement may look at its latch a few times before it ends. */
-const MOST_WAITS = 100
+const MAX_WAITS = 100
 
 export interface BootOptions {
   readonly pglite: PglitePackage
@@ -159,7 +159,7 @@ export class PostgresProcess {
 
   /**
    * Handles messages of a client.
-   * @returns the answer
+   * @returns the response
    * @throws what `onWait` throws, which leaves the memory as it was at that point
    */
   handle(messages: Uint8Array): Uint8Array {
@@ -188,7 +188,7 @@ export class PostgresProcess {
   handleAtOnce(messages: Uint8Array): Uint8Array {
     let waits = 0
     this.onWait = () => {
-      invariant(++waits <= MOST_WAITS, 'PostgreSQL waits, although its statement is cancelled')
+      invariant(++waits <= MAX_WAITS, 'PostgreSQL waits, although its statement is cancelled')
       this.cancel()
     }
     return this.handle(messages)

@@ -33,7 +33,7 @@ const SEGMENT = 679_834_894
 const CONTROL = 0x9a50_3d32
 const CONTROL_SIZE = 8_192
 
-/** A clock that stands still, and random bytes that are the same each time. */
+/** A clock that is frozen, and random bytes that are the same each time. */
 export const standingStill = (): Outside => {
   let state = 1
   return {

@@ -1,4 +1,4 @@
-/** Runs SQL for the harness itself, and reads rows from the answer. */
+/** Runs SQL for the harness itself, and reads rows from the response. */
 import { errorFields, message, type Message, splitMessages, textsOf } from './protocol.ts'
 
 export type PostgresValue = string | number | boolean | null
@@ -35,7 +35,7 @@ export function statementMessages(sql: string, values: readonly PostgresValue[])
   ])
 }
 
-/** @throws PostgresError for the first error in the answer */
+/** @throws PostgresError for the first error in the response */
 export function rowsOf(answer: Uint8Array): PostgresRow[] {
   const { messages } = splitMessages(answer)
   const failure = messages.find(({ type }) => type === 'E')

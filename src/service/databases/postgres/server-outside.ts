@@ -1,4 +1,4 @@
-/** What a process of the database learns from outside: time and chance of the simulation. */
+/** What a process of the database learns from outside: time and randomness of the simulation. */
 import { msToUs } from '../../../base/time.ts'
 import type { Env, Timer } from '../../../env/env.ts'
 import type { Outside } from './process.ts'
@@ -37,7 +37,7 @@ export class ServerOutside implements Outside {
     this.slept += ms
   }
 
-  /** @returns microseconds by which the answer is late */
+  /** @returns microseconds by which the response is late */
   takeSleep(): number {
     const { slept } = this
     this.slept = 0

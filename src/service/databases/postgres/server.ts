@@ -104,7 +104,7 @@ export class PostgresServer {
     }
   }
 
-  /** Sessions that keep their process for good, as with LISTEN, can leave none for the others. */
+  /** Sessions that keep their process permanently, as with LISTEN, can leave none for the others. */
   private refuseStandstill(): void {
     this.watch = undefined
     const sessions = [...this.sessions]
@@ -259,7 +259,7 @@ const hasCommitted = (answer: Uint8Array): boolean =>
     ({ type, bytes }) => type === 'E' || (type === 'C' && textsOf(bytes, 5)[0] === 'ROLLBACK'),
   )
 
-/** Drops the answers to the first units. */
+/** Drops the responses to the first units. */
 function withoutUnits(answers: Uint8Array, count: number): Uint8Array {
   if (count === 0) return answers
   const { messages } = splitMessages(answers)

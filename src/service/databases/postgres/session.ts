@@ -14,7 +14,7 @@ const CANCELS = 80_877_102
 /** Parameters of the first message that are no settings. */
 const NO_SETTINGS: ReadonlySet<string> = new Set(['user', 'database', 'replication', 'options'])
 
-/** Type of the answer to a Parse message. */
+/** Type of the response to a Parse message. */
 const PARSED = '1'
 const LISTENS = /(?:^|;)\s*listen\b/i
 /** What PostgreSQL answers to statements that leave nothing to commit. */
@@ -33,7 +33,7 @@ export class Session {
   hasEffects = false
   /** The client has sent no Sync after its latest messages, so their transaction is open too. */
   private lacksSync = false
-  /** A unit of work has begun, and its answer is not sent yet. */
+  /** A unit of work has begun, and its response is not sent yet. */
   isBusy = false
   isClosed = false
   /** It must keep its process. */
@@ -68,7 +68,7 @@ export class Session {
     return !this.isBusy && this.units.length > 0
   }
 
-  /** The client has said goodbye, and has all answers. */
+  /** The client has said goodbye, and has all responses. */
   get isLeaving(): boolean {
     return this.reader.isOver && !this.isBusy && this.units.length === 0
   }

@@ -2,8 +2,9 @@
  * Runs the statements of several processes, of which some wait for others.
  *
  * A statement that must wait for a lock keeps its place in PostgreSQL's queue, but the code that waits cannot be kept.
- * When another process wakes it, the statement runs again from the state in which it began, with the same answers from
- * outside, up to the point where it waited. There the present state is put in place, and PostgreSQL goes on with it.
+ * When another process wakes it, the statement runs again from the state in which it began, with the same responses
+ * from outside, up to the point where it waited. There the present state is put in place, and PostgreSQL goes on with
+ * it.
  */
 import { defined, invariant } from '../../../base/assert.ts'
 import { MemoryCopy } from './memory-copies.ts'
@@ -45,7 +46,7 @@ export class Statements {
 
   /**
    * Runs messages of a client. `mayWait`: other processes may have locks. Without it, a statement that must wait fails.
-   * @returns the answer; undefined: the statement waits
+   * @returns the response; undefined: the statement waits
    */
   begin(process: PostgresProcess, messages: Uint8Array, outside: Outside, mayWait: boolean): Uint8Array | undefined {
     const { processes } = this
@@ -77,7 +78,7 @@ export class Statements {
     return this.waiting.has(process) && this.processes.isWoken(process)
   }
 
-  /** Continues a statement that waits. @returns the answer; undefined: it waits again */
+  /** Continues a statement that waits. @returns the response; undefined: it waits again */
   resume(process: PostgresProcess, outside: Outside, signal?: Signal): Uint8Array | undefined {
     const statement = defined(this.waiting.get(process), 'the process does not wait')
     this.waiting.delete(process)

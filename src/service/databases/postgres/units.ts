@@ -4,7 +4,7 @@
  */
 import { message, type Message, splitMessages, textsOf } from './protocol.ts'
 
-/** Messages after which a client waits for an answer: query, function call, sync and flush. */
+/** Messages after which a client waits for a response: query, function call, sync and flush. */
 const ENDS_UNIT = 'QFSH'
 const TERMINATE = 'X'
 const COPY_DATA = 'd'

@@ -17,7 +17,7 @@ const DROP = [0x1a]
 /** The code after it begins a block and loads the number of events. */
 const AFTER = [0x02, 0x40, 0x20, 0, 0x28, 2, 4]
 
-/** @returns the program as WebAssembly, in which waiting calls the import with the time-out as third argument */
+/** @returns the program as WebAssembly, in which waiting calls the import with the timeout as third argument */
 export function withWaitHook(program: Uint8Array): Uint8Array {
   const sections = sectionsOf(program)
   const bytesOf = (id: number): Uint8Array => sections.find(section => section.id === id)!.bytes
@@ -26,7 +26,7 @@ export function withWaitHook(program: Uint8Array): Uint8Array {
   const wanted = Buffer.from([...LOAD_EVENTS, ...DROP, ...AFTER])
   const at = code.indexOf(wanted)
   invariant(target >= 0 && at >= 0 && !code.includes(wanted, at + 1), 'the program has no place where it waits')
-  // The number of events is not needed; the time-out is the second parameter of the function.
+  // The number of events is not needed; the timeout is the second parameter of the function.
   const call = Uint8Array.from([0x41, 0, 0x20, 1, 0x10, ...encoded(target)])
   const { start, body } = functionAround(code, at)
   const inserted = at + LOAD_EVENTS.length

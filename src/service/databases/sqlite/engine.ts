@@ -1,6 +1,6 @@
 /**
- * SQLite for one process, with its operating system (the "VFS"): files, locks, clock and chance. SQLite writes and
- * syncs its own journals, so after a crash it recovers as it does on a real disk.
+ * SQLite for one process, with its operating system (the "VFS"): files, locks, clock and random numbers. SQLite writes
+ * and syncs its own journals, so after a crash it recovers as it does on a real disk.
  */
 import { DiskError } from '../../../env/disk.ts'
 import { FileLocks } from './locks.ts'

@@ -25,7 +25,7 @@ const { Module, Instance } = Reflect.get(globalThis, 'WebAssembly') as {
 }
 
 const PAGE = 65_536
-const MOST_BYTES = 2 ** 31
+const MAX_BYTES = 2 ** 31
 
 interface Compiled {
   readonly module: object
@@ -147,9 +147,9 @@ export class Wasm {
   }
 
   private grow(size: number): boolean {
-    if (size >= MOST_BYTES) return false
+    if (size >= MAX_BYTES) return false
     const { length } = this.view
-    this.memory.grow(Math.ceil((Math.min(MOST_BYTES, Math.max(size, length * 1.2)) - length) / PAGE))
+    this.memory.grow(Math.ceil((Math.min(MAX_BYTES, Math.max(size, length * 1.2)) - length) / PAGE))
     this.view = Buffer.from(this.memory.buffer)
     return true
   }

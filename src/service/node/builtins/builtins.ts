@@ -1,9 +1,9 @@
 /**
  * The modules of Node as a service sees them. Each is decided here: some are as they are, since they only compute; some
- * are replaced, since they reach time, chance or the outside; the use of all others is refused by name.
+ * are replaced, since they reach time, randomness or the outside; the use of all others is refused by name.
  */
 import { createRequire } from 'node:module'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { contextsOf } from './contexts.ts'
 import type { Parts } from './parts.ts'
 import { refusedModule, withRefusals } from './refused-module.ts'
@@ -42,8 +42,7 @@ export const PURE: ReadonlySet<string> = new Set([
   'util/types',
 ])
 
-const RUN_ALONE =
-  'run that program beside the service (`services` in the definition), or give a stand-in for the module'
+const RUN_ALONE = 'run that program beside the service (`services` in the definition), or give a stub for the module'
 
 /** Modules that are refused on use, with what the user can do instead. */
 export const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
@@ -89,17 +88,18 @@ function exportsOf(name: string): Readonly<Record<string, unknown>> {
 /** Versions of Node have different modules. */
 const isUnknown = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ERR_UNKNOWN_BUILTIN_MODULE'
 
-export function builtinsOf(life: Life, parts: Parts, sqlite: () => unknown): (name: string) => unknown {
-  const replaced = { ...replacedModules(life, parts), ...contextsOf(life, parts) }
+export function builtinsOf(incarnation: Incarnation, parts: Parts, sqlite: () => unknown): (name: string) => unknown {
+  const replaced = { ...replacedModules(incarnation, parts), ...contextsOf(incarnation, parts) }
   const loaded = new Map<string, unknown>()
   const load = (name: string): unknown => {
     // Also where Node lacks it.
     if (name === 'sqlite') return sqlite()
     const make = replaced[name]
-    if (make !== undefined) return name === 'process' ? make() : withRefusals(life, name, exportsOf(name), make())
+    if (make !== undefined)
+      return name === 'process' ? make() : withRefusals(incarnation, name, exportsOf(name), make())
     if (PURE.has(name)) return exportsOf(name)
     if (!REFUSED.has(name)) throw new Error(`No such built-in module: node:${name}`)
-    return refusedModule(life, name, exportsOf(name), ANSWERS[name], REFUSED.get(name))
+    return refusedModule(incarnation, name, exportsOf(name), ANSWERS[name], REFUSED.get(name))
   }
   return name => {
     if (!loaded.has(name)) loaded.set(name, load(name))

@@ -10,7 +10,7 @@ const NS_PER_SECOND = 1e9
 const FREE_READS = 1_000
 
 /**
- * Time as the code of one process sees it. Virtual time stands still while code runs, so a loop that waits for the next
+ * Time as the code of one process sees it. Virtual time is paused while code runs, so a loop that waits for the next
  * millisecond would never end. After many reads at one instant, each further read puts this clock ahead; then it waits
  * until virtual time has caught up.
  */

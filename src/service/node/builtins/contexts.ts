@@ -1,14 +1,17 @@
-/** `node:v8` and `node:vm` for a service: figures that do not change, and contexts with its own clock and chance. */
+/**
+ * `node:v8` and `node:vm` for a service: figures that do not change, and contexts with its own clock and random
+ * numbers.
+ */
 import * as realV8 from 'node:v8'
 import * as realVm from 'node:vm'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { dynamicCodeOf } from './dynamic-code.ts'
 import type { Parts } from './parts.ts'
 import { refuse } from './refuse.ts'
 
 const HEAP = 2 ** 25
 
-/** Gives a new context the clock and chance of the service. */
+/** Gives a new context the clock and random numbers of the service. */
 const PREPARE = `(now, random) => {
   const RealDate = Date
   const VirtualDate = function (...given) {
@@ -20,11 +23,11 @@ const PREPARE = `(now, random) => {
   Math.random = random
 }`
 
-export function contextsOf(life: Life, parts: Parts): Readonly<Record<string, () => object>> {
-  return { v8: () => v8Of(life), vm: () => vmOf(life, parts) }
+export function contextsOf(incarnation: Incarnation, parts: Parts): Readonly<Record<string, () => object>> {
+  return { v8: () => v8Of(incarnation), vm: () => vmOf(incarnation, parts) }
 }
 
-function v8Of(life: Life) {
+function v8Of(incarnation: Incarnation) {
   const heap = {
     total_heap_size: HEAP,
     total_heap_size_executable: 2 ** 20,
@@ -43,7 +46,7 @@ function v8Of(life: Life) {
   }
   const refused = Object.fromEntries(
     ['getHeapSnapshot', 'writeHeapSnapshot', 'takeCoverage', 'stopCoverage', 'setHeapSnapshotNearHeapLimit'].map(
-      name => [name, () => refuse(life, `node:v8 (${name})`)],
+      name => [name, () => refuse(incarnation, `node:v8 (${name})`)],
     ),
   )
   return {
@@ -56,11 +59,11 @@ function v8Of(life: Life) {
   }
 }
 
-function vmOf(life: Life, { clocks, chance }: Parts) {
-  const dynamic = dynamicCodeOf(life.scope!)
+function vmOf(incarnation: Incarnation, { clocks, randomSource }: Parts) {
+  const dynamic = dynamicCodeOf(incarnation.scope!)
   const prepare = <T extends object>(context: T): T => {
     const code = realVm.runInContext(PREPARE, context) as (now: () => number, random: () => number) => void
-    code(clocks.Date.now, chance.random)
+    code(clocks.Date.now, randomSource.random)
     return context
   }
   const createContext = (given: object = {}, options?: realVm.CreateContextOptions): realVm.Context =>
@@ -68,7 +71,11 @@ function vmOf(life: Life, { clocks, chance }: Parts) {
   /** Other contexts have no modules of the trial. */
   const refuseImports = (code: string, options: unknown): void => {
     if (hasLoader(options) && /\bimport\s*\(/.test(code))
-      refuse(life, 'import() in another context of node:vm', 'import the module outside, and put it into the context')
+      refuse(
+        incarnation,
+        'import() in another context of node:vm',
+        'import the module outside, and put it into the context',
+      )
   }
   class Script extends realVm.Script {
     readonly #code: string

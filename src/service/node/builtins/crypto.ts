@@ -1,9 +1,9 @@
 /**
- * `node:crypto` for a service: chance is drawn from the plan. What Node computes in other threads is computed at once,
- * and its callback follows.
+ * `node:crypto` for a service: randomness is drawn from the plan. What Node computes in other threads is computed at
+ * once, and its callback follows.
  */
 import * as realCrypto from 'node:crypto'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { keysOf } from './keys.ts'
 import { signaturesOf, webSignature } from './signatures.ts'
 import { webKeyOf } from './web-keys.ts'
@@ -21,35 +21,35 @@ type WebCrypto = realCrypto.webcrypto.Crypto
 /** Their result depends on nothing but their arguments. */
 const COMPUTED = ['argon2', 'hkdf', 'pbkdf2', 'scrypt', 'checkPrime'] as const
 
-export interface Chance {
+export interface RandomSource {
   /** Between 0 and 1, without 1. */
   random(): number
   fill<T extends ArrayBufferView | ArrayBuffer>(target: T): T
   bytes(size: number): Buffer
 }
 
-export function chanceOf(life: Life): Chance {
+export function randomSourceOf(incarnation: Incarnation): RandomSource {
   const fill = <T extends ArrayBufferView | ArrayBuffer>(target: T): T => {
     const bytes = ArrayBuffer.isView(target)
       ? new Uint8Array(target.buffer, target.byteOffset, target.byteLength)
       : new Uint8Array(target)
-    for (let at = 0; at < bytes.length; at++) bytes[at] = life.draw() & 0xff
+    for (let at = 0; at < bytes.length; at++) bytes[at] = incarnation.draw() & 0xff
     return target
   }
   return {
-    random: () => ((life.draw() >>> 5) * 2 ** 26 + (life.draw() >>> 6)) / 2 ** 53,
+    random: () => ((incarnation.draw() >>> 5) * 2 ** 26 + (incarnation.draw() >>> 6)) / 2 ** 53,
     fill,
     bytes: size => fill(Buffer.alloc(size)),
   }
 }
 
-export function mathOf({ random }: Chance): Math {
+export function mathOf({ random }: RandomSource): Math {
   const math = Object.create(Object.getPrototypeOf(Math) as object, Object.getOwnPropertyDescriptors(Math)) as Math
   Object.defineProperty(math, 'random', { value: random, writable: true, configurable: true })
   return math
 }
 
-function randomUUID({ bytes }: Chance): string {
+function randomUUID({ bytes }: RandomSource): string {
   const drawn = bytes(UUID_BYTES)
   drawn[6] = (drawn[6]! & VERSION[0]) | VERSION[1]
   drawn[8] = (drawn[8]! & VARIANT[0]) | VARIANT[1]
@@ -58,7 +58,7 @@ function randomUUID({ bytes }: Chance): string {
 }
 
 /** `crypto`, the global. */
-export function webcryptoOf(life: Life, chance: Chance): WebCrypto {
+export function webcryptoOf(incarnation: Incarnation, randomSource: RandomSource): WebCrypto {
   const { webcrypto } = realCrypto
   const subtle = new Proxy(webcrypto.subtle, {
     get(target, name) {
@@ -67,23 +67,23 @@ export function webcryptoOf(life: Life, chance: Chance): WebCrypto {
       return (...args: Given) => {
         const drawn =
           name === 'generateKey'
-            ? webKeyOf(life, chance, args)
+            ? webKeyOf(incarnation, randomSource, args)
             : name === 'sign'
-              ? webSignature(chance, args)
+              ? webSignature(randomSource, args)
               : undefined
-        return life.hold(Promise.resolve(drawn ?? method.apply(target, args)))
+        return incarnation.hold(Promise.resolve(drawn ?? method.apply(target, args)))
       }
     },
   })
   return Object.create(webcrypto, {
-    getRandomValues: { value: chance.fill, enumerable: true },
-    randomUUID: { value: () => randomUUID(chance), enumerable: true },
+    getRandomValues: { value: randomSource.fill, enumerable: true },
+    randomUUID: { value: () => randomUUID(randomSource), enumerable: true },
     subtle: { value: subtle, enumerable: true },
   }) as WebCrypto
 }
 
-export function cryptoOf(life: Life, chance: Chance, webcrypto: WebCrypto) {
-  const { fill, bytes, random } = chance
+export function cryptoOf(incarnation: Incarnation, randomSource: RandomSource, webcrypto: WebCrypto) {
+  const { fill, bytes, random } = randomSource
   /** Calls back with what the function returns or throws. */
   const later = (done: Done, code: () => unknown): void => {
     let outcome: Given
@@ -92,7 +92,7 @@ export function cryptoOf(life: Life, chance: Chance, webcrypto: WebCrypto) {
     } catch (error) {
       outcome = [error]
     }
-    life.later(() => done(...(outcome as [unknown])))
+    incarnation.later(() => done(...(outcome as [unknown])))
   }
   /** Functions of `node:crypto` return their value, or pass it to a callback. */
   const either = <T>(done: unknown, code: () => T): T | undefined => {
@@ -104,7 +104,7 @@ export function cryptoOf(life: Life, chance: Chance, webcrypto: WebCrypto) {
     const sync = Reflect.get(realCrypto, `${name}Sync`) as Method
     return [name, (...given: Given) => later(given.at(-1) as Done, () => sync(...(given.slice(0, -1) as never[])))]
   })
-  const { sign, ...signers } = signaturesOf(chance)
+  const { sign, ...signers } = signaturesOf(randomSource)
   const signing = Object.entries({ sign, verify: realCrypto.verify }).map(([name, method]: [string, Method]) => {
     const arity = name === 'sign' ? 3 : 4
     return [name, (...given: Given) => either(given[arity], () => method(...(given.slice(0, arity) as never[])))]
@@ -123,7 +123,7 @@ export function cryptoOf(life: Life, chance: Chance, webcrypto: WebCrypto) {
     ...realCrypto,
     ...Object.fromEntries([...computed, ...signing]),
     ...signers,
-    ...keysOf(life, chance, later),
+    ...keysOf(incarnation, randomSource, later),
     randomBytes: (size: number, done?: unknown) => either(done, () => bytes(size)),
     pseudoRandomBytes: (size: number, done?: unknown) => either(done, () => bytes(size)),
     randomFillSync(target: Buffer, ...given: Given) {
@@ -135,7 +135,7 @@ export function cryptoOf(life: Life, chance: Chance, webcrypto: WebCrypto) {
         part(target, given)
         return target
       }),
-    randomUUID: () => randomUUID(chance),
+    randomUUID: () => randomUUID(randomSource),
     randomInt,
     getRandomValues: fill,
     webcrypto,

@@ -1,6 +1,6 @@
 /** Web events in virtual time: `AbortSignal.timeout`, the time stamps of events, and messages between ports. */
 import { EventEmitter } from 'node:events'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import type { Timers } from './timers.ts'
 import { instancesOf } from './callable.ts'
 import { guarded } from './process.ts'
@@ -43,16 +43,16 @@ type Listener = (value: unknown) => void
 /** One end of a `MessageChannel`, with the methods of an event target and of an emitter. */
 class Port extends EventEmitter {
   peer: Port | undefined = undefined
-  private readonly life: Life
+  private readonly incarnation: Incarnation
   private handler: Listener | null = null
   private isStarted = false
   private readonly waiting: unknown[] = []
 
-  constructor(life: Life) {
+  constructor(incarnation: Incarnation) {
     super()
-    this.life = life
+    this.incarnation = incarnation
     this.on('newListener', name => {
-      if (name === 'message') life.later(() => this.start())
+      if (name === 'message') incarnation.later(() => this.start())
     })
   }
 
@@ -68,7 +68,7 @@ class Port extends EventEmitter {
   postMessage(value: unknown, transfer?: unknown): void {
     const { peer } = this
     const copy = structuredClone(value, (Array.isArray(transfer) ? { transfer } : transfer) as { transfer?: [] })
-    if (peer !== undefined) this.life.later(() => peer.take(copy))
+    if (peer !== undefined) this.incarnation.later(() => peer.take(copy))
   }
 
   start(): void {
@@ -88,7 +88,7 @@ class Port extends EventEmitter {
   }
 
   close(): void {
-    for (const port of [this, this.peer]) if (port !== undefined) this.life.later(() => port.emit('close'))
+    for (const port of [this, this.peer]) if (port !== undefined) this.incarnation.later(() => port.emit('close'))
     if (this.peer !== undefined) this.peer.peer = undefined
     this.peer = undefined
   }
@@ -112,11 +112,11 @@ class Port extends EventEmitter {
 }
 
 export function messagesOf(
-  life: Life,
+  incarnation: Incarnation,
 ): Readonly<Record<'MessageChannel' | 'MessagePort' | 'BroadcastChannel', unknown>> {
   class MessageChannel {
-    readonly port1 = new Port(life)
-    readonly port2 = new Port(life)
+    readonly port1 = new Port(incarnation)
+    readonly port2 = new Port(incarnation)
 
     constructor() {
       this.port1.peer = this.port2
@@ -128,7 +128,7 @@ export function messagesOf(
     readonly name: string
 
     constructor(name: string) {
-      super(life)
+      super(incarnation)
       this.name = name
       const others = channels.get(name) ?? new Set()
       channels.set(name, others.add(this))
@@ -136,7 +136,7 @@ export function messagesOf(
 
     override postMessage(value: unknown): void {
       for (const other of channels.get(this.name)!)
-        if (other !== this) life.later(() => other.take(structuredClone(value)))
+        if (other !== this) incarnation.later(() => other.take(structuredClone(value)))
     }
 
     override close(): void {
@@ -147,4 +147,5 @@ export function messagesOf(
   return { MessageChannel, MessagePort: Port, BroadcastChannel }
 }
 
-export const queueMicrotaskOf = (life: Life) => (code: () => void) => queueMicrotask(guarded(life, code))
+export const queueMicrotaskOf = (incarnation: Incarnation) => (code: () => void) =>
+  queueMicrotask(guarded(incarnation, code))

@@ -1,8 +1,8 @@
 /**
  * The globals of a service. Each global of Node is decided here: most only compute and are as they are; those that
- * reach time, chance or the outside are replaced; the use of the others is refused.
+ * reach time, randomness or the outside are replaced; the use of the others is refused.
  */
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { queueMicrotaskOf } from './events.ts'
 import { SilentObserver } from './clock.ts'
 import { jsonOf } from './json.ts'
@@ -10,7 +10,7 @@ import type { Parts } from './parts.ts'
 import { refuse } from './refuse.ts'
 
 /** Names of the globals that a service does not get from the harness. */
-export function globalsOf(life: Life, parts: Parts): Record<string, unknown> {
+export function globalsOf(incarnation: Incarnation, parts: Parts): Record<string, unknown> {
   const { clocks, output, webcrypto, process } = parts
   const globals: Record<string, unknown> = {
     ...parts.globals,
@@ -23,7 +23,7 @@ export function globalsOf(life: Life, parts: Parts): Record<string, unknown> {
     // Packages for decorators add to it.
     Reflect: Object.defineProperties({}, Object.getOwnPropertyDescriptors(Reflect)),
     WeakRef: StrongRef,
-    WebAssembly: assemblyOf(life),
+    WebAssembly: assemblyOf(incarnation),
     console: output.console,
     crypto: webcrypto,
     fetch: (...given: Parameters<typeof fetch>) => parts.fetch()(...given),
@@ -36,11 +36,11 @@ export function globalsOf(life: Life, parts: Parts): Record<string, unknown> {
     },
     performance: clocks.performance,
     process,
-    queueMicrotask: queueMicrotaskOf(life),
+    queueMicrotask: queueMicrotaskOf(incarnation),
   }
   for (const name of REFUSED_GLOBALS)
     globals[name] = function () {
-      refuse(life, name, 'use the package ws, or give a stand-in for the module')
+      refuse(incarnation, name, 'use the package ws, or give a stub for the module')
     }
   return globals
 }
@@ -80,10 +80,10 @@ interface Assembly {
 }
 
 /** Node compiles in other threads; virtual time waits for it. */
-function assemblyOf(life: Life): object {
+function assemblyOf(incarnation: Incarnation): object {
   const real = Reflect.get(globalThis, 'WebAssembly') as Assembly
   const held = (name: keyof Assembly) => ({
-    value: (...given: readonly unknown[]) => life.hold(real[name](...given)),
+    value: (...given: readonly unknown[]) => incarnation.hold(real[name](...given)),
     writable: true,
     configurable: true,
   })

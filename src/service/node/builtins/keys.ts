@@ -3,8 +3,8 @@
  * cannot be seeded, so private keys are made from drawn numbers and then imported.
  */
 import * as realCrypto from 'node:crypto'
-import type { Life } from '../life.ts'
-import type { Chance } from './crypto.ts'
+import type { Incarnation } from '../incarnation.ts'
+import type { RandomSource } from './crypto.ts'
 import { withNamedValues } from './callable.ts'
 import { refuse } from './refuse.ts'
 
@@ -37,9 +37,9 @@ export const CURVES: Readonly<Record<string, readonly [name: string, jwk: string
   secp256k1: ['secp256k1', 'secp256k1', 32],
 }
 
-export function keysOf(life: Life, chance: Chance, later: Later) {
+export function keysOf(incarnation: Incarnation, randomSource: RandomSource, later: Later) {
   const pair = (type: string, options: KeyPairOptions = {}): readonly [unknown, unknown] => {
-    const privateKey = privateKeyOf(life, chance, type, options)
+    const privateKey = privateKeyOf(incarnation, randomSource, type, options)
     const { publicKeyEncoding: forPublic, privateKeyEncoding: forPrivate } = options
     const publicKey = realCrypto.createPublicKey(privateKey)
     return [
@@ -48,9 +48,9 @@ export function keysOf(life: Life, chance: Chance, later: Later) {
     ]
   }
   const secret = (type: string, { length }: { readonly length: number }) =>
-    realCrypto.createSecretKey(chance.bytes(Math.floor(length / 8)))
+    realCrypto.createSecretKey(randomSource.bytes(Math.floor(length / 8)))
   const prime = (size: number, { bigint = false } = {}) => {
-    const found = primeOf(chance, size)
+    const found = primeOf(randomSource, size)
     return bigint ? found : new Uint8Array(bytesOf(found, Math.ceil(size / 8))).buffer
   }
   const generateKeyPair = (type: string, options: KeyPairOptions, done: Done): void =>
@@ -74,7 +74,7 @@ export function keysOf(life: Life, chance: Chance, later: Later) {
       const ecdh = realCrypto.createECDH(curve)
       const size = CURVES[curve]?.[2] ?? 32
       ecdh.generateKeys = ((encoding?: 'hex', format?: 'compressed') => {
-        ecdh.setPrivateKey(scalarOf(chance, size))
+        ecdh.setPrivateKey(scalarOf(randomSource, size))
         return ecdh.getPublicKey(encoding!, format)
       }) as typeof ecdh.generateKeys
       return ecdh
@@ -82,21 +82,30 @@ export function keysOf(life: Life, chance: Chance, later: Later) {
   }
 }
 
-export function privateKeyOf(life: Life, chance: Chance, type: string, options: KeyPairOptions): realCrypto.KeyObject {
+export function privateKeyOf(
+  incarnation: Incarnation,
+  randomSource: RandomSource,
+  type: string,
+  options: KeyPairOptions,
+): realCrypto.KeyObject {
   const simple = PREFIXES[type]
   if (simple !== undefined) {
-    const der = Buffer.concat([Buffer.from(simple[0], 'hex'), chance.bytes(simple[1])])
+    const der = Buffer.concat([Buffer.from(simple[0], 'hex'), randomSource.bytes(simple[1])])
     return realCrypto.createPrivateKey({ key: der, format: 'der', type: 'pkcs8' })
   }
   const curve = CURVES[options.namedCurve ?? '']
-  if (type === 'ec' && curve !== undefined) return curveKey(chance, curve)
-  if (type === 'rsa') return rsaKey(chance, options.modulusLength ?? 2048, BigInt(options.publicExponent ?? 65_537))
-  return refuse(life, `a key of the type ${type}`, 'read a key from a file')
+  if (type === 'ec' && curve !== undefined) return curveKey(randomSource, curve)
+  if (type === 'rsa')
+    return rsaKey(randomSource, options.modulusLength ?? 2048, BigInt(options.publicExponent ?? 65_537))
+  return refuse(incarnation, `a key of the type ${type}`, 'read a key from a file')
 }
 
-function curveKey(chance: Chance, [name, crv, size]: readonly [string, string, number]): realCrypto.KeyObject {
+function curveKey(
+  randomSource: RandomSource,
+  [name, crv, size]: readonly [string, string, number],
+): realCrypto.KeyObject {
   const ecdh = realCrypto.createECDH(name)
-  const d = scalarOf(chance, size)
+  const d = scalarOf(randomSource, size)
   ecdh.setPrivateKey(d)
   const point = ecdh.getPublicKey()
   const [x, y] = [point.subarray(1, 1 + size), point.subarray(1 + size)]
@@ -105,16 +114,16 @@ function curveKey(chance: Chance, [name, crv, size]: readonly [string, string, n
 }
 
 /** Below the order of all curves that have keys of this size. */
-export function scalarOf({ bytes }: Chance, size: number): Buffer {
+export function scalarOf({ bytes }: RandomSource, size: number): Buffer {
   const drawn = bytes(size)
   drawn[0] = size === 66 ? 0 : drawn[0]! & 0x7f
   return drawn
 }
 
-function rsaKey(chance: Chance, size: number, e: bigint): realCrypto.KeyObject {
+function rsaKey(randomSource: RandomSource, size: number, e: bigint): realCrypto.KeyObject {
   const half = Math.ceil(size / 2)
   for (;;) {
-    const [p, q] = [primeOf(chance, half), primeOf(chance, size - half)]
+    const [p, q] = [primeOf(randomSource, half), primeOf(randomSource, size - half)]
     const order = (p - 1n) * (q - 1n)
     if (p === q || order % e === 0n) continue
     const d = inverse(e, order)
@@ -125,7 +134,7 @@ function rsaKey(chance: Chance, size: number, e: bigint): realCrypto.KeyObject {
 }
 
 /** The next prime after a drawn number with both highest bits set. */
-function primeOf({ bytes }: Chance, size: number): bigint {
+function primeOf({ bytes }: RandomSource, size: number): bigint {
   const drawn = BigInt(`0x${bytes(Math.ceil(size / 8)).toString('hex')}`) >> BigInt((8 - (size % 8)) % 8)
   let candidate = drawn | (3n << BigInt(size - 2)) | 1n
   while (!realCrypto.checkPrimeSync(candidate)) candidate += 2n

@@ -1,11 +1,11 @@
 /** `node:os` for a service: a small machine of its own. */
 import * as realOs from 'node:os'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { addressOf } from './net/addresses.ts'
 
 const MEMORY = 2 ** 30
 
-export function osOf({ env }: Life) {
+export function osOf({ env }: Incarnation) {
   return {
     EOL: '\n',
     arch: () => 'x64',

@@ -2,7 +2,7 @@
 import * as realConsole from 'node:console'
 import { Readable, Writable } from 'node:stream'
 import { format, inspect, stripVTControlCharacters } from 'node:util'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import type { clocksOf } from './clock.ts'
 
 type Done = (error?: Error | null) => void
@@ -10,12 +10,12 @@ type Done = (error?: Error | null) => void
 export class OutputStream extends Writable {
   readonly fd: number
   readonly isTTY = false
-  private readonly life: Life
+  private readonly incarnation: Incarnation
   private rest = ''
 
-  constructor(life: Life, fd: number) {
+  constructor(incarnation: Incarnation, fd: number) {
     super({ decodeStrings: false })
-    this.life = life
+    this.incarnation = incarnation
     this.fd = fd
   }
 
@@ -38,20 +38,21 @@ export class OutputStream extends Writable {
   }
 
   private take(text: string): void {
-    const { life } = this
-    if (life.isOver) return
+    const { incarnation } = this
+    if (incarnation.isOver) return
     const lines = (this.rest + text).split('\n')
     this.rest = lines.pop()!
     // NestJS and others colour their lines also where there is no terminal.
-    for (const line of lines) life.surroundings.wrote(line.includes('\u001B') ? stripVTControlCharacters(line) : line)
+    for (const line of lines)
+      incarnation.surroundings.wrote(line.includes('\u001B') ? stripVTControlCharacters(line) : line)
   }
 }
 
 export type Output = ReturnType<typeof outputOf>
 
-export function outputOf(life: Life, clocks: ReturnType<typeof clocksOf>) {
-  const stdout = new OutputStream(life, 1)
-  const stderr = new OutputStream(life, 2)
+export function outputOf(incarnation: Incarnation, clocks: ReturnType<typeof clocksOf>) {
+  const stdout = new OutputStream(incarnation, 1)
+  const stderr = new OutputStream(incarnation, 2)
   // A service without a terminal or a pipe has no input.
   const stdin = Object.assign(Readable.from([]), { fd: 0 })
   const flush = (): void => {

@@ -1,8 +1,10 @@
-/** The replaced parts of Node for one life of a service. What few services use is made when it is first needed. */
-import type { Life } from '../life.ts'
+/**
+ * The replaced parts of Node for one incarnation of a service. What few services use is made when it is first needed.
+ */
+import type { Incarnation } from '../incarnation.ts'
 import type { ModuleLoader } from '../modules/module-loader.ts'
 import { clocksOf } from './clock.ts'
-import { type Chance, chanceOf, mathOf, webcryptoOf } from './crypto.ts'
+import { type RandomSource, randomSourceOf, mathOf, webcryptoOf } from './crypto.ts'
 import { abortSignalOf, eventsOf, messagesOf } from './events.ts'
 import { type FileModules, filesOf } from './fs/file-module.ts'
 import { fetchOf } from './http/fetch.ts'
@@ -19,7 +21,7 @@ type Made<T extends (...given: never[]) => unknown> = ReturnType<T>
 export interface Parts {
   readonly timers: Made<typeof timersOf>
   readonly clocks: Made<typeof clocksOf>
-  readonly chance: Chance
+  readonly randomSource: RandomSource
   readonly output: Output
   readonly net: () => NetModule
   readonly tls: () => NetModule
@@ -46,26 +48,26 @@ export function lazy<T>(make: () => T): () => T {
   return () => (made ??= { value: make() }).value
 }
 
-export function partsOf(life: Life, options: PartsOptions): Parts {
-  const timers = timersOf(life)
-  const clocks = clocksOf(life.env)
-  const chance = chanceOf(life)
-  const output = outputOf(life, clocks)
-  const net = lazy(() => netOf(life, timers.globals))
-  const tls = lazy(() => tlsOf(life, timers.globals))
+export function partsOf(incarnation: Incarnation, options: PartsOptions): Parts {
+  const timers = timersOf(incarnation)
+  const clocks = clocksOf(incarnation.env)
+  const randomSource = randomSourceOf(incarnation)
+  const output = outputOf(incarnation, clocks)
+  const net = lazy(() => netOf(incarnation, timers.globals))
+  const tls = lazy(() => tlsOf(incarnation, timers.globals))
   const http = lazy(() =>
-    httpOf(life, timers.globals, {
+    httpOf(incarnation, timers.globals, {
       plain: given => net().connect(given),
       secure: given => tls().connect(given),
     }),
   )
-  const process = processOf(life, { clocks, output, builtin: options.builtin }, options)
-  const zlib = lazy(() => zlibOf(life))
-  life.flush = output.flush
+  const process = processOf(incarnation, { clocks, output, builtin: options.builtin }, options)
+  const zlib = lazy(() => zlibOf(incarnation))
+  incarnation.flush = output.flush
   return {
     timers,
     clocks,
-    chance,
+    randomSource,
     output,
     net,
     tls,
@@ -73,16 +75,16 @@ export function partsOf(life: Life, options: PartsOptions): Parts {
     zlib,
     loader: options.loader,
     process,
-    files: lazy(() => filesOf(life, process.cwd, output, chance)),
-    webcrypto: webcryptoOf(life, chance),
+    files: lazy(() => filesOf(incarnation, process.cwd, output, randomSource)),
+    webcrypto: webcryptoOf(incarnation, randomSource),
     globals: {
       ...timers.globals,
       ...eventsOf(clocks.performance.now),
-      ...messagesOf(life),
+      ...messagesOf(incarnation),
       ...compressionStreamsOf(zlib),
       AbortSignal: abortSignalOf(timers.globals),
-      Math: mathOf(chance),
+      Math: mathOf(randomSource),
     },
-    fetch: lazy(() => fetchOf(life, timers.globals, http())),
+    fetch: lazy(() => fetchOf(incarnation, timers.globals, http())),
   }
 }

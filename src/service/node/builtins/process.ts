@@ -4,7 +4,7 @@ import util, { format } from 'node:util'
 import { resolve } from 'node:path'
 import { decodeLeniently } from '../../../base/file-text.ts'
 import { noteGiven, noteVariable, readForService } from '../env-files.ts'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import type { clocksOf } from './clock.ts'
 import type { Output } from './output.ts'
 import { refuse } from './refuse.ts'
@@ -44,21 +44,21 @@ export interface ProcessParts {
   readonly builtin: (name: string) => unknown
 }
 
-export function processOf(life: Life, parts: ProcessParts, options: ProcessOptions): NodeJS.Process {
-  const { signals } = life
-  const properties = { ...identityOf(parts, options), ...controlsOf(life, parts), ...figuresOf(parts) }
+export function processOf(incarnation: Incarnation, parts: ProcessParts, options: ProcessOptions): NodeJS.Process {
+  const { signals } = incarnation
+  const properties = { ...identityOf(parts, options), ...controlsOf(incarnation, parts), ...figuresOf(parts) }
   for (const name of SHARED) Object.assign(properties, { [name]: process[name] })
-  for (const name of REFUSED) Object.assign(properties, { [name]: () => refuse(life, `process.${name}`) })
+  for (const name of REFUSED) Object.assign(properties, { [name]: () => refuse(incarnation, `process.${name}`) })
   Object.defineProperties(signals, Object.getOwnPropertyDescriptors(properties))
   Object.defineProperties(signals, {
     exitCode: {
       enumerable: true,
-      get: () => life.exitCode,
+      get: () => incarnation.exitCode,
       set(code: number | string | undefined) {
-        life.exitCode = code === undefined || code === null ? undefined : Number(code)
+        incarnation.exitCode = code === undefined || code === null ? undefined : Number(code)
       },
     },
-    _exiting: { get: () => life.isExiting },
+    _exiting: { get: () => incarnation.isExiting },
     // Libraries recognize Node by it.
     [Symbol.toStringTag]: { value: 'process' },
   })
@@ -127,23 +127,23 @@ function environmentOf(given: Record<string, string>): Record<string, string> {
   })
 }
 
-function controlsOf(life: Life, { output }: ProcessParts) {
+function controlsOf(incarnation: Incarnation, { output }: ProcessParts) {
   return {
-    exit: (code?: number | string | null): never => life.exit(code),
-    reallyExit: (code?: number): never => life.exit(code),
-    abort: (): never => life.die('aborted'),
+    exit: (code?: number | string | null): never => incarnation.exit(code),
+    reallyExit: (code?: number): never => incarnation.exit(code),
+    abort: (): never => incarnation.die('aborted'),
     kill(pid: number, signal: string | number = 'SIGTERM'): boolean {
-      life.requireAlive()
+      incarnation.requireAlive()
       if (Math.abs(pid) !== PID && pid !== 0) throw systemError('ESRCH', 'kill')
-      if (signal !== 0) life.kill(typeof signal === 'number' ? signalOf(signal) : signal)
+      if (signal !== 0) incarnation.kill(typeof signal === 'number' ? signalOf(signal) : signal)
       return true
     },
     nextTick(code: (...given: readonly unknown[]) => void, ...given: readonly unknown[]): void {
-      process.nextTick(guarded(life, code), ...given)
+      process.nextTick(guarded(incarnation, code), ...given)
     },
-    emitWarning: (warning: string | Error, ...given: readonly unknown[]) => warn(life, output, warning, given),
-    setUncaughtExceptionCaptureCallback: (code: ((error: unknown) => void) | null) => void (life.capture = code),
-    hasUncaughtExceptionCaptureCallback: () => life.capture !== null,
+    emitWarning: (warning: string | Error, ...given: readonly unknown[]) => warn(incarnation, output, warning, given),
+    setUncaughtExceptionCaptureCallback: (code: ((error: unknown) => void) | null) => void (incarnation.capture = code),
+    hasUncaughtExceptionCaptureCallback: () => incarnation.capture !== null,
     setSourceMapsEnabled() {},
     sourceMapsEnabled: false,
     ref: (handle: { ref?(): void }) => handle.ref?.(),
@@ -176,21 +176,26 @@ function figuresOf({ clocks: { hrtime, uptime } }: ProcessParts) {
 
 /** The function does nothing after the end of the process, and its errors end the process. */
 export const guarded =
-  <T extends readonly unknown[]>(life: Life, code: (...given: T) => void) =>
+  <T extends readonly unknown[]>(incarnation: Incarnation, code: (...given: T) => void) =>
   (...given: T): void => {
-    if (life.isOver) return
+    if (incarnation.isOver) return
     try {
       code(...given)
     } catch (error) {
-      life.fail(error)
+      incarnation.fail(error)
     }
   }
 
-function warn(life: Life, { stderr }: Output, warning: string | Error, [type, code]: readonly unknown[]): void {
+function warn(
+  incarnation: Incarnation,
+  { stderr }: Output,
+  warning: string | Error,
+  [type, code]: readonly unknown[],
+): void {
   const options = (typeof type === 'object' && type !== null ? type : { type, code }) as Record<string, unknown>
   const error = typeof warning === 'string' ? new Error(warning) : warning
   if (typeof warning === 'string') error.name = typeof options['type'] === 'string' ? options['type'] : 'Warning'
   if (typeof options['code'] === 'string') Object.assign(error, { code: options['code'] })
   stderr.write(`(node:${PID}) ${format(`${error.name}: ${error.message}`)}\n`)
-  process.nextTick(guarded(life, () => void life.signals.emit('warning', error)))
+  process.nextTick(guarded(incarnation, () => void incarnation.signals.emit('warning', error)))
 }

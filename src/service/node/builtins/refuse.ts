@@ -2,12 +2,12 @@
  * Refuses what the simulation cannot offer: with a sentence that names the package that needs it, and what to do
  * instead.
  */
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 
 const PACKAGE = /node_modules\/((?:@[^/\\]+\/)?[^/\\]+)(?!.*node_modules\/)/
 
 /**
- * The package, or else the file, that runs now. Its name is all that a reader needs: a stand-in replaces a package.
+ * The package, or else the file, that runs now. Its name is all that a reader needs: a stub replaces a package.
  */
 function asker(): string {
   const frames = (new Error().stack ?? '').split('\n').slice(1)
@@ -22,9 +22,9 @@ export class RefusedError extends Error {
 }
 
 /** @throws RefusedError The service also logs its sentence, because libraries may catch the error. */
-export function refuse(life: Life, what: string, instead = 'give a stand-in for that module'): never {
-  life.requireAlive()
+export function refuse(incarnation: Incarnation, what: string, instead = 'give a stub for that module'): never {
+  incarnation.requireAlive()
   const sentence = `${asker()} asked for ${what}, which the simulation does not offer: ${instead}`
-  life.surroundings.wrote(sentence)
+  incarnation.surroundings.wrote(sentence)
   throw new RefusedError(sentence)
 }

@@ -1,4 +1,4 @@
-/** Modules of Node that reach time, chance or the outside, made of the replaced parts. */
+/** Modules of Node that reach time, randomness or the outside, made of the replaced parts. */
 import * as realAsyncHooks from 'node:async_hooks'
 import * as realChannels from 'node:diagnostics_channel'
 import { builtinModules, createRequire, isBuiltin } from 'node:module'
@@ -6,7 +6,7 @@ import * as realPerfHooks from 'node:perf_hooks'
 import * as realUtil from 'node:util'
 import * as realWorkers from 'node:worker_threads'
 import { sep } from 'node:path'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { type ModuleLoader, modulePaths } from '../modules/module-loader.ts'
 import { callable } from './callable.ts'
 import { monitorEventLoopDelay, SilentObserver } from './clock.ts'
@@ -18,12 +18,16 @@ import { osOf } from './os.ts'
 
 export type Modules = Readonly<Record<string, () => object>>
 
-export function replacedModules(life: Life, parts: Parts): Modules {
-  return { ...networkModules(life, parts), ...timeModules(life, parts), ...threadModules(life, parts) }
+export function replacedModules(incarnation: Incarnation, parts: Parts): Modules {
+  return {
+    ...networkModules(incarnation, parts),
+    ...timeModules(incarnation, parts),
+    ...threadModules(incarnation, parts),
+  }
 }
 
-function networkModules(life: Life, { net, tls, http, files }: Parts): Modules {
-  const dns = lazy(() => dnsOf(life))
+function networkModules(incarnation: Incarnation, { net, tls, http, files }: Parts): Modules {
+  const dns = lazy(() => dnsOf(incarnation))
   const client = () => {
     const { Agent, ClientRequest, globalAgent } = http().http
     return { Agent, ClientRequest, globalAgent }
@@ -45,7 +49,10 @@ function networkModules(life: Life, { net, tls, http, files }: Parts): Modules {
   }
 }
 
-function timeModules(life: Life, { clocks, timers, chance, webcrypto, output, process, zlib }: Parts): Modules {
+function timeModules(
+  incarnation: Incarnation,
+  { clocks, timers, randomSource, webcrypto, output, process, zlib }: Parts,
+): Modules {
   const { performance } = clocks
   const util = () => ({
     ...realUtil,
@@ -66,8 +73,8 @@ function timeModules(life: Life, { clocks, timers, chance, webcrypto, output, pr
   })
   return {
     console: () => output.console,
-    crypto: () => cryptoOf(life, chance, webcrypto),
-    os: () => osOf(life),
+    crypto: () => cryptoOf(incarnation, randomSource, webcrypto),
+    os: () => osOf(incarnation),
     perf_hooks: () => ({
       ...realPerfHooks,
       performance,
@@ -85,16 +92,16 @@ function timeModules(life: Life, { clocks, timers, chance, webcrypto, output, pr
   }
 }
 
-function threadModules(life: Life, { loader, globals, process }: Parts): Modules {
+function threadModules(incarnation: Incarnation, { loader, globals, process }: Parts): Modules {
   return {
-    async_hooks: () => hooksOf(life),
-    diagnostics_channel: () => channelsOf(life),
+    async_hooks: () => hooksOf(incarnation),
+    diagnostics_channel: () => channelsOf(incarnation),
     module: () => moduleOf(loader()),
     tty: () =>
-      refusedModule(life, 'tty', createRequire(import.meta.url)('node:tty') as Record<string, unknown>, {
+      refusedModule(incarnation, 'tty', createRequire(import.meta.url)('node:tty') as Record<string, unknown>, {
         isatty: () => false,
       }),
-    worker_threads: () => workersOf(life, globals, process),
+    worker_threads: () => workersOf(incarnation, globals, process),
   }
 }
 
@@ -144,17 +151,17 @@ function moduleOf(loader: ModuleLoader): object {
 }
 
 /** Hooks of a process that has ended would go on for the whole thread, and slow it down. */
-function hooksOf(life: Life) {
-  life.keepsContext = true
+function hooksOf(incarnation: Incarnation) {
+  incarnation.keepsContext = true
   class AsyncLocalStorage<T> extends realAsyncHooks.AsyncLocalStorage<T> {
     constructor(...given: readonly unknown[]) {
       super(...(given as []))
-      life.cleanups.push(() => this.disable())
+      incarnation.cleanups.push(() => this.disable())
     }
   }
   const createHook = (callbacks: realAsyncHooks.HookCallbacks): realAsyncHooks.AsyncHook => {
     const hook = realAsyncHooks.createHook(callbacks)
-    life.cleanups.push(() => void hook.disable())
+    incarnation.cleanups.push(() => void hook.disable())
     return hook
   }
   return { ...realAsyncHooks, AsyncLocalStorage, createHook }
@@ -163,8 +170,8 @@ function hooksOf(life: Life) {
 let processes = 0
 
 /** Node has one set of channels for the thread; each process gets names of its own. */
-function channelsOf(life: Life) {
-  const prefix = `${life.env.node}/${++processes}/`
+function channelsOf(incarnation: Incarnation) {
+  const prefix = `${incarnation.env.node}/${++processes}/`
   const own = (name: string | symbol) => (typeof name === 'string' ? prefix + name : name)
   const { Channel, channel, hasSubscribers, subscribe, unsubscribe } = realChannels
   const tracing = Reflect.get(realChannels, 'tracingChannel') as ((name: unknown) => unknown) | undefined
@@ -179,7 +186,7 @@ function channelsOf(life: Life) {
   }
 }
 
-function workersOf(life: Life, globals: Parts['globals'], process: NodeJS.Process) {
+function workersOf(incarnation: Incarnation, globals: Parts['globals'], process: NodeJS.Process) {
   const { BroadcastChannel, MessageChannel, MessagePort } = globals
   const shared = new Map<unknown, unknown>()
   const own = {
@@ -199,6 +206,6 @@ function workersOf(life: Life, globals: Parts['globals'], process: NodeJS.Proces
     receiveMessageOnPort: (port: { receive(): unknown }) => port.receive(),
     threadName: process.title,
   }
-  const instead = 'let the service do that work in its own thread, or give a stand-in for the module'
-  return refusedModule(life, 'worker_threads', realWorkers as unknown as Record<string, unknown>, own, instead)
+  const instead = 'let the service do that work in its own thread, or give a stub for the module'
+  return refusedModule(incarnation, 'worker_threads', realWorkers as unknown as Record<string, unknown>, own, instead)
 }

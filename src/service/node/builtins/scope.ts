@@ -2,7 +2,7 @@
  * The global object of a service: its own, so that it sees neither what other services assign there nor what the
  * harness and Node keep there, such as the real client behind `fetch`.
  */
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { runningProcess } from '../thread.ts'
 import { DynamicCode, type Import } from './dynamic-code.ts'
 
@@ -37,7 +37,7 @@ function pureDescriptors(): PropertyDescriptorMap {
 export type Scope = Record<PropertyKey, unknown>
 
 /** `globals`: what the service gets in place of the globals of Node. They get `Function` and `eval`, too. */
-export function scopeOf(life: Life, globals: Record<string, unknown>, load: Import): Scope {
+export function scopeOf(incarnation: Incarnation, globals: Record<string, unknown>, load: Import): Scope {
   if (pure === undefined) {
     pure = pureDescriptors()
     keepUndeclared()
@@ -57,7 +57,7 @@ export function scopeOf(life: Life, globals: Record<string, unknown>, load: Impo
   scope['Function'] = dynamic.Function
   Object.defineProperty(scope, 'eval', { value: dynamic.eval, writable: true, configurable: true })
   scope['global'] = scope['globalThis'] = scope
-  life.scope = scope
+  incarnation.scope = scope
   return scope
 }
 

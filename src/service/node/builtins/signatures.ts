@@ -1,10 +1,10 @@
 /**
- * Signatures with elliptic curves (ECDSA). Each needs a secret number, which OpenSSL draws by real chance; here it
- * comes from the plan, so that a signed record is the same in each run.
+ * Signatures with elliptic curves (ECDSA). Each needs a secret number, which OpenSSL draws from real randomness; here
+ * it comes from the plan, so that a signed record is the same in each run.
  */
 import * as realCrypto from 'node:crypto'
 import { types } from 'node:util'
-import type { Chance } from './crypto.ts'
+import type { RandomSource } from './crypto.ts'
 import { bytesOf, CURVES, inverse, scalarOf } from './keys.ts'
 
 const { KeyObject } = realCrypto
@@ -20,7 +20,7 @@ const ORDERS: Readonly<Record<string, bigint>> = {
 type Encoding = 'der' | 'ieee-p1363'
 type Key = Parameters<typeof realCrypto.createPrivateKey>[0] | realCrypto.KeyObject | realCrypto.webcrypto.CryptoKey
 
-/** The key, if it belongs to a curve; undefined: Node signs without chance, or reports what is wrong. */
+/** The key, if it belongs to a curve; undefined: Node signs without randomness, or reports what is wrong. */
 function curveKeyOf(given: Key): realCrypto.KeyObject | undefined {
   try {
     const isWrapped = typeof given === 'object' && 'key' in given
@@ -41,7 +41,7 @@ function curveKeyOf(given: Key): realCrypto.KeyObject | undefined {
 const numberOf = (bytes: Uint8Array): bigint => BigInt(`0x${Buffer.from(bytes).toString('hex')}`)
 
 /** FIPS 186-5, 6.4.1 */
-function signed(chance: Chance, key: realCrypto.KeyObject, digest: Buffer, encoding: Encoding): Buffer {
+function signed(randomSource: RandomSource, key: realCrypto.KeyObject, digest: Buffer, encoding: Encoding): Buffer {
   const curve = key.asymmetricKeyDetails!.namedCurve!
   const order = ORDERS[curve]!
   const [name, , size] = CURVES[curve]!
@@ -49,7 +49,7 @@ function signed(chance: Chance, key: realCrypto.KeyObject, digest: Buffer, encod
   const surplus = Math.max(0, digest.length * 8 - order.toString(2).length)
   const z = numberOf(digest) >> BigInt(surplus)
   const ecdh = realCrypto.createECDH(name)
-  const k = scalarOf(chance, size)
+  const k = scalarOf(randomSource, size)
   ecdh.setPrivateKey(k)
   const r = numberOf(ecdh.getPublicKey().subarray(1, 1 + size)) % order
   const s = (inverse(numberOf(k), order) * (z + r * d)) % order
@@ -71,7 +71,7 @@ const encodingOf = (key: Key): Encoding =>
   (typeof key === 'object' && (Reflect.get(key, 'dsaEncoding') as Encoding | undefined)) || 'der'
 
 /** `sign`, `createSign` and `Sign` of `node:crypto`. */
-export function signaturesOf(chance: Chance) {
+export function signaturesOf(randomSource: RandomSource) {
   const sign = (algorithm: string | null | undefined, data: Uint8Array, given: Key): Buffer => {
     const key = curveKeyOf(given)
     if (key === undefined) return realCrypto.sign(algorithm, data, given as realCrypto.KeyObject)
@@ -79,7 +79,7 @@ export function signaturesOf(chance: Chance) {
       .createHash(algorithm ?? 'sha256')
       .update(data)
       .digest()
-    return signed(chance, key, digest, encodingOf(given))
+    return signed(randomSource, key, digest, encodingOf(given))
   }
   const createSign = (algorithm: string, options?: object): realCrypto.Sign => {
     const signer = realCrypto.createSign(algorithm, options)
@@ -97,7 +97,7 @@ export function signaturesOf(chance: Chance) {
       sign(given: Key, encoding?: BufferEncoding) {
         const key = curveKeyOf(given)
         if (key === undefined) return signReally.call(signer, given as string, encoding as 'hex')
-        const signature = signed(chance, key, hash.digest(), encodingOf(given))
+        const signature = signed(randomSource, key, hash.digest(), encodingOf(given))
         return encoding === undefined || encoding === null ? signature : signature.toString(encoding)
       },
     }) as realCrypto.Sign
@@ -110,8 +110,11 @@ export function signaturesOf(chance: Chance) {
   return { sign, createSign, Sign }
 }
 
-/** `subtle.sign`; undefined: Node does it without chance, or reports what is wrong. */
-export function webSignature(chance: Chance, [algorithm, key, data]: readonly unknown[]): ArrayBuffer | undefined {
+/** `subtle.sign`; undefined: Node does it without randomness, or reports what is wrong. */
+export function webSignature(
+  randomSource: RandomSource,
+  [algorithm, key, data]: readonly unknown[],
+): ArrayBuffer | undefined {
   const { name, hash } = (algorithm ?? {}) as { readonly name?: string; readonly hash?: string | { name: string } }
   const maySign = (key as realCrypto.webcrypto.CryptoKey | undefined)?.usages?.includes('sign') === true
   const curveKey = maySign && name?.toUpperCase() === 'ECDSA' ? curveKeyOf(key as Key) : undefined
@@ -121,5 +124,5 @@ export function webSignature(chance: Chance, [algorithm, key, data]: readonly un
     ? new Uint8Array(data.buffer, data.byteOffset, data.byteLength)
     : new Uint8Array(data as ArrayBuffer)
   const digest = realCrypto.createHash(hashName.replace('-', '')).update(bytes).digest()
-  return new Uint8Array(signed(chance, curveKey, digest, 'ieee-p1363')).buffer
+  return new Uint8Array(signed(randomSource, curveKey, digest, 'ieee-p1363')).buffer
 }

@@ -2,7 +2,7 @@
 import { promisify } from 'node:util'
 import { msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../env/env.ts'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { immediate, shortTimer } from '../pace.ts'
 
 /** Node takes longer delays, and those below 1, as 1. */
@@ -16,7 +16,7 @@ interface Signalled {
 }
 
 export class Timeout {
-  private readonly life: Life
+  private readonly incarnation: Incarnation
   private readonly ms: number
   private readonly callback: () => void
   private readonly repeats: boolean
@@ -25,9 +25,9 @@ export class Timeout {
   private isReferenced = true
   private isCleared = false
 
-  constructor(life: Life, callback: () => void, ms: unknown, repeats: boolean) {
-    this.life = life
-    this.callback = life.inContext(callback)
+  constructor(incarnation: Incarnation, callback: () => void, ms: unknown, repeats: boolean) {
+    this.incarnation = incarnation
+    this.callback = incarnation.inContext(callback)
     const given = Number(ms)
     this.ms = given >= 1 && given <= LONGEST_MS ? Math.trunc(given) : 1
     this.repeats = repeats
@@ -35,18 +35,18 @@ export class Timeout {
   }
 
   private start(): void {
-    const { life } = this
+    const { incarnation } = this
     this.timer?.cancel()
     const isShort = this.ms === 1 && !this.repeats
-    const polls = isShort ? life.polls + 1 : 0
-    this.timer = life.env.timer(isShort ? shortTimer(polls) : msToUs(this.ms), () => this.fire(polls))
-    if (this.isReferenced) this.release ??= life.handles.hold()
+    const polls = isShort ? incarnation.polls + 1 : 0
+    this.timer = incarnation.env.timer(isShort ? shortTimer(polls) : msToUs(this.ms), () => this.fire(polls))
+    if (this.isReferenced) this.release ??= incarnation.handles.hold()
   }
 
   private fire(polls: number): void {
-    const { life } = this
+    const { incarnation } = this
     const fired = this.timer
-    life.enter(this.callback, polls)
+    incarnation.enter(this.callback, polls)
     // The callback may have refreshed or closed this timer.
     if (this.timer !== fired) return
     if (this.repeats) this.start()
@@ -55,7 +55,7 @@ export class Timeout {
 
   ref(): this {
     this.isReferenced = true
-    if (this.timer !== undefined) this.release ??= this.life.handles.hold()
+    if (this.timer !== undefined) this.release ??= this.incarnation.handles.hold()
     return this
   }
 
@@ -113,10 +113,10 @@ class TimerNumbers {
 }
 
 /** The functions that a service finds as globals, in `node:timers` and in `node:timers/promises`. */
-export function timersOf(life: Life) {
+export function timersOf(incarnation: Incarnation) {
   const numbers = new TimerNumbers()
   const start = (callback: () => void, ms: unknown, repeats: boolean): Timeout => {
-    const timeout = new Timeout(life, callback, ms, repeats)
+    const timeout = new Timeout(incarnation, callback, ms, repeats)
     numbers.give(timeout)
     return timeout
   }
@@ -129,7 +129,7 @@ export function timersOf(life: Life) {
   const setInterval = (callback: Callback, ms?: number, ...args: readonly unknown[]): Timeout =>
     start(() => callback(...args), ms, true)
   const setImmediate = (callback: Callback, ...args: readonly unknown[]): Immediate =>
-    new Immediate(life, () => callback(...args))
+    new Immediate(incarnation, () => callback(...args))
 
   /** Resolves with `value`, or rejects when the signal aborts. */
   const wait = <T>(
@@ -181,12 +181,12 @@ class Immediate {
   private readonly timer: Timer
   private release: (() => void) | undefined
 
-  constructor(life: Life, callback: () => void) {
-    this.release = life.handles.hold()
-    const polls = life.polls + 1
-    const bound = life.inContext(callback)
-    this.timer = life.env.timer(immediate(polls), () => {
-      life.enter(bound, polls)
+  constructor(incarnation: Incarnation, callback: () => void) {
+    this.release = incarnation.handles.hold()
+    const polls = incarnation.polls + 1
+    const bound = incarnation.inContext(callback)
+    this.timer = incarnation.env.timer(immediate(polls), () => {
+      incarnation.enter(bound, polls)
       this.unref()
     })
   }

@@ -1,7 +1,7 @@
 /** `subtle.generateKey` of a service: keys drawn from the plan, and then imported. */
 import { createPublicKey, type KeyObject, webcrypto } from 'node:crypto'
-import type { Life } from '../life.ts'
-import type { Chance } from './crypto.ts'
+import type { Incarnation } from '../incarnation.ts'
+import type { RandomSource } from './crypto.ts'
 import { CURVES, privateKeyOf } from './keys.ts'
 
 type Usage = webcrypto.KeyUsage
@@ -20,19 +20,23 @@ const BLOCK_BITS: Readonly<Record<string, number>> = { 'SHA-1': 512, 'SHA-256': 
 const PUBLIC: ReadonlySet<Usage> = new Set<Usage>(['verify', 'encrypt', 'wrapKey'])
 
 /** undefined: Node reports what is wrong with the algorithm. */
-export function webKeyOf(life: Life, chance: Chance, given: readonly unknown[]): Promise<unknown> | undefined {
+export function webKeyOf(
+  incarnation: Incarnation,
+  randomSource: RandomSource,
+  given: readonly unknown[],
+): Promise<unknown> | undefined {
   const [first, extractable, usages] = given as [Algorithm | string, boolean, Usage[]]
   const algorithm = typeof first === 'string' ? { name: first } : first
   const { name = '', length, hash } = algorithm
   if (/^(?:HMAC|AES-)/i.test(name)) {
     const bits = length ?? BLOCK_BITS[typeof hash === 'object' ? hash.name : (hash ?? '')] ?? 512
-    return webcrypto.subtle.importKey('raw', chance.bytes(bits / 8), algorithm, extractable, usages)
+    return webcrypto.subtle.importKey('raw', randomSource.bytes(bits / 8), algorithm, extractable, usages)
   }
   const type = /^RSA/i.test(name) ? 'rsa' : /^EC/i.test(name) ? 'ec' : name.toLowerCase()
   const { namedCurve = '', modulusLength = 2048, publicExponent = [1, 0, 1] } = algorithm
   if (type === 'ec' ? !(namedCurve in CURVES) : !/^(?:rsa|ed25519|ed448|x25519|x448)$/.test(type)) return undefined
   const exponent = Number(`0x${Buffer.from(publicExponent).toString('hex')}`)
-  const key = privateKeyOf(life, chance, type, { namedCurve, modulusLength, publicExponent: exponent })
+  const key = privateKeyOf(incarnation, randomSource, type, { namedCurve, modulusLength, publicExponent: exponent })
   return pairOf(algorithm, [extractable, usages], key)
 }
 

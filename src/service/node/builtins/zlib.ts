@@ -3,7 +3,7 @@
  */
 import { Duplex, type Transform } from 'node:stream'
 import * as realZlib from 'node:zlib'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { callable, oldStyle } from './callable.ts'
 
 const TAKES_US = 50
@@ -52,7 +52,7 @@ function compress(stream: Internals, piece: Uint8Array): boolean {
   }
 }
 
-export function zlibOf(life: Life): Readonly<Record<string, unknown>> {
+export function zlibOf(incarnation: Incarnation): Readonly<Record<string, unknown>> {
   const exports: Record<string, unknown> = { ...realZlib }
   for (const name of [...KINDS, ...OTHER_KINDS]) {
     const Real = Reflect.get(realZlib, name) as StreamClass | undefined
@@ -60,7 +60,7 @@ export function zlibOf(life: Life): Readonly<Record<string, unknown>> {
     const Stream = callable(
       class extends oldStyle(Real) {
         override _transform(piece: Uint8Array, _encoding: string, done: Done): void {
-          if (compress(this as unknown as Internals, piece)) life.later(done, TAKES_US)
+          if (compress(this as unknown as Internals, piece)) incarnation.later(done, TAKES_US)
         }
       },
     )
@@ -69,12 +69,12 @@ export function zlibOf(life: Life): Readonly<Record<string, unknown>> {
   }
   for (const [name, code] of Object.entries(realZlib)) {
     const sync: unknown = Reflect.get(realZlib, `${name}Sync`)
-    if (typeof code === 'function' && typeof sync === 'function') exports[name] = withCallback(life, sync)
+    if (typeof code === 'function' && typeof sync === 'function') exports[name] = withCallback(incarnation, sync)
   }
   return exports
 }
 
-function withCallback(life: Life, sync: Function) {
+function withCallback(incarnation: Incarnation, sync: Function) {
   return (input: unknown, ...given: readonly unknown[]): void => {
     const done = given.at(-1) as Done
     let outcome: readonly [Error | null, unknown?]
@@ -83,7 +83,7 @@ function withCallback(life: Life, sync: Function) {
     } catch (error) {
       outcome = [error as Error]
     }
-    life.later(() => done(...outcome), TAKES_US)
+    incarnation.later(() => done(...outcome), TAKES_US)
   }
 }
 

@@ -48,8 +48,8 @@ export function withoutTypes(file: string, source: string, definesFields: boolea
   // Addresses of mail contain the character, too.
   if (/(?:^|[\s(])@\w/.test(source)) withSyntax(file, source, visit, { isTyped: true })
   const text = prologue + edits.applied(source)
-  const mend = definesFields ? () => undefined : removeBareFields
-  return withSyntax(file, text, mend, { isTyped: true, converts: true })
+  const fix = definesFields ? () => undefined : removeBareFields
+  return withSyntax(file, text, fix, { isTyped: true, converts: true })
 }
 
 const importsAndMeta = (edits: Edits): Readonly<Record<string, Visit>> => ({

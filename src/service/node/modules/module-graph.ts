@@ -1,6 +1,6 @@
 /**
- * Links and runs the ES modules of one life of a service, in the order that the language prescribes: all modules that a
- * module imports run before it, and it waits for those with `await` outside of functions.
+ * Links and runs the ES modules of one incarnation of a service, in the order that the language prescribes: all modules
+ * that a module imports run before it, and it waits for those with `await` outside of functions.
  */
 import { dirname } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -1,4 +1,4 @@
-/** Loads the modules of a service anew for one life of its process, as `require` and `import` would. */
+/** Loads the modules of a service anew for one incarnation of its process, as `require` and `import` would. */
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -107,7 +107,7 @@ export class ModuleLoader {
   private locate(id: string, from: string, kind: Kind, parent?: CommonModule): Located | OtherModule {
     const { builtin, resolver, standIns } = this.options
     const standIn = standIns.get(id) ?? standIns.get(id.replace(/^node:/, ''))
-    // A stand-in may load the module that it replaces.
+    // A stub may load the module that it replaces.
     if (standIn !== undefined && standIn !== from) return this.at(standIn, parent)
     const exports = this.options.replaced?.get(id)
     if (exports !== undefined) return { exports }
@@ -281,5 +281,5 @@ const invalidName = (id: unknown): Error =>
       )
 
 function nativeAddOn(file: string): Error {
-  return new Error(`${file} is a native add-on, which the simulation cannot run: give a stand-in for its package`)
+  return new Error(`${file} is a native add-on, which the simulation cannot run: give a stub for its package`)
 }

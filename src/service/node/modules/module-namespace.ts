@@ -11,7 +11,7 @@ export function emptyNamespace(): Namespace {
 
 /**
  * Adds names in the order of their characters, as in Node. Those that are there already stay as they are. Values that
- * do not change are plain properties, so that the code that reads them is as quick in each life as in the first.
+ * do not change are plain properties, so that the code that reads them is as quick in each incarnation as in the first.
  */
 export function addNames(namespace: Namespace, getters: Getters, isChanging: (name: string) => boolean): void {
   for (const name of [...getters.keys()].sort()) {

@@ -1,7 +1,7 @@
 /**
  * Services compile JSON schemas when they start: @platformatic/kafka spends most of its start on it, with the package
- * `ajv`, and fastify does the same. Each life compiles the schemas of the last one, and calls few of them. So a schema
- * that was compiled before is known to be right, and is only compiled when it is called.
+ * `ajv`, and fastify does the same. Each incarnation compiles the schemas of the last one, and calls few of them. So a
+ * schema that was compiled before is known to be right, and is only compiled when it is called.
  */
 import { withSlashes } from '../../../base/native-path.ts'
 
@@ -25,7 +25,7 @@ const FILE = /\/node_modules\/ajv\/dist\/core\.js$/
 export class KnownSchemas {
   private readonly known = new Set<string>()
 
-  /** Changes the class of this life, if the file is that of `ajv`. */
+  /** Changes the class of this incarnation, if the file is that of `ajv`. */
   speedUp(file: string, exported: unknown): void {
     if (!FILE.test(withSlashes(file))) return
     const { prototype } = (exported as { readonly default?: { readonly prototype?: Ajv } }).default ?? {}
@@ -49,7 +49,7 @@ export class KnownSchemas {
         })
         try {
           const validate = compile.call(this, schema, isMeta)
-          // Each life must log the same.
+          // Each incarnation must log the same.
           if (text !== undefined && !hasLogged) known.add(text)
           return validate
         } finally {

@@ -1,6 +1,6 @@
 /**
  * Compiles modules of a service once for each process of the harness. Their code becomes a function that takes the
- * service's globals as parameters, so that each life of the service can run it anew with globals of its own.
+ * service's globals as parameters, so that each incarnation of the service can run it anew with globals of its own.
  */
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'

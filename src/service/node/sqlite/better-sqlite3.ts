@@ -122,11 +122,11 @@ class BetterDatabase {
   }
 
   table(): never {
-    refuse(this.#host.life, 'a virtual table of SQLite in JavaScript', 'fill a temporary table')
+    refuse(this.#host.incarnation, 'a virtual table of SQLite in JavaScript', 'fill a temporary table')
   }
 
   loadExtension(): never {
-    refuse(this.#host.life, 'an extension of SQLite', 'define its functions with `function`')
+    refuse(this.#host.incarnation, 'an extension of SQLite', 'define its functions with `function`')
   }
 
   close(): void {

@@ -1,35 +1,35 @@
 /** What the modules for SQLite need of the process in which they run, and what a trial learns from them. */
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { Overlay } from '../builtins/fs/overlay.ts'
 import { Connection, type ConnectionObserver, type ConnectionOptions } from '../../databases/sqlite/connection.ts'
 import { Engine } from '../../databases/sqlite/engine.ts'
 import type { Storage } from '../../databases/sqlite/storage.ts'
 
 export class SqliteHost {
-  readonly life: Life
+  readonly incarnation: Incarnation
   private readonly folder: () => string
-  /** Each life has its own, and its memory is freed with the life. */
+  /** Each incarnation has its own, and its memory is freed with the incarnation. */
   private engine: Engine | undefined = undefined
 
   /** @param folder the working directory */
-  constructor(life: Life, folder: () => string) {
-    this.life = life
+  constructor(incarnation: Incarnation, folder: () => string) {
+    this.incarnation = incarnation
     this.folder = folder
   }
 
   /** @throws SqliteFailure */
   connect(source: string | Uint8Array, options: ConnectionOptions): Connection {
-    const { life } = this
+    const { incarnation } = this
     const engine = (this.engine ??= new Engine({
-      storage: machineStorage(new Overlay(life, this.folder)),
-      now: () => life.env.wallClock(),
+      storage: machineStorage(new Overlay(incarnation, this.folder)),
+      now: () => incarnation.env.wallClock(),
       // The thread has the time zone of the process that runs.
       zoneOffsetMs: timeMs => -60_000 * new Date(timeMs).getTimezoneOffset(),
-      draw: () => life.draw(),
-      requireAlive: () => life.requireAlive(),
+      draw: () => incarnation.draw(),
+      requireAlive: () => incarnation.requireAlive(),
     }))
     const observe = (path: string | undefined): ConnectionObserver | undefined =>
-      life.surroundings.followSqlite?.({ path, storage: engine.machine.storage })
+      incarnation.surroundings.followSqlite?.({ path, storage: engine.machine.storage })
     return new Connection(engine, source, { ...options, observe })
   }
 }

@@ -2,7 +2,7 @@
  * SQLite for services. The JavaScript of `better-sqlite3` and `sqlite3` runs as the project has installed it; only
  * their native add-ons are replaced. `node:sqlite` is replaced whole.
  */
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import { lazy } from '../builtins/parts.ts'
 import { betterSqlite3AddOn } from './better-sqlite3.ts'
 import { SqliteHost } from './host.ts'
@@ -18,8 +18,8 @@ export interface SqliteModules {
   readonly addOn: (id: string, from: string) => (() => unknown) | undefined
 }
 
-export function sqliteOf(life: Life, folder: () => string): SqliteModules {
-  const host = new SqliteHost(life, folder)
+export function sqliteOf(incarnation: Incarnation, folder: () => string): SqliteModules {
+  const host = new SqliteHost(incarnation, folder)
   const better = lazy(() => betterSqlite3AddOn(host))
   const sqlite3 = lazy(() => sqlite3AddOn(host))
   return {

@@ -43,13 +43,13 @@ export function nodeSqlite(host: SqliteHost): object {
     }
   }
   for (const name of NOT_OFFERED)
-    Reflect.set(DatabaseSync.prototype, name, () => refuse(host.life, `node:sqlite (${name})`))
+    Reflect.set(DatabaseSync.prototype, name, () => refuse(host.incarnation, `node:sqlite (${name})`))
   const backup = async (
     database: Database,
     path: PathLike,
     options?: { readonly source?: string },
   ): Promise<number> => {
-    await new Promise<void>(resolve => host.life.later(resolve))
+    await new Promise<void>(resolve => host.incarnation.later(resolve))
     return nodeErrors(() => Database.connectionOf(database).backUp(nameOf(path), options?.source))
   }
   const constants = Object.entries(CHANGESET).map(([name, value]) => [`SQLITE_CHANGESET_${name}`, value] as const)

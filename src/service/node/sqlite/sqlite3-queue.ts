@@ -3,13 +3,13 @@
  * unless they are serialized or need the database for themselves.
  */
 import type { EventEmitter } from 'node:events'
-import type { Life } from '../life.ts'
+import type { Incarnation } from '../incarnation.ts'
 import type { Connection } from '../../databases/sqlite/connection.ts'
 import { BUSY, MISUSE, nameOf, primaryOf, SqliteFailure } from '../../databases/sqlite/result-codes.ts'
 
 export type Callback = (this: unknown, ...given: unknown[]) => void
 
-/** The time of the way to another thread, and of the way back. Faults can strike on both. */
+/** The time of the way to another thread, and of the way back. Faults can hit both. */
 const WAY_US = 50
 /** A call that waits for a lock tries again after this time, and then after ever longer ones. */
 const RETRY_US = { first: 1_000, longest: 50_000 }
@@ -38,7 +38,7 @@ export const takeCallback = (given: unknown[]): Callback | undefined =>
   typeof given.at(-1) === 'function' ? (given.pop() as Callback) : undefined
 
 export class DatabaseQueue {
-  readonly life: Life
+  readonly incarnation: Incarnation
   /** Undefined before it is open, and after it is closed. */
   connection: Connection | undefined = undefined
   isClosed = false
@@ -50,8 +50,8 @@ export class DatabaseQueue {
   /** The call that began last is exclusive. */
   private isLocked = false
 
-  constructor(life: Life, database: object) {
-    this.life = life
+  constructor(incarnation: Incarnation, database: object) {
+    this.incarnation = incarnation
     this.database = database
   }
 
@@ -59,7 +59,7 @@ export class DatabaseQueue {
     if (this.isClosed) return report(this.database, callback, errorOf(new SqliteFailure(MISUSE, 'Database is closed')))
     const isAlone = isExclusive || this.isSerialized
     if (this.connection === undefined || ((this.isLocked || isAlone) && this.pending > 0))
-      this.waiting.push({ begin: this.life.inContext(begin), callback, isExclusive: isAlone })
+      this.waiting.push({ begin: this.incarnation.inContext(begin), callback, isExclusive: isAlone })
     else {
       this.isLocked = isExclusive
       begin()
@@ -82,11 +82,11 @@ export class DatabaseQueue {
     }
   }
 
-  /** Runs `work` as another thread would: again while it finds the database locked, until the busy time-out. */
+  /** Runs `work` as another thread would: again while it finds the database locked, until the busy timeout. */
   work<T>(work: () => T, done: (outcome: Outcome<T>) => void): void {
-    const { life } = this
+    const { incarnation } = this
     const finish = (outcome: Outcome<T>): void =>
-      life.later(() => {
+      incarnation.later(() => {
         try {
           done(outcome)
         } finally {
@@ -104,11 +104,11 @@ export class DatabaseQueue {
         // SQLite asks for no time at all if waiting would be a deadlock.
         const leftUs = primaryOf(error.code) === BUSY ? (engine?.sleptUs ?? 0) - before - waitedUs : 0
         const pauseUs = Math.min(leftUs, RETRY_US.first + waitedUs, RETRY_US.longest)
-        if (pauseUs > 0) life.later(() => attempt(waitedUs + pauseUs), pauseUs)
+        if (pauseUs > 0) incarnation.later(() => attempt(waitedUs + pauseUs), pauseUs)
         else finish({ error: errorOf(error) })
       }
     }
     this.pending++
-    life.later(() => attempt(0), WAY_US)
+    incarnation.later(() => attempt(0), WAY_US)
   }
 }

@@ -151,7 +151,7 @@ export class Sqlite3Statement {
   }
 
   #schedule(begin: () => void, callback: Callback | undefined): void {
-    this.#waiting.push({ begin: this.#database.queue.life.inContext(begin), callback })
+    this.#waiting.push({ begin: this.#database.queue.incarnation.inContext(begin), callback })
     this.#proceed()
   }
 

@@ -26,7 +26,7 @@ export function sqlite3AddOn(host: SqliteHost): object {
     }
   }
   function Backup(): never {
-    refuse(host.life, 'a backup by sqlite3', 'use VACUUM INTO')
+    refuse(host.incarnation, 'a backup by sqlite3', 'use VACUUM INTO')
   }
   return {
     Database,
@@ -58,7 +58,7 @@ class Sqlite3Database {
     const callback = rest.find(one => typeof one === 'function') as Callback | undefined
     const flags = typeof rest[0] === 'number' ? rest[0] : OPEN_READWRITE | OPEN_CREATE | OPEN_FULLMUTEX
     const options = { flags: flags | OPEN_URI, timeoutMs: TIMEOUT_MS, hasForeignKeys: false, takesDoubleQuotes: true }
-    const queue = new DatabaseQueue(host.life, this)
+    const queue = new DatabaseQueue(host.incarnation, this)
     this.filename = file
     this.mode = flags
     this.#queue = queue
@@ -126,7 +126,7 @@ class Sqlite3Database {
       const sql = `PRAGMA busy_timeout = ${Math.trunc(value)}`
       queue.schedule(() => queue.connection!.unobserved(() => queue.connection!.exec(sql)), undefined, false)
     } else if (option === 'trace' || option === 'profile') this.#events[value ? 'add' : 'delete'](option)
-    else if (option === 'change' || option === 'limit') refuse(queue.life, `'${option}' of sqlite3`)
+    else if (option === 'change' || option === 'limit') refuse(queue.incarnation, `'${option}' of sqlite3`)
     else throw new TypeError(`${option} is not a valid configuration option`)
     return this
   }
@@ -138,13 +138,13 @@ class Sqlite3Database {
   }
 
   loadExtension(): never {
-    refuse(this.#queue.life, 'an extension of SQLite')
+    refuse(this.#queue.incarnation, 'an extension of SQLite')
   }
 
   #trace(statement: Statement): void {
-    const { life } = this.#queue
-    if (this.#events.has('trace')) life.later(this.emit.bind(this, 'trace', statement.expanded()))
-    if (this.#events.has('profile')) life.later(this.emit.bind(this, 'profile', statement.sql, 0))
+    const { incarnation } = this.#queue
+    if (this.#events.has('trace')) incarnation.later(this.emit.bind(this, 'trace', statement.expanded()))
+    if (this.#events.has('profile')) incarnation.later(this.emit.bind(this, 'profile', statement.sql, 0))
   }
 
   #alone(work: () => void, callback: Callback | undefined, succeeded: () => void): this {

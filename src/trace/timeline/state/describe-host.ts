@@ -5,7 +5,7 @@ import { type Track, valueAt } from '../track.ts'
 import { aligned } from './aligned.ts'
 import { describeReplica } from './describe-partition.ts'
 
-const MOST_MESSAGES = 10
+const MAX_MESSAGES = 10
 
 /** One line; undefined: the host has not started yet. */
 export function hostCondition(host: HostTimeline, time: number): string | undefined {
@@ -69,7 +69,7 @@ function messagesOnTheWay({ hosts, messages }: Timeline, name: string, time: num
     const arrivedAt = messages.arrivedAt[i]!
     const isLost = (messages.fate[i]! & 2) !== 0
     if (messages.sentAt[i]! > time || isLost || (arrivedAt >= 0 && arrivedAt <= time)) continue
-    if (++count > MOST_MESSAGES) continue
+    if (++count > MAX_MESSAGES) continue
     const isSent = messages.from[i] === host
     const other = hosts[(isSent ? messages.to : messages.from)[i]!]?.name ?? ''
     const api = messages.api[i]!

@@ -5,10 +5,10 @@ import { valueAt } from '../track.ts'
 import { aligned } from './aligned.ts'
 
 /** At most this many partitions of users are shown, and as many internal ones: more would not fit on a screen. */
-const MOST_PARTITIONS = 8
+const MAX_PARTITIONS = 8
 /** Ranges of epochs and offsets that are shown of one log. */
-const MOST_RANGES = 4
-const MOST_RECORDS = 20
+const MAX_RANGES = 4
+const MAX_RECORDS = 20
 
 const isInternal = (partition: string): boolean => partition.startsWith('__')
 
@@ -18,21 +18,21 @@ export function describePartitions(timeline: Timeline, time: number): string[] {
   )
   const own = known.filter(([name]) => !isInternal(name))
   const internal = known.filter(([name]) => isInternal(name))
-  const lines = own.slice(0, MOST_PARTITIONS).flatMap(([name]) => overview(timeline, name, time))
-  if (own.length > MOST_PARTITIONS) lines.push(`and ${own.length - MOST_PARTITIONS} more partitions`)
+  const lines = own.slice(0, MAX_PARTITIONS).flatMap(([name]) => overview(timeline, name, time))
+  if (own.length > MAX_PARTITIONS) lines.push(`and ${own.length - MAX_PARTITIONS} more partitions`)
   const rows = internal.map(([name, partition]) => [name, registered(partition, time)])
-  return [...lines, ...aligned(rows.slice(0, MOST_PARTITIONS)), ...more(rows.length, 'internal partitions')]
+  return [...lines, ...aligned(rows.slice(0, MAX_PARTITIONS)), ...more(rows.length, 'internal partitions')]
 }
 
 const more = (count: number, what: string): string[] =>
-  count > MOST_PARTITIONS ? [`and ${count - MOST_PARTITIONS} more ${what}`] : []
+  count > MAX_PARTITIONS ? [`and ${count - MAX_PARTITIONS} more ${what}`] : []
 
 /** The registration, the log of each replica, and for each of the last offsets which replicas hold which record. */
 export function describePartition(timeline: Timeline, name: string, time: number): string[] {
   const partition = timeline.partitions[name]!
   const logs = Object.entries(partition.replicas).map(([host, replica]) => ({ host, held: heldAt(replica, time) }))
   const offsets = [...new Set(logs.flatMap(({ held }) => held.flatMap(offsetsOf)))].sort((a, b) => a - b)
-  const rows = offsets.slice(-MOST_RECORDS).flatMap(offset => {
+  const rows = offsets.slice(-MAX_RECORDS).flatMap(offset => {
     const holders = new Map<string, string[]>()
     for (const { host, held } of logs) {
       const text = recordAt(partition, held, offset)
@@ -100,11 +100,10 @@ function describeLog(held: readonly BatchCell[]): string {
     else ranges.push({ first, last, epoch })
   }
   if (ranges.length === 0) return 'empty log'
-  const shown = ranges.slice(-MOST_RANGES).map(({ first, last, epoch }) => {
+  const shown = ranges.slice(-MAX_RANGES).map(({ first, last, epoch }) => {
     return `${first === last ? first : `${first}-${last}`} of epoch ${epoch}`
   })
-  const earlier =
-    ranges.length > MOST_RANGES ? `${ranges[0]!.first}-${ranges.at(-MOST_RANGES)!.first - 1} before, ` : ''
+  const earlier = ranges.length > MAX_RANGES ? `${ranges[0]!.first}-${ranges.at(-MAX_RANGES)!.first - 1} before, ` : ''
   const isSingle = ranges.length === 1 && ranges[0]!.first === ranges[0]!.last
   return `${isSingle ? 'offset' : 'offsets'} ${earlier}${shown.join(', ')}`
 }
@@ -126,7 +125,7 @@ function differenceFrom(
 }
 
 const offsetsOf = ({ firstOffset, lastOffset }: BatchCell): number[] =>
-  Array.from({ length: lastOffset - firstOffset + 1 }, (_, index) => firstOffset + index).slice(-MOST_RECORDS)
+  Array.from({ length: lastOffset - firstOffset + 1 }, (_, index) => firstOffset + index).slice(-MAX_RECORDS)
 
 function recordAt({ contents }: PartitionTimeline, held: readonly BatchCell[], offset: number): string {
   const batch = held.find(({ firstOffset, lastOffset }) => firstOffset <= offset && offset <= lastOffset)

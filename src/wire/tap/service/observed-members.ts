@@ -48,7 +48,7 @@ export class ObservedMembers implements Subscriber<string> {
     for (const id of [memberId, ...members.map(member => member.memberId)]) this.giveUp('revoked', groupId, id)
   }
 
-  /** Any answer to a member may say that it is none any more. */
+  /** Any response to a member may say that it is none any more. */
   answered(request: string, groupId: string, memberId: string, errorCode: number): void {
     if (errorCode === 0 || errorCode === ErrorCode.MEMBER_ID_REQUIRED) return
     if (LOST.has(errorCode)) this.giveUp('lost', groupId, memberId)

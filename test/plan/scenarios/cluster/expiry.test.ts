@@ -5,7 +5,7 @@ import { generatePlan } from '../../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../../src/plan/plan.ts'
 import { readPlanFile } from '../../../../src/trial/input/plan-file.ts'
 import { expiryOf } from '../../../../src/backend/plan-guarantees.ts'
-import { runExcused } from '../../../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../../../src/trial/attribution/attribute-findings.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
 import { oneIn } from '../../../long.ts'
 
@@ -19,7 +19,7 @@ function* plansWith(name: string, word: string, options = CALM): Generator<Plan>
   }
 }
 
-const run = (plan: Plan) => runExcused(plan, findWorkload(plan.workload)!, { checkers: ['black-box'] })
+const run = (plan: Plan) => runAttributed(plan, findWorkload(plan.workload)!, { checkers: ['black-box'] })
 
 describe('plans with expiry', () => {
   oneIn(4).each([

@@ -7,11 +7,11 @@ import { findWorkload } from '../../../../workloads/index.ts'
 import { drawn, drawnPlans } from '../../fixture.ts'
 import { oneIn } from '../../../long.ts'
 
-const MOST_PLANS = 1_000
-const MOST_TRIALS = 20
+const MAX_PLANS = 1_000
+const MAX_TRIALS = 20
 
 function* plansWith(workload: string, pattern: RegExp): Generator<Plan> {
-  for (let index = 0, found = 0; index < MOST_PLANS && found < MOST_TRIALS; index++) {
+  for (let index = 0, found = 0; index < MAX_PLANS && found < MAX_TRIALS; index++) {
     const plan = drawn(index, { workload })
     if (!pattern.test(JSON.stringify([plan.swarm, plan.clients[0], plan.operations[0]]))) continue
     found++

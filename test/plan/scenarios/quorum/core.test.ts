@@ -8,7 +8,7 @@ const plans = drawnPlans(400)
 const isLasting = ({ permanent, action }: (typeof plans)[number]['faults'][number]): boolean =>
   permanent === true && action.kind === 'partition'
 
-describe('a controller lost for good', () => {
+describe('a controller lost permanently', () => {
   it('is one of three or more that do nothing else, in plans that neither change voters nor lose brokers', () => {
     const losing = plans.filter(({ faults }) => faults.some(isLasting))
     expect(losing.length).toBeGreaterThan(5)

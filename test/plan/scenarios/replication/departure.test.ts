@@ -7,7 +7,7 @@ import { drawnPlans } from '../../fixture.ts'
 
 const WORDS = 'a broker that leaves for good'
 
-describe('a broker that leaves for good', () => {
+describe('a broker that leaves permanently', () => {
   it('retires, dies as it joins the ISR again, or as it is registered', () => {
     const plans = drawnPlans(600).filter(({ swarm }) => swarm.includes(WORDS))
     expect(plans.length).toBeGreaterThan(20)

@@ -5,9 +5,9 @@
 import { describe, expect, it } from 'vitest'
 import { drawnPlans } from '../../fixture.ts'
 
-const WORDS = 'words of a former life'
+const WORDS = 'words of a former incarnation'
 
-describe('words of a former life', () => {
+describe('words of a former incarnation', () => {
   it('are a heartbeat that comes late after a restart, or a fetch that is held until its sender has lost its disk', () => {
     const plans = drawnPlans(400).filter(({ swarm }) => swarm.includes(WORDS))
     expect(plans.length).toBeGreaterThan(15)
@@ -34,8 +34,8 @@ describe('words of a former life', () => {
           ? [operation.at]
           : [],
       )
-      const { at: struckAt } = held.when
-      const before = Math.max(...sends.filter(at => at <= struckAt))
+      const { at: injectedAt } = held.when
+      const before = Math.max(...sends.filter(at => at <= injectedAt))
       const gapAfter = (at: number): number => Math.min(...sends.filter(next => next > at)) - at
       for (const at of sends) {
         if (!Number.isFinite(gapAfter(at)) || !Number.isFinite(gapAfter(before))) continue

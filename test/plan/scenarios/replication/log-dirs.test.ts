@@ -7,14 +7,14 @@ const plans = drawnPlans(240)
 const isOfLogDir = (kind: string): boolean => kind.includes('log-dir')
 
 describe('the log directories of a plan', () => {
-  it('are several in a share of plans, most of which strike single ones', () => {
+  it('are several in a share of plans, most of which hit single ones', () => {
     const several = plans.filter(({ cluster }) => (cluster.server.logDirs ?? 1) > 1)
     expect(several.length).toBeGreaterThan(36)
     expect(several.length).toBeLessThan(120)
     for (const { swarm, cluster } of several) expect(swarm).toContain(`${cluster.server.logDirs} log directories`)
-    const striking = plans.filter(({ faults }) => faults.some(({ action }) => isOfLogDir(action.kind)))
-    expect(striking.length).toBeGreaterThan(several.length / 2)
-    expect(striking.every(plan => several.includes(plan))).toBe(true)
+    const injecting = plans.filter(({ faults }) => faults.some(({ action }) => isOfLogDir(action.kind)))
+    expect(injecting.length).toBeGreaterThan(several.length / 2)
+    expect(injecting.every(plan => several.includes(plan))).toBe(true)
     for (const { faults } of plans) expect(new Set(faults.map(({ id }) => id)).size).toBe(faults.length)
   })
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import type { DefectId } from '../../../../src/config/defects.ts'
 import type { GenerateOptions } from '../../../../src/plan/generate-options.ts'
 import type { Plan } from '../../../../src/plan/plan.ts'
-import { runExcused } from '../../../../src/trial/attribution/attribute-findings.ts'
+import { runAttributed } from '../../../../src/trial/attribution/attribute-findings.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
 import { drawn } from '../../fixture.ts'
@@ -12,11 +12,11 @@ import { LONG } from '../../../long.ts'
 const TV1 = { workload: 'bank', profile: 'transactions-tv1' } as const
 const TV2 = { workload: 'bank', profile: 'transactions-tv2' } as const
 const COPY = { ...TV2, workload: 'copy-exactly-once' } as const
-const MOST_PLANS = 400
-const MOST_RUNS = 12
+const MAX_PLANS = 400
+const MAX_RUNS = 12
 
 function* plansWith(word: string, options: Partial<GenerateOptions>): Generator<Plan> {
-  for (let index = 0, found = 0; index < MOST_PLANS && found < MOST_RUNS; index++) {
+  for (let index = 0, found = 0; index < MAX_PLANS && found < MAX_RUNS; index++) {
     const plan = drawn(index, options)
     if (!plan.swarm.includes(word)) continue
     found++
@@ -25,7 +25,7 @@ function* plansWith(word: string, options: Partial<GenerateOptions>): Generator<
 }
 
 it.each<[string, DefectId, string, Partial<GenerateOptions>]>([
-  ['a producer beyond its time-out', 'KAFKA-6119', 'producer-goes-on-after-timeout', TV1],
+  ['a producer beyond its timeout', 'KAFKA-6119', 'producer-goes-on-after-timeout', TV1],
   ['a zombie producer', 'KAFKA-9600', 'zombie-goes-on-during-takeover', TV1],
   ['a request behind its transaction', 'KAFKA-14402', 'batch-after-end-of-transaction', TV1],
   ['a producer whose epochs run out', 'KAFKA-18660', 'new-producer-id-resumed-after-failover', TV2],
@@ -36,7 +36,7 @@ it.each<[string, DefectId, string, Partial<GenerateOptions>]>([
   let shown = false
   for (const plan of plansWith(word, options)) {
     if (runPlan({ ...plan, defects: [defect] }, workload, { checkers: ['black-box'] }).verdict !== 'invalid') continue
-    const { verdict, marks } = await runExcused(plan, workload, {})
+    const { verdict, marks } = await runAttributed(plan, workload, {})
     expect(verdict).toBe('valid')
     shown = mark in marks
     if (shown) break

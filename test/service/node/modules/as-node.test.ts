@@ -133,7 +133,7 @@ for (const [name, files] of Object.entries(PROGRAMS))
     const host = new Host()
     expect(expected.length).toBeGreaterThan(0)
     expect(await host.run(join(folder, entry))).toEqual(expected)
-    // A second life runs everything anew.
+    // A second incarnation runs everything anew.
     expect(await host.run(join(folder, entry))).toEqual(expected)
   })
 

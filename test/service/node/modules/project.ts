@@ -35,7 +35,7 @@ export class Host {
   private readonly resolver = new ModuleResolver()
   private readonly sources = new ModuleSources(['print'], this.resolver.packages)
 
-  /** Runs the program as a new life of a process. */
+  /** Runs the program as a new incarnation of a process. */
   async run(file: string, standIns: Files = {}): Promise<string[]> {
     const lines: string[] = []
     const loader: ModuleLoader = new ModuleLoader({

@@ -3,8 +3,8 @@ import { KnownSchemas } from '../../../../src/service/node/modules/module-schema
 
 const FILE = '/project/node_modules/ajv/dist/core.js'
 
-/** The class of one life, as `ajv` makes it, and what it has done. */
-function life(schemas: KnownSchemas) {
+/** The class of one incarnation, as `ajv` makes it, and what it has done. */
+function incarnation(schemas: KnownSchemas) {
   const log: string[] = []
   class Ajv {
     opts = {}
@@ -28,10 +28,10 @@ function life(schemas: KnownSchemas) {
 
 it('compiles a known schema when it is called, but at once if that logs a warning', () => {
   const schemas = new KnownSchemas()
-  const first = life(schemas)
+  const first = incarnation(schemas)
   for (const type of ['plain', 'odd']) first.ajv.compile({ type })
   expect(first.log).toEqual(['compiled plain', 'compiled odd', 'careful'])
-  const second = life(schemas)
+  const second = incarnation(schemas)
   const validate = second.ajv.compile({ type: 'plain' })
   second.ajv.compile({ type: 'odd' })
   expect(second.log).toEqual(['compiled odd', 'careful'])

@@ -115,7 +115,7 @@ it('refuses what is no TypeScript, with its place', async () => {
   )
 })
 
-it('a stand-in replaces a module, and may load it', async () => {
+it('a stub replaces a module, and may load it', async () => {
   const folder = project({
     'main.mjs': `import { send } from 'mail'; import { readFile } from 'node:fs'; print(send(), readFile)`,
     'node_modules/mail/index.js': `exports.send = () => 'real'`,

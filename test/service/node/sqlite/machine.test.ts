@@ -1,4 +1,4 @@
-/** SQLite on a simulated machine: what survives which failure, and where time and chance come from. */
+/** SQLite on a simulated machine: what survives which failure, and where time and randomness come from. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -66,7 +66,7 @@ describe('after a failure', () => {
   })
 })
 
-it('takes time and chance from the simulation', async () => {
+it('takes time and randomness from the simulation', async () => {
   const source = `import { DatabaseSync } from 'node:sqlite'
     const row = () => new DatabaseSync(':memory:').prepare("SELECT hex(randomblob(8)) || random() a, CURRENT_TIMESTAMP b").get()
     setTimeout(() => print(row().a), 0)

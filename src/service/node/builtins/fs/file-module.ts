@@ -2,9 +2,9 @@
 import * as realFs from 'node:fs'
 import { EventEmitter } from 'node:events'
 import { promisify } from 'node:util'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import { callable, oldStyle } from '../callable.ts'
-import type { Chance } from '../crypto.ts'
+import type { RandomSource } from '../crypto.ts'
 import type { Output } from '../output.ts'
 import { refuse } from '../refuse.ts'
 import { fileHandlesOf, openFolder } from './file-handle.ts'
@@ -27,13 +27,18 @@ export interface FileModules {
   readonly promises: Readonly<Record<string, unknown>>
 }
 
-export function filesOf(life: Life, folder: () => string, output: Output, chance: Chance): FileModules {
-  const overlay = new Overlay(life, folder)
+export function filesOf(
+  incarnation: Incarnation,
+  folder: () => string,
+  output: Output,
+  randomSource: RandomSource,
+): FileModules {
+  const overlay = new Overlay(incarnation, folder)
   const files = new OpenFiles(overlay, output)
-  const operations = operationsOf(overlay, files, chance)
-  const forms = formsOf(life, operations)
+  const operations = operationsOf(overlay, files, randomSource)
+  const forms = formsOf(incarnation, operations)
   const { sync, later } = forms
-  waitForDisk(life, forms, files, overlay)
+  waitForDisk(incarnation, forms, files, overlay)
   const exists = (path: PathLike): boolean => {
     try {
       return overlay.kindOf(overlay.pathOf(path)) !== undefined
@@ -42,7 +47,7 @@ export function filesOf(life: Life, folder: () => string, output: Output, chance
     }
   }
   const laterExists = (path: PathLike, done: (is: boolean) => void): void =>
-    life.later(() => done(exists(path)), TAKES_US)
+    incarnation.later(() => done(exists(path)), TAKES_US)
   Object.defineProperty(laterExists, promisify.custom, { value: async (path: PathLike) => exists(path) })
   Object.defineProperty(sync['realpathSync'], 'native', { value: sync['realpathSync'] })
   Object.defineProperty(later['realpath'], 'native', { value: later['realpath'] })
@@ -61,7 +66,7 @@ export function filesOf(life: Life, folder: () => string, output: Output, chance
       exists: laterExists,
       existsSync: exists,
       openAsBlob: async (path: PathLike) => new Blob([operations.readFile(path) as Buffer]),
-      mkdtempDisposableSync: () => refuse(life, 'fs.mkdtempDisposableSync', 'use mkdtempSync'),
+      mkdtempDisposableSync: () => refuse(incarnation, 'fs.mkdtempDisposableSync', 'use mkdtempSync'),
       constants,
       Dir,
       Dirent,
@@ -72,17 +77,17 @@ export function filesOf(life: Life, folder: () => string, output: Output, chance
 }
 
 /** Syncs take the time of the disk. */
-function waitForDisk(life: Life, { later, promised }: Forms, files: OpenFiles, overlay: Overlay): void {
+function waitForDisk(incarnation: Incarnation, { later, promised }: Forms, files: OpenFiles, overlay: Overlay): void {
   for (const name of ['fsync', 'fdatasync'] as const) {
     const wait = (number: number): Promise<void> =>
       new Promise((resolve, reject) => {
         const { path, file } = files.get(number, name)
-        const release = life.handles.hold()
+        const release = incarnation.handles.hold()
         const settle = (code: () => void): void => {
-          life.enter(code)
+          incarnation.enter(code)
           release()
         }
-        life.env.spawn(
+        incarnation.env.spawn(
           name,
           function* () {
             try {
@@ -124,13 +129,13 @@ interface Forms {
 }
 
 /** `statSync`, `stat` with a callback, and `stat` of `fs.promises`. */
-function formsOf(life: Life, operations: Operations): Forms {
+function formsOf(incarnation: Incarnation, operations: Operations): Forms {
   const forms: Forms = { sync: {}, later: {}, promised: {} }
   for (const [name, operation] of Object.entries(operations) as [string, Call][]) {
     const run = (given: Given): unknown => withDiskErrors(name, () => operation(...given))
     const more = (given: Given): Given => (WITH_BUFFER.has(name) ? [given[1]] : [])
     forms.sync[`${name}Sync`] = (...given) => {
-      life.requireAlive()
+      incarnation.requireAlive()
       return run(given)
     }
     forms.later[name] = (...given) => {
@@ -138,7 +143,7 @@ function formsOf(life: Life, operations: Operations): Forms {
       if (done === undefined) throw missingCallback()
       const rest = given.slice(0, given.lastIndexOf(done))
       const [error, value] = attempt(() => run(rest))
-      life.later(
+      incarnation.later(
         () => (error === null ? done(null, ...(value === undefined ? [] : [value]), ...more(rest)) : done(error)),
         TAKES_US,
       )
@@ -146,7 +151,7 @@ function formsOf(life: Life, operations: Operations): Forms {
     forms.promised[name] = (...given) =>
       new Promise((resolve, reject) => {
         const [error, value] = attempt(() => run(given))
-        life.later(() => (error === null ? resolve(value) : reject(error as Error)), TAKES_US)
+        incarnation.later(() => (error === null ? resolve(value) : reject(error as Error)), TAKES_US)
       })
     if (WITH_BUFFER.has(name)) {
       const [bytes, data] = name.startsWith('read') ? ['bytesRead', 'buffer'] : ['bytesWritten', 'buffer']

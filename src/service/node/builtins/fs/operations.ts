@@ -4,7 +4,7 @@
  */
 import { constants } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Chance } from '../crypto.ts'
+import type { RandomSource } from '../crypto.ts'
 import { fileError } from '../system-error.ts'
 import type { OpenFiles } from './open-files.ts'
 import type { Overlay, PathLike } from './overlay.ts'
@@ -54,11 +54,11 @@ const bytesOf = (data: Data, encoding?: Encoding): Uint8Array =>
 const place = (position: unknown): number | null =>
   (typeof position === 'number' && position >= 0) || typeof position === 'bigint' ? Number(position) : null
 
-export function operationsOf(overlay: Overlay, files: OpenFiles, chance: Chance) {
+export function operationsOf(overlay: Overlay, files: OpenFiles, randomSource: RandomSource) {
   return {
     ...ofContent(overlay, files),
     ...ofOpenFiles(overlay, files),
-    ...ofNames(overlay, chance),
+    ...ofNames(overlay, randomSource),
     ...ofFolders(overlay),
     ...ofFigures(overlay, files),
   }
@@ -145,7 +145,7 @@ function ofOpenFiles(overlay: Overlay, files: OpenFiles) {
   }
 }
 
-function ofNames(overlay: Overlay, chance: Chance) {
+function ofNames(overlay: Overlay, randomSource: RandomSource) {
   const refuseLink = (call: string) => (from: PathLike, to: PathLike) => {
     throw fileError('EPERM', call, String(from), String(to))
   }
@@ -182,7 +182,7 @@ function ofNames(overlay: Overlay, chance: Chance) {
       if (kind !== undefined) remove(path)
     },
     mkdtemp(prefix: string, given?: ReadOptions | string): Buffer | string {
-      const path = overlay.pathOf(`${prefix}${chance.bytes(4).toString('base64url').slice(0, 6)}`)
+      const path = overlay.pathOf(`${prefix}${randomSource.bytes(4).toString('base64url').slice(0, 6)}`)
       overlay.needFolder(path, 'mkdtemp')
       overlay.makeDirectory(path)
       return decode(Buffer.from(path), optionsOf(given).encoding ?? 'utf8')

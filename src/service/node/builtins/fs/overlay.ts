@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { isInPackages, withSlashes } from '../../../../base/native-path.ts'
 import type { Disk, File, FileSystem } from '../../../../env/disk.ts'
 import { readForService } from '../../env-files.ts'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import { fileError } from '../system-error.ts'
 
 export type Kind = 'file' | 'directory'
@@ -66,17 +66,17 @@ const projects = new Map<string, string>()
 
 export class Overlay {
   readonly notes: Notes
-  private readonly life: Life
+  private readonly incarnation: Incarnation
   private readonly disk: FileSystem
   private readonly folder: () => string
   private readonly project: string
 
   /** `folder`: the working directory. */
-  constructor(life: Life, folder: () => string) {
-    this.life = life
+  constructor(incarnation: Incarnation, folder: () => string) {
+    this.incarnation = incarnation
     this.folder = folder
     // Machines have disks with all that programs of users need.
-    this.disk = life.env.disk as FileSystem
+    this.disk = incarnation.env.disk as FileSystem
     let project = projects.get(folder())
     if (project === undefined) projects.set(folder(), (project = projectOf(folder())))
     this.project = `${withSlashes(project)}/`
@@ -87,12 +87,12 @@ export class Overlay {
   }
 
   get now(): number {
-    return this.life.env.wallClock()
+    return this.incarnation.env.wallClock()
   }
 
   /** The whole path, without links to the folder above. */
   pathOf(given: PathLike): string {
-    this.life.requireAlive()
+    this.incarnation.requireAlive()
     if (typeof given === 'string') return resolve(this.folder(), given)
     if (given instanceof URL) return fileURLToPath(given)
     if (given instanceof Uint8Array) return resolve(this.folder(), Buffer.from(given).toString())

@@ -4,7 +4,7 @@
  */
 import type { Agent as ClientAgent, ClientRequest, IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import { type ControlledHandler, type Handler, withCallbacks } from './fetch-handler.ts'
 import type { HttpModule } from './http.ts'
 import type { Timers } from '../timers.ts'
@@ -24,7 +24,7 @@ interface Dispatch {
 }
 
 export function fetchOf(
-  life: Life,
+  incarnation: Incarnation,
   timers: Timers,
   { http, https }: Readonly<Record<'http' | 'https', HttpModule>>,
 ): typeof fetch {
@@ -36,7 +36,7 @@ export function fetchOf(
     const known = agents[url.protocol]!
     const [module] = known
     const agent = (known[1] ??= new module.Agent({ keepAlive: true, timeout: IDLE_MS }))
-    const { headers, body } = withOwnBoundary(life, headersOf(given.headers), given.body)
+    const { headers, body } = withOwnBoundary(incarnation, headersOf(given.headers), given.body)
     const request = module.request(url, { agent, method: given.method, headers })
     follow(request, withCallbacks(handler), timers)
     send(request, body)
@@ -44,7 +44,7 @@ export function fetchOf(
   }
   const dispatcher = { dispatch, close: async () => {}, destroy: async () => {} }
   return ((input: never, options?: RequestInit) => {
-    life.requireAlive()
+    incarnation.requireAlive()
     const given = options as { readonly dispatcher?: unknown } | undefined
     // Some libraries set it to undefined.
     return fetch(input, { ...given, dispatcher: given?.dispatcher ?? dispatcher } as unknown as RequestInit)
@@ -60,14 +60,14 @@ function headersOf(given: Dispatch['headers']): Record<string, string> {
   return pairs
 }
 
-/** Between the parts of a form. Node draws its last digits by chance. */
+/** Between the parts of a form. Node draws its last digits at random. */
 const BOUNDARY = /(boundary=----formdata-undici-0)(\d+)/
 
-function withOwnBoundary(life: Life, headers: Record<string, string>, body: Dispatch['body']) {
+function withOwnBoundary(incarnation: Incarnation, headers: Record<string, string>, body: Dispatch['body']) {
   const name = Object.keys(headers).find(key => key.toLowerCase() === 'content-type') ?? ''
   const [, , digits] = BOUNDARY.exec(headers[name] ?? '') ?? []
   if (digits === undefined || body === null || typeof body === 'string') return { headers, body }
-  const drawn = String(life.draw()).padStart(digits.length, '0').slice(-digits.length)
+  const drawn = String(incarnation.draw()).padStart(digits.length, '0').slice(-digits.length)
   const pieces = body instanceof Uint8Array ? [body] : body
   const replaced = async function* (): AsyncGenerator<Uint8Array> {
     for await (const piece of pieces)

@@ -5,7 +5,7 @@
 import * as realHttp from 'node:http'
 import * as realHttps from 'node:https'
 import type { Duplex } from 'node:stream'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import { callable, oldStyle } from '../callable.ts'
 import { inOrderOfAccept, simulated } from '../net/server.ts'
 import type { Timers } from '../timers.ts'
@@ -37,12 +37,12 @@ export interface HttpModule {
 }
 
 export function httpOf(
-  life: Life,
+  incarnation: Incarnation,
   timers: Timers,
   { plain, secure }: Connectors,
 ): Readonly<Record<'http' | 'https', HttpModule>> {
-  const ServerResponse = responseOf(life) as unknown as typeof realHttp.ServerResponse
-  const Server = serverOf(life, timers, ServerResponse)
+  const ServerResponse = responseOf(incarnation) as unknown as typeof realHttp.ServerResponse
+  const Server = serverOf(incarnation, timers, ServerResponse)
   const http: Scheme = { protocol: 'http:', defaultPort: 80, connect: plain, RealAgent: realHttp.Agent }
   const https: Scheme = { protocol: 'https:', defaultPort: 443, connect: secure, RealAgent: realHttps.Agent }
   const { IncomingMessage, METHODS, OutgoingMessage, STATUS_CODES, maxHeaderSize } = realHttp
@@ -114,7 +114,7 @@ interface StoredHeader extends realHttp.ServerResponse {
   _storeHeader(firstLine: string, headers: unknown): void
 }
 
-function responseOf(life: Life) {
+function responseOf(incarnation: Incarnation) {
   const prototype = realHttp.ServerResponse.prototype as StoredHeader
   class ServerResponse extends oldStyle(realHttp.ServerResponse) {}
   Object.defineProperty(ServerResponse.prototype, '_storeHeader', {
@@ -128,7 +128,7 @@ function responseOf(life: Life) {
       const header = this._header
       if (!sendDate || header === null || /^date:/im.test(header)) return
       const end = header.indexOf('\r\n') + 2
-      const date = new Date(life.env.wallClock()).toUTCString()
+      const date = new Date(incarnation.env.wallClock()).toUTCString()
       this._header = `${header.slice(0, end)}Date: ${date}\r\n${header.slice(end)}`
     },
   })
@@ -155,7 +155,11 @@ function sortConnections(connections: object): void {
   }
 }
 
-function serverOf(life: Life, timers: Timers, ServerResponse: typeof realHttp.ServerResponse): typeof realHttp.Server {
+function serverOf(
+  incarnation: Incarnation,
+  timers: Timers,
+  ServerResponse: typeof realHttp.ServerResponse,
+): typeof realHttp.Server {
   class Server extends oldStyle(realHttp.Server) {
     constructor(first?: unknown, second?: unknown) {
       const options = typeof first === 'object' && first !== null ? first : {}
@@ -167,5 +171,5 @@ function serverOf(life: Life, timers: Timers, ServerResponse: typeof realHttp.Se
       })
     }
   }
-  return simulated(life, timers, Server as unknown as typeof realHttp.Server)
+  return simulated(incarnation, timers, Server as unknown as typeof realHttp.Server)
 }

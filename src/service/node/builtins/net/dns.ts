@@ -1,7 +1,7 @@
 /** `node:dns` for a service: each name has an address. */
 import * as realDns from 'node:dns'
 import { isIP } from 'node:net'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import { withNamedValues } from '../callable.ts'
 import { systemError } from '../system-error.ts'
 import { addressOf, nameOf } from './addresses.ts'
@@ -18,21 +18,21 @@ interface LookupOptions {
 
 const found = (name: string) => ({ address: addressOf(name), family: isIP(name) || 4 })
 
-const lookups = new WeakMap<Life, ReturnType<typeof lookupOf>>()
+const lookups = new WeakMap<Incarnation, ReturnType<typeof lookupOf>>()
 
 /** `dns.lookup` */
-export function lookupFor(life: Life): ReturnType<typeof lookupOf> {
-  let lookup = lookups.get(life)
-  if (lookup === undefined) lookups.set(life, (lookup = lookupOf(life)))
+export function lookupFor(incarnation: Incarnation): ReturnType<typeof lookupOf> {
+  let lookup = lookups.get(incarnation)
+  if (lookup === undefined) lookups.set(incarnation, (lookup = lookupOf(incarnation)))
   return lookup
 }
 
-function lookupOf(life: Life) {
+function lookupOf(incarnation: Incarnation) {
   return withNamedValues(realDns.lookup, (name: string, ...given: readonly unknown[]): void => {
     const done = given.at(-1) as Found
     const { all } = (typeof given[0] === 'object' ? (given[0] ?? {}) : {}) as LookupOptions
     const { address, family } = found(name || 'localhost')
-    life.later(() => {
+    incarnation.later(() => {
       if (all === true) done(null, [{ address, family }])
       else done(null, address, family)
     }, LOOKUP_US)
@@ -40,14 +40,14 @@ function lookupOf(life: Life) {
 }
 
 /** `dns.lookupService` */
-function serviceOf(life: Life) {
+function serviceOf(incarnation: Incarnation) {
   return withNamedValues(realDns.lookupService, (address: string, port: number, done: Found): void =>
-    life.later(() => done(null, nameOf(address), `${port}`), LOOKUP_US),
+    incarnation.later(() => done(null, nameOf(address), `${port}`), LOOKUP_US),
   )
 }
 
-export function dnsOf(life: Life) {
-  const lookup = lookupFor(life)
+export function dnsOf(incarnation: Incarnation) {
+  const lookup = lookupFor(incarnation)
   /** Records of each kind for a name. Only addresses exist. */
   const answers = (name: string, kind: string): unknown => {
     if (kind === 'A') return [addressOf(name)]
@@ -57,7 +57,7 @@ export function dnsOf(life: Life) {
   }
   const after = <T>(result: () => T): Promise<T> =>
     new Promise((resolve, reject) => {
-      life.later(() => {
+      incarnation.later(() => {
         try {
           resolve(result())
         } catch (error) {
@@ -105,7 +105,15 @@ export function dnsOf(life: Life) {
   Object.assign(Resolver.prototype, withCallbacks, common)
   const { ADDRCONFIG, ALL, V4MAPPED } = realDns
   const constants = { ADDRCONFIG, ALL, V4MAPPED }
-  return { ...constants, ...common, ...withCallbacks, lookup, lookupService: serviceOf(life), promises, Resolver }
+  return {
+    ...constants,
+    ...common,
+    ...withCallbacks,
+    lookup,
+    lookupService: serviceOf(incarnation),
+    promises,
+    Resolver,
+  }
 }
 
 /** Calls the last argument with the result of the promise. */

@@ -1,6 +1,6 @@
 /** `node:net` for a service. */
 import * as realNet from 'node:net'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import type { Timers } from '../timers.ts'
 import { callable, instancesOf, oldStyle } from '../callable.ts'
 import { simulated } from './server.ts'
@@ -12,16 +12,16 @@ export interface NetModule {
   readonly [name: string]: unknown
 }
 
-export function netOf(life: Life, timers: Timers): NetModule {
+export function netOf(incarnation: Incarnation, timers: Timers): NetModule {
   class Socket extends ServiceSocket {
     constructor(options?: unknown) {
-      super(life, timers, options)
+      super(incarnation, timers, options)
     }
   }
   const VisibleSocket = callable(Socket)
   // Sockets that a server accepts, and those of TLS, are sockets, too.
   Object.defineProperty(Socket, Symbol.hasInstance, instancesOf(ServiceSocket))
-  const Server = simulated(life, timers, oldStyle(realNet.Server))
+  const Server = simulated(incarnation, timers, oldStyle(realNet.Server))
   Object.defineProperty(Server, Symbol.hasInstance, instancesOf(realNet.Server))
   const connect = (...given: readonly unknown[]): Socket => {
     const options = (typeof given[0] === 'object' ? given[0] : {}) as realNet.TcpNetConnectOpts

@@ -4,11 +4,11 @@
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { Duplex } from 'node:stream'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import type { Pipe, PipeEnd } from './pipe.ts'
 import type { Address } from '../../../runtime.ts'
 
-/** From the last byte of a request to the first of its answer. */
+/** From the last byte of a request to the first of its response. */
 const ANSWERS_AFTER_US = 5_000
 const CONNECTS_AFTER_US = 1_000
 
@@ -34,13 +34,13 @@ const OTHER_PROTOCOLS = new Map([
 
 /** The end of a connection that the world outside holds. */
 class OutsideEnd extends Duplex {
-  readonly life: Life
+  readonly incarnation: Incarnation
   readonly address: Address
   private readonly client: PipeEnd & { readonly owner?: object | undefined }
 
-  constructor(life: Life, address: Address, client: PipeEnd) {
+  constructor(incarnation: Incarnation, address: Address, client: PipeEnd) {
     super({ highWaterMark: 2 ** 16 })
-    this.life = life
+    this.incarnation = incarnation
     this.address = address
     this.client = client
   }
@@ -58,12 +58,12 @@ class OutsideEnd extends Duplex {
 
   override _write(chunk: Uint8Array, _encoding: string, done: () => void): void {
     const bytes = new Uint8Array(chunk)
-    this.life.env.timer(ANSWERS_AFTER_US, () => this.client.received(bytes))
+    this.incarnation.env.timer(ANSWERS_AFTER_US, () => this.client.received(bytes))
     done()
   }
 
   override _final(done: () => void): void {
-    this.life.env.timer(ANSWERS_AFTER_US, () => this.client.finished())
+    this.incarnation.env.timer(ANSWERS_AFTER_US, () => this.client.finished())
     done()
   }
 }
@@ -79,15 +79,15 @@ function outsideServer(): ReturnType<typeof createServer> {
     request.on('end', () => answer(request, response, Buffer.concat(pieces).toString()))
   })
   server.on('clientError', (_error, socket) => {
-    if (socket instanceof OutsideEnd) note(socket.life, `${socket.url} got something other than HTTP.`)
+    if (socket instanceof OutsideEnd) note(socket.incarnation, `${socket.url} got something other than HTTP.`)
     socket.destroy()
   })
   return server
 }
 
 function answer(request: IncomingMessage, response: ServerResponse, body: string): void {
-  const { life, url } = request.socket as unknown as OutsideEnd
-  const { env, surroundings } = life
+  const { incarnation, url } = request.socket as unknown as OutsideEnd
+  const { env, surroundings } = incarnation
   const given = surroundings.called?.({
     url: url + request.url!,
     method: request.method!,
@@ -107,17 +107,17 @@ function answer(request: IncomingMessage, response: ServerResponse, body: string
   response.end(text)
 }
 
-export function connectOutside(life: Life, address: Address, client: PipeEnd): Pipe {
+export function connectOutside(incarnation: Incarnation, address: Address, client: PipeEnd): Pipe {
   const protocol = OTHER_PROTOCOLS.get(address.port)
   if (protocol !== undefined) {
-    note(life, `No program of the trial speaks ${protocol} at ${address.host}:${address.port}.`)
-    life.env.timer(CONNECTS_AFTER_US, () => client.ended('refused'))
+    note(incarnation, `No program of the trial speaks ${protocol} at ${address.host}:${address.port}.`)
+    incarnation.env.timer(CONNECTS_AFTER_US, () => client.ended('refused'))
     return { isOpen: false, write() {}, finish() {}, close() {} }
   }
-  const end = new OutsideEnd(life, address, client)
+  const end = new OutsideEnd(incarnation, address, client)
   end.on('error', () => {})
   outsideServer().emit('connection', end)
-  life.env.timer(CONNECTS_AFTER_US, () => client.opened())
+  incarnation.env.timer(CONNECTS_AFTER_US, () => client.opened())
   return {
     get isOpen() {
       return !end.destroyed
@@ -129,5 +129,5 @@ export function connectOutside(life: Life, address: Address, client: PipeEnd): P
   }
 }
 
-const note = (life: Life, text: string): void =>
-  life.surroundings.wrote(`${text} Give a stand-in for the module that connects there.`)
+const note = (incarnation: Incarnation, text: string): void =>
+  incarnation.surroundings.wrote(`${text} Give a stub for the module that connects there.`)

@@ -6,7 +6,7 @@ import type { Micros } from '../../../../base/time.ts'
 import { type Chunk, chunkFrame, type CloseReason, type Connection } from '../../../../env/network.ts'
 import { GatewayConnection, isBadRequest } from '../../../../wire/gateway-connection.ts'
 import { Authentication } from '../../../../wire/sasl/authentication.ts'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import type { Address, ByteTap } from '../../../runtime.ts'
 
 export interface Pipe {
@@ -29,8 +29,8 @@ export interface PipeEnd {
   ended(reason: CloseReason): void
 }
 
-export function openPipe(life: Life, { host, port }: Address, end: PipeEnd): Pipe {
-  const { env, surroundings } = life
+export function openPipe(incarnation: Incarnation, { host, port }: Address, end: PipeEnd): Pipe {
+  const { env, surroundings } = incarnation
   const tap = surroundings.followBroker(host, port)
   const connection = env.network.connect(host, port)
   if (tap === undefined) return new ChunkPipe(connection, end, surroundings.followBytes?.({ host, port }))
@@ -49,7 +49,7 @@ export function openPipe(life: Life, { host, port }: Address, end: PipeEnd): Pip
     gateway.close()
     env.timer(0, () => end.ended('closed-by-peer'))
   }
-  const authentication = authenticationOf(life, end, hangUp)
+  const authentication = authenticationOf(incarnation, end, hangUp)
   return {
     get isOpen() {
       return connection.isOpen
@@ -73,7 +73,7 @@ export function openPipe(life: Life, { host, port }: Address, end: PipeEnd): Pip
 const SCRAM_PASSWORD = 'secret'
 
 /** Lets a service log in to a broker under any name. */
-const authenticationOf = ({ env, surroundings }: Life, end: PipeEnd, hangUp: () => void): Authentication =>
+const authenticationOf = ({ env, surroundings }: Incarnation, end: PipeEnd, hangUp: () => void): Authentication =>
   new Authentication({
     users: undefined,
     scramPassword: SCRAM_PASSWORD,

@@ -1,7 +1,7 @@
 /** `net.Server` for a service: the class of Node, listening on a port of its simulated machine. */
 import * as net from 'node:net'
 import type { Connection } from '../../../../env/network.ts'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import { callable } from '../callable.ts'
 import { refuse } from '../refuse.ts'
 import { errnoOf } from '../system-error.ts'
@@ -11,7 +11,7 @@ import { TcpHandle } from './tcp-handle.ts'
 
 const FIRST_FREE_PORT = 49_152
 /** Ports in use, and the next free one. */
-const ports = new WeakMap<Life, { readonly used: Set<number>; next: number }>()
+const ports = new WeakMap<Incarnation, { readonly used: Set<number>; next: number }>()
 
 /** In which order servers accepted their sockets. */
 const places = new WeakMap<object, number>()
@@ -21,7 +21,7 @@ export const inOrderOfAccept = (one: object, other: object): number => (places.g
 
 /** What a server of Node has in place of a listening socket. */
 class ListenHandle {
-  private readonly life: Life
+  private readonly incarnation: Incarnation
   private port: number
   /** What the program gave. Every server listens on all addresses of its machine. */
   private readonly address: string
@@ -29,8 +29,13 @@ class ListenHandle {
   private release: (() => void) | undefined = undefined
   private stop: (() => void) | undefined = undefined
 
-  constructor(life: Life, port: number, address = '::', accept: (connection: Connection, port: number) => void) {
-    this.life = life
+  constructor(
+    incarnation: Incarnation,
+    port: number,
+    address = '::',
+    accept: (connection: Connection, port: number) => void,
+  ) {
+    this.incarnation = incarnation
     this.port = port
     this.address = address
     this.accept = accept
@@ -38,15 +43,15 @@ class ListenHandle {
 
   /** @returns 0, or the number of an error of the operating system */
   listen(): number {
-    const { life, accept } = this
-    let known = ports.get(life)
-    if (known === undefined) ports.set(life, (known = { used: new Set(), next: FIRST_FREE_PORT }))
+    const { incarnation, accept } = this
+    let known = ports.get(incarnation)
+    if (known === undefined) ports.set(incarnation, (known = { used: new Set(), next: FIRST_FREE_PORT }))
     const { used } = known
     if (used.has(this.port)) return errnoOf('EADDRINUSE')
     while (this.port === 0 || used.has(this.port)) this.port = known.next++
     const { port } = this
     used.add(port)
-    const unlisten = life.env.network.listen(port, connection => accept(connection, port))
+    const unlisten = incarnation.env.network.listen(port, connection => accept(connection, port))
     this.stop = () => {
       unlisten()
       used.delete(port)
@@ -65,11 +70,11 @@ class ListenHandle {
     this.stop?.()
     this.stop = undefined
     this.unref()
-    if (done !== undefined) this.life.later(done)
+    if (done !== undefined) this.incarnation.later(done)
   }
 
   ref(): void {
-    if (this.stop !== undefined) this.release ??= this.life.handles.hold()
+    if (this.stop !== undefined) this.release ??= this.incarnation.handles.hold()
   }
 
   unref(): void {
@@ -93,7 +98,7 @@ interface ServerInternals extends net.Server {
 type AnyServer = new (...given: never[]) => net.Server
 
 /** Makes a server class of Node listen inside the simulation. */
-export function simulated<T extends AnyServer>(life: Life, timers: Timers, Base: T): T {
+export function simulated<T extends AnyServer>(incarnation: Incarnation, timers: Timers, Base: T): T {
   const prototype = Base.prototype as ServerInternals
   const hosts = new WeakMap<object, string>()
   const methods = {
@@ -101,7 +106,7 @@ export function simulated<T extends AnyServer>(life: Life, timers: Timers, Base:
       const [options, done] = (
         net as unknown as { _normalizeArgs(given: readonly unknown[]): [net.ListenOptions, unknown] }
       )._normalizeArgs(given)
-      if (options.path !== undefined) refuse(life, `the Unix socket ${options.path}`, 'listen on a port')
+      if (options.path !== undefined) refuse(incarnation, `the Unix socket ${options.path}`, 'listen on a port')
       // Node would look the name of the host up.
       const { host, ...rest } = options
       if (host !== undefined) hosts.set(this, host === 'localhost' ? '127.0.0.1' : host)
@@ -109,20 +114,22 @@ export function simulated<T extends AnyServer>(life: Life, timers: Timers, Base:
     },
     /** Node calls it to get a socket that listens, and then to use it. */
     _listen2(this: ServerInternals, address: string | null, port: number, ...rest: readonly unknown[]): void {
-      this._handle = new ListenHandle(life, port, hosts.get(this), (connection, at) => accept(this, connection, at))
+      this._handle = new ListenHandle(incarnation, port, hosts.get(this), (connection, at) =>
+        accept(this, connection, at),
+      )
       prototype._listen2.call(this, address, port, ...rest)
     },
   }
   const accept = (server: ServerInternals, connection: Connection, port: number): void => {
-    const handle = new TcpHandle(life)
+    const handle = new TcpHandle(incarnation)
     handle.accept(connection, port)
-    life.enter(() => {
+    incarnation.enter(() => {
       if (server.maxConnections > 0 && server._connections >= server.maxConnections) {
         server.emit('drop')
         return handle.close()
       }
       const { allowHalfOpen, pauseOnConnect } = server
-      const socket = new ServiceSocket(life, timers, { handle, allowHalfOpen, pauseOnCreate: pauseOnConnect })
+      const socket = new ServiceSocket(incarnation, timers, { handle, allowHalfOpen, pauseOnCreate: pauseOnConnect })
       places.set(socket, ++accepted)
       server._connections++
       Object.assign(socket, { server, _server: server })

@@ -1,6 +1,6 @@
 /** `net.Socket` for a service: the class of Node, over a connection of the simulation. */
 import * as net from 'node:net'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import { SimulatedSocket } from '../../thread.ts'
 import { refuse } from '../refuse.ts'
 import type { Timeout, Timers } from '../timers.ts'
@@ -41,17 +41,17 @@ function ownerSymbol(): symbol {
 }
 
 export class ServiceSocket extends SimulatedSocket {
-  declare private readonly life: Life
+  declare private readonly incarnation: Incarnation
   declare private readonly timers: Timers
   declare private idle: Timeout | undefined
   declare private isConnecting: boolean
 
-  constructor(life: Life, timers: Timers, given: unknown) {
+  constructor(incarnation: Incarnation, timers: Timers, given: unknown) {
     const options = typeof given === 'number' ? { fd: given } : { ...(given as object | undefined) }
-    if (Reflect.get(options, 'fd') !== undefined) refuse(life, 'a socket of a file descriptor')
+    if (Reflect.get(options, 'fd') !== undefined) refuse(incarnation, 'a socket of a file descriptor')
     const { handle } = options as { readonly handle?: TcpHandle }
     super({ highWaterMark: HIGH_WATER_MARK, ...options } as unknown as net.SocketConstructorOpts)
-    this.life = life
+    this.incarnation = incarnation
     this.timers = timers
     if (handle !== undefined) handle.owner = this
   }
@@ -67,7 +67,7 @@ export class ServiceSocket extends SimulatedSocket {
   }
 
   private newHandle(): TcpHandle {
-    const handle = new TcpHandle(this.life)
+    const handle = new TcpHandle(this.incarnation)
     this.own(handle)
     return handle
   }
@@ -79,12 +79,12 @@ export class ServiceSocket extends SimulatedSocket {
   }
 
   override connect(...given: readonly unknown[]): this {
-    this.life.requireAlive()
+    this.incarnation.requireAlive()
     const normalized = (
       net as unknown as { _normalizeArgs(given: readonly unknown[]): [object, unknown] }
     )._normalizeArgs(Array.isArray(given[0]) ? (given[0] as unknown[]) : given)
     // Without one, Node would ask the real network. Some clients set it to undefined.
-    normalized[0] = { ...normalized[0], lookup: Reflect.get(normalized[0], 'lookup') ?? lookupFor(this.life) }
+    normalized[0] = { ...normalized[0], lookup: Reflect.get(normalized[0], 'lookup') ?? lookupFor(this.incarnation) }
     this.isConnecting = true
     try {
       this._handle ??= this.newHandle()

@@ -6,7 +6,7 @@ import { executionAsyncId } from 'node:async_hooks'
 import type { Socket } from 'node:net'
 import { msToUs } from '../../../../base/time.ts'
 import type { CloseReason, Connection } from '../../../../env/network.ts'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import { errnoOf, systemError } from '../system-error.ts'
 import { addressOf, nameOf } from './addresses.ts'
 import { ChunkPipe, openPipe, type Pipe, type PipeEnd } from './pipe.ts'
@@ -45,7 +45,7 @@ export class TcpHandle implements PipeEnd {
   owner: ActiveSocket | undefined = undefined
   local: Address
   peer: Address | undefined = undefined
-  private readonly life: Life
+  private readonly incarnation: Incarnation
   private pipe: Pipe | undefined = undefined
   private connecting: Request | undefined = undefined
   private release: (() => void) | undefined = undefined
@@ -56,15 +56,15 @@ export class TcpHandle implements PipeEnd {
   private readonly arrived: Arrived[] = []
   private readonly run: (code: () => void) => void
 
-  constructor(life: Life) {
-    this.life = life
-    this.local = { host: life.env.node, port: 0 }
-    this.run = life.inContext((code: () => void) => code())
+  constructor(incarnation: Incarnation) {
+    this.incarnation = incarnation
+    this.local = { host: incarnation.env.node, port: 0 }
+    this.run = incarnation.inContext((code: () => void) => code())
   }
 
   /** The end of a connection that a server has accepted. */
   accept(connection: Connection, port: number): void {
-    this.local = { host: this.life.env.node, port }
+    this.local = { host: this.incarnation.env.node, port }
     this.peer = { host: connection.peer, port: ephemeralPort(connection.id) }
     this.pipe = new ChunkPipe(connection, this)
     this.ref()
@@ -73,13 +73,16 @@ export class TcpHandle implements PipeEnd {
   connect(request: Request, address: string, port?: number): number {
     // Sockets of Unix have a path, and no port.
     if (port === undefined) return errnoOf('ENOENT')
-    const { life } = this
+    const { incarnation } = this
     this.connecting = request
     this.peer = { host: address, port }
     this.ref()
     const name = nameOf(address)
-    const target = life.surroundings.route(name, port)
-    this.pipe = target === undefined ? connectOutside(life, { host: name, port }, this) : openPipe(life, target, this)
+    const target = incarnation.surroundings.route(name, port)
+    this.pipe =
+      target === undefined
+        ? connectOutside(incarnation, { host: name, port }, this)
+        : openPipe(incarnation, target, this)
     return 0
   }
 
@@ -122,7 +125,7 @@ export class TcpHandle implements PipeEnd {
 
   readStart(): number {
     this.reading = true
-    if (this.arrived.length > 0) this.life.env.timer(0, () => this.deliver())
+    if (this.arrived.length > 0) this.incarnation.env.timer(0, () => this.deliver())
     return 0
   }
 
@@ -131,15 +134,15 @@ export class TcpHandle implements PipeEnd {
     return 0
   }
 
-  /** Ends this direction. Node's `end` and `finish` follow from the answer. */
+  /** Ends this direction. Node's `end` and `finish` follow from the response. */
   shutdown(request: Request): number {
     this.pipe?.finish()
-    this.life.later(() => request.oncomplete(0))
+    this.incarnation.later(() => request.oncomplete(0))
     return 0
   }
 
   write(bytes: Uint8Array, done: Done): void {
-    if (this.life.isOver) return
+    if (this.incarnation.isOver) return
     this.bytesWritten += bytes.length
     if (this.pipe?.isOpen === true) this.pipe.write(bytes)
     else if (++this.writesAfterEnd > 1) return done(systemError('EPIPE', 'write'))
@@ -148,11 +151,11 @@ export class TcpHandle implements PipeEnd {
 
   close(done?: () => void): void {
     // After STARTTLS two sockets have this handle, and each waits for its end.
-    if (this.isClosed) return done && this.life.later(done)
+    if (this.isClosed) return done && this.incarnation.later(done)
     this.isClosed = true
     this.connecting = undefined
     this.pipe?.close()
-    if (done !== undefined) this.life.later(done)
+    if (done !== undefined) this.incarnation.later(done)
     this.unref()
   }
 
@@ -162,7 +165,7 @@ export class TcpHandle implements PipeEnd {
   }
 
   ref(): void {
-    if (!this.isClosed) this.release ??= this.life.handles.hold()
+    if (!this.isClosed) this.release ??= this.incarnation.handles.hold()
   }
 
   unref(): void {
@@ -216,7 +219,7 @@ export class TcpHandle implements PipeEnd {
     if (!this.reading || this.isClosed || this.arrived.length === 0) return
     const next = this.arrived.shift()
     this.enter(() => this.pass(next))
-    if (this.arrived.length > 0) this.life.env.timer(0, () => this.deliver())
+    if (this.arrived.length > 0) this.incarnation.env.timer(0, () => this.deliver())
   }
 
   /** As `onStreamRead` of Node does. */
@@ -234,7 +237,7 @@ export class TcpHandle implements PipeEnd {
   }
 
   private enter(code: () => void): void {
-    this.life.enter(() => this.run(code))
+    this.incarnation.enter(() => this.run(code))
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import * as net from 'node:net'
 import * as realTls from 'node:tls'
-import type { Life } from '../../life.ts'
+import type { Incarnation } from '../../incarnation.ts'
 import type { Timers } from '../timers.ts'
 import type { NetModule } from './net.ts'
 import { callable, oldStyle } from '../callable.ts'
@@ -33,7 +33,7 @@ const certificateOf = (name: string) => ({
 
 type TLSSocketClass = new (inner?: ServiceSocket | null, options?: { readonly servername?: string }) => ServiceSocket
 
-function socketClassOf(life: Life, timers: Timers): TLSSocketClass {
+function socketClassOf(incarnation: Incarnation, timers: Timers): TLSSocketClass {
   return class TLSSocket extends ServiceSocket {
     readonly encrypted = true
     readonly authorized = true
@@ -42,7 +42,7 @@ function socketClassOf(life: Life, timers: Timers): TLSSocketClass {
     servername: string | false
 
     constructor(inner?: ServiceSocket | null, { servername, ...options }: { readonly servername?: string } = {}) {
-      super(life, timers, options)
+      super(incarnation, timers, options)
       this.servername = servername ?? false
       const handle = inner?._handle
       if (handle === undefined || handle === null) return
@@ -75,8 +75,8 @@ function socketClassOf(life: Life, timers: Timers): TLSSocketClass {
   }
 }
 
-export function tlsOf(life: Life, timers: Timers): NetModule {
-  const TLSSocket = socketClassOf(life, timers)
+export function tlsOf(incarnation: Incarnation, timers: Timers): NetModule {
+  const TLSSocket = socketClassOf(incarnation, timers)
   const connect = (...given: readonly unknown[]): ServiceSocket => {
     const done = given.find(one => typeof one === 'function') as Listener | undefined
     const [first, second] = given
@@ -92,7 +92,7 @@ export function tlsOf(life: Life, timers: Timers): NetModule {
     }
     if (timeout !== undefined) socket.setTimeout(timeout)
     if (inner === undefined) socket.connect(rest)
-    if (inner !== undefined && !inner.connecting) life.later(secured)
+    if (inner !== undefined && !inner.connecting) incarnation.later(secured)
     else socket.once('connect', secured)
     return socket
   }
@@ -110,7 +110,7 @@ export function tlsOf(life: Life, timers: Timers): NetModule {
     getTicketKeys = () => Buffer.alloc(48)
     setTicketKeys(): void {}
   }
-  const Server = simulated(life, timers, PlainServer)
+  const Server = simulated(incarnation, timers, PlainServer)
   const { DEFAULT_CIPHERS, DEFAULT_ECDH_CURVE, DEFAULT_MAX_VERSION, DEFAULT_MIN_VERSION } = realTls
   return {
     DEFAULT_CIPHERS,

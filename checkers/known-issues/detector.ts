@@ -1,0 +1,53 @@
+/**
+ * How the mechanisms of known issues are detected: a table names the detector for each kind of observation. Each
+ * family of mechanisms has a file `...-mechanisms.ts` with its table; MechanismRecorder joins the tables.
+ */
+import { partitionName } from '../../src/base/partition-name.ts'
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import type { ObservationKind, ObservationOf } from '../../src/env/observation.ts'
+
+export interface Detection {
+  /** The switch (`--fix`) that corrects the behaviour. */
+  readonly issue: KnownIssueId
+  /** The partitions, groups and transactional ids that the mechanism touches (subjects.ts). */
+  readonly keys: Iterable<string>
+  /**
+   * When the mechanism began, if it has several steps and only the last one gives it away. The run that proves it has
+   * the fix from this time on. Absent: the time of the observation.
+   */
+  readonly since?: number | undefined
+  /** The harm may be done before the observation that gives the mechanism away: at any time from `since` on. */
+  readonly isSeenLate?: true
+  /**
+   * The mechanism changes what the coordinator on a partition among `keys` knows or responds, and so also touches the
+   * groups and transactions of that coordinator.
+   */
+  readonly affectsCoordinator?: true
+  /** Absent: the mechanism concerns every producer of the partition. */
+  readonly producerId?: number
+  /** The internal topic whose coordinator has lost state. The detection then explains only what follows from that. */
+  readonly coordinatorTopic?: string
+  /** Anomalies that this instance can cause, besides those of every instance (`CONSEQUENCES`). */
+  readonly alsoCauses?: ReadonlySet<string>
+  /** The node that shows the behaviour; absent: the node that published the observation. */
+  readonly node?: string
+  /**
+   * What the node does, in words that fit between its name and `on topic-partition`. If it ends with a subordinate
+   * clause, a comma closes the clause. If it explains itself after a colon, it names its partition itself.
+   */
+  readonly text: string
+}
+
+type Detector<E> = (event: E, node: string, time: number) => Detection | readonly Detection[] | void
+
+export type Detectors = { readonly [K in ObservationKind]?: Detector<ObservationOf<K>> }
+export type AnyDetector = Detector<ObservationOf<ObservationKind>>
+
+export interface InPartition {
+  readonly topic: string
+  readonly partition: number
+}
+
+export function keyOf({ topic, partition }: InPartition): string {
+  return partitionName(topic, partition)
+}

@@ -1,0 +1,105 @@
+/**
+ * Detects known issues of Kafka's group coordinators: with static members, with commits, and in the responses of a
+ * coordinator that lags behind. `issue`: the switch (`--fix`) that corrects the behaviour.
+ */
+import type { ObservationOf } from '../../src/env/observation.ts'
+import { type Detection, type Detectors, keyOf } from './detector.ts'
+import type { PartitionRegistrations } from './partition-registrations.ts'
+import { groupKey } from './subjects.ts'
+
+export function groupMechanisms(registrations: PartitionRegistrations): Detectors {
+  /** New ids that static members got from a coordinator before the log had them. */
+  const unrecordedJoins = new Set<string>()
+  return {
+    'static-member-joined': event => void unrecordedJoins.add(event.memberId),
+    'stranger-fenced': event => unrecordedJoin(event, unrecordedJoins, registrations),
+    'static-member-reverted': event => ({
+      issue: 'static-member-reverted',
+      keys: [groupKey(event.groupId)],
+      text:
+        `restores the old member id of ${event.instanceId}, a static member of group ${event.groupId}, although it ` +
+        'has already joined with a new id,',
+    }),
+    'late-join-taken': event => ({
+      issue: 'late-join-fences',
+      keys: [groupKey(event.groupId)],
+      text: `accepts a delayed request of ${event.instanceId}, a static member of group ${event.groupId}, to join,`,
+    }),
+    'late-commit-taken': event => ({
+      issue: 'late-commit-wins',
+      keys: [groupKey(event.groupId)],
+      text:
+        `accepts a delayed commit of group ${event.groupId} that ${event.committer} sent before a commit that it ` +
+        'has already accepted,',
+    }),
+    'former-member-commit-taken': event => ({
+      issue: 'former-member-commits',
+      keys: [groupKey(event.groupId), ...event.partitions.map(keyOf)],
+      text: `accepts a commit of a former member of group ${event.groupId}, which has no members now,`,
+    }),
+    'client-took-withdrawn': event => ({
+      issue: 'withdrawn-partitions-taken',
+      keys: [groupKey(event.groupId), ...event.partitions.map(keyOf)],
+      text: `takes over an assignment that group ${event.groupId} has withdrawn meanwhile,`,
+    }),
+    'client-offset-by-name': offsetsByName(registrations),
+    'coordinator-read': event => {
+      const leaderEpoch = registrations.leaderEpochOf(event)
+      if (event.coordinatorEpoch >= leaderEpoch) return undefined
+      return {
+        issue: event.isHeartbeat === true ? 'deposed-coordinator-keeps-members' : 'deposed-coordinator-answers',
+        keys: [keyOf(event)],
+        affectsCoordinator: true,
+        text:
+          `responds for partition ${event.partition} of ${event.topic} as coordinator of epoch ` +
+          `${event.coordinatorEpoch}, although epoch ${leaderEpoch} has another coordinator,`,
+      }
+    },
+    'coordinator-read-stale': event => ({
+      issue: 'coordinator-reads-stale-watermark',
+      keys: [keyOf(event)],
+      affectsCoordinator: true,
+      text:
+        `answers from ${keyOf(event)} only up to its high watermark, although it has loaded offset ` +
+        `${event.loadedOffset}, too: what its predecessor acknowledged last is missing from the answer`,
+    }),
+  }
+}
+
+function offsetsByName(registrations: PartitionRegistrations): NonNullable<Detectors['client-offset-by-name']> {
+  /** By group, partition and committed offset: the id of the topic that was read, and the time of the commit. */
+  const origins = new Map<string, { readonly topicId: string; readonly time: number }>()
+  return (event, _node, time) => {
+    const { use, groupId, topic, topicId, offset } = event
+    const key = `${groupId} ${keyOf(event)} ${offset}`
+    const origin = origins.get(key)
+    // Of the repetitions of a commit, any may be the one that the coordinator accepts.
+    if (use === 'commit') return void (origin?.topicId === topicId || origins.set(key, { topicId, time }))
+    if (origin === undefined || origin.topicId === (use === 'read' ? topicId : registrations.topicIdOf(topic)))
+      return undefined
+    return {
+      issue: 'offsets-by-name',
+      keys: [keyOf(event)],
+      since: origin.time,
+      text:
+        `begins at offset ${offset} of ${keyOf(event)}, which group ${groupId} committed for a deleted topic of that ` +
+        'name,',
+    }
+  }
+}
+
+function unrecordedJoin(
+  event: ObservationOf<'stranger-fenced'>,
+  unrecordedJoins: ReadonlySet<string>,
+  registrations: PartitionRegistrations,
+): Detection | undefined {
+  const { groupId, memberId, partition, coordinatorEpoch } = event
+  const isDeposed = coordinatorEpoch < registrations.leaderEpochOf({ topic: '__consumer_offsets', partition })
+  if (!isDeposed && !unrecordedJoins.has(memberId)) return undefined
+  const admission = isDeposed ? 'the next coordinator' : 'another coordinator that wrote no record of it'
+  return {
+    issue: 'unrecorded-join',
+    keys: [groupKey(groupId)],
+    text: `fences ${memberId} of group ${groupId}, which has joined at ${admission},`,
+  }
+}

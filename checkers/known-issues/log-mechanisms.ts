@@ -1,0 +1,146 @@
+/**
+ * Mechanisms of logs on disk: how replicas copy, truncate and replace them, and what the log cleaner does to them.
+ * `issue`: the switch (`--fix`) that corrects the behaviour. `text`: a part of a sentence, see `Detection`.
+ */
+import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import { RETURN_OF_MEMBERS, WRONG_PRODUCER_STATE } from './consequences.ts'
+import { type Detection, type Detectors, keyOf } from './detector.ts'
+import type { LogTimes } from './log-times.ts'
+import type { PartitionRegistrations } from './partition-registrations.ts'
+
+export function logMechanisms(registrations: PartitionRegistrations, times: LogTimes): Detectors {
+  /** By server: when it last loaded its metadata log. */
+  const loadedAt = new Map<string, number>()
+  return {
+    'raft-recovered': (_event, node, time) => void loadedAt.set(node, time),
+    'kept-below-leader-start': event => ({
+      issue: 'diverged-below-log-start',
+      keys: [keyOf(event)],
+      // The leader forgot the epochs below its log start when that moved.
+      since: times.removedAt(keyOf(event), 0),
+      text:
+        `truncates its log to offset ${event.offset}, where the log of its leader starts, but keeps the state of ` +
+        'producers that wrote below,',
+    }),
+    'shorter-copy-kept': event => ({
+      issue: 'shorter-copy-replaces-log',
+      keys: [keyOf(event)],
+      text:
+        `replaces its log, which ended at offset ${event.previousEnd}, by a copy that ends at offset ` +
+        `${event.endOffset},`,
+    }),
+    'epochs-left-behind': event => ({
+      issue: 'KAFKA-15608',
+      keys: [keyOf(event)],
+      text: `moves its log to another directory and forgets epoch ${event.epoch}`,
+    }),
+    'epoch-behind-gap': event => ({
+      issue: 'epoch-start-behind-gap',
+      keys: [keyOf(event)],
+      text:
+        `records offset ${event.offset} as the start of epoch ${event.leaderEpoch}, which may have started at any ` +
+        `offset from ${event.earliest} on,`,
+    }),
+    'abort-entry-hides': event => ({
+      issue: 'abort-index-hides-next',
+      keys: [keyOf(event)],
+      text:
+        `writes an entry of the abort index that hides the transaction of producer ${event.producerId} ` +
+        `from offset ${event.firstOffset} on`,
+    }),
+    'transactions-not-replayed': event => ({
+      issue: 'empty-state-skips-replay',
+      keys: [keyOf(event)],
+      text: `truncates a log whose producers have expired, and forgets the transactions from offset ${event.offset}`,
+    }),
+    'damaged-beyond-crc': event => ({
+      issue: 'served-beyond-crc',
+      keys: [keyOf(event)],
+      affectsCoordinator: true,
+      node: event.host,
+      text: 'serves a log with damage that no CRC covers',
+    }),
+    'raft-epochs-lost': (event, node) => ({
+      issue: 'metadata-log-start-forgotten',
+      since: loadedAt.get(node),
+      // The server does not come back. If other servers are missing too, no partition makes progress.
+      keys: [...registrations.keys()],
+      text: `has metadata records from ${event.startOffset} to ${event.endOffset}, but not their epochs`,
+    }),
+  }
+}
+
+export function indexMechanisms(registrations: PartitionRegistrations): Detectors {
+  const seen = new Set<KnownIssueId>()
+  return {
+    'index-write-failed': event => {
+      const isAbort = event.index === 'transaction'
+      const issue = isAbort ? 'failed-index-loses-abort' : 'failed-index-repeats-offsets'
+      seen.add(issue)
+      const isInternal = event.topic.startsWith('__')
+      const failure: Detection = {
+        issue,
+        keys: [keyOf(event)],
+        affectsCoordinator: true,
+        text:
+          `fails to write the ${event.index} index of ${keyOf(event)} at offset ${event.offset}: it goes on with ` +
+          (isAbort ? 'an abort that the index lacks' : 'a batch beyond its log end'),
+      }
+      if (isAbort) {
+        // The append ends before the end offset of the producer state advances. Snapshots and truncations rely on it.
+        const text = 'leaves the end offset of its producer state behind the log end'
+        return [failure, { issue, keys: [keyOf(event)], alsoCauses: WRONG_PRODUCER_STATE, text }]
+      }
+      if (!isInternal) return failure
+      const text = `keeps a batch in ${keyOf(event)} whose write has failed: the next coordinator may load it`
+      return [failure, { ...failure, coordinatorTopic: event.topic, text }]
+    },
+    // The error for one marker also holds up the other transactions of its request, on any partition.
+    mark: ({ name }) =>
+      name === 'markers-abandoned'
+        ? [...seen].map(issue => ({
+            issue,
+            keys: [...registrations.keys()],
+            text: 'stops sending markers: a leader has answered UNKNOWN_SERVER_ERROR after a failed index write',
+          }))
+        : undefined,
+  }
+}
+
+export function cleanerMechanisms(times: LogTimes): Detectors {
+  /** Tombstones and markers that cleaners have removed, by partition and offset. */
+  const removed = new Map<string, Map<number, string>>()
+  return {
+    'log-cleaned': event => {
+      for (const { offset, what } of event.removed) {
+        if (what !== 'tombstone' && what !== 'marker') continue
+        const key = keyOf(event)
+        const ofPartition = removed.get(key)
+        if (ofPartition === undefined) removed.set(key, new Map([[offset, what]]))
+        else ofPartition.set(offset, what)
+      }
+    },
+    'copied-past-gap': event => {
+      const missed = [...(removed.get(keyOf(event)) ?? [])].filter(
+        ([offset]) => event.from <= offset && offset < event.to,
+      )
+      if (missed.length === 0) return undefined
+      const ofGroup = event.topic === '__consumer_offsets' ? missed.find(([, kind]) => kind === 'tombstone') : undefined
+      const [offset, what] = ofGroup ?? missed[0]!
+      return {
+        issue: 'cleaned-before-copied',
+        // A cleaner decides when to remove the record in its first pass over it.
+        since: times.appendedAt(keyOf(event), Math.min(...missed.map(([at]) => at))),
+        keys: [keyOf(event)],
+        affectsCoordinator: true,
+        ...(ofGroup === undefined ? {} : { alsoCauses: RETURN_OF_MEMBERS }),
+        text: `never gets the ${what} at offset ${offset}, because a cleaner has already removed it,`,
+      }
+    },
+    'cleaner-trusted-crc': event => ({
+      issue: 'cleaner-trusts-crc',
+      keys: [keyOf(event)],
+      text: `cleans the batch at offset ${event.baseOffset}, which fails its CRC, as if it were valid,`,
+    }),
+  }
+}

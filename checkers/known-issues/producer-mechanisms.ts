@@ -1,0 +1,234 @@
+/**
+ * Detects known issues of Kafka with idempotent producers: brokers forget their state and accept batches again, and
+ * clients renumber their batches. `issue`: the switch (`--fix`) that corrects the behaviour. `text`: a part of a
+ * sentence, see `Detection`.
+ */
+import type { ObservationOf } from '../../src/env/observation.ts'
+import { type Detection, type Detectors, type InPartition, keyOf } from './detector.ts'
+import type { Mechanisms } from './mechanisms.ts'
+import { BATCHES_TO_RETAIN, RememberedBatches } from './remembered-batches.ts'
+
+export function producerMechanisms(seen: Mechanisms): Detectors {
+  return { ...batchesOfReplicas(seen), ...reportedLosses(seen), ...FORGOTTEN_OR_RENUMBERED }
+}
+
+const FORGOTTEN_OR_RENUMBERED: Detectors = {
+  'first-sequence-accepted': event => ({
+    issue: 'KAFKA-14359',
+    keys: [keyOf(event)],
+    producerId: event.producerId,
+    text: `accepts sequence ${event.firstSequence} as the first of producer ${event.producerId}`,
+  }),
+  'producer-epoch-skipped': event => ({
+    issue: 'empty-marker-forgets-epoch',
+    keys: [keyOf(event)],
+    producerId: event.producerId,
+    text: `ignores epoch ${event.producerEpoch} of the empty marker of producer ${event.producerId},`,
+  }),
+  'client-renumbered': event => ({
+    issue: 'KAFKA-14034',
+    keys: [keyOf(event)],
+    producerId: event.producerId,
+    text:
+      `renumbers a batch of producer ${event.producerId} that may already be in the log: epoch ${event.fromEpoch} ` +
+      `sequence ${event.fromSequence} becomes epoch ${event.toEpoch} sequence ${event.toSequence}`,
+  }),
+}
+
+/**
+ * Follows the batches in the log of each replica, to separate wrong rejections from rejections that Kafka makes too.
+ */
+function batchesOfReplicas(seen: Mechanisms): Detectors {
+  const remembered = new RememberedBatches()
+  /** By replica. */
+  const logStarts = new Map<string, number>()
+  /** By replica that has just loaded its log: its log start. */
+  const loadedFrom = new Map<string, number>()
+  /** Producers that a replica has let expire: it no longer recognises the batches that it holds. */
+  const expired = new Set<string>()
+  return {
+    'producer-expired': (event, node) => {
+      expired.add(`${node} ${keyOf(event)} ${event.producerId}`)
+      return expiredProducer(event)
+    },
+    'log-append': (event, node) => {
+      const { batch } = event
+      if (batch.producerId < 0) return
+      const key = keyOf(event)
+      if (event.asLeader) seen.addBatch(key, batch.baseOffset, batch.lastOffset, batch.producerId)
+      remembered.append(node, key, batch)
+    },
+    'log-start': (event, node) => void logStarts.set(`${node} ${keyOf(event)}`, event.offset),
+    'log-truncate': (event, node, time) => {
+      const key = keyOf(event)
+      if (event.reason === 'full') {
+        // A full truncation removes every batch (-1), and the log continues at `endOffset`
+        // (Partition#truncateFullyAndStartAt).
+        remembered.truncate(node, key, -1)
+        return producersBelowNewStart(event, seen, node, time)
+      }
+      const cut = producersCutOff(event, logStarts.get(`${node} ${key}`) ?? 0, id => remembered.of(node, key, id), seen)
+      remembered.truncate(node, key, event.endOffset)
+      return cut
+        .filter(producer => !isKnownForgotten(producer, seen, node, time))
+        .map(one =>
+          forgottenProducer(one, seen, `truncates the last batches of producer ${one.producerId} above its log start`),
+        )
+    },
+    'log-loaded': (event, node, time) => {
+      remembered.load(node, keyOf(event), event.batches)
+      logStarts.set(`${node} ${keyOf(event)}`, event.logStartOffset)
+      loadedFrom.set(`${node} ${keyOf(event)}`, event.logStartOffset)
+      // The log is empty, but its end offset is not 0: retention or a crash has removed every record.
+      const isEmptied = event.batches.count === 0 && event.endOffset > 0
+      return isEmptied ? producersBelowNewStart(event, seen, node, time) : undefined
+    },
+    'producer-state': (event, node, time) => {
+      const replica = `${node} ${keyOf(event)}`
+      const logStart = loadedFrom.get(replica) ?? 0
+      loadedFrom.delete(replica)
+      return logStart === 0 ? undefined : producersNotLoaded(event, logStart, seen, node, time)
+    },
+    'sequence-rejected': (event, node) => {
+      const key = keyOf(event)
+      if (expired.has(`${node} ${key} ${event.producerId}`)) return
+      const batches = remembered.of(node, key, event.producerId)
+      const isHeld = batches.some(
+        batch => batch.producerEpoch === event.producerEpoch && batch.baseSequence === event.firstSequence,
+      )
+      // A broker that knows a later producer epoch fences all batches of this epoch, repeated batches too. That is no
+      // wrong rejection.
+      if (isHeld && batches.every(batch => batch.producerEpoch <= event.producerEpoch))
+        seen.wronglyRefused.add(`${key} ${event.producerId}`)
+    },
+  }
+}
+
+/** Losses of producer state that replicas report themselves. */
+function reportedLosses(seen: Mechanisms): Detectors {
+  return {
+    'dedup-window-shrunk': event => {
+      // This event follows the rejection directly. It shows that the rejection is Kafka's own behaviour, not a wrong
+      // one.
+      seen.wronglyRefused.delete(`${keyOf(event)} ${event.producerId}`)
+      const [oldest = 0] = seen.batchesOf(keyOf(event), event.producerId).slice(-BATCHES_TO_RETAIN)
+      return {
+        issue: 'KAFKA-5494-snapshot',
+        // The snapshot was written after the batches that it lacks.
+        since: seen.logTimes.appendedAt(keyOf(event), oldest),
+        keys: [keyOf(event)],
+        producerId: event.producerId,
+        text:
+          `knows only ${event.keptBatches} batch of producer ${event.producerId} after loading a snapshot, and a ` +
+          'repeated batch is older,',
+      }
+    },
+    'producer-forgotten': (event, node, time) =>
+      isKnownForgotten(event, seen, node, time)
+        ? undefined
+        : forgottenProducer(event, seen, `forgets producer ${event.producerId}, whose batches lie below its log start`),
+  }
+}
+
+/** From now on the replica does not know the producers that wrote below its new log start. */
+function producersBelowNewStart(
+  { topic, partition, endOffset }: ObservationOf<'log-truncate' | 'log-loaded'>,
+  seen: Mechanisms,
+  node: string,
+  time: number,
+): readonly Detection[] {
+  return [...seen.producersBelow(keyOf({ topic, partition }), endOffset)]
+    .map(producerId => ({ topic, partition, producerId }))
+    .filter(producer => !isKnownForgotten(producer, seen, node, time))
+    .map(producer =>
+      forgottenProducer(
+        producer,
+        seen,
+        `restarts its log at offset ${endOffset} without the state of producer ${producer.producerId}, which wrote ` +
+          'below,',
+      ),
+    )
+}
+
+/**
+ * Producers that wrote below the log start, and lose all their other batches in this truncation. After a restart the
+ * replica cannot report them itself, because a snapshot holds only the last batch of each producer.
+ */
+function producersCutOff(
+  { topic, partition, endOffset }: ObservationOf<'log-truncate'>,
+  logStart: number,
+  batchesOf: (producerId: number) => readonly { readonly lastOffset: number }[],
+  seen: Mechanisms,
+): readonly ProducerInPartition[] {
+  const isCutOff = (producerId: number): boolean => {
+    const held = batchesOf(producerId).filter(({ lastOffset }) => lastOffset >= logStart)
+    return held.length > 0 && held.every(({ lastOffset }) => lastOffset >= endOffset)
+  }
+  const producers = [...seen.producersBelow(keyOf({ topic, partition }), logStart)]
+  return producers.filter(isCutOff).map(producerId => ({ topic, partition, producerId }))
+}
+
+/**
+ * A load may use the snapshot at the log start and then delete it. Its producers are left only in memory, so the next
+ * process of the broker lacks them without noticing.
+ */
+function producersNotLoaded(
+  { topic, partition, producers }: ObservationOf<'producer-state'>,
+  logStart: number,
+  seen: Mechanisms,
+  node: string,
+  time: number,
+): readonly Detection[] {
+  return [...seen.producersBelow(keyOf({ topic, partition }), logStart)]
+    .filter(id => !producers.some(({ producerId }) => producerId === id))
+    .map(producerId => ({ topic, partition, producerId }))
+    .filter(producer => !isKnownForgotten(producer, seen, node, time))
+    .map(producer =>
+      forgottenProducer(
+        producer,
+        seen,
+        `loads its log without producer ${producer.producerId}, which wrote below its start,`,
+      ),
+    )
+}
+
+interface ProducerInPartition extends InPartition {
+  readonly producerId: number
+}
+
+function expiredProducer(producer: ProducerInPartition): Detection {
+  return {
+    issue: 'expired-producer-repeats',
+    keys: [keyOf(producer)],
+    producerId: producer.producerId,
+    text: `forgets producer ${producer.producerId}, which has not written for producer.id.expiration.ms,`,
+  }
+}
+
+function forgottenProducer(producer: ProducerInPartition, seen: Mechanisms, text: string): Detection {
+  const key = keyOf(producer)
+  return {
+    issue: 'producer-state-behind-log-start',
+    keys: [key],
+    // From then on, snapshots that hold the producer are skipped, deleted or not written.
+    since: seen.logTimes.removedAt(key, seen.batchesOf(key, producer.producerId)[0] ?? 0),
+    producerId: producer.producerId,
+    text,
+  }
+}
+
+/**
+ * True for a producer that the replica itself has reported at the same time, because it knew the producer
+ * (`producer-forgotten`). Such a producer must not be added twice.
+ */
+function isKnownForgotten(producer: ProducerInPartition, seen: Mechanisms, node: string, time: number): boolean {
+  const key = keyOf(producer)
+  return seen.list.some(
+    one =>
+      one.issue === 'producer-state-behind-log-start' &&
+      one.key === key &&
+      one.producerId === producer.producerId &&
+      one.node === node &&
+      one.time === time,
+  )
+}

@@ -1,0 +1,127 @@
+/**
+ * Detects known issues of Kafka in transactions: coordinators, timeouts, and records and markers that arrive late.
+ * `issue`: the switch (`--fix`) that corrects the behaviour.
+ */
+import { msToUs, usToMs } from '../../src/base/time.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
+import { OperatorAborts } from '../operator-aborts.ts'
+import { WRONG_OUTCOME_OF_OFFSETS } from './consequences.ts'
+import { type Detection, type Detectors, keyOf } from './detector.ts'
+import { LostDecisions } from './lost-decisions.ts'
+import { transactionKey } from './subjects.ts'
+import { TransactionDecisions } from './transaction-decisions.ts'
+
+export function transactionMechanisms(): Detectors {
+  return { ...lateRecords(), ...decisionsAndTimeouts(), ...COORDINATORS }
+}
+
+/**
+ * KAFKA-17754 through a late record: a client gives up a record but keeps its producer epoch. The record may still
+ * arrive, and then becomes part of the client's next transaction.
+ */
+function lateRecords(): Detectors {
+  /** By partition and producer: the client that gave up a record and kept its producer epoch. */
+  const keptEpochs = new Map<string, string>()
+  return {
+    'client-epoch-kept': (event, client) => void keptEpochs.set(`${keyOf(event)} ${event.producerId}`, client),
+    'transaction-opened': event => {
+      const client = keptEpochs.get(`${keyOf(event)} ${event.producerId}`)
+      // If the leader does not verify transactions with the coordinator (`guarded` is false), it accepts late records
+      // anyway, and KAFKA-17754 is not the cause.
+      if (client === undefined || !event.guarded) return undefined
+      return {
+        issue: 'KAFKA-17754',
+        keys: [keyOf(event)],
+        text:
+          `opens a transaction in the same epoch in which ${client} gave up a record, which may arrive only ` + 'now,',
+      }
+    },
+  }
+}
+
+function decisionsAndTimeouts(): Detectors {
+  const decisions = new TransactionDecisions()
+  const operatorAborts = new OperatorAborts()
+  const lostDecisions = new LostDecisions()
+  /** By transactional id: when its ongoing transaction began, in virtual microseconds. */
+  const ongoing = new Map<string, number>()
+  /** By transactional id: when its client began the current transaction, which a late EndTxn may end since. */
+  const begun = new Map<string, number>()
+  return {
+    'client-transaction': (event, _client, time) => {
+      const detection = withCommittedOffsets(decisions.follow(event))
+      if (event.phase === 'begin' || event.phase === 'initialized') begun.set(event.transactionalId, time)
+      return detection && { ...detection, since: begun.get(event.transactionalId), isSeenLate: true }
+    },
+    'client-end-sent': event => decisions.follow(event),
+    'transaction-decided': event => decisions.follow(event),
+    'operator-aborts': event => void operatorAborts.add(event),
+    'marker-written': event => (operatorAborts.has(event) ? undefined : withCommittedOffsets(decisions.follow(event))),
+    'transaction-state': (event, node, time) => {
+      if (event.state !== 'Ongoing') ongoing.delete(event.transactionalId)
+      else if (!ongoing.has(event.transactionalId)) ongoing.set(event.transactionalId, time)
+      decisions.follow(event)
+      return withCommittedOffsets(lostDecisions.follow(event, node, time))
+    },
+    'transaction-timed-out': (event, _node, time) => {
+      const since = ongoing.get(event.transactionalId)
+      const isEarly = since !== undefined && time - since < msToUs(event.timeoutMs)
+      if (!isEarly) return undefined
+      return {
+        issue: 'transaction-timeout-by-wall-clock',
+        keys: [transactionKey(event.transactionalId)],
+        text:
+          `aborts a transaction of ${event.transactionalId} with a timeout of ${event.timeoutMs} ms after only ` +
+          `${usToMs(time - since)} ms`,
+      }
+    },
+  }
+}
+
+/** A mechanism that gives a transaction the wrong outcome affects a group only if the transaction has its offsets. */
+function withCommittedOffsets(detection: Detection | undefined): Detection | undefined {
+  if (detection === undefined) return undefined
+  const hasOffsets = [...detection.keys].some(key => key.startsWith('__consumer_offsets-'))
+  return hasOffsets ? { ...detection, affectsCoordinator: true, alsoCauses: WRONG_OUTCOME_OF_OFFSETS } : detection
+}
+
+const COORDINATORS: Detectors = {
+  'coordinator-half-loaded': event => withCommittedOffsets(halfLoadedCoordinator(event)),
+  'transaction-begins-in-future': event => ({
+    issue: 'transaction-timeout-by-wall-clock',
+    keys: [...event.partitions, transactionKey(event.transactionalId)],
+    text:
+      `coordinates a transaction of ${event.transactionalId} that began ${event.aheadMs} ms in the future of its ` +
+      'clock',
+  }),
+  'late-init-taken': event => ({
+    issue: 'late-init-fences',
+    keys: [transactionKey(event.transactionalId)],
+    text:
+      `accepts a delayed InitProducerId request for the transactional id ${event.transactionalId} as that of a ` +
+      'newer producer,',
+  }),
+  'late-add-taken': event => ({
+    issue: 'late-add-opens-transaction',
+    keys: [transactionKey(event.transactionalId)],
+    text: `opens a transaction of ${event.transactionalId} for a delayed request of a transaction that has ended,`,
+  }),
+  'stale-epoch-taken': event => ({
+    issue: 'stale-epoch-fences',
+    keys: [transactionKey(event.transactionalId)],
+    text: `aborts a transaction of ${event.transactionalId} because a fenced producer requests the next epoch,`,
+  }),
+}
+
+function halfLoadedCoordinator(event: ObservationOf<'coordinator-half-loaded'>): Detection {
+  const log = `partition ${event.partition} of __transaction_state`
+  return {
+    issue: 'half-loaded-coordinator',
+    keys: [...event.partitions, keyOf({ topic: '__transaction_state', partition: event.partition })],
+    affectsCoordinator: true,
+    text:
+      event.lastOffset < 0
+        ? `cannot read ${log}, and treats it as a state without transactions,`
+        : `loses ${log} while it loads it, and uses the incomplete state up to offset ${event.lastOffset},`,
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * Feeds events of nodes to the detection of known issues, for tests of attribution, and returns the fixes for a
+ * finding.
+ */
+import type { Finding } from '../../../checkers/contract.ts'
+import { suspectedIssues } from '../../../checkers/known-issues/known-issues.ts'
+import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
+import type { BatchSummary, Observation, ObservationOf } from '../../../src/env/observation.ts'
+import type { Json } from '../../../src/history/operation.ts'
+
+export const WHERE = { topicId: 'id', topic: 'orders', partition: 0 } as const
+export const PRODUCER = 7
+
+export function batch(baseOffset: number, o: Partial<BatchSummary> = {}): BatchSummary {
+  return {
+    baseOffset,
+    lastOffset: baseOffset,
+    leaderEpoch: 1,
+    crc: 0,
+    producerId: PRODUCER,
+    producerEpoch: 0,
+    baseSequence: baseOffset,
+    lastSequence: baseOffset,
+    isControl: false,
+    recordCount: 1,
+    maxTimestamp: 0,
+    sizeInBytes: 1,
+    ...o,
+  }
+}
+
+export class Recorded extends MechanismRecorder {
+  private time = 0
+
+  see(event: Observation, node = 'broker-1'): this {
+    this.observe(event, node, 0, ++this.time)
+    return this
+  }
+
+  /** Broker 1 appends a batch, by default as leader. */
+  wrote(baseOffset: number, o: Partial<BatchSummary> = {}, asLeader = true, node = 'broker-1'): this {
+    return this.see({ kind: 'log-append', ...WHERE, asLeader, batch: batch(baseOffset, o) }, node)
+  }
+
+  refused(firstSequence: number, o: Partial<ObservationOf<'sequence-rejected'>> = {}): this {
+    return this.see({
+      kind: 'sequence-rejected',
+      ...WHERE,
+      producerId: PRODUCER,
+      producerEpoch: 0,
+      firstSequence,
+      expected: 99,
+      errorCode: 45,
+      ...o,
+    })
+  }
+
+  renumbered(o: { readonly partition?: number; readonly producerId?: number } = {}): this {
+    return this.see(
+      {
+        kind: 'client-renumbered',
+        topic: 'orders',
+        partition: 0,
+        producerId: PRODUCER,
+        fromEpoch: 0,
+        toEpoch: 1,
+        fromSequence: 4,
+        toSequence: 0,
+        ...o,
+      },
+      'client-1',
+    )
+  }
+
+  /** For a finding without a key, whose evidence names its subjects. */
+  issuesAbout(anomaly: string, evidence: Json): readonly string[] {
+    const { key: _, ...keyless } = DUPLICATE
+    return suspectedIssues({ ...keyless, anomaly, evidence }, this.seen)
+  }
+
+  /** A transaction of this id has included the partitions. */
+  transacted(transactionalId: string, partitions = ['orders-0']): this {
+    const producer = { producerId: PRODUCER, producerEpoch: 0, nextProducerId: -1, clientVersion: 0 }
+    const state = { coordinatorEpoch: 0, offset: 0, isReplicated: true, state: 'Ongoing' }
+    return this.see({ kind: 'transaction-state', transactionalId, partitions, ...producer, ...state })
+  }
+
+  issues(change: Partial<Finding> = {}): readonly string[] {
+    return suspectedIssues({ ...DUPLICATE, ...change }, this.seen)
+  }
+}
+
+export const DUPLICATE: Finding = {
+  anomaly: 'duplicate',
+  checker: 'kafka-log',
+  status: 'bad',
+  title: 'Record a lies at offsets 4 and 5 of orders-0.',
+  guarantee: 'no-duplicate',
+  evidence: { value: 'a', offsets: [4, 5] },
+  steps: [{ text: 'client-1 sends record a.', time: 1_000, operation: 0 }],
+  contradiction: '',
+  key: 'orders-0',
+  offset: 4,
+}
+
+/** The controller registers a leader for the partition in this leader epoch. */
+export function ledIn(
+  leaderEpoch: number,
+  where: { readonly topicId: string; readonly topic: string; readonly partition: number } = WHERE,
+): Observation {
+  return {
+    kind: 'partition-registered',
+    ...where,
+    leader: 1,
+    leaderEpoch,
+    partitionEpoch: leaderEpoch,
+    replicas: [1, 2],
+    isr: [1, 2],
+    elr: [],
+    lastKnownElr: [],
+    recovering: false,
+    metadataOffset: 0,
+    inactive: [],
+  }
+}
+
+export type Where = Parameters<typeof ledIn>[1] & object
+
+/** The leader of this epoch moves its high watermark to `offset`. */
+export function committed(where: Where, offset: number, leaderEpoch = 0): Observation {
+  return { kind: 'high-watermark', ...where, leaderEpoch, offset, previous: 0, asLeader: true, maximalIsr: [1] }
+}
+
+/** A broker becomes the leader of this epoch with a log that ends at `logEndOffset`. */
+export function elected(where: Where, logEndOffset: number, leaderEpoch = 1): Observation {
+  return { kind: 'became-leader', ...where, leaderEpoch, partitionEpoch: 1, logEndOffset, highWatermark: 0, isr: [1] }
+}
+
+export const accepted: Observation = {
+  kind: 'first-sequence-accepted',
+  ...WHERE,
+  producerId: PRODUCER,
+  producerEpoch: 0,
+  firstSequence: 3,
+}
+export const shrunk: Observation = {
+  kind: 'dedup-window-shrunk',
+  ...WHERE,
+  producerId: PRODUCER,
+  producerEpoch: 0,
+  keptBatches: 1,
+}
+export const forgotten: Observation = { kind: 'isr-proposal-forgotten', ...WHERE, leaderEpoch: 1, proposed: [1, 2, 3] }
+export const written = (): Recorded => new Recorded().wrote(4).wrote(5)
