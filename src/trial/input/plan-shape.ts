@@ -198,7 +198,7 @@ const PLAN = {
   choices: isChoices,
   timing: isShaped({ startUs: isTime, chaosUs: isTime, settleUs: isTime, endsWhenIdle: isOptional(isFlag) }),
   defects: isListOf(isNameIn('defect', isDefectId)),
-  fixes: isListOf(isNameIn('fix', isKnownIssueId)),
+  mends: isListOf(isNameIn('fix', isKnownIssueId)),
   buggify: isOptional(isListOf(isOneOf(...BUGGIFY_SITES.map(({ id }) => id)))),
   wire: isOneOf('objects', 'bytes'),
   served: isOptional(isSession),
