@@ -61,7 +61,7 @@ describe('a campaign', () => {
     expect((await campaign({ baseSeed: 'other' })).digests).not.toEqual(two.digests)
   })
 
-  it('stops at the first failure, keeps its token, and takes a finding that is asked for as one', async () => {
+  it('stops at the first failure, keeps its token, and takes a finding that is asked for as one', LONG, async () => {
     const { totals, summaries } = await campaign({
       trials: 200,
       jobs: 1,

@@ -8,6 +8,7 @@ import { GUARANTEE_ROWS } from '../../src/campaign/guarantee-rows.ts'
 import type { measureGuarantees as MeasureGuarantees, RowOutcome } from '../../src/campaign/guarantees.ts'
 import { PROFILES } from '../../src/plan/generate-options.ts'
 import { ANOMALIES } from '../../checkers/anomalies.ts'
+import { LONG } from '../long.ts'
 
 const { measureGuarantees } = (await import('../../dist/bench/for-scripts.js' as string)) as {
   measureGuarantees: typeof MeasureGuarantees
@@ -47,7 +48,7 @@ describe('the table', () => {
 })
 
 describe('a row', () => {
-  it('is witnessed by a small counterexample with a token', async () => {
+  it('is witnessed by a small counterexample with a token', LONG, async () => {
     const { verdict, witness, totals } = await outcomeOf(row('acks-0'), 300_000)
     expect(verdict).toBe('witnessed')
     expect(witness!.token).toMatch(/^t5/)
@@ -57,7 +58,7 @@ describe('a row', () => {
     expect(totals.trials).toBeGreaterThan(0)
   })
 
-  it('misses its witness when there is none', async () => {
+  it('misses its witness when there is none', LONG, async () => {
     const { verdict, witness } = await outcomeOf({ ...row('idempotent'), witnesses: ['duplicate'], marks: [] }, 200)
     expect(witness).toBeUndefined()
     expect(verdict).toBe('missing')

@@ -59,7 +59,7 @@ describe('trial check', () => {
     expect(told.interrupted.doing).toMatch(/linearizable: judging 185 operations|explained/)
   })
 
-  it('takes a million processes, in little memory', async () => {
+  it('takes a million processes, in little memory', LONG, async () => {
     const cwd = emptyFolder()
     const lines: string[] = []
     for (let process = 0; process < 1_000_000; process++)

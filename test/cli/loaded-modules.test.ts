@@ -37,7 +37,7 @@ describe('the entry of the command line', () => {
     expect(
       loaded.filter(
         path =>
-          !/^(?:src\/(?:cli|artifacts|base)\/|workloads\/scripts\/(?:thrown-at|user-place)\.ts)/.test(path) &&
+          !/^(?:src\/(?:cli|artifacts|base)\/|workloads\/user\/scripts\/(?:thrown-at|user-place)\.ts)/.test(path) &&
           path !== 'commander',
       ),
     ).toEqual([])

@@ -5,6 +5,7 @@ import { historyDigest } from '../../src/history/history-digest.ts'
 import type { Json, Operation } from '../../src/history/operation.ts'
 import { PackedHistory } from '../../src/history/packed-history.ts'
 import { RecordedHistory } from '../../src/history/recorded-history.ts'
+import { LONG } from '../long.ts'
 
 const anyJson = fc.jsonValue({ maxDepth: 4 }).map(value => value as Json)
 const anyNumber = fc.oneof(
@@ -34,7 +35,7 @@ const others = fc.dictionary(
 const LENGTH = 45_000
 
 describe('a recorded history', () => {
-  it('comes back as it was', () => {
+  it('comes back as it was', LONG, () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(anyOperation, others), { minLength: 1, maxLength: 50 }), drawn => {
         const operations = Array.from({ length: LENGTH }, (_, index) => {

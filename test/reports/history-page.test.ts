@@ -15,6 +15,7 @@ import { unpackText } from '../../reports/page/unpack.ts'
 import type { Operation } from '../../src/history/operation.ts'
 import { h } from '../checkers/collections/recorded-history.ts'
 import { expectSelfContained, withoutScripts } from './self-contained.ts'
+import { LONG } from '../long.ts'
 
 const EVIL = '</text><script>alert(1)</script>'
 const HISTORY = h(
@@ -140,7 +141,7 @@ describe('the page of a history', () => {
     expect(cycleOf(finding({ evidence: { transactions: 3, steps: [] } }))).toBeNull()
   })
 
-  it('keeps the operations near the findings of a million, and says so', async () => {
+  it('keeps the operations near the findings of a million, and says so', LONG, async () => {
     const count = 1_000_000
     const named = 1_200_001
     const results = [resultOf([finding({ steps: [{ text: 'Here.', operation: named }] })])]

@@ -7,6 +7,7 @@ import { failingTrial } from './failing-trial.ts'
 import { commandName } from '../../src/artifacts/shell-command.ts'
 import { evilModel, model } from './model.ts'
 import { problemsOfMarkup, tagsOf } from './well-formed.ts'
+import { LONG } from '../long.ts'
 
 describe('the terminal digest', () => {
   it('is a few lines: what broke, the story, why, faults, how to see it again', () => {
@@ -47,7 +48,7 @@ describe('the terminal digest', () => {
     expect(lines.filter(line => /^ {2}\d+\. /.test(line))).toHaveLength(14)
   })
 
-  it('of a real failure names its token and its anomaly', async () => {
+  it('of a real failure names its token and its anomaly', LONG, async () => {
     const { failure, run } = await failingTrial()
     const lines = terminalDigest(run.model, 'r').split('\n')
     expect(lines[0]).toContain(`FAIL ${failure.finding.anomaly}  ${failure.finding.title}`)

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeEach, expect, it } from 'vitest'
+import { LONG } from '../long.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const { build } = (await import('../../scripts/build.mjs' as string)) as { build: (root: string) => number }
@@ -71,7 +72,7 @@ it('fixes a file of dist that was edited or deleted', () => {
   expect(read('dist/src/parts/two.js')).toContain('new Uint8Array(2)')
 })
 
-it('fails again and again while a type is wrong', () => {
+it('fails again and again while a type is wrong', LONG, () => {
   write('src/index.ts', 'export const one: string = 1\n')
   expect([build(root), build(root)]).not.toContain(0)
   write('src/index.ts', 'export const one = 1\n')

@@ -134,7 +134,7 @@ describe('the chain to what broke', () => {
     }
   })
 
-  it("a row that a user's consumer did not write begins at the crash of that consumer", async () => {
+  it("a row that a user's consumer did not write begins at the crash of that consumer", LONG, async () => {
     const options = {
       ...DEFAULT_GENERATE_OPTIONS,
       workload: careless.name,

@@ -7,12 +7,13 @@ import { fileURLToPath } from 'node:url'
 import { afterAll, expect, it } from 'vitest'
 import { shrink } from '../../src/plan/shrink/shrink.ts'
 import { SMALL } from '../plan/fixture.ts'
+import { LONG } from '../long.ts'
 
 const MAIN = fileURLToPath(new URL('../../dist/src/cli/main.js', import.meta.url))
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-it('SIGTERM gives up a trial whose client hangs', async () => {
+it('SIGTERM gives up a trial whose client hangs', LONG, async () => {
   const index = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url))
   writeFileSync(
     join(folder, 'trial.config.ts'),

@@ -12,6 +12,7 @@ import { loadConfig } from '../../src/trial/input/load-config.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { inShell, trial } from '../cli/run-cli.ts'
 import { trialError } from '../trial-error.ts'
+import { LONG } from '../long.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -137,7 +138,7 @@ describe('what a config file leaves running', () => {
     return trial(folder, ...list, name)
   }
 
-  it('does not keep the command running, which ends when all of its output is read', async () => {
+  it('does not keep the command running, which ends when all of its output is read', LONG, async () => {
     const text = 'setInterval(() => {}, 1_000)\nexport default { run: { ops: 5 } }\n'
     expect(await run('timer.ts', text)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^\w+ offsets: /) })
     // More than the buffer of a pipe holds.

@@ -7,6 +7,7 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { LONG } from '../long.ts'
 
 const IN = [{ topic: 'in', partition: 0 }]
 
@@ -78,7 +79,7 @@ it("waits for the timeout of a transaction that a restart has left open, and giv
   ).toBe('valid')
 })
 
-it('waits for the session of a crashed service, as long as its JoinGroup has said', async () => {
+it('waits for the session of a crashed service, as long as its JoinGroup has said', LONG, async () => {
   const service = defineService({
     name: 'copier',
     entry: '../service/programs/copier.cjs',

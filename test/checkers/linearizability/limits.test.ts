@@ -15,6 +15,7 @@ import { TrialError } from '../../../src/base/trial-error.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
 import { STRICT } from '../history-fixture.ts'
 import { alone, historyOf, type Step } from './steps.ts'
+import { LONG } from '../../long.ts'
 
 const model = MODELS['cas-register']!
 const register = MODELS['register']!
@@ -160,7 +161,7 @@ describe('hostile input', () => {
     }
   })
 
-  it('a million processes, each with one operation and all at once', () => {
+  it('a million processes, each with one operation and all at once', LONG, () => {
     function* crowd(): Generator<Operation> {
       const count = 1_000_000
       let index = 0

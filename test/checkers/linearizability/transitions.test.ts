@@ -5,6 +5,7 @@ import { OperationTable } from '../../../checkers/linearizability/operation-tabl
 import { Partition } from '../../../checkers/linearizability/partition.ts'
 import type { ShippedModel } from '../../../checkers/linearizability/shipped-model.ts'
 import { Transitions } from '../../../checkers/linearizability/transitions.ts'
+import { LONG } from '../../long.ts'
 
 /** The result of a call is its own code, so that no memory is needed for the values. */
 class Numbers extends PlainEncoding {
@@ -36,7 +37,7 @@ function differentOperations(count: number): Transitions {
   return transitions
 }
 
-it('steps of different operations stay apart, however many there are', () => {
+it('steps of different operations stay apart, however many there are', LONG, () => {
   const apart = 2 ** 22
   const transitions = differentOperations(apart + 601)
   const stateAfter = (state: number, cls: number): unknown => transitions.states[transitions.next(state, cls)]

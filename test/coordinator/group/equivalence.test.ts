@@ -8,7 +8,7 @@ import { loadState } from '../../../src/coordinator/load-state.ts'
 import { GroupState } from '../../../src/coordinator/group/group-state.ts'
 import { GROUP_TOPIC } from '../../../src/coordinator/internal-topics.ts'
 import { Coordinator, form, joinNew, settled } from './group-fixture.ts'
-import { oneIn } from '../../long.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 type Step = (coordinator: Coordinator) => void
 
@@ -78,40 +78,44 @@ function scenario(): Step[] {
   return steps
 }
 
-test('after each of two hundred operations a replay of the log gives the state, and one of its committed prefix what is committed', () => {
-  const coordinator = new Coordinator({
-    server: {
-      groupConsumerAssignmentIntervalMs: 0,
-      offsetsRetentionMs: 12_000,
-      offsetsRetentionCheckIntervalMs: 7_000,
-    },
-  })
-  coordinator.topic('orders', 2)
-  const steps = scenario()
-  expect(steps.length).toBe(200)
-  let ahead = 0
-  steps.forEach((step, i) => {
-    // At every third operation, followers lag behind.
-    coordinator.logs.commitsAtOnce = i % 3 !== 0
-    step(coordinator)
-    const [state, committed] = [coordinator.state, coordinator.committed]
-    if (state.digest !== committed.digest) ahead++
-    for (const [live, again] of [
-      [state, replayed(coordinator, false)],
-      [committed, replayed(coordinator, true)],
-    ] as const) {
-      expect(again.describe(), `operation ${i}`).toEqual(live.describe())
-      expect(again.digest).toBe(live.digest)
-    }
-    if (i % 3 === 0) coordinator.logs.commit(0)
-  })
-  // Check that the scenario was not trivial: groups of each kind exist, offsets expired, and the state was often ahead
-  // of the high watermark.
-  expect(ahead).toBeGreaterThan(20)
-  const kinds = [...coordinator.state.groups].map(([groupId, { kind }]) => `${groupId} ${kind}`)
-  expect(kinds).toEqual(expect.arrayContaining(['new consumer', 'regex consumer', 'static classic']))
-  expect(coordinator.marks('offsets-expired')).toBeGreaterThan(0)
-})
+test(
+  'after each of two hundred operations a replay of the log gives the state, and one of its committed prefix what is committed',
+  LONG,
+  () => {
+    const coordinator = new Coordinator({
+      server: {
+        groupConsumerAssignmentIntervalMs: 0,
+        offsetsRetentionMs: 12_000,
+        offsetsRetentionCheckIntervalMs: 7_000,
+      },
+    })
+    coordinator.topic('orders', 2)
+    const steps = scenario()
+    expect(steps.length).toBe(200)
+    let ahead = 0
+    steps.forEach((step, i) => {
+      // At every third operation, followers lag behind.
+      coordinator.logs.commitsAtOnce = i % 3 !== 0
+      step(coordinator)
+      const [state, committed] = [coordinator.state, coordinator.committed]
+      if (state.digest !== committed.digest) ahead++
+      for (const [live, again] of [
+        [state, replayed(coordinator, false)],
+        [committed, replayed(coordinator, true)],
+      ] as const) {
+        expect(again.describe(), `operation ${i}`).toEqual(live.describe())
+        expect(again.digest).toBe(live.digest)
+      }
+      if (i % 3 === 0) coordinator.logs.commit(0)
+    })
+    // Check that the scenario was not trivial: groups of each kind exist, offsets expired, and the state was often ahead
+    // of the high watermark.
+    expect(ahead).toBeGreaterThan(20)
+    const kinds = [...coordinator.state.groups].map(([groupId, { kind }]) => `${groupId} ${kind}`)
+    expect(kinds).toEqual(expect.arrayContaining(['new consumer', 'regex consumer', 'static classic']))
+    expect(coordinator.marks('offsets-expired')).toBeGreaterThan(0)
+  },
+)
 
 oneIn(3).each(['before append', 'before commit', 'before answer'] as const)(
   'killed %s of each of two hundred operations: the next one has the committed prefix, and who asks again sees the ' +

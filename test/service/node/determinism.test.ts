@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { repeatedTrial } from './repeated-trial.ts'
+import { LONG } from '../../long.ts'
 
 /** Compiles the same files in another process. */
 const OTHER = `
@@ -10,7 +11,7 @@ createJiti(process.cwd() + '/').import('./test/service/node/repeated-trial.ts').
   process.stdout.write(JSON.stringify(await repeatedTrial()))
 })`
 
-it('gives the same digest twice, and in another process', async () => {
+it('gives the same digest twice, and in another process', LONG, async () => {
   const first = await repeatedTrial()
   expect(first.lines.length).toBeGreaterThan(20)
   expect(await repeatedTrial()).toEqual(first)

@@ -9,6 +9,7 @@ import { afterAll, expect, it } from 'vitest'
 import { defineService } from '../../../src/index.ts'
 import { runTrials } from '../../../src/vitest/index.ts'
 import { lineOfOperation, unwatchLines, watchLines } from '../../../src/service/node/user-lines.ts'
+import { LONG } from '../../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -29,7 +30,7 @@ it('names the line that began an operation, also of code without a file', async 
   expect(await lineLater()).toBeUndefined()
 })
 
-it('watches nothing after a trial with a trace', async () => {
+it('watches nothing after a trial with a trace', LONG, async () => {
   const workload = defineService({
     name: 'copier',
     entry: '../programs/copier.cjs',
