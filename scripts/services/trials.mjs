@@ -45,7 +45,7 @@ export async function campaign(place, flags, timeout) {
   }
 }
 
-/** No trial may raise an alarm, and faults must have fired the service between its steps. */
+/** No trial may raise an alarm, and faults must have hit the service between its steps. */
 export async function passes(place, count, thresholds) {
   const outcome = await campaign(place, ['--no-shrink', '--seeds', `${count}`], LONGEST_MS + count * LONGEST_TRIAL_MS)
   const { trials, valid, known, failures, undecided, problems, marks } = outcome

@@ -65,7 +65,7 @@ function pair(
 const REQUEST = ['client > server a delivered', 'client > server a sent']
 
 describe('the cause of', () => {
-  it('an response is the request, and that of what follows the response', () => {
+  it('a response is the request, and that of what follows the response', () => {
     const { trace, simulation, connection } = pair((env, text, respond) => {
       mark(env, 'handles')
       respond(`re ${text}`)
