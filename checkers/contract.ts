@@ -84,7 +84,10 @@ export interface Finding {
   /** `topic-partition`, if the finding concerns one partition. */
   readonly key?: string
   readonly offset?: number
-  /** In a trial of a user's code: the finding is about the simulated servers alone (src/trial/attribution/cluster-bugs.ts). */
+  /**
+   * In a trial of a user's code: the finding is about the simulated servers alone
+   * (src/trial/attribution/cluster-bugs.ts).
+   */
   readonly isClusterBug?: true
   /** From a user's `check`, or the default check of services: the name of the anomaly says nothing about its cause. */
   readonly isUsers?: true

@@ -19,7 +19,9 @@ interface Sweep extends Pick<typeof it, 'each'> {
   readonly describe: Pick<typeof describe, 'each'>
 }
 
-/** `oneIn(4).each` is `it.each`, and `oneIn(4).describe.each` is `describe.each`, of which `npm test` runs a quarter. */
+/**
+ * `oneIn(4).each` is `it.each`, and `oneIn(4).describe.each` is `describe.each`, of which `npm test` runs a quarter.
+ */
 export function oneIn(n: number): Sweep {
   const eachOf = (kind: Pick<typeof it, 'each'>) => (cases: readonly unknown[]) => (name: string, body: () => void) => {
     for (const [share, options] of shares(cases, n)) kind.each(share)(name, options, body)

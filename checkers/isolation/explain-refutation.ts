@@ -162,7 +162,10 @@ class Teller {
     const because = this.because(edge, from, to)
     if (reads !== 'snapshot' && reads !== 'prefix') return `${from} < ${to} (${because})`
     const endsAtCommit = edge.kind === RW || (edge.kind === WW && reads === 'prefix')
-    return `${from} ${edge.kind === RW ? 'begins' : 'commits'} before ${to} ${endsAtCommit ? 'commits' : 'begins'} (${because})`
+    return (
+      `${from} ${edge.kind === RW ? 'begins' : 'commits'} before ` +
+      `${to} ${endsAtCommit ? 'commits' : 'begins'} (${because})`
+    )
   }
 
   private because({ from: writer, to: reader, kind, precedence }: Dependency, from: string, to: string): string {

@@ -101,7 +101,9 @@ class VersionSearch {
     return undefined
   }
 
-  /** Adds a precedence that follows from its premises. If it closes a cycle, a supposition was wrong, or none is left. */
+  /**
+   * Adds a precedence that follows from its premises. If it closes a cycle, a supposition was wrong, or none is left.
+   */
   private conclude(precedence: Precedence, premises: readonly Tentative[]): Contradiction | undefined {
     for (;;) {
       const cycle = this.polygraph.cycleWith(precedence)

@@ -47,7 +47,9 @@ const LOCAL_ADDRESS =
 const LOCAL_FILE = /^(?:(?:file|sqlite):)?(?:\.\.?\/[\w./-]*|[\w./-]+\.(?:db|sqlite)3?|:memory:)$/
 const SCHEDULE = /^(?=.*\*)[\d*/,?-]+(?: [\d*/,?-]+){4,5}$/
 
-/** A switch, a number, a topic, a group, a log level and its like, or a local file or address without login and path. */
+/**
+ * A switch, a number, a topic, a group, a log level and its like, or a local file or address without login and path.
+ */
 export function isHarmless(name: string, value: string): boolean {
   if (SWITCH.test(value) || LOCAL_FILE.test(value) || USUAL_WORDS.has(value.toLowerCase())) return true
   if (isSecretName(name)) return false

@@ -1,6 +1,7 @@
 /**
  * Masks the confidential values that services of this thread have read. A simulation runs with the real values, so
- * digests and verdicts do not depend on this. What leaves it is masked: the result of a trial, and the rows of its trace.
+ * digests and verdicts do not depend on this. What leaves it is masked: the result of a trial, and the rows of its
+ * trace.
  */
 import { formsOf, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
 

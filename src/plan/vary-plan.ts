@@ -1,7 +1,7 @@
 /**
- * Varies a drawn plan, for the search that learns (src/campaign/search). A variation changes only the general schedule of
- * faults and the latencies, and draws from the same bounds as the plan itself: so a varied plan keeps to the options of
- * its campaign.
+ * Varies a drawn plan, for the search that learns (src/campaign/search). A variation changes only the general schedule
+ * of faults and the latencies, and draws from the same bounds as the plan itself: so a varied plan keeps to the options
+ * of its campaign.
  */
 import type { Random } from 'fast-check'
 import type { Micros } from '../base/time.ts'

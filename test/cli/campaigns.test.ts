@@ -90,25 +90,20 @@ describe('a campaign that is killed', LONG, () => {
 })
 
 describe('a campaign that is interrupted', () => {
-  it(
-    'says so, has the documented exit code, and can go on',
-    LONG,
-    async () => {
-      const cwd = folder()
-      const args = ['fine', '--seeds', '50', '--reporter', 'junit=r.xml', 'json=r.json', 'jsonl=r.jsonl']
-      expect(await cutShort(cwd, 'SIGINT', 1, args)).toBe(130)
-      const { trials, ended } = JSON.parse(readFileSync(join(cwd, 'r.json'), 'utf8')) as Record<string, unknown>
-      expect(ended).toBe('interrupted')
-      expect(readFileSync(join(cwd, 'r.xml'), 'utf8')).toContain(
-        `<error message="interrupted: ${String(trials)} of 50 trials ran"/>`,
-      )
-      expect(linesIn(join(cwd, 'r.jsonl')).at(-1)).toMatchObject({ ended: 'interrupted', trials, planned: 50 })
-      const on = await trial(cwd, 'run', '--resume', '--seeds', String(trials), '--marks', '--reporter', 'pretty')
-      expect(on).toMatchObject({ code: 0, stdout: expect.stringContaining(`\n${String(trials)} trials: `) })
-      expect(on.stdout).toContain('raft-leader-change')
-    },
-    120_000,
-  )
+  it('says so, has the documented exit code, and can go on', LONG, async () => {
+    const cwd = folder()
+    const args = ['fine', '--seeds', '50', '--reporter', 'junit=r.xml', 'json=r.json', 'jsonl=r.jsonl']
+    expect(await cutShort(cwd, 'SIGINT', 1, args)).toBe(130)
+    const { trials, ended } = JSON.parse(readFileSync(join(cwd, 'r.json'), 'utf8')) as Record<string, unknown>
+    expect(ended).toBe('interrupted')
+    expect(readFileSync(join(cwd, 'r.xml'), 'utf8')).toContain(
+      `<error message="interrupted: ${String(trials)} of 50 trials ran"/>`,
+    )
+    expect(linesIn(join(cwd, 'r.jsonl')).at(-1)).toMatchObject({ ended: 'interrupted', trials, planned: 50 })
+    const on = await trial(cwd, 'run', '--resume', '--seeds', String(trials), '--marks', '--reporter', 'pretty')
+    expect(on).toMatchObject({ code: 0, stdout: expect.stringContaining(`\n${String(trials)} trials: `) })
+    expect(on.stdout).toContain('raft-leader-change')
+  })
 })
 
 describe('shards', LONG, () => {

@@ -76,21 +76,16 @@ it("fails on request, and hides no finding about the user's code", LONG, async (
   })
 })
 
-it(
-  'is a warning in a test suite, unless that asks for a failure',
-  LONG,
-  async () => {
-    const { runTrials } = await import(pathToFileURL(join(ENTRY, '../vitest/index.js')).href)
-    const { right: workload } = await import(pathToFileURL(join(folder, 'workloads.mjs')).href)
-    const faults = { defects: ['KAFKA-13790'], faultRate: 'high' }
-    const options = { workload, ...faults, seed: 'a', seeds: 2, shrinkBudget: 0, checkers: ['invariants'], out: folder }
-    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
-    expect(await runTrials(options)).toMatchObject({ valid: 2, invalid: 0 })
-    expect(warn.mock.calls).toEqual([[expect.stringMatching(/^NOT YOUR CODE reign-restarted/)]])
-    await expect(runTrials({ ...options, failOnClusterBug: true })).rejects.toThrow(/^NOT YOUR CODE/)
-  },
-  240_000,
-)
+it('is a warning in a test suite, unless that asks for a failure', LONG, async () => {
+  const { runTrials } = await import(pathToFileURL(join(ENTRY, '../vitest/index.js')).href)
+  const { right: workload } = await import(pathToFileURL(join(folder, 'workloads.mjs')).href)
+  const faults = { defects: ['KAFKA-13790'], faultRate: 'high' }
+  const options = { workload, ...faults, seed: 'a', seeds: 2, shrinkBudget: 0, checkers: ['invariants'], out: folder }
+  const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
+  expect(await runTrials(options)).toMatchObject({ valid: 2, invalid: 0 })
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/^NOT YOUR CODE reign-restarted/)]])
+  await expect(runTrials({ ...options, failOnClusterBug: true })).rejects.toThrow(/^NOT YOUR CODE/)
+})
 
 it('tells a known bug of a client library from a known Kafka issue', async () => {
   const line = (index: number, mend: string): string =>

@@ -42,34 +42,30 @@ it('finds what a config file imports, also with mistakes, and no installed packa
   ])
 })
 
-it(
-  'runs again after a change, with the same seed, until it is interrupted',
-  LONG,
-  async () => {
-    const folder = folderWith({
-      'trial.config.ts': "import { ops } from './ops.ts'\nexport default { run: { ops } }",
-      'ops.ts': 'export const ops = 7',
+it('runs again after a change, with the same seed, until it is interrupted', LONG, async () => {
+  const folder = folderWith({
+    'trial.config.ts': "import { ops } from './ops.ts'\nexport default { run: { ops } }",
+    'ops.ts': 'export const ops = 7',
+  })
+  const args = ['run', 'offsets', '--watch', '--list', '--seeds', '1']
+  const child = spawn(process.execPath, [MAIN, ...args], { cwd: folder, env: { ...process.env, NO_COLOR: '1' } })
+  let text = ''
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding('utf8').on('data', (part: string) => {
+      const before = text.split('waiting for').length
+      text += part
+      if (text.split('waiting for').length === before) return
+      if (before === 1) {
+        // Editors write another file and rename it.
+        writeFileSync(join(folder, 'new'), 'export const ops = 8')
+        renameSync(join(folder, 'new'), join(folder, 'ops.ts'))
+      } else if (before === 2) writeFileSync(join(folder, 'ops.ts'), 'export const ops = ')
+      else child.kill('SIGINT')
     })
-    const args = ['run', 'offsets', '--watch', '--list', '--seeds', '1']
-    const child = spawn(process.execPath, [MAIN, ...args], { cwd: folder, env: { ...process.env, NO_COLOR: '1' } })
-    let text = ''
-    for (const stream of [child.stdout, child.stderr])
-      stream.setEncoding('utf8').on('data', (part: string) => {
-        const before = text.split('waiting for').length
-        text += part
-        if (text.split('waiting for').length === before) return
-        if (before === 1) {
-          // Editors write another file and rename it.
-          writeFileSync(join(folder, 'new'), 'export const ops = 8')
-          renameSync(join(folder, 'new'), join(folder, 'ops.ts'))
-        } else if (before === 2) writeFileSync(join(folder, 'ops.ts'), 'export const ops = ')
-        else child.kill('SIGINT')
-      })
-    expect(await new Promise(resolve => void child.on('close', resolve))).toBe(130)
-    const [, first, second] =
-      /^(\w+) offsets: 7 operations[^]*\nops\.ts has changed\n(\w+) offsets: 8 operations/m.exec(text) ?? [text]
-    expect(second).toBe(first)
-    expect(text).toMatch(/ops\.ts has changed\nerror: config file '.*' failed to load/)
-  },
-  120_000,
-)
+  expect(await new Promise(resolve => void child.on('close', resolve))).toBe(130)
+  const [, first, second] = /^(\w+) offsets: 7 operations[^]*\nops\.ts has changed\n(\w+) offsets: 8 operations/m.exec(
+    text,
+  ) ?? [text]
+  expect(second).toBe(first)
+  expect(text).toMatch(/ops\.ts has changed\nerror: config file '.*' failed to load/)
+})

@@ -80,7 +80,8 @@ describe("a failure of a user's client that dies", () => {
               consumer.assign([{ topic: 'events', partition: 0 }])
               let seen = 0
               while (!context.isStopping) seen += (await consumer.poll(100)).length
-              // The count is lost when the process crashes, and never reaches eight when records are left out of the plan.
+              // The count is lost when the process crashes, and never reaches eight when records are left out of the
+              // plan.
               if (context.incarnation === 0 && seen >= 8) await context.transaction(tx => tx.put('eight', 1))
             },
           },

@@ -54,9 +54,9 @@ export interface WorkloadDefinition {
   /** Judges the finished trial, in addition to `checkers`. */
   readonly check?: UserCheck
   /**
-   * Guarantees of the cluster that `check` relies on. Where the settings of a trial lack one, and Kafka is seen to break
-   * it, a finding about those `records` is no failure, and others make the verdict unknown.
-   * Default: records that were read stay in the log.
+   * Guarantees of the cluster that `check` relies on. Where the settings of a trial lack one, and Kafka is seen to
+   * break it, a finding about those `records` is no failure, and others make the verdict unknown. Default: records that
+   * were read stay in the log.
    */
   readonly requires?: readonly GuaranteeId[]
   /** Checkers of the history; default: `kafka-log`, which checks Kafka's guarantees for records. */

@@ -86,7 +86,8 @@ async function started(service: FoundService, file: string, output: Output): Pro
 function tellMissing(service: FoundService, file: string, output: Output): void {
   const hasEntry = service.entry.file !== ''
   output.line(
-    `nothing can be tested yet: a trial fills the topics that a service reads. Name ${hasEntry ? 'them' : 'them and the program'} in ${file}:`,
+    `nothing can be tested yet: a trial fills the topics that a service reads. ` +
+      `Name ${hasEntry ? 'them' : 'them and the program'} in ${file}:`,
   )
   if (!hasEntry) output.line("  entry: './YOUR_PROGRAM.js',")
   output.line(`  ${feedsToWrite(service)}`)

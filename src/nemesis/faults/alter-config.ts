@@ -15,7 +15,8 @@ export const alterConfig = defineFault('alter-config', fields, {
 
   schedule: 'apart',
   weight: 1,
-  // Changes of min.insync.replicas and retention need a fitting topic, so `src/plan/scenarios/replication/config.ts` draws them.
+  // Changes of min.insync.replicas and retention need a fitting topic, so `src/plan/scenarios/replication/config.ts`
+  // draws them.
   draw: sources => ({
     topic: fc.constant(sources.bounds.topics[0]!.name),
     name: fc.constant('segment.bytes'),

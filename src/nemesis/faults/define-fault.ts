@@ -70,8 +70,8 @@ interface Rules<K extends string, F extends FieldChecks, C extends Capability = 
   describe(action: ActionFor<K, F>, words: Words): string
   /**
    * `general`: part of the general schedule of faults (src/plan/swarm.ts). `apart`: the cluster must be prepared for
-   * the fault, so a file in src/plan/scenarios draws the fault together with the configuration that it needs. A new kind in
-   * the general schedule changes what every seed draws.
+   * the fault, so a file in src/plan/scenarios draws the fault together with the configuration that it needs. A new
+   * kind in the general schedule changes what every seed draws.
    */
   readonly schedule: 'general' | 'apart'
   /** How often the kind is drawn, relative to other kinds. */
@@ -82,9 +82,12 @@ interface Rules<K extends string, F extends FieldChecks, C extends Capability = 
    */
   draw(sources: FieldSources): DrawnFields<F>
   /** Applies the fault to the world, and returns how to undo it. */
-  inject(context: InjectionContext<NoInfer<C>>, action: ActionFor<K, F>): Outcome
+  inject(context: InjectionContext<NotInferred<C>>, action: ActionFor<K, F>): Outcome
   cost(action: ActionFor<K, F>): Cost
 }
+
+/** `NoInfer`, which users' compilers before TypeScript 5.4 do not know. */
+type NotInferred<T> = [T][T extends unknown ? 0 : never]
 
 export interface FaultDefinition<K extends string, F extends FieldChecks> extends Rules<K, F> {
   readonly kind: K

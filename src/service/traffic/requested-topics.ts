@@ -1,4 +1,6 @@
-/** Notes which topics and groups the requests of a service name. `trial init` learns from them what the source hides. */
+/**
+ * Notes which topics and groups the requests of a service name. `trial init` learns from them what the source hides.
+ */
 import { decodeSubscription } from '../../client/group/consumer-protocol.ts'
 import { unlessMalformed } from '../../wire/tap/decode.ts'
 import type { Subscriber } from '../../wire/tap/tap.ts'

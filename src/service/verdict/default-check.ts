@@ -147,7 +147,9 @@ function lostResult(id: number, record: FedRecord, reached: readonly string[], m
   const { topic, name, value } = record
   return {
     anomaly: 'never-handled',
-    title: `Record ${id} of topic ${topic} was handled only in part: it is in ${listed(reached)}, but not in ${listed(missed, ' or ')}.`,
+    title:
+      `Record ${id} of topic ${topic} was handled only in part: ` +
+      `it is in ${listed(reached)}, but not in ${listed(missed, ' or ')}.`,
     because:
       `It is ${name}, and its producer got an acknowledgement. Without faults, every record of ${topic} reaches ` +
       `${missed.length === 1 ? missed[0] : 'these places, or one of them if they exclude each other'}. ${OWN_CHECK}`,

@@ -1,6 +1,6 @@
 /**
- * Finds records that lack one of their side effects, by comparing a trial with control runs. One baseline without faults
- * serves all trials of a definition. Only a trial in which a record misses a place needs more runs.
+ * Finds records that lack one of their side effects, by comparing a trial with control runs. One baseline without
+ * faults serves all trials of a definition. Only a trial in which a record misses a place needs more runs.
  */
 import type { ControlRuns, FinishedRun } from '../../../workloads/contract.ts'
 import { processedRecords } from './default-check.ts'

@@ -1,7 +1,7 @@
 /**
  * Attributes a stall of services to their client's bug with silent connections. A service that hangs by itself also has
- * such connections, so the plan must pass without the faults that silenced them. That run is the same up to the first of
- * these faults, which also shows that the stall did not come earlier.
+ * such connections, so the plan must pass without the faults that silenced them. That run is the same up to the first
+ * of these faults, which also shows that the stall did not come earlier.
  */
 import { mergeVerdicts } from '../../../checkers/compose.ts'
 import type { CheckResult, Finding, SilentConnection } from '../../../checkers/contract.ts'

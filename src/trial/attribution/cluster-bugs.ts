@@ -43,7 +43,9 @@ function isConsequence(finding: Finding, causes: readonly Finding[], isServed: b
   return Array.isArray(unread) && unread.length > 0 && unread.every(one => partitionsOf(true).includes(one))
 }
 
-/** Sets `isClusterBug`, and puts these findings behind the other bad ones: the first bad finding is the one reported. */
+/**
+ * Sets `isClusterBug`, and puts these findings behind the other bad ones: the first bad finding is the one reported.
+ */
 export function markClusterBugs(findings: readonly Finding[], isServed: boolean): readonly Finding[] {
   const causes = findings.filter(finding => isBad(finding) && isAboutServers(finding))
   const bugs = [...causes, ...findings.filter(finding => isBad(finding) && isConsequence(finding, causes, isServed))]

@@ -33,7 +33,9 @@ const CORRECTIONS: Corrections = {
     {
       // The consumers of the workloads that ship all have a listener. A user's check may give the harm any name.
       concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
-      rule: "a script's KIP-848 consumer without a listener drops lost partitions at once, and commits nothing for them",
+      rule:
+        "a script's KIP-848 consumer without a listener drops lost partitions at once, " +
+        'and commits nothing for them',
     },
     {
       concerns: ({ cluster, topics }) =>

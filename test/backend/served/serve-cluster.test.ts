@@ -122,46 +122,41 @@ describe('a served cluster', () => {
     expect(runPlan(plan, served).digests).toEqual(result.digests)
   }, 60_000)
 
-  it(
-    'does not expire a session of 1 s while this process is blocked for 3 s',
-    LONG,
-    async () => {
-      const server = { groupMinSessionTimeoutMs: 1 }
-      await serve({ server }, async ({ connect, cluster }) => {
-        const find = { keyType: 0, coordinatorKeys: ['g'] }
-        let nodeId = -1
-        while (nodeId < 0) {
-          const found = await connect(1).request<FindCoordinatorResponse>(ApiKey.FindCoordinator, 4, find)
-          nodeId = found.coordinators[0]!.nodeId
-        }
-        const coordinator = connect(nodeId)
-        let joined: JoinGroupResponse
-        do
-          joined = await coordinator.request<JoinGroupResponse>(ApiKey.JoinGroup, 3, {
-            groupId: 'g',
-            sessionTimeoutMs: 1_000,
-            rebalanceTimeoutMs: 1_000,
-            memberId: '',
-            protocolType: 'consumer',
-            protocols: [{ name: 'range', metadata: new Uint8Array(0) }],
-          })
-        while (joined.errorCode !== 0)
-        const { memberId, generationId } = joined
-        const heartbeat = async (): Promise<number> =>
-          (await coordinator.request<HeartbeatResponse>(ApiKey.Heartbeat, 3, { groupId: 'g', generationId, memberId }))
-            .errorCode
-        const before = cluster.slippedUs
-        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3_000)
-        expect(await heartbeat()).toBe(0)
-        expect(cluster.slippedUs - before).toBeGreaterThan(2_500_000)
-        // UNKNOWN_MEMBER_ID: without a block the same silence does end the session.
-        await new Promise(resolve => setTimeout(resolve, 1_500))
-        while ((await heartbeat()) === 0) await new Promise(resolve => setTimeout(resolve, 1_500))
-        expect(await heartbeat()).toBe(25)
-      })
-    },
-    60_000,
-  )
+  it('does not expire a session of 1 s while this process is blocked for 3 s', LONG, async () => {
+    const server = { groupMinSessionTimeoutMs: 1 }
+    await serve({ server }, async ({ connect, cluster }) => {
+      const find = { keyType: 0, coordinatorKeys: ['g'] }
+      let nodeId = -1
+      while (nodeId < 0) {
+        const found = await connect(1).request<FindCoordinatorResponse>(ApiKey.FindCoordinator, 4, find)
+        nodeId = found.coordinators[0]!.nodeId
+      }
+      const coordinator = connect(nodeId)
+      let joined: JoinGroupResponse
+      do
+        joined = await coordinator.request<JoinGroupResponse>(ApiKey.JoinGroup, 3, {
+          groupId: 'g',
+          sessionTimeoutMs: 1_000,
+          rebalanceTimeoutMs: 1_000,
+          memberId: '',
+          protocolType: 'consumer',
+          protocols: [{ name: 'range', metadata: new Uint8Array(0) }],
+        })
+      while (joined.errorCode !== 0)
+      const { memberId, generationId } = joined
+      const heartbeat = async (): Promise<number> =>
+        (await coordinator.request<HeartbeatResponse>(ApiKey.Heartbeat, 3, { groupId: 'g', generationId, memberId }))
+          .errorCode
+      const before = cluster.slippedUs
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3_000)
+      expect(await heartbeat()).toBe(0)
+      expect(cluster.slippedUs - before).toBeGreaterThan(2_500_000)
+      // UNKNOWN_MEMBER_ID: without a block the same silence does end the session.
+      await new Promise(resolve => setTimeout(resolve, 1_500))
+      while ((await heartbeat()) === 0) await new Promise(resolve => setTimeout(resolve, 1_500))
+      expect(await heartbeat()).toBe(25)
+    })
+  })
 
   it('tells when the simulation itself fails, and goes no further', async () => {
     const plan = servedPlan({ brokers: 1, topics: [], server: {}, seed: 's', beyondBudget: false }, Date.now())

@@ -108,8 +108,8 @@ test(
       }
       if (i % 3 === 0) coordinator.logs.commit(0)
     })
-    // Check that the scenario was not trivial: groups of each kind exist, offsets expired, and the state was often ahead
-    // of the high watermark.
+    // Check that the scenario was not trivial: groups of each kind exist, offsets expired, and the state was often
+    // ahead of the high watermark.
     expect(ahead).toBeGreaterThan(20)
     const kinds = [...coordinator.state.groups].map(([groupId, { kind }]) => `${groupId} ${kind}`)
     expect(kinds).toEqual(expect.arrayContaining(['new consumer', 'regex consumer', 'static classic']))

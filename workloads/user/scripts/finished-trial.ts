@@ -222,7 +222,8 @@ export function judgeByUser(
     const cause = causeOf(records, direct, { breaches, written })
     if (cause.by === 'user') return { finding: attribute?.(finding, found) ?? finding, cause }
     const { guarantee, text } = cause.breach
-    const contradiction = `${finding.contradiction} The cause is not in your code: ${text}, which these settings permit.`
+    const contradiction =
+      `${finding.contradiction} The cause is not in your code: ` + `${text}, which these settings permit.`
     return { finding: { ...finding, status: 'allowed', guarantee, contradiction }, cause }
   })
   return { result: resultOf(name, judged), isOfLog: hasSeenLog && !hasSeenDatabase }
@@ -273,7 +274,10 @@ function resultOf(checker: string, judged: readonly JudgedFinding[]): CheckResul
 
 function whyUnknown({ anomaly, title, records }: Finding, { text }: Breach): string {
   const doubt = records === undefined ? 'the finding names no `records`' : 'these are not the records of the finding'
-  return `${anomaly} may be caused by Kafka or by your code (${title}): ${text}, which these settings permit, but ${doubt}`
+  return (
+    `${anomaly} may be caused by Kafka or by your code (${title}): ` +
+    `${text}, which these settings permit, but ${doubt}`
+  )
 }
 
 /** Checks are not always typed, and may use the name `records` for something else: that names no record. */
