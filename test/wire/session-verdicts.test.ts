@@ -75,10 +75,10 @@ describe('a session without faults', () => {
     expect(result.verdict).toBe('valid')
   })
 
-  it('is valid without any topic', LONG, async () => {
+  it('is unknown without any client', LONG, async () => {
     const result = await runSession({}, session => session.pass(1_000_000))
     expect(found(result)).toEqual([])
-    expect(result.verdict).toBe('valid')
+    expect(result.verdict).toBe('unknown')
   })
 })
 
