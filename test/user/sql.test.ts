@@ -55,7 +55,7 @@ it('names in the report the rows that a client wrote, with the line', LONG, asyn
   const report = readdirSync(out, { recursive: true }).find(file => String(file).endsWith('report.json'))
   const text = readFileSync(join(out, String(report)), 'utf8')
   expect(text).toMatch(/writes bills\/\d+\/\d+: no row → /)
-  expect(text).toContain('sql.test.ts:19')
+  expect(text).toContain('sql.test.ts:20')
 })
 
 it('needs a schema without errors', LONG, async () => {
