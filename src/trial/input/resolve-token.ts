@@ -6,6 +6,7 @@ import type { Plan } from '../../plan/plan.ts'
 import { decodeToken, encodeToken, witnessBitsOf } from '../../plan/token/token.ts'
 import { buildId } from '../build-id.ts'
 import { planProblem } from './plan-problems.ts'
+import { withFittingTiming } from '../released/fitting-timing.ts'
 import { isReleasedToken, resolveReleasedToken } from '../released/released-engine.ts'
 import { buildBitsOf, type Release, releaseOfBuildBits } from '../released/releases.ts'
 import type { Digests } from '../trial-result.ts'
@@ -62,7 +63,7 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
     )
   const { witnessBits, eventBits, historyBits } = content
   return {
-    plan: content.plan,
+    plan: isReleased ? await withFittingTiming(content.plan, workloads) : content.plan,
     token: content.token,
     isOfThisBuild: content.buildBits === buildBitsOf(buildId()),
     release: content.buildBits === undefined ? '8fd9719' : releaseOfBuildBits(content.buildBits),
