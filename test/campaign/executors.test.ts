@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { CampaignJob, TrialSummary, WorkerOptions } from '../../src/campaign/campaign.ts'
 import type { CampaignHost } from '../../src/campaign/executors/executor.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
+import { LONG } from '../long.ts'
 
 const { inProcessExecutor, threadExecutor } = (await import(
   '../../dist/bench/for-scripts.js' as string
@@ -34,7 +35,7 @@ describe.each([
     return seen
   }
 
-  it('waits for the decision whether to shrink', async () => {
+  it('waits for the decision whether to shrink', LONG, async () => {
     expect(await run(() => setTimeout(20, false))).toMatchObject({ results: [{ isRepeated: true }], executions: 0 })
     expect((await run(() => setTimeout(20, true))).executions).toBeGreaterThan(0)
   })

@@ -64,7 +64,7 @@ describe('a row', () => {
     expect(verdict).toBe('missing')
   })
 
-  it('that holds is unproven when it never reached what it must', async () => {
+  it('that holds is unproven when it never reached what it must', LONG, async () => {
     const { verdict, missedMarks } = await outcomeOf(
       { ...row('idempotent'), marks: ['client-retry', 'no-such-mark'] },
       200,

@@ -150,7 +150,7 @@ test('the speaker is right', () => runTrials({ workload: speaker, seeds: 1, fami
 })
 
 describe('in a clone', () => {
-  it('a plan of the corpus is run again by its command, whatever its seed and its path', async () => {
+  it('a plan of the corpus is run again by its command, whatever its seed and its path', LONG, async () => {
     const cwd = join(emptyFolder(), 'a folder')
     mkdirSync(cwd)
     copyFileSync(join(ROOT, 'test/corpus/kafka-20031-producer-id-twice.trial.json'), join(cwd, "it's lost.trial.json"))

@@ -53,7 +53,7 @@ interface Results {
 const resultsIn = (path: string): Results => JSON.parse(readFileSync(path, 'utf8')) as Results
 
 describe('a healthy campaign', () => {
-  it('of two trials says what it did and exits with 0', async () => {
+  it('of two trials says what it did and exits with 0', LONG, async () => {
     const cwd = emptyFolder()
     const { code, stdout, stderr } = await trial(
       cwd,

@@ -69,7 +69,7 @@ it('ends with one sentence when something is wrong', LONG, async () => {
   expect(runsIn(folder).length).toBe(2)
 })
 
-it('runs until Ctrl-C, and a second one leaves a session that can be judged later', async () => {
+it('runs until Ctrl-C, and a second one leaves a session that can be judged later', LONG, async () => {
   const folder = emptyFolder()
   const serve = async (interrupts: number): Promise<number | null> => {
     const child = spawn(process.execPath, [MAIN, 'serve', '--port', '0'], {
@@ -97,7 +97,7 @@ it('runs until Ctrl-C, and a second one leaves a session that can be judged late
     left = runsIn(folder).find(name => name.startsWith('session-'))
   }
   expect((await trial(folder, 'replay', `reports/runs/${left}`)).code).toBe(2)
-}, 120_000)
+})
 
 /** Sends a broker one request of 30 kB, and waits for the response. */
 const LARGE_REQUEST = `

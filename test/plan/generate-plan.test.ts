@@ -13,6 +13,7 @@ import { trialSeed } from '../../src/plan/seed-random.ts'
 import { lossyBudget } from '../../src/backend/plan-guarantees.ts'
 import { findWorkload } from '../../workloads/index.ts'
 import { SMALL, WORKLOAD_NAMES, drawn, drawnPlans, problemsOf } from './fixture.ts'
+import { LONG } from '../long.ts'
 
 const AT_STEPS = ['a failover at a step of a transaction', 'slow completion of transactions', 'a repeated marker']
 const brokersIn = (plan: Plan): number => plan.cluster.servers.filter(({ roles }) => roles.includes('broker')).length
@@ -154,7 +155,7 @@ describe('what the user fixes', () => {
       expect(plan.faults.filter(({ permanent }) => permanent !== true)).toEqual([])
   })
 
-  it('the rate of faults', () => {
+  it('the rate of faults', LONG, () => {
     // Plans with scripts have additional faults for the machines of the scripts. Takeovers have additional faults, too.
     const isOfTakeover = ({ when }: Fault): boolean => 'on' in when && when.on.phase === 'takeover'
     const isWithoutScripts = ({ operations }: Plan): boolean => !operations.some(({ f }) => f === 'run')

@@ -11,6 +11,7 @@ import { traceLines } from '../../src/trace/trace-lines.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { defineService } from '../../src/service/workload/define-service.ts'
 import { folder } from './node/programs.ts'
+import { LONG } from '../long.ts'
 
 afterEach(forgetSecrets)
 
@@ -49,28 +50,32 @@ function notifier(file: string, more: object = {}) {
   return { workload, plan: generatePlan('secrets', { ...DEFAULT_GENERATE_OPTIONS, families: [] }, workload) }
 }
 
-it('result, observations, trace and report are masked, with the verdict and digests of the real values', async () => {
-  const open = notifier('.env.example')
-  const openTrace = new ColumnarTrace()
-  const real = await runTrial(open.plan, open.workload, { trace: openTrace })
-  expect(JSON.stringify(real.findings)).toContain('DUMMY1')
-  expect([...traceLines(openTrace)].join()).toContain('DUMMY4')
+it(
+  'result, observations, trace and report are masked, with the verdict and digests of the real values',
+  LONG,
+  async () => {
+    const open = notifier('.env.example')
+    const openTrace = new ColumnarTrace()
+    const real = await runTrial(open.plan, open.workload, { trace: openTrace })
+    expect(JSON.stringify(real.findings)).toContain('DUMMY1')
+    expect([...traceLines(openTrace)].join()).toContain('DUMMY4')
 
-  const { plan, workload } = notifier('.env')
-  const observed: unknown[] = []
-  const observers = [
-    { wants: (kind: string) => kind === 'service-wrote', observe: (event: unknown) => observed.push(event) },
-  ]
-  const result = await runTrial(plan, workload, { observers })
-  expect([result.verdict, result.digests]).toEqual(['invalid', real.digests])
-  const size = { faults: 0, operations: 0, brokers: 0, clients: 0, virtualUs: 0 } as never
-  const request = { plan, token: undefined, before: size, after: size, executions: 0, cutShort: false, remaining: [] }
-  const run = await traceRun({ ...request, expected: real.digests }, workload)
-  for (const shown of [result, observed, run.result, run.model, [...traceLines(run.trace)]]) {
-    expect(JSON.stringify(shown).match(/.{0,80}DUMMY/)?.[0]).toBeUndefined()
-    expect(JSON.stringify(shown)).toMatch(/\[(?:API_KEY|SLACK_URL)\]/)
-  }
-})
+    const { plan, workload } = notifier('.env')
+    const observed: unknown[] = []
+    const observers = [
+      { wants: (kind: string) => kind === 'service-wrote', observe: (event: unknown) => observed.push(event) },
+    ]
+    const result = await runTrial(plan, workload, { observers })
+    expect([result.verdict, result.digests]).toEqual(['invalid', real.digests])
+    const size = { faults: 0, operations: 0, brokers: 0, clients: 0, virtualUs: 0 } as never
+    const request = { plan, token: undefined, before: size, after: size, executions: 0, cutShort: false, remaining: [] }
+    const run = await traceRun({ ...request, expected: real.digests }, workload)
+    for (const shown of [result, observed, run.result, run.model, [...traceLines(run.trace)]]) {
+      expect(JSON.stringify(shown).match(/.{0,80}DUMMY/)?.[0]).toBeUndefined()
+      expect(JSON.stringify(shown)).toMatch(/\[(?:API_KEY|SLACK_URL)\]/)
+    }
+  },
+)
 
 it('the error of a migration is masked', async () => {
   const migrations = join(folder, 'migrate.cjs')

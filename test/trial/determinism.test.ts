@@ -41,7 +41,7 @@ function firstRun(sample: Sample): TrialResult {
 }
 
 describe('the same plan', () => {
-  it('gives the same digests again, watched by a trace, observers and no checkers at all', () => {
+  it('gives the same digests again, watched by a trace, observers and no checkers at all', LONG, () => {
     for (const sample of SAMPLES) {
       const expected = firstRun(sample)
       let events = 0

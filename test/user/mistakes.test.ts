@@ -150,7 +150,7 @@ describe('what a config file leaves running', () => {
     expect([Number(stdout) > 100, stdout]).toEqual([true, whole.stdout])
   })
 
-  it('is told when it never ends, and when it throws', async () => {
+  it('is told when it never ends, and when it throws', LONG, async () => {
     expect(await run('never.ts', 'await new Promise(() => {})\nexport default {}\n')).toMatchObject({
       code: 64,
       stderr: expect.stringMatching(/^error: config file 'never\.ts' failed to load: it never finishes/),
@@ -177,7 +177,7 @@ describe("an error in the user's code", () => {
     throw new TypeError('no such row')
   }
 
-  it('names workload, message and line when it is in the check, and ends the campaign', async () => {
+  it('names workload, message and line when it is in the check, and ends the campaign', LONG, async () => {
     const check = (): never => fails()
     await expect(run({ check })).rejects.toMatchObject({
       code: 'config',

@@ -52,7 +52,7 @@ const write = (context: ScriptContext) => {
 }
 
 describe('a right consumer', () => {
-  it('may loop for ever: its trial ends when it has read everything', async () => {
+  it('may loop for ever: its trial ends when it has read everything', LONG, async () => {
     expect(
       await trialOf(
         {

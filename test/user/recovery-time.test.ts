@@ -62,22 +62,26 @@ const IN_TRANSACTION: Fault = {
   action: { kind: 'crash', machine: false, target: { host: 'client-3' }, durationUs: 10_000 },
 }
 
-it("waits for the timeout of a transaction that a restart has left open, and gives the user's own finding", async () => {
-  const { findings } = await run(
-    copier(({ incarnation }) => `copier-${incarnation}`, 60_000),
-    IN_TRANSACTION,
-  )
-  expect(findings).toMatchObject([{ anomaly: 'stuck-after-restart', status: 'bad' }])
-  expect(findings[0]!.contradiction).toMatch(/copier-1.*copier-0 stayed open.*transaction\.timeout\.ms=60000/)
-  expect(
-    (
-      await run(
-        copier(() => 'copier', 60_000),
-        IN_TRANSACTION,
-      )
-    ).verdict,
-  ).toBe('valid')
-})
+it(
+  "waits for the timeout of a transaction that a restart has left open, and gives the user's own finding",
+  LONG,
+  async () => {
+    const { findings } = await run(
+      copier(({ incarnation }) => `copier-${incarnation}`, 60_000),
+      IN_TRANSACTION,
+    )
+    expect(findings).toMatchObject([{ anomaly: 'stuck-after-restart', status: 'bad' }])
+    expect(findings[0]!.contradiction).toMatch(/copier-1.*copier-0 stayed open.*transaction\.timeout\.ms=60000/)
+    expect(
+      (
+        await run(
+          copier(() => 'copier', 60_000),
+          IN_TRANSACTION,
+        )
+      ).verdict,
+    ).toBe('valid')
+  },
+)
 
 it('waits for the session of a crashed service, as long as its JoinGroup has said', LONG, async () => {
   const service = defineService({

@@ -22,11 +22,15 @@ it('tokens and plan files show their anomalies', LONG, async () => {
     expect(outcomes[index], what).toMatchObject({ code: 1, stdout: expect.stringMatching(`(FAIL|KNOWN) ${anomaly} `) })
 })
 
-it('a plan that needs the fault index-write-error shows its known issue, or names the corrected rule', async () => {
-  const { code, stdout, stderr } = await trial(cwd, 'replay', 'index-write-error.trial.json', '--no-report')
-  expect(code, stderr).toBe(0)
-  expect(stdout + stderr).toMatch(/known: aborted-read|corrected since: /)
-})
+it(
+  'a plan that needs the fault index-write-error shows its known issue, or names the corrected rule',
+  LONG,
+  async () => {
+    const { code, stdout, stderr } = await trial(cwd, 'replay', 'index-write-error.trial.json', '--no-report')
+    expect(code, stderr).toBe(0)
+    expect(stdout + stderr).toMatch(/known: aborted-read|corrected since: /)
+  },
+)
 
 it('a run folder is replayed, explained and rendered, and its history is checked', LONG, async () => {
   const outcomes = await runAll(

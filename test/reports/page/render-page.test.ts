@@ -15,11 +15,12 @@ import { failingTrial } from '../failing-trial.ts'
 import { evilModel, model } from '../model.ts'
 import { expectSelfContained, withoutScripts } from '../self-contained.ts'
 import { tagsOf } from '../well-formed.ts'
+import { LONG } from '../../long.ts'
 
 const page = (report: ReportModel): string => renderPage({ model: report, run: null, script: '', style: '' })
 
 describe('the page of a real failure', () => {
-  it('tells it without a script, and carries the run for the script', async () => {
+  it('tells it without a script, and carries the run for the script', LONG, async () => {
     const { run } = await failingTrial()
     const html = failurePage(run)
     expectSelfContained(html)

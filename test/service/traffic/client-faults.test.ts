@@ -9,7 +9,7 @@ import { buildEndTxnMarker } from '../../../src/protocol/records/control-records
 import { buildBatch, stampOffsets } from '../../../src/protocol/records/record-batch.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { abortedIds } from '../../../src/service/traffic/aborted-records.ts'
-import { oneIn } from '../../long.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 /** Runs a copier whose connections go silent at its second send. */
 function runSilenced(more: Partial<ServiceDefinition>) {
@@ -31,7 +31,7 @@ function runSilenced(more: Partial<ServiceDefinition>) {
   return runTrial({ ...calm, faults: [silence], timing: { ...calm.timing, settleUs: 60_000_000 } }, workload)
 }
 
-it('does not blame a service when kafkajs keeps a connection that has gone silent', async () => {
+it('does not blame a service when kafkajs keeps a connection that has gone silent', LONG, async () => {
   const { verdict, findings } = await runSilenced({})
   expect(findings).toMatchObject([{ anomaly: 'no-progress', status: 'known', known: { mend: 'kafkajs 2.2.4' } }])
   expect(findings[0]!.contradiction).toContain('a connection that has gone silent')

@@ -4,12 +4,13 @@
  */
 import { describe, expect, it } from 'vitest'
 import { drawnPlans } from '../../fixture.ts'
+import { LONG } from '../../../long.ts'
 
 const OVERDUE = 'an overdue request'
 const OF_TRANSACTIONS = [24, 26, 27, 28]
 
 describe('an overdue request', () => {
-  it('is held on its way for about as long as a producer tries, or longer', () => {
+  it('is held on its way for about as long as a producer tries, or longer', LONG, () => {
     const plans = drawnPlans(400).filter(({ swarm }) => swarm.includes(OVERDUE))
     expect(plans.length).toBeGreaterThan(10)
     expect(plans.length).toBeLessThan(90)

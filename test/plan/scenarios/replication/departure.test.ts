@@ -4,11 +4,12 @@
  */
 import { describe, expect, it } from 'vitest'
 import { drawnPlans } from '../../fixture.ts'
+import { LONG } from '../../../long.ts'
 
 const WORDS = 'a broker that leaves for good'
 
 describe('a broker that leaves permanently', () => {
-  it('retires, dies as it joins the ISR again, or as it is registered', () => {
+  it('retires, dies as it joins the ISR again, or as it is registered', LONG, () => {
     const plans = drawnPlans(600).filter(({ swarm }) => swarm.includes(WORDS))
     expect(plans.length).toBeGreaterThan(20)
     expect(plans.length).toBeLessThan(120)

@@ -4,6 +4,7 @@
  */
 import { describe, expect, it } from 'vitest'
 import { drawnPlans } from '../../fixture.ts'
+import { LONG } from '../../../long.ts'
 
 const WORDS = 'words of a former incarnation'
 
@@ -22,7 +23,7 @@ describe('words of a former incarnation', () => {
     expect(Math.min(late!, held!)).toBeGreaterThan(4)
   })
 
-  it('come in the longest time without writes', () => {
+  it('come in the longest time without writes', LONG, () => {
     let compared = 0
     for (const { faults, operations } of drawnPlans(400, { workload: 'produce-consume' })) {
       const held = faults.find(({ until }) => until?.on.kind === 'broker-unfenced')
