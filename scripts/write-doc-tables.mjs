@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const isCheck = process.argv.includes('--check')
 const pages = [
   'README.md',
-  ...readdirSync(`${root}docs`)
+  ...readdirSync(`${root}docs`, { recursive: true })
     .filter(name => name.endsWith('.md'))
     .map(name => `docs/${name}`),
 ]

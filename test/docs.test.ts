@@ -11,7 +11,7 @@ import { REPORTER_NAMES } from '../src/cli/reporters/index.ts'
 import { KNOWN_ISSUES } from '../src/config/known-issues/known-issues.ts'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
-const DOCS = readdirSync(join(ROOT, 'docs'))
+const DOCS = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
   .filter(name => name.endsWith('.md'))
   .map(name => `docs/${name}`)
 const PAGES: ReadonlyMap<string, string> = new Map(
@@ -54,7 +54,7 @@ describe('the README and docs/', () => {
     expect(
       brokenLinks(
         'README.md',
-        '[a](docs/nowhere.md) [b](docs/histories.md#nothing) [c](#nothing) [d](docs/histories.md#bounds)',
+        '[a](docs/nowhere.md) [b](docs/guides/histories.md#nothing) [c](#nothing) [d](docs/guides/histories.md#bounds)',
       ),
     ).toHaveLength(3)
   })
@@ -74,7 +74,7 @@ describe('the README and docs/', () => {
   })
 
   it('have every reporter in a table', () => {
-    const rows = PAGES.get('docs/command-line.md')!
+    const rows = PAGES.get('docs/reference/command-line.md')!
       .split('\n')
       .filter(line => line.startsWith('| `'))
     for (const name of REPORTER_NAMES)
@@ -85,7 +85,7 @@ describe('the README and docs/', () => {
   })
 
   it('have workflows whose campaigns the command line accepts', () => {
-    const campaigns = [...PAGES.get('docs/ci.md')!.matchAll(/- run: npx trial run (.*)/g)].map(([, args]) =>
+    const campaigns = [...PAGES.get('docs/guides/ci.md')!.matchAll(/- run: npx trial run (.*)/g)].map(([, args]) =>
       args!.replaceAll('${{ matrix.shard }}', '1').replace('@git', 'x').split(' '),
     )
     expect(campaigns).toHaveLength(2)
@@ -114,14 +114,14 @@ describe('the README and docs/', () => {
 
   it('show the files that `trial init` writes', () => {
     for (const [page, name] of [
-      ['docs/your-own-workload.md', 'billing.config.ts'],
-      ['docs/ci.md', 'kafka-trial.yml'],
+      ['docs/guides/your-own-workload.md', 'billing.config.ts'],
+      ['docs/guides/ci.md', 'kafka-trial.yml'],
     ] as const)
       expect(PAGES.get(page)).toContain(`\n${readFileSync(join(ROOT, 'examples', name), 'utf8')}\`\`\`\n`)
   })
 
   it('tell of every known issue', () => {
     for (const { id } of KNOWN_ISSUES)
-      expect(PAGES.get('docs/known-issues.md')).toMatch(new RegExp(`^\\| \\[?${id}\\b`, 'm'))
+      expect(PAGES.get('docs/reference/known-issues.md')).toMatch(new RegExp(`^\\| \\[?${id}\\b`, 'm'))
   })
 })

@@ -1,4 +1,4 @@
-/** Differences that are meant. Each stands in "Unlike Kafka" of docs/simulation.md. */
+/** Differences that are meant. Each stands in "Unlike Kafka" of docs/internals/simulation.md. */
 import { isDeepStrictEqual } from 'node:util'
 import type { CreateTopicsRequest, ShareGroupHeartbeatResponse } from '../../src/protocol/generated/types.ts'
 import type { Difference } from './compare.ts'

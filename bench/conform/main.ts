@@ -1,6 +1,6 @@
 /**
  * `npm run conform`: holds the same conversations with Apache Kafka and with the simulated cluster, and compares the
- * responses field by field. Exit code 1: they differ, and docs/simulation.md gives no reason.
+ * responses field by field. Exit code 1: they differ, and docs/internals/simulation.md gives no reason.
  */
 import { Command, Option } from 'commander'
 import { TrialError } from '../../src/base/trial-error.ts'

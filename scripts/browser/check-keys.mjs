@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { onceBuilt } from './break-page.mjs'
 import { BOTH } from './check-moving.mjs'
 
-const MANUAL = new URL('../../docs/report.md', import.meta.url)
+const MANUAL = new URL('../../docs/guides/investigating.md', import.meta.url)
 /** `=` is the key of `+` without Shift. */
 const UNLISTED = ['=']
 

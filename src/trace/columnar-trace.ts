@@ -14,7 +14,7 @@ interface Caused {
    * The row that caused this event, always an earlier one; -1: none. For a delivered frame, the row at which it was
    * sent. For what a process does because it received a frame, the delivery of that frame, even if the process waited
    * in between. For a frame that is held or dropped, the fault, random event or end of a process that did it. More in
-   * docs/report.md, The trace.
+   * docs/guides/investigating.md, The trace.
    */
   readonly cause: number
 }

@@ -1,6 +1,7 @@
 /**
  * The interface between the kernel and a trace. A campaign runs without a trace; a failing plan is run again with one.
- * Each call adds a row. Rows are numbered from 0, and each has the row that caused it (docs/report.md, The trace).
+ * Each call adds a row. Rows are numbered from 0, and each has the row that caused it (docs/guides/investigating.md,
+ * The trace).
  *
  * Frame ids are unique within a simulation. Bodies are stored by reference, because they never change after sending.
  */

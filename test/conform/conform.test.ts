@@ -1,5 +1,6 @@
 /**
- * The simulated cluster gives the responses that Apache Kafka gave to recorded conversations; see docs/conformance.md.
+ * The simulated cluster gives the responses that Apache Kafka gave to recorded conversations; see
+ * docs/internals/conformance.md.
  */
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'

@@ -68,7 +68,7 @@ export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
   }
 }
 
-/** Kafka's defaults, but for what tests need. docs/serve.md lists the differences. */
+/** Kafka's defaults, but for what tests need. docs/guides/real-clients.md lists the differences. */
 function serverConfigOf({ brokers, server }: ClusterRequest): ServerConfig {
   const replicas = Math.min(REPLICAS, brokers)
   const minIsr = Math.min(2, replicas)
