@@ -94,6 +94,10 @@ export interface Surroundings {
   followBytes?(address: Address): ByteTap | undefined
   /** Follows a connection to SQLite. */
   followSqlite?(database: OpenedDatabase): ConnectionObserver | undefined
+  /** The service opens a connection. @returns what takes the first bytes that it sends */
+  connects?(name: string, port: number): (greeting: Uint8Array) => void
+  /** The service asks for an environment variable. */
+  readsVariable?(name: string, isSet: boolean): void
   /** A line that the service has written. */
   wrote(line: string): void
   /** The process has ended by itself, for this reason. */

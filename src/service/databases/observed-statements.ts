@@ -3,6 +3,7 @@ import type { Env } from '../../env/env.ts'
 import { errorFields, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
 import { rowsOf } from './postgres/rows.ts'
 import type { ByteTap } from '../runtime.ts'
+import type { FailedStatement } from '../watch.ts'
 
 /** Codes in the place of a protocol version: the client asks whether it may encrypt, and gets one byte. */
 const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])
@@ -11,6 +12,7 @@ const LONGEST = 400
 
 interface Statement {
   readonly id: number
+  readonly sql: string
   readonly source: string | null
   /** A query of the simple protocol may hold several statements. */
   readonly isSimple: boolean
@@ -23,6 +25,7 @@ export class ObservedStatements implements ByteTap {
   private readonly connection: number
   private readonly line: () => string | null
   private readonly number: () => number
+  private readonly failed: FailedStatement[] | undefined
   private sent: Uint8Array = new Uint8Array()
   private answers: Uint8Array = new Uint8Array()
   private hasStarted = false
@@ -36,8 +39,12 @@ export class ObservedStatements implements ByteTap {
   /** What has come of the current result. */
   private result: Message[] = []
 
-  /** @param number numbers the statements of the process */
-  constructor(env: Env, line: () => string | null, number: () => number) {
+  /**
+   * @param number numbers the statements of the process
+   * @param failed takes those that fail
+   */
+  constructor(env: Env, line: () => string | null, number: () => number, failed?: FailedStatement[]) {
+    this.failed = failed
     this.env = env
     this.connection = number()
     this.line = line
@@ -87,7 +94,7 @@ export class ObservedStatements implements ByteTap {
   private begin(text: string, isSimple: boolean): void {
     const { env, connection } = this
     const sql = text.replace(/\s+/g, ' ').trim().slice(0, LONGEST)
-    const statement = { id: this.number(), source: this.line(), isSimple, result: '', error: null }
+    const statement = { id: this.number(), sql: text, source: this.line(), isSimple, result: '', error: null }
     this.running.push(statement)
     env.cause = env.observe({ kind: 'service-queried', id: statement.id, connection, sql, source: statement.source })
   }
@@ -109,6 +116,7 @@ export class ObservedStatements implements ByteTap {
 
   private endStatement({ type, bytes }: Message): void {
     const [statement] = this.running
+    if (type === 'E') this.failed?.push({ sql: statement?.sql ?? '', fields: errorFields({ type, bytes }) })
     if (statement === undefined) return
     if (type === 'E') statement.error = errorText(bytes)
     else if (type === 'C') statement.result = [textsOf(bytes, 5)[0]!, ...rowTexts(this.result)].join(' ')

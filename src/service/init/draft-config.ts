@@ -62,7 +62,6 @@ export function draftConfig(
   ]
   return `/** Tests ${service.name} against crashes and other faults: \`npx trial run\`. */
 import { defineConfig, defineService } from 'kafka-trial'
-import { EXTENSIONS } from '../definition.ts'
 
 export default defineConfig({
   workloads: [

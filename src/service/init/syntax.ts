@@ -1,13 +1,13 @@
-/** Syntax trees of JavaScript and TypeScript, from the parser inside jiti, which also loads config files. */
+/** Syntax trees of JavaScript and TypeScript, from oxc's parser. */
 import { createRequire } from 'node:module'
-import { join } from 'node:path'
-import type { Jiti } from 'jiti'
-import { PACKAGE } from '../../base/package-folder.ts'
 
-/** A node as Babel describes it. */
+/**
+ * A node of ESTree, but with a type for each kind of literal and member, as Babel has them: `StringLiteral`,
+ * `ObjectProperty`, `ObjectMethod`, `ClassProperty`, `ClassMethod`.
+ */
 export interface SyntaxNode {
   readonly type: string
-  readonly loc?: { readonly start: { readonly line: number } }
+  readonly line?: number
   readonly [part: string]: unknown
 }
 
@@ -18,55 +18,78 @@ export interface SyntaxTree {
   readonly parents: ReadonlyMap<SyntaxNode, SyntaxNode>
 }
 
-let jiti: Jiti | undefined
-
-/** What the parser returned last: Babel keeps plugins, so all texts share one. */
-let parsed: SyntaxNode | undefined
-
-const takeTree = () => ({
-  name: 'take-tree',
-  parserOverride(text: string, options: unknown, parse: (text: string, options: unknown) => SyntaxNode): never {
-    parsed = part(parse(text, options), 'program')
-    // Only the tree is needed: this ends the conversion, and jiti returns the error as code.
-    throw new Error('parsed')
-  },
-  visitor: {},
-})
+let oxc: typeof import('oxc-parser') | undefined
 
 /** @returns undefined for text with errors */
 export function parseSource(text: string, file: string): SyntaxTree | undefined {
-  jiti ??= (createRequire(import.meta.url)('jiti') as typeof import('jiti')).createJiti(join(PACKAGE, 'package.json'))
-  parsed = undefined
-  try {
-    jiti.transform({
-      source: text.replace(/^#!.*/, ''),
-      filename: file,
-      ts: /\.[cm]?tsx?$/.test(file),
-      jsx: !/\.[cm]?ts$/.test(file),
-      babel: { plugins: [takeTree] },
-    })
-  } catch {
-    return undefined
-  }
-  return parsed === undefined ? undefined : treeOf(parsed)
+  // Loaded here, because it is an add-on that other commands do not need.
+  oxc ??= createRequire(import.meta.url)('oxc-parser') as typeof import('oxc-parser')
+  const lang = /\.[cm]?ts$/.test(file) ? 'ts' : file.endsWith('.tsx') ? 'tsx' : 'jsx'
+  const { program, errors } = oxc.parseSync(file, text, { lang, sourceType: 'unambiguous', preserveParens: false })
+  // The parser goes on after errors that only break a rule, such as a `return` outside of functions.
+  return errors.length > 0 && program.body.length === 0 ? undefined : treeOf(program as unknown as SyntaxNode, text)
 }
 
-function treeOf(root: SyntaxNode): SyntaxTree {
+function treeOf(program: SyntaxNode, text: string): SyntaxTree {
   const nodes: SyntaxNode[] = []
   const parents = new Map<SyntaxNode, SyntaxNode>()
-  const visit = (node: SyntaxNode): void => {
-    nodes.push(node)
-    for (const [part, value] of Object.entries(node)) {
-      if (part === 'loc' || /comments$/i.test(part)) continue
-      for (const inner of Array.isArray(value) ? value : [value]) {
-        if (!isNode(inner)) continue
-        parents.set(inner, node)
-        visit(inner)
-      }
+  const lineEnds = [...text.matchAll(/\r\n?|\n/g)].map(({ index }) => index)
+  const visit = (given: SyntaxNode, parent: SyntaxNode | undefined): SyntaxNode => {
+    const node: Record<string, unknown> & SyntaxNode = {
+      ...specific(given),
+      line: countBelow(lineEnds, given['start'] as number) + 1,
     }
+    nodes.push(node)
+    if (parent !== undefined) parents.set(node, parent)
+    for (const [name, value] of Object.entries(node)) {
+      if (Array.isArray(value)) node[name] = value.map((one: unknown) => (isNode(one) ? visit(one, node) : one))
+      else if (isNode(value)) node[name] = visit(value, node)
+    }
+    return node
   }
-  visit(root)
-  return { root, nodes, parents }
+  return { root: visit(program, undefined), nodes, parents }
+}
+
+function countBelow(sorted: readonly number[], limit: number): number {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (sorted[middle]! < limit) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+const LITERALS: Readonly<Record<string, string>> = {
+  string: 'StringLiteral',
+  number: 'NumericLiteral',
+  boolean: 'BooleanLiteral',
+  bigint: 'BigIntLiteral',
+}
+
+function specific(node: SyntaxNode): SyntaxNode {
+  const { value, typeArguments, ...rest } = node
+  const method = (type: string): SyntaxNode => ({ ...part(node, 'value'), ...rest, type })
+  switch (node.type) {
+    case 'Literal':
+      return { ...node, type: LITERALS[typeof value] ?? ('regex' in node ? 'RegExpLiteral' : 'NullLiteral') }
+    case 'Property':
+      return node['method'] === true || node['kind'] !== 'init'
+        ? method('ObjectMethod')
+        : { ...node, type: 'ObjectProperty' }
+    case 'MethodDefinition':
+      return method('ClassMethod')
+    case 'PropertyDefinition':
+      return { ...node, type: 'ClassProperty' }
+    case 'PrivateIdentifier':
+      return { ...node, type: 'Identifier' }
+    case 'ChainExpression':
+      return specific(part(node, 'expression')!)
+    case 'TSEnumDeclaration':
+      return { ...node, body: undefined, members: parts(part(node, 'body'), 'members') }
+    default:
+      return isNode(typeArguments) ? { ...rest, value, typeParameters: typeArguments } : node
+  }
 }
 
 export const isNode = (value: unknown): value is SyntaxNode =>
@@ -88,18 +111,16 @@ export function parts(node: SyntaxNode | undefined, name: string): readonly Synt
 export function nameOf(node: SyntaxNode | undefined): string | undefined {
   if (node?.type === 'Identifier') return node['name'] as string
   if (node?.type === 'StringLiteral') return node['value'] as string
-  if (node?.type === 'PrivateName') return nameOf(part(node, 'id'))
   return undefined
 }
 
-export const lineOfNode = (node: SyntaxNode): number => node.loc?.start.line ?? 1
+export const lineOfNode = (node: SyntaxNode): number => node.line ?? 1
 
 const WRAPPERS: Readonly<Record<string, string>> = {
   TSAsExpression: 'expression',
   TSSatisfiesExpression: 'expression',
   TSNonNullExpression: 'expression',
   TSTypeAssertion: 'expression',
-  ParenthesizedExpression: 'expression',
   AwaitExpression: 'argument',
 }
 
@@ -111,16 +132,12 @@ export function bare(node: SyntaxNode): SyntaxNode {
 
 export const isWrapper = (node: SyntaxNode): boolean => node.type in WRAPPERS
 
-export const isCall = (node: SyntaxNode): boolean =>
-  node.type === 'CallExpression' || node.type === 'OptionalCallExpression' || node.type === 'NewExpression'
+export const isCall = (node: SyntaxNode): boolean => node.type === 'CallExpression' || node.type === 'NewExpression'
 
-export const isMember = (node: SyntaxNode): boolean =>
-  node.type === 'MemberExpression' || node.type === 'OptionalMemberExpression'
+export const isMember = (node: SyntaxNode): boolean => node.type === 'MemberExpression'
 
 export const isFunction = (node: SyntaxNode): boolean =>
-  /^(?:FunctionDeclaration|FunctionExpression|ArrowFunctionExpression|ObjectMethod|ClassMethod|ClassPrivateMethod)$/.test(
-    node.type,
-  )
+  /^(?:FunctionDeclaration|FunctionExpression|ArrowFunctionExpression|ObjectMethod|ClassMethod)$/.test(node.type)
 
 /** `subscribe` for `a.b.subscribe(...)` and `subscribe(...)`. */
 export function calledName(node: SyntaxNode): string | undefined {

@@ -10,7 +10,8 @@ import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import { observeSqlite } from '../databases/observed-sqlite.ts'
 import { ObservedStatements } from '../databases/observed-statements.ts'
 import { noteTopics, REQUESTED_TOPICS } from '../traffic/requested-topics.ts'
-import type { Address, ByteTap, CodeLine, OutsideCall, ServiceRuntime } from '../runtime.ts'
+import type { Address, ByteTap, CodeLine, OutsideCall, ServiceRuntime, Surroundings } from '../runtime.ts'
+import { SERVICE_WATCH, type ServiceWatch, type WatchedConnection } from '../watch.ts'
 
 /** Characters of a body that traces keep. */
 const LONGEST = 1_000
@@ -31,26 +32,46 @@ export function observeService(
   const line = (call?: RegExp): string | null => shown(runtime.currentLine(call))
   const service = new ObservedService({ env, topicOf, line })
   const requested = REQUESTED_TOPICS.in(outside)
+  const watch = SERVICE_WATCH.in(outside)
   let statements = 0
   return {
+    watched: watch === undefined ? {} : watching(watch),
     follow(broker: string, tap: ConnectionTap): ConnectionTap {
       service.follow(broker, tap)
       return requested === undefined ? tap : tap.subscribe(undefined, noteTopics(requested, topicOf))
     },
-    called({ method, url, body }: OutsideCall): void {
+    called(call: OutsideCall): void {
+      const { method, url, body } = call
+      watch?.calls.push(call)
       if (env.isTraced) env.observe({ kind: 'service-called', method, url, body: body.slice(0, LONGEST), source: null })
     },
     followBytes: ({ port }: Address): ByteTap | undefined =>
-      env.isTraced && port === POSTGRES_PORT
+      (env.isTraced || watch !== undefined) && port === POSTGRES_PORT
         ? new ObservedStatements(
             env,
-            () => line(),
+            () => (env.isTraced ? line() : null),
             () => ++statements,
+            watch?.failedStatements,
           )
         : undefined,
     followSqlite: () => observeSqlite(env, line, () => ++statements),
     wrote(text: string): void {
+      watch?.log.push(text)
       env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line() : null })
     },
   }
 }
+
+const watching = ({ ends, connections, variables }: ServiceWatch): Partial<Surroundings> => ({
+  ended: reason => void ends.push(reason),
+  connects(host, port) {
+    const connection: WatchedConnection = { host, port, greeting: undefined }
+    connections.push(connection)
+    return bytes => void (connection.greeting = Uint8Array.from(bytes))
+  },
+  readsVariable(name, isSet) {
+    // A library may set it from a file later.
+    variables.delete(name)
+    variables.set(name, isSet)
+  },
+})

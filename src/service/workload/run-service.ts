@@ -44,6 +44,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   const brokers = spec.config.bootstrapServers ?? []
   const process = runtime.start(
     {
+      ...observed.watched,
       env,
       trial: outside,
       touched: drained => edge.touched(drained),

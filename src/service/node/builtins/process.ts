@@ -5,6 +5,7 @@ import { resolve } from 'node:path'
 import { decodeLeniently } from '../../../base/file-text.ts'
 import { noteGiven, noteVariable, readForService } from '../env-files.ts'
 import type { Incarnation } from '../incarnation.ts'
+import type { Surroundings } from '../../runtime.ts'
 import type { clocksOf } from './clock.ts'
 import type { Output } from './output.ts'
 import { refuse } from './refuse.ts'
@@ -46,7 +47,11 @@ export interface ProcessParts {
 
 export function processOf(incarnation: Incarnation, parts: ProcessParts, options: ProcessOptions): NodeJS.Process {
   const { signals } = incarnation
-  const properties = { ...identityOf(parts, options), ...controlsOf(incarnation, parts), ...figuresOf(parts) }
+  const properties = {
+    ...identityOf(incarnation, parts, options),
+    ...controlsOf(incarnation, parts),
+    ...figuresOf(parts),
+  }
   for (const name of SHARED) Object.assign(properties, { [name]: process[name] })
   for (const name of REFUSED) Object.assign(properties, { [name]: () => refuse(incarnation, `process.${name}`) })
   Object.defineProperties(signals, Object.getOwnPropertyDescriptors(properties))
@@ -65,10 +70,10 @@ export function processOf(incarnation: Incarnation, parts: ProcessParts, options
   return signals as unknown as NodeJS.Process
 }
 
-function identityOf({ output, builtin }: ProcessParts, options: ProcessOptions) {
+function identityOf({ surroundings }: Incarnation, { output, builtin }: ProcessParts, options: ProcessOptions) {
   let folder = options.folder
   noteGiven([...Object.values(options.environment), ...options.args], folder)
-  const env = environmentOf({ NODE_ENV: 'production', ...options.environment })
+  const env = environmentOf({ NODE_ENV: 'production', ...options.environment }, surroundings.readsVariable)
   return {
     env,
     pid: PID,
@@ -114,13 +119,18 @@ function identityOf({ output, builtin }: ProcessParts, options: ProcessOptions) 
 }
 
 /** As Node does, it turns all values into texts. */
-function environmentOf(given: Record<string, string>): Record<string, string> {
+function environmentOf(given: Record<string, string>, reads: Surroundings['readsVariable']): Record<string, string> {
   const noted = (name: string | symbol, value: unknown): string => {
     const text = String(value)
     noteVariable(String(name), text)
     return text
   }
+  const get = (target: Record<string, string>, name: string | symbol): unknown => {
+    if (typeof name === 'string') reads?.(name, Object.hasOwn(target, name))
+    return Reflect.get(target, name)
+  }
   return new Proxy(given, {
+    ...(reads === undefined ? {} : { get }),
     set: (target, name, value) => Reflect.set(target, name, noted(name, value)),
     defineProperty: (target, name, { value, ...rest }) =>
       Reflect.defineProperty(target, name, { ...rest, value: noted(name, value) }),

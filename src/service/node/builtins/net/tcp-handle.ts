@@ -49,6 +49,7 @@ export class TcpHandle implements PipeEnd {
   private pipe: Pipe | undefined = undefined
   private connecting: Request | undefined = undefined
   private release: (() => void) | undefined = undefined
+  private greets: ((greeting: Uint8Array) => void) | undefined = undefined
   private isClosed = false
   private hasEnded = false
   /** The peer is gone: the next write is lost, and all later writes fail. */
@@ -78,6 +79,7 @@ export class TcpHandle implements PipeEnd {
     this.peer = { host: address, port }
     this.ref()
     const name = nameOf(address)
+    this.greets = incarnation.surroundings.connects?.(name, port)
     const target = incarnation.surroundings.route(name, port)
     this.pipe =
       target === undefined
@@ -143,6 +145,7 @@ export class TcpHandle implements PipeEnd {
 
   write(bytes: Uint8Array, done: Done): void {
     if (this.incarnation.isOver) return
+    if (this.bytesWritten === 0) this.greets?.(bytes)
     this.bytesWritten += bytes.length
     if (this.pipe?.isOpen === true) this.pipe.write(bytes)
     else if (++this.writesAfterEnd > 1) return done(systemError('EPIPE', 'write'))

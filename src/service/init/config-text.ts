@@ -1,0 +1,94 @@
+/** Writes a draft as the text of a config file with `defineService`. */
+import type { Code, Draft, DraftFeed, DraftMigration } from './draft.ts'
+
+const WIDTH = 120
+/** Of the fields of the definition. */
+const INDENTATION = 6
+
+export const quoted = (text: string): string =>
+  `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`
+
+export const keyText = (name: string): string => (/^[A-Za-z_$][\w$]*$/.test(name) ? name : quoted(name))
+
+const listed = (texts: readonly string[]): string => `[${texts.map(quoted).join(', ')}]`
+
+/** @param root the way from the config file to the project, such as `./` */
+export function configText(draft: Draft, root: string): string {
+  const { name, entry, args, preload, cwd, env, addresses, feeds, postgres, sqlite } = draft
+  const path = (file: string): string => quoted(file.startsWith('/') ? file : root + file)
+  const own = (code: Code = {}): readonly string[] =>
+    Object.entries(code).map(([key, text]) => `${key}: ${text.replaceAll('{root}', root)}`)
+  const written = draft.writes.filter(topic => !feeds.some(feed => feed.topic === topic))
+  const feed = ({ topic, fields }: DraftFeed): string => block('', [`name: ${quoted(topic)}`, ...own(fields)], '{}', 2)
+  const migrations = (all: readonly DraftMigration[]): readonly string[] => {
+    const texts = all.map(one =>
+      typeof one === 'string'
+        ? /\s/.test(one) && !one.endsWith('.sql')
+          ? quoted(one)
+          : path(one)
+        : `{ entry: ${one.isOfPackage ? quoted(one.entry) : path(one.entry)}, args: ${listed(one.args ?? [])} }`,
+    )
+    return texts.length > 1 ? [block('migrations: ', texts, '[]', 2)] : texts.map(text => `migrations: ${text}`)
+  }
+  const database = postgres && [
+    ...migrations(postgres.migrations),
+    ...(postgres.extensions.length > 0 ? [`extensions: ${listed(postgres.extensions)}`] : []),
+    ...own(postgres.fields),
+  ]
+  const fields = [
+    `name: ${quoted(name)}`,
+    `entry: ${entry === '' ? "''" : path(entry)}`,
+    ...field('args', args.map(quoted), '[]'),
+    ...field('preload', preload.map(quoted), '[]'),
+    ...(cwd === '' ? [] : [`cwd: ${path(cwd)}`]),
+    ...field('env', pairs(env), '{}'),
+    ...field('addresses', pairs(addresses), '{}'),
+    '// The trial fills these topics. Each record must leave one row, record or call that carries its `id`.',
+    block('feeds: ', feeds.map(feed), '[]'),
+    ...field(
+      'writes',
+      written.map(topic => `{ name: ${quoted(topic)} }`),
+      '[]',
+    ),
+    ...(database === undefined ? [] : database.length === 0 ? ['postgres: true'] : field('postgres', database, '{}')),
+    ...(sqlite === undefined
+      ? []
+      : [
+          sqlite.file === undefined
+            ? 'sqlite: true'
+            : block('sqlite: ', [`file: ${path(sqlite.file)}`, ...migrations(sqlite.migrations)], '{}'),
+          '// Each instance would have a file of its own, and would not see what the other has done.',
+        ]),
+    ...own({ ...(sqlite && { instances: '1' }), ...draft.fields }),
+    "// allowed: ['handled-twice'], // if the service may do its work again after a failure",
+  ]
+  const body = fields.map(text => (text.startsWith('//') ? text : `${text},`)).join('\n')
+  return `/** Tests ${name} against crashes and other faults: \`npx trial run\`. */
+import { defineConfig, defineService } from 'kafka-trial'
+${draft.prelude.map(text => `${text.replaceAll('{root}', root)}\n`).join('')}
+export default defineConfig({
+  workloads: [
+    defineService({
+${indented(body, INDENTATION)}
+    }),
+  ],
+})
+`
+}
+
+const pairs = (values: Readonly<Record<string, string>>): readonly string[] =>
+  Object.entries(values).map(([key, value]) => `${keyText(key)}: ${quoted(value)}`)
+
+const indented = (text: string, by: number): string => text.replace(/^(?=.)/gm, ' '.repeat(by))
+
+const field = (name: string, items: readonly string[], brackets: string): readonly string[] =>
+  items.length === 0 ? [] : [block(`${name}: `, items, brackets)]
+
+/** A list or an object: on one line if it fits, else a line for each part. @param depth its further indentation */
+function block(start: string, items: readonly string[], [open, close]: string, depth = 0): string {
+  const space = open === '{' ? ' ' : ''
+  const line = `${start}${open}${space}${items.join(', ')}${space}${close}`
+  return !line.includes('\n') && INDENTATION + depth + line.length < WIDTH
+    ? line
+    : [`${start}${open}`, ...items.map(item => indented(`${item},`, 2)), close].join('\n')
+}

@@ -1,0 +1,91 @@
+/** Tries a draft in one short run without faults and with one instance, and returns what the service did. */
+import type { FinishedRun, Workload } from '../../../workloads/contract.ts'
+import { msToUs } from '../../base/time.ts'
+import type { TrialError } from '../../base/trial-error.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { evaluateConfig } from '../../trial/input/load-config.ts'
+import { runControl } from '../../trial/run-plan.ts'
+import { baselinePlan } from '../../trial/users/control-runs.ts'
+import { idsIn, TRACES } from '../traces.ts'
+import { noRequestedTopics, REQUESTED_TOPICS } from '../traffic/requested-topics.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { processedRecords } from '../verdict/default-check.ts'
+import { leftTraces } from '../verdict/left-traces.ts'
+import { newWatch, SERVICE_WATCH } from '../watch.ts'
+import { configText } from './config-text.ts'
+import type { Draft, Observed, ObservedRecord, RunOptions } from './draft.ts'
+
+/** A definition needs a feed, even if nobody reads it. */
+export const NO_TOPIC = 'trial-init'
+const RECORDS_PER_TOPIC = 4
+/** Nobody may read the feeds, or a handler may fail for ever: the run would last until its time is over. */
+const SETTLE_MS = 30_000
+/** A service has joined its group by then, so that it also gets the records if it begins at the end of a topic. */
+const FIRST_SEND_US = msToUs(12_000)
+const BETWEEN_SENDS_US = msToUs(50)
+
+export interface ConfigPlace {
+  /** Where the config will be; nothing is written. */
+  readonly file: string
+  /** The way from there to the project, such as `./`. */
+  readonly root: string
+}
+
+export async function tryDraft(
+  draft: Draft,
+  { file, root }: ConfigPlace,
+  { given, settleMs = SETTLE_MS }: RunOptions = {},
+): Promise<Observed> {
+  const feeds = draft.feeds.length > 0 ? draft.feeds : [{ topic: NO_TOPIC, fields: {} }]
+  const fields = { ...draft.fields, instances: '1', restart: "'never'" }
+  const [watch, topics] = [newWatch(), noRequestedTopics()]
+  const outside = new Map([...(given ?? []), ...SERVICE_WATCH.given(watch), ...REQUESTED_TOPICS.given(topics)])
+  const seen = { ...watch, topics, refusal: undefined }
+  try {
+    const workload = (await evaluateConfig(configText({ ...draft, feeds, fields }, root), file)).workloads![0]!
+    const names = feeds.map(({ topic }) => topic)
+    const run = await runControl(planOf(workload, names, settleMs), workload, outside)
+    return { ...seen, records: recordsOf(run, draft), sideEffects: TRACES.in(run.outside), outside: run.outside }
+  } catch (error) {
+    // By its name: the config may have loaded this package a second time.
+    if (!(error instanceof Error) || error.name !== 'TrialError') throw error
+    const { message, hint } = error as TrialError
+    return { ...seen, refusal: { message, hint }, records: [], sideEffects: [], outside }
+  }
+}
+
+/** Each topic gets the same number of records, one topic after the other. */
+function planOf(workload: Workload, topics: readonly string[], settleMs: number): Plan {
+  const plan = baselinePlan(workload, RECORDS_PER_TOPIC * topics.length)
+  const sends = plan.operations
+    .filter(operation => operation.f === 'send')
+    .map((send, index) => {
+      const size = Math.floor(index / RECORDS_PER_TOPIC) % topics.length
+      return { ...send, topic: topics[size]!, size, at: FIRST_SEND_US + index * BETWEEN_SENDS_US }
+    })
+  const chaosUs = FIRST_SEND_US + (sends.length + 1) * BETWEEN_SENDS_US
+  return {
+    ...plan,
+    operations: [...plan.operations.filter(({ f }) => f !== 'send'), ...sends],
+    timing: { ...plan.timing, chaosUs, settleUs: msToUs(settleMs) },
+  }
+}
+
+function recordsOf({ history, outside, isDrained }: FinishedRun, draft: Draft): readonly ObservedRecord[] {
+  const traffic = TRAFFIC.in(outside)
+  if (!isDrained || traffic === undefined || traffic.reads === 0) return []
+  const definition = {
+    name: draft.name,
+    entry: draft.entry,
+    feeds: draft.feeds.map(({ topic }) => ({ name: topic })),
+    writes: draft.writes.map(name => ({ name })),
+  }
+  // Records at which the service got stuck count, too: they are what a learner must correct.
+  const { stuckAt: _, ...left } = leftTraces(definition, history, outside, traffic)
+  const carried = left.traces.map(trace => ({ trace, ids: idsIn(trace.text) }))
+  return processedRecords(left).map(({ id, topic }) => ({
+    id,
+    topic,
+    sideEffects: carried.flatMap(({ trace, ids }) => (ids.has(id) ? trace : [])),
+  }))
+}

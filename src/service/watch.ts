@@ -1,0 +1,40 @@
+/** What `trial init` watches while it tries a service. Plain data: a config file may have loaded this package anew. */
+import { optionalKey } from '../../workloads/outside.ts'
+import type { OutsideCall } from './runtime.ts'
+
+/** A run that is given a watch fills it. */
+export const SERVICE_WATCH = optionalKey<ServiceWatch>('service-watch')
+
+export interface FailedStatement {
+  /** With its parameters put in. */
+  readonly sql: string
+  /** Of PostgreSQL's ErrorResponse, by their letters: C code, M message, D detail, t table, c column, n constraint. */
+  readonly fields: ReadonlyMap<string, string>
+}
+
+export interface WatchedConnection {
+  /** As the service gave them. */
+  readonly host: string
+  readonly port: number
+  /** The first bytes that it sent; undefined: none. */
+  greeting: Uint8Array | undefined
+}
+
+export interface ServiceWatch {
+  readonly log: string[]
+  readonly ends: string[]
+  readonly failedStatements: FailedStatement[]
+  readonly connections: WatchedConnection[]
+  readonly calls: OutsideCall[]
+  /** In the order of their latest reads; false: it was not set. */
+  readonly variables: Map<string, boolean>
+}
+
+export const newWatch = (): ServiceWatch => ({
+  log: [],
+  ends: [],
+  failedStatements: [],
+  connections: [],
+  calls: [],
+  variables: new Map(),
+})
