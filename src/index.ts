@@ -10,6 +10,21 @@ export type {
   ServiceDefinition,
   SqliteDefinition,
 } from './service/definition.ts'
+export type {
+  HttpCall,
+  HttpResponse,
+  RecordData,
+  RecordHeaders,
+  RegistryDefinition,
+  ResponseBody,
+  ResponseDefinition,
+  SchemaDefinition,
+  SchemaOptions,
+  Seed,
+  SeedRow,
+  WrittenTopicDefinition,
+} from './service/feeds/definition.ts'
+export { uuidOf } from './service/feeds/uuid-of.ts'
 export { defineWorkload } from '../workloads/user/define-workload.ts'
 export type { WorkloadDefinition } from '../workloads/user/define-workload.ts'
 export type {

@@ -1,7 +1,15 @@
 /** What a user writes for `defineService`. */
 import type { GuaranteeId } from '../../checkers/guarantees.ts'
-import type { UserTopic } from '../../workloads/user/fed-topics.ts'
 import type { UserCheck } from '../../workloads/user/scripts/finished-trial.ts'
+import type {
+  FedTopicDefinition,
+  RegistryDefinition,
+  ResponseDefinition,
+  Seed,
+  WrittenTopicDefinition,
+} from './feeds/definition.ts'
+
+export type { FedTopicDefinition }
 
 /** A program for Node, as a user would start it. */
 export interface ProgramDefinition {
@@ -13,23 +21,15 @@ export interface ProgramDefinition {
   /** The folder in which the process starts; default: that of the file of the definition. */
   readonly cwd?: string
   /**
-   * Environment variables. `{kafka}` stands for the addresses of the brokers, and `{postgres}` for the URL of the
-   * database. Default: KAFKA_BROKERS and DATABASE_URL with these.
+   * Environment variables. `{kafka}` stands for the addresses of the brokers, `{postgres}` for the URL of the
+   * database, and `{registry}` for that of the schema registry.
+   * @default KAFKA_BROKERS, DATABASE_URL and SCHEMA_REGISTRY_URL with these
    */
   readonly env?: Readonly<Record<string, string>>
   /** How many processes run, each on a machine of its own; default: 2. */
   readonly instances?: number
   /** When a process that has ended is started again; default: always, as most supervisors do. */
   readonly restart?: 'always' | 'on-failure' | 'never'
-}
-
-/** A topic that the service reads, and that the trial fills. */
-export interface FedTopicDefinition extends UserTopic {
-  /**
-   * The value of a record. It must contain `id`, a number of seven digits that is unique in a trial. Default: JSON with
-   * both arguments.
-   */
-  readonly value?: (id: number, key: string | null) => string
 }
 
 /** A program with arguments that migrates the database, such as the command of knex. */
@@ -77,15 +77,33 @@ export interface ServiceDefinition extends ProgramDefinition {
   readonly describes?: string
   /** Other programs that run beside it. The name of each is its host name. */
   readonly services?: Readonly<Record<string, ProgramDefinition>>
+  /** Topics that the services read, and that the trial fills. */
   readonly feeds: readonly FedTopicDefinition[]
   /** Topics that the services write. */
-  readonly writes?: readonly UserTopic[]
+  readonly writes?: readonly WrittenTopicDefinition[]
   /** Smallest and largest number of records that the trial sends; default: 20 and 60. */
   readonly records?: readonly [number, number]
   /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`. */
   readonly postgres?: PostgresDefinition | true
   /** The service uses SQLite: faults also aim at its transactions. */
   readonly sqlite?: SqliteDefinition | true
+  /**
+   * Rows that every trial begins with, such as reference data and the parents of foreign keys.
+   * @example { customers: { id: 1, name: 'Ada' } }
+   */
+  readonly seed?: Seed
+  /**
+   * A schema registry with Confluent's REST API.
+   * @default true if a topic has a schema for a registry, or `env` has `{registry}`
+   */
+  readonly registry?: RegistryDefinition | true
+  /**
+   * What hosts outside the trial respond, by `[METHOD] host[/path]`. A path also matches those below it, `*` stands for
+   * any part of a name, and the first match counts.
+   * @default status 200 and `{}`
+   * @example { 'rates.example.com': { eur: 1.1 }, 'POST pay.example.com/charges': call => ({ id: call.json.orderId }) }
+   */
+  readonly responses?: Readonly<Record<string, ResponseDefinition>>
   /**
    * Modules that replace others, by the names under which the programs load them. Paths are relative to the file of the
    * definition.

@@ -58,7 +58,7 @@ export function defineService(definition: ServiceDefinition): Workload {
   const payload: PayloadOf = (id, key, size) => {
     // A service may have written a record with a header that looks like one of the reference producers.
     const value = feeds[size]?.value ?? defaultValue
-    return value(FIRST_ID + id, key)
+    return value(FIRST_ID + id, key) as string
   }
   return {
     name,

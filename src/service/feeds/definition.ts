@@ -1,0 +1,135 @@
+/** What a user writes about the surroundings of a service: its records, their schemas, seeded rows and responses. */
+import type { UserTopic } from '../../../workloads/user/fed-topics.ts'
+
+/** A key or a value: text, bytes, or data that is sent as JSON or encoded by the topic's schema. */
+export type RecordData = string | number | Uint8Array | object | null
+
+/** Headers by name. One that is undefined is left out. */
+export type RecordHeaders = Readonly<Record<string, string | number | Uint8Array | undefined>>
+
+/** A schema with options. Give one of `file`, `avro`, `protobuf` and `json`. */
+export interface SchemaOptions {
+  /** Relative to the file of the definition: Avro (`.avsc`), protobuf (`.proto`) or JSON Schema (`.json`). */
+  readonly file?: string
+  /** An Avro schema in place. */
+  readonly avro?: string | object
+  /** The text of a `.proto` file. */
+  readonly protobuf?: string
+  /** A JSON Schema in place. */
+  readonly json?: string | object
+  /**
+   * Protobuf: the type of the records.
+   * @default the first message of the file
+   */
+  readonly message?: string
+  /** Files with the Avro types or JSON Schemas that this one refers to. Imports of protobuf are found without this. */
+  readonly references?: readonly string[]
+  /**
+   * Its subject in the schema registry.
+   * @default `TOPIC-value` or `TOPIC-key`
+   */
+  readonly subject?: string
+  /**
+   * False: plain Avro, protobuf or JSON, without the schema id of a registry in front.
+   * @default true
+   */
+  readonly registry?: boolean
+}
+
+/**
+ * The file of a schema, or a schema with options. Needs the package `avsc`, `protobufjs` or `ajv`.
+ * @example './schemas/trip.avsc'
+ * @example { file: './events.proto', message: 'TripEnded', registry: false }
+ */
+export type SchemaDefinition = string | SchemaOptions
+
+/** A topic that the service writes. */
+export interface WrittenTopicDefinition extends UserTopic {
+  /** The schema of its values. Written records need none if the service registers it. */
+  readonly schema?: SchemaDefinition
+  /** The schema of its keys. */
+  readonly keySchema?: SchemaDefinition
+}
+
+/** Values by column. Objects are stored as JSON, and arrays as JSON or as arrays, as the column demands. */
+export type SeedRow = Readonly<Record<string, unknown>>
+
+/**
+ * Rows by table, inserted in this order, or SQL.
+ * @example { customers: { id: 1, name: 'Ada' }, products: [{ id: 1 }, { id: 2 }] }
+ */
+export type Seed = string | Readonly<Record<string, SeedRow | readonly SeedRow[]>>
+
+/**
+ * A topic that the service reads, and that the trial fills. Each record has an `id`, a number of seven digits that is
+ * unique in a trial. It must be in the value, the key or a header, also within a longer text or as `uuidOf(id)`. The
+ * functions must depend on their arguments only.
+ */
+export interface FedTopicDefinition extends WrittenTopicDefinition {
+  /**
+   * The value of a record; null is a tombstone. `key` is the record's key as text.
+   * @default (id, key) => ({ id, key })
+   * @example id => ({ orderId: uuidOf(id), email: `user${id}@example.com` })
+   */
+  readonly value?: (id: number, key: string | null) => RecordData
+  /**
+   * The key of a record. The second argument is the default key.
+   * @default one of `k0` to `k20`, or null
+   * @example id => `order-${id}`
+   */
+  readonly key?: (id: number, key: string | null) => RecordData
+  /**
+   * The headers of a record, or of all records.
+   * @example id => ({ replyTo: 'quotes', correlationId: id })
+   */
+  readonly headers?: RecordHeaders | ((id: number, key: string | null) => RecordHeaders)
+  /**
+   * The rows that a record refers to, which exist before the service gets it. They are no side effects; a change or a
+   * deletion of one is.
+   * @example id => ({ loans: { id, returned: false } })
+   */
+  readonly seed?: (id: number) => Seed
+  /**
+   * False: the records are sent, but the default check expects no side effect of them.
+   * @default true
+   */
+  readonly checked?: boolean
+}
+
+export interface RegistryDefinition {
+  /**
+   * Schemas that are registered from the start, beside those of `feeds` and `writes`.
+   * @example { 'taxi.Fare': './schemas/fare.avsc' }
+   */
+  readonly subjects?: Readonly<Record<string, SchemaDefinition>>
+  /**
+   * One more address of the registry. It is always at `{registry}`, at port 8081 of any host, and at hosts with
+   * `schema-registry` in their names.
+   * @example 'http://localhost:8085'
+   */
+  readonly url?: string
+}
+
+/** An HTTP request of a service to a host outside the trial. */
+export interface HttpCall {
+  readonly method: string
+  readonly url: URL
+  /** Names in lower case. */
+  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>
+  readonly body: string
+  /** The parsed body; undefined if it is no JSON. */
+  readonly json: any
+}
+
+/** What a function in `responses` may change. */
+export interface HttpResponse {
+  /** @default 200 */
+  status: number
+  headers: Record<string, string>
+}
+
+/** The body of a response: text, bytes, or data that is sent as JSON. */
+export type ResponseBody = string | number | boolean | Uint8Array | object | null
+
+/** A body, or a function that returns one. It must depend on the call only. */
+export type ResponseDefinition = ((call: HttpCall, response: HttpResponse) => ResponseBody | void) | ResponseBody
