@@ -15,6 +15,7 @@ import { cycleOf } from './cycle.ts'
 import { definitionHtml, evidenceHtml, pictureHtml, storyHtml } from './finding-html.ts'
 import type { HistoryReport } from './history-report.ts'
 import { PICTURE_STYLE } from './picture-style.ts'
+import { count } from '../../src/base/words.ts'
 
 export interface HistoryPage extends ClientScript {
   readonly report: HistoryReport
@@ -128,7 +129,7 @@ function countsHtml({ counts, ruledOut, findings }: HistoryReport): string {
   const omitted = findings.length - MAX_FINDINGS
   return `<section id="counts" class="block"><h2>All findings</h2>
 ${rows.length === 0 ? '<p>None.</p>' : `<table class="plain">${head}<tbody>\n${rows.join('\n')}\n</tbody></table>`}
-${omitted > 0 ? `<p>${omitted} more findings are not told here; <code>trial check --json</code> prints them.</p>` : ''}
+${omitted > 0 ? `<p>${count(omitted, 'more finding is', 'more findings are')} not told here; <code>trial check --json</code> prints them.</p>` : ''}
 ${ruledOut.length === 0 ? '' : `<p>Consistency models that do not hold: ${escapeHtml(ruledOut.join(', '))}.</p>`}
 </section>`
 }

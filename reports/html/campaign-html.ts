@@ -8,6 +8,7 @@ import { PAGE_STYLE } from '../page/page-style.ts'
 import { sentence } from '../page/page-text.ts'
 import { clusterNoteHtml } from '../page/verdict-html.ts'
 import { escapeHtml, link } from './escape.ts'
+import { count, timeSpan } from '../../src/base/words.ts'
 
 export interface CampaignPage {
   readonly totals: ResultCounts & { readonly events: number }
@@ -103,13 +104,13 @@ ${coverageHtml(page)}
 function titleOf({ trials, unknown }: ResultCounts, failures: number): string {
   const found = failures === 0 ? 'No failure' : failures === 1 ? 'One failure' : `${failures} different failures`
   const open = unknown === 0 ? '' : `; ${unknown} without a verdict`
-  return `${found} in ${trials} ${trials === 1 ? 'trial' : 'trials'}${open}`
+  return `${found} in ${count(trials, 'trial')}${open}`
 }
 
 function failureHtml(failure: CampaignFailure): string {
-  const { count, anomaly, report, workload, title, command, seed, others, story, why, faults } = failure
+  const { anomaly, report, workload, title, command, seed, others, story, why, faults } = failure
   const name = sentence(title)
-  return `<section class="block failure"><h2>${report === null ? `<span>${name}</span>` : `<a href="${escapeHtml(report)}">${name}</a>`} <span class="pill bad">${count} ${count === 1 ? 'trial' : 'trials'}</span></h2>${clusterNoteHtml(failure)}
+  return `<section class="block failure"><h2>${report === null ? `<span>${name}</span>` : `<a href="${escapeHtml(report)}">${name}</a>`} <span class="pill bad">${count(failure.count, 'trial')}</span></h2>${clusterNoteHtml(failure)}
 <p class="dim"><code>${escapeHtml(anomaly)}</code> in ${escapeHtml(workload)}, seed ${escapeHtml(others === '' ? seed : `${seed}; ${others}`)}</p>
 ${story.length === 0 ? '' : `<ol>${story.map(step => `<li>${sentence(step)}</li>`).join('')}</ol>`}
 ${why === '' ? '' : `<p><b>Why that is wrong:</b> ${sentence(why)}</p>`}
@@ -125,12 +126,12 @@ function resultsHtml({ totals, workloads, undecided, known, virtualSeconds, wall
   const speed =
     wallSeconds === null || wallSeconds <= 0
       ? ''
-      : ` in ${wallSeconds.toFixed(1)} s: ${Number((totals.trials / wallSeconds).toPrecision(2))} trials and ${Math.round(totals.events / wallSeconds)} events a second`
+      : ` in ${timeSpan(wallSeconds * 1000)}: ${count(Number((totals.trials / wallSeconds).toPrecision(2)), 'trial')} and ${Math.round(totals.events / wallSeconds)} events a second`
   return `<section id="results" class="block"><h2>Results by workload</h2>
 <table class="plain"><thead><tr><th scope="col">workload</th>${['trials', 'valid', 'invalid', 'unknown', 'known issues'].map(name => `<th scope="col" class="number">${name}</th>`).join('')}</tr></thead><tbody>
 ${[...rows, ...(rows.length === 1 ? [] : [['all', totals] as const])].map(([name, counts]) => `<tr><td>${escapeHtml(name)}</td>${RESULTS.map(result => `<td class="number">${counts[result]}</td>`).join('')}</tr>`).join('\n')}
 </tbody></table>
-<p>${(virtualSeconds / 3600).toFixed(2)} virtual hours${speed}.</p>
+<p>${timeSpan(virtualSeconds * 1000)} of virtual time${speed}.</p>
 ${undecided.length === 0 ? '' : `<h3>Unknown</h3><ul>${undecided.map(({ seed, workload, reason }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(reason)}</li>`).join('')}</ul>`}
 ${known.length === 0 ? '' : `<h3>Known issues</h3><ul>${known.map(({ seed, workload, anomaly, mend, link: url }) => `<li>${escapeHtml(workload)}, seed ${escapeHtml(seed)}: ${escapeHtml(anomaly)} by ${link(url, mend)} (${sourceOf({ mend })})</li>`).join('')}</ul>`}
 </section>`

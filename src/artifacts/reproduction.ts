@@ -38,6 +38,9 @@ export interface Reproduction {
   readonly expectedEvents?: string
 }
 
+/** The name of a run folder: the beginning of a token. */
+const RUN_ID = /^t\d[\da-zA-Z]{10}(?:-[\w-]+)?$/
+
 /** @throws TrialError('token' | 'input' | 'config') */
 export async function findReproduction(input: string, workloads: readonly Workload[]): Promise<Reproduction> {
   const named = (name: string): Workload => {
@@ -57,6 +60,13 @@ export async function findReproduction(input: string, workloads: readonly Worklo
     }
   }
   const path = existsSync(input) && statSync(input).isDirectory() ? join(input, PLAN_FILE) : input
+  if (!existsSync(path) && RUN_ID.test(input))
+    throw new TrialError(
+      'input',
+      `there is no stored run '${input}' here`,
+      'a run id works where its report is kept (see `trial list runs`, or give --out); elsewhere use the token, ' +
+        'which `trial report` prints there',
+    )
   if (!existsSync(path))
     throw new TrialError(
       'input',

@@ -1,5 +1,5 @@
-/** Numbers and lists as sentences about faults and events write them. */
-import { type Micros, US_PER_MS, US_PER_SECOND } from './time.ts'
+/** Numbers, times and lists as people write them. */
+import { type Micros, type Millis, US_PER_MS, US_PER_SECOND } from './time.ts'
 
 const ORDINALS = ['first', 'second', 'third', 'fourth', 'fifth', 'sixth', 'seventh', 'eighth', 'ninth', 'tenth']
 
@@ -9,6 +9,26 @@ export function ordinal(n: number): string {
   if (word !== undefined) return word
   const isTeen = n % 100 > 10 && n % 100 < 14
   return `${n}${(isTeen ? undefined : ['th', 'st', 'nd', 'rd'][n % 10]) ?? 'th'}`
+}
+
+/** `1 record`, `3 records`. */
+export function count(n: number, noun: string, plural = `${noun}s`): string {
+  return `${n} ${n === 1 ? noun : plural}`
+}
+
+/** How long work took, rounded: `340 ms`, `2.4 s`, `42 s`, `3 min 20 s`, `12 min`, `2 h 5 min`. */
+export function timeSpan(ms: Millis): string {
+  if (ms > 0 && ms < 999.5) return `${Math.max(1, Math.round(ms))} ms`
+  if (ms < 10_000) return `${Math.round(ms / 100) / 10} s`
+  const seconds = Math.round(ms / 1000)
+  const minutes = Math.round(seconds / 60)
+  const parts =
+    seconds < 600
+      ? { min: Math.floor(seconds / 60), s: seconds % 60 }
+      : { h: Math.floor(minutes / 60), min: minutes % 60 }
+  return Object.entries(parts)
+    .flatMap(([unit, value]) => (value === 0 ? [] : `${value} ${unit}`))
+    .join(' ')
 }
 
 /** Two decimals at most: `12 ms`, `0.19 s`, `2.1 s`. */

@@ -2,6 +2,7 @@
 import type { ReportedFailure } from '../artifacts/report-failure.ts'
 import type { CampaignTotals } from './campaign.ts'
 import type { CampaignName, Ending } from './trial-record.ts'
+import { count } from '../base/words.ts'
 
 export interface CampaignOutcome {
   readonly totals: CampaignTotals
@@ -45,8 +46,8 @@ export const NOT_FAILING = 'a cluster bug fails a run only with --fail-on-cluste
 /** One sentence about the cluster bugs of a campaign, if it has any. */
 export function clusterBugLines({ clusterBugs, totals }: CampaignOutcome): readonly string[] {
   if (clusterBugs.length === 0) return []
-  const count = `${trialsWith(clusterBugs)} of ${totals.trials} trials`
-  return [`not your code: the simulated cluster broke a rule in ${count}; ${NOT_FAILING}`]
+  const share = `${trialsWith(clusterBugs)} of ${count(totals.trials, 'trial')}`
+  return [`not your code: the simulated cluster broke a rule in ${share}; ${NOT_FAILING}`]
 }
 
 export interface DistinctFailure extends ReportedFailure {
@@ -84,7 +85,7 @@ export function othersOf({ others }: DistinctFailure): string | undefined {
   const seeds = others.slice(0, MAX_SEEDS).map(({ seed }) => seed)
   const rest = others.length - seeds.length
   return (
-    `${others.length} more trial${others.length === 1 ? ' fails' : 's fail'} alike: ` +
+    `${count(others.length, 'more trial fails', 'more trials fail')} alike: ` +
     `seed${others.length === 1 ? '' : 's'} ${seeds.join(', ')}${rest === 0 ? '' : ` and ${rest} more`}`
   )
 }

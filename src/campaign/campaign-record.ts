@@ -18,6 +18,7 @@ import { CampaignState } from './campaign-state.ts'
 import { CampaignTally } from './campaign-tally.ts'
 import { progressLine } from './progress-line.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
+import { count } from '../base/words.ts'
 
 export interface TrialListener {
   /** A trial has finished. The report of its failure, if it gets one, is already written. */
@@ -95,6 +96,7 @@ export class CampaignRecord {
     const { tally, request, campaign } = this
     const { trials, marks } = tally.totals
     const planned = plannedTrials(request)
+    const ran = planned === null ? count(trials, 'trial') : `${trials} of ${count(planned, 'trial')}`
     return {
       ...tally.result,
       campaign,
@@ -102,7 +104,7 @@ export class CampaignRecord {
       ended: isInterrupted ? 'interrupted' : this.ending(planned),
       wallSeconds: (Date.now() - this.startedAt + (request.stored?.elapsedMs ?? 0)) / 1000,
       problems: [
-        ...(isInterrupted ? [`interrupted: ${trials}${planned === null ? '' : ` of ${planned}`} trials ran`] : []),
+        ...(isInterrupted ? [`interrupted: ${ran} ran`] : []),
         ...(this.hopeless === undefined ? [] : [this.hopeless]),
         ...missedThresholds(marks, request.thresholds),
         ...tally.problems,

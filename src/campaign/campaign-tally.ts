@@ -3,6 +3,7 @@ import { addToTotals, type CampaignTotals, emptyTotals } from './campaign.ts'
 import { ExitCode, strongest } from '../base/exit-code.ts'
 import type { CampaignOutcome, DistinctFailure, KnownIssueFinding, UnknownTrial } from './campaign-outcome.ts'
 import type { FoundFailure, TrialRecord } from './trial-record.ts'
+import { count } from '../base/words.ts'
 
 type Tallied = Pick<
   CampaignOutcome,
@@ -69,7 +70,7 @@ export class CampaignTally {
     const { trials, nondeterminism } = this.totals
     return [
       ...(trials === 0 && !this.mayBeEmpty ? ['no trial ran'] : []),
-      ...(nondeterminism === 0 ? [] : [`${nondeterminism} trials gave other digests when they ran again`]),
+      ...(nondeterminism === 0 ? [] : [`${count(nondeterminism, 'trial')} gave other digests in a second run`]),
     ]
   }
 

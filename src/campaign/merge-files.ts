@@ -8,6 +8,7 @@ import { decodeParts } from '../base/file-text.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { trialsOfShard } from './search/blocks.ts'
 import { type CampaignName, type EndRecord, HINT, isEnd, readRecord, type ReadRecord } from './trial-record.ts'
+import { count } from '../base/words.ts'
 
 /** One shard, or a whole campaign. */
 interface Shard {
@@ -78,7 +79,7 @@ export class MergedFiles {
   get note(): string | undefined {
     return this.repeated === 0
       ? undefined
-      : `${this.repeated} trials are in more than one of the files; each is counted once`
+      : `${count(this.repeated, 'trial is', 'trials are')} in more than one of the files; each is counted once`
   }
 
   /** Shards without any file. The names of the other shards (`2/4`) show how many there must be. */

@@ -1,5 +1,6 @@
 /** The progress line of a campaign: trials, remaining time, failures, and how far shrinking has come. */
 import type { CampaignTotals } from './campaign.ts'
+import { count, timeSpan } from '../base/words.ts'
 
 export interface Progress {
   readonly totals: CampaignTotals
@@ -22,15 +23,21 @@ export function progressLine(progress: Progress): string {
   const seconds = Math.max(0.001, elapsedMs / 1000)
   const left = remainingMs(progress)
   return [
-    `${trials}${Number.isFinite(planned) ? `/${planned}` : ''} trials`,
-    ...(left === undefined ? [] : [`about ${durationOf(left)} left`]),
+    Number.isFinite(planned) ? `${trials}/${count(planned, 'trial')}` : count(trials, 'trial'),
+    ...(left === undefined ? [] : [`about ${timeSpan(roundedUp(left))} left`]),
     ...(shrinking.length === 0
       ? []
-      : [`shrinking ${shrinking.map(count => `${Math.min(count, shrinkBudget)}/${shrinkBudget}`).join(' and ')}`]),
+      : [`shrinking ${shrinking.map(done => `${Math.min(done, shrinkBudget)}/${shrinkBudget}`).join(' and ')}`]),
     `${invalid} failing`,
     `${unknown} unknown`,
     `${((trials - earlier) / seconds).toFixed(1)}/s`,
   ].join(', ')
+}
+
+/** An estimate is shown in whole seconds, and from a minute on in whole minutes. */
+function roundedUp(ms: number): number {
+  const unit = ms > 60_000 ? 60_000 : 1_000
+  return Math.ceil(ms / unit) * unit
 }
 
 /**
@@ -44,12 +51,4 @@ function remainingMs({ totals, earlier, planned, elapsedMs, timeMs }: Progress):
   const byTime = timeMs > 0 ? Math.max(0, timeMs - elapsedMs) : Number.POSITIVE_INFINITY
   const left = Math.min(byTrials, byTime)
   return Number.isFinite(left) ? left : undefined
-}
-
-/** `42 s`, `3 min`, `2 h 5 min`. */
-export function durationOf(ms: number): string {
-  const seconds = Math.ceil(ms / 1000)
-  if (seconds < 60) return `${seconds} s`
-  const minutes = Math.ceil(seconds / 60)
-  return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
 }

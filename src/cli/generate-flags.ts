@@ -31,7 +31,7 @@ export interface GenerateFlags {
 export function withGenerateFlags(command: Command): Command {
   return command
     .option('--nodes <N>', 'number of brokers; default: random, 3 to 5')
-    .option('--faults <LIST>', `families of faults: ${Object.keys(FAULT_FAMILIES).join(',')}, all or none`, 'all')
+    .option('--faults <LIST>', `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none`, 'all')
     .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')
     .option('--sim-time <TIME>', 'length of the fault phase in virtual time, such as 10s; default: random, 3 to 9 s')
     .option('--ops <N>', 'client operations of each trial; default: random')

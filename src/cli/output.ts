@@ -52,6 +52,8 @@ export function finalExitCode(code: ExitCode): ExitCode {
 }
 
 export class Output {
+  /** The width of the terminal at which a person reads the output; undefined for pipes, files and CI. */
+  readonly columns: number | undefined
   private readonly colour: boolean
   private readonly quiet: boolean
   private readonly showsProgress: boolean
@@ -64,6 +66,8 @@ export class Output {
 
   constructor(options: { readonly quiet?: boolean; readonly color?: string; readonly progress?: string } = {}) {
     const wanted = options.color ?? 'auto'
+    const isCi = !['', '0', 'false'].includes(process.env['CI'] ?? '')
+    this.columns = process.stdout.isTTY === true && !isCi ? process.stdout.columns || 80 : undefined
     this.quiet = options.quiet === true
     this.showsProgress = !this.quiet && options.progress !== 'none'
     this.terminal = process.stderr.isTTY === true && options.progress !== 'counter'
@@ -116,7 +120,7 @@ export class Output {
     if (this.terminal) {
       if (!force && now - this.lastLine < 100) return
       this.lastLine = now
-      process.stderr.write(`\r\u001b[2K${text.slice(0, (process.stderr.columns ?? 80) - 1)}`)
+      process.stderr.write(`\r\u001b[2K${text.slice(0, (process.stderr.columns || 80) - 1)}`)
       this.progressShown = true
     } else if (force || now - this.lastLine >= 10_000) {
       this.lastLine = now

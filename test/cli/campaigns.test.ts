@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { emptyFolder, ENTRY, MAIN, removeFolders, trial } from './run-cli.ts'
 import { LONG } from '../long.ts'
+import { count } from '../../src/base/words.ts'
 
 afterAll(removeFolders)
 
@@ -71,16 +72,17 @@ describe('a campaign that is killed', LONG, () => {
       `<error message="the campaign with base seed d was killed or is still running: its file has ${finished.length} of 6 trials"/>`,
     )
     // The summary leaves standard output to the XML.
-    expect(merged.stderr).toMatch(/^\d trials: /)
+    expect(merged.stderr).toMatch(/^\d trials?: /)
   }, 60_000)
 
   it('goes on with the trials that have no result yet, and ends as if nothing had happened', async () => {
     const { code, stdout } = await trial(cwd, 'run', '--resume', '--progress', 'none')
     expect(code).toBe(1)
-    expect(stdout).toContain(`going on after ${finished.length} finished trials`)
+    expect(stdout).toContain(`going on after ${count(finished.length, 'finished trial')}`)
     expect(stdout).toMatch(
-      /\n6 trials: 3 valid, 3 invalid, .*\n\nFAIL doom {2}It had to be\.[^]*\n {2}others {2}2 more trials fail alike: seeds \w+, \w+\n$/,
+      /\nFAIL doom {2}It had to be\.[^]*\nfound doom in .*\n {2}2 more trials fail alike: seeds \w+, \w+\n$/,
     )
+    expect(stdout).toContain('\n6 trials: 3 valid, 3 invalid, ')
     expect(stdout).not.toMatch(/isr-shrink|marks:/)
     const all = linesIn(lines)
     expect(all.map(({ index }) => index).sort()).toEqual([0, 1, 2, 3, 4, 5])
@@ -101,7 +103,7 @@ describe('a campaign that is interrupted', () => {
     )
     expect(linesIn(join(cwd, 'r.jsonl')).at(-1)).toMatchObject({ ended: 'interrupted', trials, planned: 50 })
     const on = await trial(cwd, 'run', '--resume', '--seeds', String(trials), '--marks', '--reporter', 'pretty')
-    expect(on).toMatchObject({ code: 0, stdout: expect.stringContaining(`\n${String(trials)} trials: `) })
+    expect(on).toMatchObject({ code: 0, stdout: expect.stringContaining(`\n${count(Number(trials), 'trial')}: `) })
     expect(on.stdout).toContain('raft-leader-change')
   })
 })

@@ -83,9 +83,9 @@ describe('a full disk', () => {
       await inShell(cwd, `(ulimit -f 0; trial run doomed ${flags})`),
     ]
     expect([fine.code, doomed.code]).toEqual([74, 1])
-    expect(fine.stdout).toMatch(/\n1 trials: 1 valid/)
+    expect(fine.stdout).toMatch(/\n1 trial: 1 valid/)
     expect(doomed.stdout).toMatch(
-      /\n1 trials: 0 valid, 1 invalid.*\n\nFAIL doom {2}It had to be\.[\s\S]*repro {3}\S.* replay t5/,
+      /\nFAIL doom {2}It had to be\.[\s\S]*repro {3}\S.* replay t5[\s\S]*\n1 trial: 0 valid, 1 invalid/,
     )
     const unwritten = ({ stderr }: Outcome): string[] =>
       [...stderr.matchAll(/cannot write '(\w+)[^']*': EFBIG/g)].map(match => match[1]!)

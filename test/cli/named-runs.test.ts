@@ -37,7 +37,7 @@ describe('a run that is kept with --out', () => {
     expect(outcomes.get('run')).toMatchObject({
       code: 1,
       stdout: expect.stringMatching(
-        /1 trials of speaker; .*\nonly the workloads of trial\.config\.ts; `.* run all` adds/,
+        /1 trial of speaker; .*\nonly the workloads of trial\.config\.ts; `.* run all` adds/,
       ),
     })
   })

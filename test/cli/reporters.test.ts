@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { Output } from '../../src/cli/output.ts'
 import { createReporters, REPORTER_NAMES } from '../../src/cli/reporters/index.ts'
-import { durationOf, progressLine } from '../../src/campaign/progress-line.ts'
+import { progressLine } from '../../src/campaign/progress-line.ts'
 import { CampaignTally } from '../../src/campaign/campaign-tally.ts'
 import type { CampaignName, FoundFailure, TrialRecord } from '../../src/campaign/trial-record.ts'
 import { problemsOfMarkup } from '../reports/well-formed.ts'
@@ -147,13 +147,6 @@ describe('the progress line', () => {
       /^50 trials, about 15 s left/,
     )
     expect(progressLine({ ...progress, planned: Number.POSITIVE_INFINITY })).not.toContain('left')
-    expect([1, 59_001, 61_000, 3_600_000, 7_500_000].map(durationOf)).toEqual([
-      '1 s',
-      '1 min',
-      '2 min',
-      '1 h 0 min',
-      '2 h 5 min',
-    ])
   })
 
   it('tells how far shrinking has come', () => {

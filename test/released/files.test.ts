@@ -30,7 +30,7 @@ it('a run folder is replayed, explained and rendered, and its history is checked
 it('a config file gives its workloads', async () => {
   const config = join(HERE, 'example/trial.config.ts')
   const run = await trial(cwd, 'run', '--config', config, 'orders-to-database', '--seeds', '1', '--faults', 'none')
-  expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining('1 trials: 1 valid') })
+  expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining('1 trial: 1 valid') })
 })
 
 it('a token of a workload of their own finds its plan, and names the rule that was corrected', LONG, async () => {

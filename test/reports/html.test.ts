@@ -79,7 +79,7 @@ describe('the page of a campaign', () => {
       '<td>w</td><td class="number">10</td><td class="number">7</td><td class="number">2</td><td class="number">1</td>',
       '<b>Never reached:</b> <code>disk-full</code>, <code>unclean-election</code>.',
       '<td>crash</td><td class="number">3</td>',
-      '2.00 virtual hours in 5.0 s: 2 trials and 100 events a second.',
+      '2 h of virtual time in 5 s: 2 trials and 100 events a second.',
     ])
       expect(tame).toContain(part)
     const evil = page('<script>"\'&')

@@ -32,7 +32,7 @@ export default { workloads: [defineWorkload({ name: 'hangs', clients: { async ha
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8').on('data', (text: string) => {
       output.text += text
-      if (isSignalled || !output.text.includes('1 workers')) return
+      if (isSignalled || !output.text.includes('1 worker')) return
       isSignalled = true
       // Output of a blocked thread never arrives, so allow some time for the trial to begin.
       setTimeout(() => child.kill('SIGTERM'), 3_000)

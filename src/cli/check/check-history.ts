@@ -17,6 +17,7 @@ import { canReadAgain, operationsOfPage, pageOf } from './page-of.ts'
 import { refuseTooLarge } from './refuse-too-large.ts'
 import { beginCheck, type RunningCheck } from './running-check.ts'
 import { selectCheckers } from './select-checkers.ts'
+import { count } from '../../base/words.ts'
 
 const EVENTS_BETWEEN_REPORTS = 1 << 16
 
@@ -59,7 +60,7 @@ export function checkHistory(
       notes,
       independent: false,
       results,
-      cut: { why: 'time', doing: `reading the history: ${operations} operations so far` },
+      cut: { why: 'time', doing: `reading the history: ${count(operations, 'operation')} so far` },
     }
   const independent = selected.some(({ keys }) => keys !== 'none') && (request.independent ?? isKeyed)
   const outcomeOf = (verdict: CheckOutcome['verdict']): CheckOutcome => ({
@@ -70,7 +71,7 @@ export function checkHistory(
     results,
   })
   for (const check of checks) {
-    const doing = `${check.name}: judging ${operations} operations`
+    const doing = `${check.name}: judging ${count(operations, 'operation')}`
     report({ operations, doing, results })
     if (expired())
       return {

@@ -5,6 +5,7 @@ import { show } from '../../../checkers/show.ts'
 import { guaranteesFor } from '../../../checkers/guarantees.ts'
 import type { Output } from '../output.ts'
 import type { CheckOutcome, CheckRequest } from './check-request.ts'
+import { count } from '../../base/words.ts'
 
 const CUT = { time: 'the time was up', interrupt: 'it was interrupted', memory: 'memory ran out' } as const
 
@@ -33,7 +34,7 @@ export function printCheck(request: CheckRequest, outcome: CheckOutcome, json: b
   }
   const judged = request.model === undefined ? `checker ${request.checkers.join(', ')}` : `model ${request.model}`
   output.line(
-    `${output.style(verdict === 'valid' ? 'green' : verdict === 'invalid' ? 'red' : 'yellow', verdict)}: ${operations} ${operations === 1 ? 'operation' : 'operations'}, ${ofKafka ? `guarantees ${verdict === 'unknown' ? 'owed' : 'enforced'}: ${owed.join(', ')}` : judged}${outcome.independent ? ', keys judged apart' : ''}`,
+    `${output.style(verdict === 'valid' ? 'green' : verdict === 'invalid' ? 'red' : 'yellow', verdict)}: ${count(operations, 'operation')}, ${ofKafka ? `guarantees ${verdict === 'unknown' ? 'owed' : 'enforced'}: ${owed.join(', ')}` : judged}${outcome.independent ? ', keys judged apart' : ''}`,
   )
   if (cut !== undefined)
     output.line(

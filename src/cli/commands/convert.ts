@@ -10,6 +10,7 @@ import { trialCommand } from '../../artifacts/shell-command.ts'
 import { writeWhole } from '../../artifacts/write-file.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
+import { count } from '../../base/words.ts'
 
 interface ConvertFlags extends CommonFlags {
   readonly format?: HistoryFormat
@@ -34,15 +35,15 @@ export function defineConvert(command: Command): void {
           marksTextKeys: format === 'edn',
           ...(flags.from === undefined ? {} : { format: flags.from }),
         } as const
-        const { count, operations, notes } = withHistoryFile(from, options, reader => {
+        const { lines, operations, notes } = withHistoryFile(from, options, reader => {
           const keys = new PartitionKeys()
           const asEdn = (operation: Operation): string =>
             formatEdnOperation(reader.isJson ? keys.mark(operation) : operation)
           writeWhole(to, formatHistory(reader, format === 'edn' ? asEdn : formatOperation))
-          return { count: reader.count, operations: reader.operations, notes: reader.notes }
+          return { lines: reader.count, operations: reader.operations, notes: reader.notes }
         })
         for (const note of notes) output.note(`note: ${note}`)
-        output.note(`${operations} operations (${count} lines) written to ${to} as ${format}`)
+        output.note(`${count(operations, 'operation')} (${count(lines, 'line')}) written to ${to} as ${format}`)
         return ExitCode.Valid
       }),
     )

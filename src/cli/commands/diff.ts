@@ -16,6 +16,7 @@ import { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
 import { wholeNumber } from '../suggest.ts'
 import { type NamedTrace, traceRuns } from '../traced-run.ts'
+import { count } from '../../base/words.ts'
 
 interface DiffFlags extends CommonFlags {
   readonly context: string
@@ -35,11 +36,11 @@ async function diff(a: string, b: string, flags: DiffFlags, output: Output): Pro
   const [left, right] = (await traceRuns([a, b], flags)) as [NamedTrace, NamedTrace]
   output.line(
     `a: ${left.result.verdict}, event digest ${left.result.digests.events}, history digest ` +
-      `${left.result.digests.history}, ${left.trace.length} events`,
+      `${left.result.digests.history}, ${count(left.trace.length, 'event')}`,
   )
   output.line(
     `b: ${right.result.verdict}, event digest ${right.result.digests.events}, history digest ` +
-      `${right.result.digests.history}, ${right.trace.length} events`,
+      `${right.result.digests.history}, ${count(right.trace.length, 'event')}`,
   )
   const row = firstDifferentEvent(left.trace, right.trace)
   if (row === undefined) {

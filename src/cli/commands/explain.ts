@@ -23,6 +23,7 @@ import { EXIT_CODE_MEANINGS, ExitCode } from '../../base/exit-code.ts'
 import { findReproduction } from '../../artifacts/reproduction.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { closest } from '../suggest.ts'
+import { count } from '../../base/words.ts'
 
 interface ExplainFlags extends CommonFlags {
   readonly out: string
@@ -175,8 +176,8 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<string[]> 
     `workload ${plan.workload}, seed ${plan.seed}; made by ${sameBuild === true ? 'this build' : 'another build'}`,
     `defects ${plan.defects.join(', ') || 'none'}; fixes ${plan.mends.join(', ') || 'none'}; wire ${plan.wire}`,
     `servers: ${plan.cluster.servers.map(({ host }) => host).join(', ')}`,
-    `topics: ${plan.topics.map(({ name, partitions, replicationFactor }) => `${name} (${partitions} partitions, RF ${replicationFactor})`).join(', ')}`,
-    `${plan.operations.length} client operations by ${plan.clients.map(({ host, kind }) => `${host} (${kind})`).join(', ')}`,
+    `topics: ${plan.topics.map(({ name, partitions, replicationFactor }) => `${name} (${count(partitions, 'partition')}, RF ${replicationFactor})`).join(', ')}`,
+    `${count(plan.operations.length, 'client operation')} by ${plan.clients.map(({ host, kind }) => `${host} (${kind})`).join(', ')}`,
     ...plan.faults.map(fault => `fault: ${describeFault(fault)}`),
     ...(plan.choices.mode === 'explicit'
       ? plan.choices.fired.map(choice => `randomness: ${describeChoice(choice)}`)

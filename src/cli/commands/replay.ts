@@ -1,6 +1,6 @@
 /** `trial replay TOKEN|FILE|RUN`: runs a plan once more, with full trace and report, and verifies its digests. */
 import type { Command } from 'commander'
-import { summaryMarkdown, terminalDigest } from '../../../reports/text/terminal-digest.ts'
+import { summaryMarkdown } from '../../../reports/text/terminal-digest.ts'
 import { compareRun, whereToLook } from '../../artifacts/compare-run.ts'
 import { correctedRule } from '../../artifacts/corrected-rule.ts'
 import type { Reproduction } from '../../artifacts/reproduction.ts'
@@ -23,6 +23,8 @@ import { rerun } from '../rerun.ts'
 import { isSwitchedOn } from '../settings.ts'
 import { showUntil, stepThrough } from '../step/look-at-run.ts'
 import { virtualTime, wholeNumber } from '../suggest.ts'
+import { count, timeSpan } from '../../base/words.ts'
+import { printVerdict } from '../print-failure.ts'
 
 interface ReplayFlags extends CommonFlags, ClusterBugFlags {
   readonly out: string
@@ -91,8 +93,8 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
   }
   output.note(
     `${plan.workload}, seed ${plan.seed}: ${result.verdict}; event digest ${result.digests.events}, history digest ` +
-      `${result.digests.history}, ${result.digests.eventCount} events, ${(result.virtualUs / 1e6).toFixed(3)} ` +
-      'virtual seconds',
+      `${result.digests.history}, ${count(result.digests.eventCount, 'event')}, ` +
+      `${timeSpan(result.virtualUs / 1000)} of virtual time`,
   )
   const sideEffects = placeCountsOf(result.results)
   if (sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(`  ${line}`)
@@ -103,9 +105,9 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
   const prepared = flags.report
     ? prepareReport(run, flags.out, { trace: flags.trace !== 'off', isReplay: true, isRenewed: runs !== undefined })
     : undefined
-  const [path, model] = prepared === undefined ? ['(not written)', run.model] : [prepared.report, prepared.model]
-  if (run.finding !== undefined)
-    output.line(flags.markdown === true ? summaryMarkdown(model) : terminalDigest(model, path))
+  const [path, model] = prepared === undefined ? [null, run.model] : [prepared.report, prepared.model]
+  if (run.finding !== undefined && flags.markdown === true) output.line(summaryMarkdown(model))
+  else if (run.finding !== undefined) printVerdict(model, path, output)
   const corrected = fixes.length === 0 ? await correctedRule(reproduction, result) : undefined
   if (corrected !== undefined) output.line(corrected)
   if (run.finding === undefined && flags.report) output.note(`report ${path}`)

@@ -26,6 +26,35 @@ import { listTrials, printConfig, printHeader } from '../run/print-request.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { seedOfWatch, watchRuns } from '../run/watch-runs.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
+import { groupOptions, type OptionGroups } from '../option-groups.ts'
+
+const GROUPS: OptionGroups = {
+  'How many trials:': ['--seeds', '--time', '--until-failure', '--max-failures', '--seed', '--watch'],
+  'Faults and cluster:': [
+    '--faults',
+    '--fault-rate',
+    '--beyond-budget',
+    '--configuration',
+    '--nodes',
+    '--ops',
+    '--sim-time',
+    '--wire',
+    '--defect',
+    '--mend',
+  ],
+  'Checking and shrinking:': [
+    '--checkers',
+    '--unknown',
+    '--fail-on-cluster-bug',
+    '--require-marks',
+    '--verify-determinism',
+    '--shrink-budget',
+    '--no-shrink',
+  ],
+  'Reports:': ['--reporter', '--add-reporter', '--out', '--report', '--trace', '--marks'],
+  'Long campaigns:': ['--jobs', '--shard', '--resume', '--search', '--corpus', '--save-corpus'],
+  'Settings:': ['--config', '--profile', '--print-config', '--list'],
+}
 
 export function defineRun(command: Command): void {
   command.registeredArguments[0]!.description =
@@ -88,6 +117,7 @@ export function defineRun(command: Command): void {
         .join('')}`,
     )
     .action((names: string[], flags: RunFlags) => runAction(flags, output => run(command, names, flags, output)))
+  groupOptions(command, GROUPS)
 }
 
 async function run(command: Command, names: readonly string[], given: RunFlags, output: Output): Promise<ExitCode> {

@@ -15,6 +15,7 @@ import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { defectIds } from '../generate-flags.ts'
 import type { Output } from '../output.ts'
 import { duration, wholeNumber } from '../suggest.ts'
+import { count } from '../../base/words.ts'
 
 interface SelftestFlags extends CommonFlags {
   readonly defect?: string[]
@@ -55,11 +56,11 @@ async function selftest(flags: SelftestFlags, output: Output): Promise<ExitCode>
     maxFailures: 0,
     shrinkBudget: 0,
     verifyEvery: 0,
-    onResult: (_, sums) => output.progress(`faithful build: ${sums.trials}/${clean} trials`),
+    onResult: (_, sums) => output.progress(`faithful build: ${sums.trials}/${count(clean, 'trial')}`),
   })
   const isClean = totals.invalid === 0 && totals.unknown === 0
   output.line(
-    `${isClean ? 'ok  ' : 'FAIL'} faithful build: ${totals.trials} trials, ${totals.invalid} invalid, ` +
+    `${isClean ? 'ok  ' : 'FAIL'} faithful build: ${count(totals.trials, 'trial')}, ${totals.invalid} invalid, ` +
       `${totals.unknown} unknown`,
   )
   const pool = new WorkerPool()
@@ -72,11 +73,11 @@ async function selftest(flags: SelftestFlags, output: Output): Promise<ExitCode>
       timeMs,
       trials: Number.POSITIVE_INFINITY,
       jobs,
-      onTrial: trials => output.progress(`${defect}: ${trials} trials`),
+      onTrial: trials => output.progress(`${defect}: ${count(trials, 'trial')}`),
     })
     output.line(
       found.trials === undefined
-        ? `MISS ${defect}: not seen in ${found.tried} trials`
+        ? `MISS ${defect}: not seen in ${count(found.tried, 'trial')}`
         : `ok   ${defect}: trial ${found.trials}, ${found.anomaly}`,
     )
     if (found.trials === undefined) code = strongest(code, ExitCode.Invalid)

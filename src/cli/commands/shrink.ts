@@ -3,7 +3,6 @@
  * new token.
  */
 import type { Command } from 'commander'
-import { terminalDigest } from '../../../reports/text/terminal-digest.ts'
 import { traceRun } from '../../artifacts/failure-report.ts'
 import { homeOf } from '../../artifacts/reproduce-lines.ts'
 import { runWhatIf } from '../../artifacts/what-if.ts'
@@ -24,6 +23,8 @@ import { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
 import { findReproduction } from '../../artifacts/reproduction.ts'
 import { wholeNumber } from '../suggest.ts'
+import { count } from '../../base/words.ts'
+import { printVerdict } from '../print-failure.ts'
 
 interface ShrinkFlags extends CommonFlags {
   readonly out: string
@@ -53,7 +54,7 @@ async function followed(trial: FailedTrial, output: Output): Promise<FailedTrial
     output.note(
       violations.length === 0
         ? 'nothing to follow: this plan does not fail by monitors alone'
-        : `no client saw harm in ${executions} follow-ups, so the failure of the monitor is shrunk`,
+        : `no client saw harm in ${count(executions, 'follow-up')}, so the failure of the monitor is shrunk`,
     )
   return failed ?? trial
 }
@@ -87,7 +88,7 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Pr
   const failure = await shrinkFailure(flags.follow === true ? await followed(found, output) : found, {
     shrinkBudget,
     onProgress: kept => {
-      left = `, ${kept} elements left`
+      left = `, ${count(kept, 'element')} left`
     },
     onExecution: executions =>
       output.progress(`shrinking ${Math.min(executions, shrinkBudget)}/${shrinkBudget}${left}`),
@@ -97,18 +98,19 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Pr
     workload,
   )
   const { report, model, isKept, write } = prepareReport(run, flags.out, { trace: true })
-  output.line(terminalDigest(model, report))
+  printVerdict(model, report, output)
   const { before, after } = failure
   output.note(
     `  operations ${before.operations} > ${after.operations}, faults ${before.faults} > ${after.faults}, servers ` +
       `${before.servers} > ${after.servers}, partitions ${before.partitions} > ${after.partitions}; ` +
-      `${failure.executions} executions${failure.cutShort ? ', cut short' : ''}`,
+      `${count(failure.executions, 'execution')}${failure.cutShort ? ', cut short' : ''}`,
   )
   // `without`: the result of the trial without this element. If it passes, the failure needs the element.
   for (const { text, without } of failure.remaining)
     output.note(`  ${without === 'passes' ? 'needed' : without}: ${text}`)
   if (file !== undefined) output.attempt(() => writeWhole(file, toJson(planFileOf(run))))
   const whatIf = isKept ? undefined : await runWhatIf(run, workload)
-  output.attempt(() => write(whatIf))
+  // A terminal has shown only the id of the run, which names nothing without its folder.
+  if (!output.attempt(() => write(whatIf)) && output.columns !== undefined) output.line(model.reproduce.command)
   return finding.status === 'bad' ? ExitCode.Invalid : ExitCode.Valid
 }

@@ -17,6 +17,7 @@ import { oneOf, virtualTime } from '../suggest.ts'
 import { selectEvents, type Selection, type Wanted } from '../trace/select-events.ts'
 import { traceRuns } from '../traced-run.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
+import { count } from '../../base/words.ts'
 
 interface TraceFlags extends CommonFlags {
   readonly host?: string
@@ -134,7 +135,9 @@ function tellWhatIsLeftOut(
   output: Output,
 ): void {
   if (leastWeight === 2)
-    output.warn(`${rows.length} key events of ${total}; --all prints all, --help shows how to choose among them`)
+    output.warn(
+      `${count(rows.length, 'key event')} of ${total}; --all prints all, --help shows how to choose among them`,
+    )
   else if (rows.length === 0 && from > end) output.warn(`the run ended at ${formatTime(end)}`)
   else if (rows.length === 0)
     output.warn(

@@ -14,6 +14,7 @@ import {
 } from '../../campaign/campaign-outcome.ts'
 import { sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
+import { count, timeSpan } from '../../base/words.ts'
 
 /** GitHub shows only a few annotations of a step. */
 const MAX_ANNOTATIONS = 5
@@ -33,7 +34,7 @@ const caseOf = ({ workload, seed, isClusterBug }: DistinctFailure): string =>
 function junitOf(outcome: CampaignOutcome): string {
   const { totals, failures, undecided, known } = outcome
   const cases = [
-    { name: `${totals.valid} trials without a violation` },
+    { name: `${count(totals.valid, 'trial')} without a violation` },
     ...allProblems(outcome).map(problem => ({ name: 'campaign', error: problem })),
     ...failures.map(failure => ({
       name: caseOf(failure),
@@ -87,10 +88,10 @@ function markdownTable(failures: readonly DistinctFailure[]): string[] {
 export function markdownOf(outcome: CampaignOutcome): string {
   const { totals, failures, undecided, known } = outcome
   return [
-    `## Kafka Trial: ${totals.trials} trials, ${totals.invalid} invalid, ${totals.unknown} unknown, ` +
+    `## Kafka Trial: ${count(totals.trials, 'trial')}, ${totals.invalid} invalid, ${totals.unknown} unknown, ` +
       `${totals.known} known`,
     '',
-    `${(totals.virtualUs / 3.6e9).toFixed(2)} virtual hours.`,
+    `${timeSpan(totals.virtualUs / 1000)} of virtual time.`,
     '',
     ...sideEffectLines(outcome).flatMap(line => [
       `${line.startsWith(' ') ? '- ' : ''}${markdownText(line.trim())}`,

@@ -1,4 +1,5 @@
 /** Reporters for terminals: the whole text of each failure, a line for each failure, or a character for each trial. */
+import { existsSync } from 'node:fs'
 import { type ReportedFailure, wordFor } from '../../artifacts/report-failure.ts'
 import { plainText } from '../../base/plain-text.ts'
 import type { Output } from '../output.ts'
@@ -11,9 +12,11 @@ import {
   othersOf,
 } from '../../campaign/campaign-outcome.ts'
 import { sideEffectLines, totalsOf } from '../run/campaign-summary.ts'
-import { fileReporter, type ReporterDefinition } from './reporter.ts'
+import { fileReporter, type Reporter, type ReporterDefinition } from './reporter.ts'
+import { printFailure } from '../print-failure.ts'
+import { wrapped } from '../wrap.ts'
 
-/** Prints a line for each failure when it is found, and the complete texts of all failures at the end. */
+/** Prints the story of each failure when it is found, and a line for each below the summary. */
 export const PRETTY: ReporterDefinition = {
   name: 'pretty',
   create: ({ output, path }) =>
@@ -24,17 +27,41 @@ export const PRETTY: ReporterDefinition = {
             allFound(outcome).flatMap(one => ['', failureText(one)]),
           ),
         )
-      : {
-          onFailure: ({ anomaly, workload, seed, token, command, report, isClusterBug }) => {
-            const whose = isClusterBug === true ? ' (not your code)' : ''
-            const where = report ?? (token === null ? 'no report was written' : command)
-            output.line(`found ${anomaly}${whose} in ${workload}, seed ${seed}: ${where}`)
-          },
-          afterSummary: ({ failures, clusterBugs }) => {
-            for (const bug of clusterBugs) output.line(`\n${failureText(bug)}`)
-            for (const failure of failures) printFailure(failureText(failure), output)
-          },
-        },
+      : prettyPrinter(output),
+}
+
+function prettyPrinter(output: Output): Reporter {
+  const printed = new Set<string>()
+  const print = (failure: ReportedFailure): void => {
+    printed.add(failure.seed)
+    output.line()
+    printFailure(failure, output)
+  }
+  return {
+    onFailure: failure => {
+      print(failure)
+      output.line()
+    },
+    afterSummary: ({ failures, clusterBugs }) => {
+      const all = [...clusterBugs, ...failures]
+      // Failures of an earlier process or of another shard were not printed yet, and their folders may be elsewhere.
+      const others = all.filter(({ seed }) => !printed.has(seed))
+      for (const one of others) print(one.report !== null && existsSync(one.report) ? one : { ...one, report: null })
+      if (others.length > 0) output.line()
+      for (const failure of all) {
+        const { anomaly, workload, seed, token, command, report, isClusterBug } = failure
+        const found = isClusterBug === true ? `found ${anomaly} (not your code)` : `found ${anomaly}`
+        // If the report could not be written, the run id in the story names nothing.
+        const where = report ?? (token === null ? 'no report was written' : command)
+        output.line(
+          `${output.style(isClusterBug === true ? 'yellow' : 'red', found)} in ${workload}, seed ${seed}: ${where}`,
+        )
+        const alike = othersOf(failure)
+        if (alike !== undefined)
+          for (const line of wrapped(`  ${alike}`, output.columns ?? Infinity, 4)) output.line(line)
+      }
+    },
+  }
 }
 
 export const LINE: ReporterDefinition = {
@@ -81,11 +108,6 @@ export const DOT: ReporterDefinition = {
   },
 }
 
-function printFailure(text: string, output: Output): void {
-  const [headline, ...details] = text.split('\n')
-  output.line(`\n${output.style('red', headline!)}\n${details.join('\n')}`)
-}
-
 const lineOf = (failure: ReportedFailure): string =>
   `${wordFor(failure)} ${failure.anomaly} ${failure.title.replace(/\s+/g, ' ')} ${failure.command}`
 
@@ -97,7 +119,7 @@ function linesOf(outcome: CampaignOutcome): string[] {
   })
 }
 
-/** What the terminal shows at the end, without colours. */
+/** The summary and the failures, without colours. */
 function fileText(outcome: CampaignOutcome, failures: readonly string[], dots?: string): string {
   const lines = [
     ...(dots === undefined ? [] : [dots]),

@@ -11,6 +11,7 @@ import { placeLines } from '../../trial/users/place-counts.ts'
 import type { Output } from '../output.ts'
 import { type CampaignOutcome, clusterBugLines } from '../../campaign/campaign-outcome.ts'
 import { table } from '../table.ts'
+import { count, timeSpan } from '../../base/words.ts'
 
 export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output: Output): void {
   const { totals, known, problems } = outcome
@@ -24,7 +25,8 @@ export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output:
   const issues = new Map(known.map(({ mend, link }) => [mend, link]))
   for (const [mend, link] of issues)
     output.line(
-      `known: ${known.filter(one => one.mend === mend).length} findings by ${mend} (${sourceOf({ mend })}), ${link}`,
+      `known: ${count(known.filter(one => one.mend === mend).length, 'finding')} by ${mend} ` +
+        `(${sourceOf({ mend })}), ${link}`,
     )
   for (const line of clusterBugLines(outcome)) output.line(line)
   for (const line of sideEffectLines(outcome)) output.line(line)
@@ -60,8 +62,8 @@ export function sideEffectLines({ workloads }: CampaignOutcome): readonly string
 export function totalsOf({ totals, wallSeconds }: CampaignOutcome): string {
   const { trials, valid, invalid, unknown, known, virtualUs } = totals
   return (
-    `${trials} trials: ${valid} valid, ${invalid} invalid, ${unknown} unknown, ${known} known; ` +
-    `${(virtualUs / 3.6e9).toFixed(3)} virtual hours${wallSeconds === null ? '' : ` in ${wallSeconds.toFixed(1)} s`}`
+    `${count(trials, 'trial')}: ${valid} valid, ${invalid} invalid, ${unknown} unknown, ${known} known; ` +
+    `${timeSpan(virtualUs / 1000)} of virtual time${wallSeconds === null ? '' : ` in ${timeSpan(wallSeconds * 1000)}`}`
   )
 }
 
@@ -80,7 +82,7 @@ function marksOf(marks: MarkCounts): string[] {
   return [
     '',
     'marks:',
-    ...reachedMarks(marks).map(([mark, count]) => `  ${String(count).padStart(8)}  ${mark}`),
+    ...reachedMarks(marks).map(([mark, times]) => `  ${String(times).padStart(8)}  ${mark}`),
     ...faultTable(marks),
     '',
   ]

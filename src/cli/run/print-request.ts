@@ -9,6 +9,8 @@ import { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
 import { isShardWithoutBlock } from '../../campaign/campaign-request.ts'
 import type { RunRequest } from './run-request.ts'
+import { count, timeSpan } from '../../base/words.ts'
+import { ALL_FAMILIES } from '../../plan/generate-options.ts'
 
 const MAX_LISTED = 1_000
 
@@ -47,7 +49,7 @@ export function listTrials(request: RunRequest, output: Output): ExitCode {
     const workload = workloads.find(({ name }) => name === job.workload)!
     const plan = planOfJob(job, { ...generate, workload: workload.name }, workload)
     output.line(
-      `${seed} ${workload.name}: ${plan.operations.length} operations, ${plan.faults.length} faults; ` +
+      `${seed} ${workload.name}: ${count(plan.operations.length, 'operation')}, ${count(plan.faults.length, 'fault')}; ` +
         `${plan.swarm.join(', ')}`,
     )
   }
@@ -59,20 +61,24 @@ export function listTrials(request: RunRequest, output: Output): ExitCode {
 /** The lines above a campaign: what is needed to run the same one again. */
 export function printHeader(request: RunRequest, output: Output): void {
   const { baseSeed, trials, workloads, isOwn, jobs, shard, generate, configFile, flags, stored } = request
-  const count = Number.isFinite(trials) ? `${trials} trials` : 'until stopped'
+  const planned = Number.isFinite(trials) ? count(trials, 'trial') : 'trials'
+  const names = workloads.map(({ name }) => name).join(', ')
+  const until = Number.isFinite(trials)
+    ? ''
+    : request.timeMs > 0
+      ? ` for ${timeSpan(request.timeMs)}`
+      : ' until stopped'
   const part = shard === undefined ? '' : `; shard ${shard.index + 1} of ${shard.of}`
   const { families, faultRate, profile, defects, mends: fixes, wire, beyondBudget } = generate
   output.note(`kafka-trial ${packageVersion()}, build ${buildId()}, Node ${process.versions.node}`)
-  output.note(
-    `base seed ${baseSeed}; ${count} of ${workloads.map(({ name }) => name).join(', ')}; ${jobs} workers${part}`,
-  )
+  output.note(`base seed ${baseSeed}; ${planned} of ${names}${until}; ${count(jobs, 'worker')}${part}`)
   if (isOwn)
     output.note(
       withCommandName(`only the workloads of ${pathHere(configFile!)}; \`trial run all\` adds those that ship`),
     )
   output.note(
     [
-      `faults ${families.join(',') || 'none'} at ${faultRate} rate`,
+      `faults ${families.length === ALL_FAMILIES.length ? 'all' : families.join(',') || 'none'} at ${faultRate} rate`,
       `configuration ${profile}`,
       `defects ${defects.join(',') || 'none'}`,
       `fixes ${fixes.join(',') || 'none'}`,
@@ -81,7 +87,7 @@ export function printHeader(request: RunRequest, output: Output): void {
     ].join('; '),
   )
   if (request.search === 'learning') printSearch(request, output)
-  if (stored !== undefined) output.note(`going on after ${stored.trials.length} finished trials`)
+  if (stored !== undefined) output.note(`going on after ${count(stored.trials.length, 'finished trial')}`)
   else if (flags.resume === true)
     output.note(`'${flags.out}' holds no such campaign to go on with, so this one begins at its first trial`)
   const release = stored === undefined ? undefined : releaseOfBuild(stored.request.build)
@@ -93,7 +99,8 @@ export function printHeader(request: RunRequest, output: Output): void {
 
 function printSearch(request: RunRequest, output: Output): void {
   const { corpus, flags } = request
-  const start = flags.corpus === undefined ? '' : `, beginning with ${corpus.length} plans of '${flags.corpus}'`
+  const start =
+    flags.corpus === undefined ? '' : `, beginning with ${count(corpus.length, 'plan')} of '${flags.corpus}'`
   output.note(`the search learns in blocks of ${BLOCK_TRIALS} trials${start}`)
   if (isShardWithoutBlock(request))
     output.warn('this shard has no block to run; take fewer shards, more trials, or --search random')

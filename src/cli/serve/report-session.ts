@@ -1,6 +1,5 @@
 /** Tells how a session was judged, and writes its report. */
 import type { Finding } from '../../../checkers/contract.ts'
-import { terminalDigest } from '../../../reports/text/terminal-digest.ts'
 import { served } from '../../../workloads/served.ts'
 import { describeRun } from '../../artifacts/failure-report.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
@@ -13,6 +12,8 @@ import { decidingVerdict } from '../cluster-bug-option.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
 import type { ServeRequest } from './serve-request.ts'
+import { count } from '../../base/words.ts'
+import { printVerdict } from '../print-failure.ts'
 
 interface Session {
   readonly plan: Plan
@@ -60,9 +61,12 @@ export function reportSession(
   const prepared = prepareReport(run, out, { trace: run.finding !== undefined && !trace.isFull })
   const { verdict, findings, history } = result
   const answered = history.filter(({ type, drain }) => type === 'ok' && drain !== true).length
-  if (run.finding !== undefined) output.line(terminalDigest(prepared.model, prepared.report))
+  if (run.finding !== undefined) printVerdict(prepared.model, prepared.report, output)
   else if (verdict === 'unknown') output.line(`unknown: ${whyUnknown(result)}`)
-  else output.note(`${verdict}: ${answered === 0 ? 'no client wrote or read' : `${answered} operations of clients`}`)
+  else
+    output.note(
+      `${verdict}: ${answered === 0 ? 'no client wrote or read' : `${count(answered, 'operation')} of clients`}`,
+    )
   const deciding = decidingVerdict(result, failsOnClusterBug, output)
   output.note(SCOPE)
   const attributed = findings.filter(({ status }) => status !== 'bad')

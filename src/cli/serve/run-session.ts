@@ -22,6 +22,7 @@ import type { Output } from '../output.ts'
 import { recordSession } from './record-session.ts'
 import { reportSession } from './report-session.ts'
 import type { ServeRequest } from './serve-request.ts'
+import { timeSpan } from '../../base/words.ts'
 
 /** A cluster that was held up for less is not worth a sentence. */
 const TOLD_SLIP_US = US_PER_SECOND
@@ -110,9 +111,7 @@ async function serveClients(
     if (interrupt.code !== undefined) await setTimeout(SAME_KEY_MS)
     interrupt.done()
     if (cluster.slippedUs > TOLD_SLIP_US)
-      output.note(
-        `this machine was busy: the cluster stood still for ${(cluster.slippedUs / US_PER_SECOND).toFixed(1)} s in all`,
-      )
+      output.note(`this machine was busy: the cluster stood still for ${timeSpan(cluster.slippedUs / 1000)} in all`)
   }
 }
 

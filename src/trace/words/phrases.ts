@@ -68,10 +68,7 @@ export function offsets(first: number, last: number): string {
   return first === last ? `offset ${first}` : `offsets ${first}-${last}`
 }
 
-/** `1 record`, `3 records`. */
-export function count(n: number, noun: string): string {
-  return `${n} ${noun}${n === 1 ? '' : 's'}`
-}
+export { count } from '../../base/words.ts'
 
 /** Hosts of brokers or controllers: `broker-1, broker-3`, or `no broker`. */
 export function hosts(ids: readonly number[], names: Names): string {

@@ -9,6 +9,7 @@ import { LateMessages } from './late-messages.ts'
 import { MemberPartitions } from './member-partitions.ts'
 import { FencedProducers } from './fenced-producers.ts'
 import type { SituationRecorder } from './situations.ts'
+import { count } from '../../base/words.ts'
 
 /** Marks that every campaign prints, whether reached or not. */
 export const CORE_MARKS = [
@@ -214,7 +215,9 @@ export function addCounts(into: MarkCounts, from: MarkCounts): void {
 export function missedThresholds(marks: MarkCounts, thresholds: MarkCounts): string[] {
   return Object.entries(thresholds).flatMap(([mark, threshold]) =>
     (marks[mark] ?? 0) < threshold
-      ? [`coverage threshold missed: ${mark} was reached ${marks[mark] ?? 0} times, at least ${threshold} are required`]
+      ? [
+          `coverage threshold missed: ${mark} was reached ${count(marks[mark] ?? 0, 'time')}, at least ${threshold} ${threshold === 1 ? 'is' : 'are'} required`,
+        ]
       : [],
   )
 }

@@ -1,5 +1,6 @@
 /** Adds up, and puts into words, how many records of a service have reached each table, topic and called host. */
 import type { CheckResult, PlaceCounts } from '../../../checkers/contract.ts'
+import { count } from '../../base/words.ts'
 
 /** Undefined for a trial of anything but a service, or one that could not be checked. */
 export const placeCountsOf = (results: readonly CheckResult[]): PlaceCounts | undefined =>
@@ -21,6 +22,6 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
 export function placeLines({ records, places }: PlaceCounts): readonly string[] {
   return places.map(({ place, reached, isRequired }) => {
     const remark = isRequired ? ', required' : reached === 0 ? ', so nothing was checked there' : ''
-    return `${place}: ${reached} of ${records} records${remark}`
+    return `${place}: ${reached} of ${count(records, 'record')}${remark}`
   })
 }

@@ -1,0 +1,55 @@
+/**
+ * Prints the story of a failure. A person at a terminal gets the short id of the stored run, and lines that are wrapped
+ * at words. Pipes and CI get the text as it is, with the whole token, because their reader may not have the run folder.
+ */
+import { basename, dirname, resolve } from 'node:path'
+import type { ReportModel } from '../../reports/report-model.ts'
+import { terminalDigest } from '../../reports/text/terminal-digest.ts'
+import type { ReportedFailure } from '../artifacts/report-failure.ts'
+import { commandName, pathHere, trialCommand } from '../artifacts/shell-command.ts'
+import { DEFAULT_OUT } from '../artifacts/write-artifacts.ts'
+import type { Output, Style } from './output.ts'
+import { wrapped } from './wrap.ts'
+
+export type PrintedFailure = Pick<ReportedFailure, 'text' | 'token' | 'report'>
+
+/** Longer lines are hard to read, even if the terminal has room for them. */
+const MAX_COLUMNS = 120
+/** The number of a step, or a label such as `why`, with the spaces around it. */
+const LABEL = /^ {2}(?:\d+\. |[a-z]+ {2,})/
+/** Commands and paths stay on one line, so that they can be copied. */
+const COPIED = /^ {2}(?:repro|report|token) /
+
+export function printFailure(failure: PrintedFailure, output: Output): void {
+  const { columns } = output
+  const [headline = '', ...details] = (columns === undefined ? failure.text : withRunId(failure)).split('\n')
+  const width = columns === undefined ? Number.POSITIVE_INFINITY : Math.min(columns, MAX_COLUMNS)
+  for (const line of wrapped(headline, width, 5)) output.line(output.style(colourOf(headline), line))
+  for (const detail of details) {
+    const label = LABEL.exec(detail)?.[0] ?? ''
+    const text = COPIED.test(detail) ? detail : wrapped(detail, width, label.length).join('\n')
+    output.line(label === '' ? text : output.style('dim', label) + text.slice(label.length))
+  }
+}
+
+/** @param report the path of the page; null: none is written */
+export function printVerdict(model: ReportModel, report: string | null, output: Output): void {
+  printFailure({ text: terminalDigest(model, report ?? '(not written)'), token: model.reproduce.token, report }, output)
+}
+
+/** The arguments by which commands find the stored run of this page. */
+export function runArguments(report: string): string[] {
+  const out = dirname(dirname(report))
+  return [basename(dirname(report)), ...(resolve(out) === resolve(DEFAULT_OUT) ? [] : ['--out', pathHere(out)])]
+}
+
+/** Without a stored run only the token replays the failure, so it stays. */
+function withRunId({ text, token, report }: PrintedFailure): string {
+  if (token === null || report === null || !text.includes(`${commandName()} replay ${token}`)) return text
+  const run = runArguments(report)
+  const short = text.replace(`${commandName()} replay ${token}`, () => trialCommand('replay', ...run))
+  return `${short}\n  token   ${trialCommand('report', ...run)}  # prints the token, to share this run`
+}
+
+const colourOf = (headline: string): Style =>
+  headline.startsWith('FAIL') ? 'red' : headline.startsWith('PASS') ? 'green' : 'yellow'
