@@ -90,6 +90,7 @@ export function buildReport(input: ReportInput): ReportModel {
     },
     story: storySection(input),
     ...keyEvents(input.timeline, input.story),
+    firedFaults: input.firedFaults.map(({ text }) => text),
     diagram: buildDiagram(input.timeline, input.finding),
     partitions: partitionSections(input.timeline, input.trace),
     ...operationsOf(input.history),

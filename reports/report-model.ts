@@ -4,6 +4,8 @@
  * `trial`, nothing that depends on the machine: the same run gives the same bytes.
  */
 import type { Json } from '../src/history/operation.ts'
+import type { HostLabels } from './host-labels.ts'
+import type { CodeExcerpts } from './page/code-frame.ts'
 import type { WhatIf } from './page/page-data.ts'
 
 export const REPORT_SCHEMA = 1
@@ -193,6 +195,12 @@ export interface ReportModel {
   readonly keyEventsOmitted?: number
   /** Absent when no run without an element of the plan was made. */
   readonly whatIf?: WhatIf
+  /** Only for a user's code, and absent in older reports. The report has ids; renderers show labels (`withLabels`). */
+  readonly hostLabels?: HostLabels
+  /** The user's code around the lines that steps and events name. Absent like `hostLabels`. */
+  readonly code?: CodeExcerpts
+  /** The faults that fired, in words. Absent in older reports. */
+  readonly firedFaults?: readonly string[]
   readonly diagram: DiagramSection
   readonly partitions: readonly PartitionSection[]
   readonly operations: readonly OperationRow[]

@@ -140,6 +140,16 @@ export interface ControlRuns {
   again(given: ReadonlyOutside): Promise<FinishedRun>
 }
 
+/** What reports need to show a user's code in the user's terms. */
+export interface UserCode {
+  /** The lines in traces name files from here. */
+  readonly folder: string
+  /** By the id of a host: what people call it, and the program or script that it runs. */
+  readonly hosts: { readonly [id: string]: { readonly label: string; readonly program?: string } }
+  /** The user knows a record by this number plus the id of its send. */
+  readonly firstId: number
+}
+
 export interface Workload {
   readonly name: string
   readonly describes: string
@@ -174,6 +184,8 @@ export interface Workload {
   readonly database?: string
   /** The clients run `async` code through the edge. */
   readonly isAsync?: boolean
+  /** Absent for workloads that ship with Kafka Trial. */
+  readonly userCode?: UserCode
   /** What the user gave to `defineWorkload`; absent for workloads that ship with Kafka Trial. */
   readonly definition?: WorkloadDefinition
 }

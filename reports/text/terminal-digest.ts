@@ -1,6 +1,7 @@
 /** A failure in short: as text for the terminal and the error message of a test, and as Markdown for CI services. */
 import { plainText } from '../../src/base/plain-text.ts'
 import { NOT_YOUR_CODE } from '../cluster-bug-words.ts'
+import { withLabels } from '../host-labels.ts'
 import type { ReportModel, ReportStep } from '../report-model.ts'
 import { markdownText } from './markdown.ts'
 
@@ -8,7 +9,7 @@ import { markdownText } from './markdown.ts'
 const MAX_STEPS = 14
 
 export function terminalDigest(model: ReportModel, reportPath: string): string {
-  const { verdict, reproduce } = model
+  const { verdict, reproduce } = withLabels(model)
   const lines = [
     `${wordOf(verdict)} ${verdict.anomaly}  ` + `${verdict.whatBroke}   workload ${model.workload}`,
     ...verdict.whatHappened.slice(0, MAX_STEPS).map((step, index) => `  ${index + 1}. ${withLine(step)}`),
@@ -33,7 +34,7 @@ const withLine = ({ text, source }: ReportStep): string => (source === undefined
 
 /** The verdict as Markdown, for the job summaries of CI services. */
 export function summaryMarkdown(model: ReportModel): string {
-  const { verdict, reproduce } = model
+  const { verdict, reproduce } = withLabels(model)
   return [
     `## ${verdict.isClusterBug === true ? NOT_YOUR_CODE : verdict.badge}: ${markdownText(verdict.anomaly)}`,
     '',

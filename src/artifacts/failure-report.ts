@@ -8,7 +8,7 @@ import { buildReport, type ReportSize } from '../../reports/build-report.ts'
 import type { ReportModel } from '../../reports/report-model.ts'
 import type { StoryStep } from '../../reports/story/story.ts'
 import { buildStory } from '../../reports/story/build-story.ts'
-import type { Workload } from '../../workloads/contract.ts'
+import type { UserCode, Workload } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -22,6 +22,7 @@ import { type TrialResult, whyUnknown } from '../trial/trial-result.ts'
 import { whereToLook } from './compare-run.ts'
 import { asInjected } from './element-text.ts'
 import { type Home, homeOf, pinned, reproduceLines } from './reproduce-lines.ts'
+import { userCodeOf } from './user-code.ts'
 
 /** What is known about a trial before its run for the report. */
 export interface ReportRequest {
@@ -65,6 +66,7 @@ export interface TracedRun extends Pick<ReportRequest, 'file' | 'checkers'> {
   readonly timeline: Timeline
   readonly story: readonly StoryStep[]
   readonly model: ReportModel
+  readonly userCode?: UserCode | undefined
 }
 
 export const PLAN_FILE = 'repro.trial.json'
@@ -126,7 +128,7 @@ export function describeRun(
     history: result.history,
     isShipped: isShipped(workload),
   })
-  const model = buildReport({
+  const report = buildReport({
     plan,
     finding: subject,
     isValid: finding === undefined,
@@ -158,9 +160,12 @@ export function describeRun(
       ...reproduceLines({ home, target: token ?? file, anomaly: finding?.anomaly ?? 'valid', expect }),
     },
   })
+  const { userCode } = workload
+  const findings = subject === undefined ? result.findings : [subject, ...result.findings]
+  const model = { ...report, ...(userCode && userCodeOf({ plan, timeline, trace, story, findings }, userCode)) }
   const { checkers } = request
   const given = { ...(file === undefined ? {} : { file }), ...(checkers === undefined ? {} : { checkers }) }
-  return { plan, token, home, result, finding, trace, timeline, story, model, ...given }
+  return { plan, token, home, result, finding, trace, timeline, story, model, userCode, ...given }
 }
 
 type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file'>

@@ -15,12 +15,12 @@ import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../src/con
 import type { History } from '../../src/history/operation.ts'
 import { runClient } from '../clients/client-script.ts'
 import { SqlDatabase } from '../clients/sql-database.ts'
-import type { ClientContext, Workload } from '../contract.ts'
+import type { ClientContext, UserCode, Workload } from '../contract.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
 import { checkDefinition } from './scripts/definition-problems.ts'
 import { DRAINED_LOG, judgeByUser, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
 import type { PayloadOf } from '../clients/records.ts'
-import { drainForUser, drawSends, feederHosts, feederSpec, type UserTopic, userTopicSpec } from './fed-topics.ts'
+import { drainForUser, drawSends, feederHosts, feederLabels, feederSpec, type UserTopic, userTopicSpec } from './fed-topics.ts'
 import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
 import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
 import { thrownAt } from './scripts/thrown-at.ts'
@@ -84,6 +84,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     checkers: definition.checkers ?? ['kafka-log'],
     allowed: definition.allowed ?? [],
     isAsync: true,
+    userCode: { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 },
     check: (history, context, outside) => judge(definition, history, context, outside),
   }
 }
@@ -116,6 +117,15 @@ function payloadOf({ name, value }: WorkloadDefinition): PayloadOf {
 }
 
 const feedersOf = (definition: WorkloadDefinition): string[] => feederHosts(definition.producers ?? 2)
+
+/** Each script has one host, so its name is enough. */
+function hostLabelsOf(definition: WorkloadDefinition): UserCode['hosts'] {
+  const feeders = feedersOf(definition).length
+  const scripts = Object.keys(definition.clients).map(
+    (program, index) => [clientHost(feeders + index), { label: program, program }] as const,
+  )
+  return { ...feederLabels(feeders), ...Object.fromEntries(scripts) }
+}
 
 function draw(definition: WorkloadDefinition, shape: WorkloadShape): Arbitrary<WorkloadDraft> {
   const fed = definition.topics ?? [{ name: 'events' }]

@@ -9,7 +9,7 @@ import type { ConsumerRecord } from '../../src/client/completed-fetch.ts'
 import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../../src/config/client.ts'
 import { givenOnly, isIdempotent, producerConfigOf } from '../../src/config/client-problems.ts'
 import type { ClientSpec, OperationDraft, TopicSpec, WorkloadShape } from '../../src/config/workload.ts'
-import type { DrainContext, DrainResult } from '../contract.ts'
+import type { DrainContext, DrainResult, UserCode } from '../contract.ts'
 import { drainTopics, type IsolationLevel } from '../clients/drain.ts'
 import { endTransactions } from '../clients/end-transactions.ts'
 import { isOfPlan, type PayloadOf, type ReadRecord, valueOf } from '../clients/records.ts'
@@ -28,6 +28,9 @@ const KEYS = 20
 
 /** Hosts of the reference producers. */
 export const feederHosts = (count: number): string[] => Array.from({ length: count }, (_, index) => clientHost(index))
+
+export const feederLabels = (count: number): UserCode['hosts'] =>
+  Object.fromEntries(feederHosts(count).map((host, index) => [host, { label: `feeder-${index + 1}` }]))
 
 export function userTopicSpec(shape: WorkloadShape, { name, partitions = 3, configs }: UserTopic): TopicSpec {
   // With more required in-sync replicas than replicas, every write to the topic would fail.

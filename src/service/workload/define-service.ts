@@ -10,11 +10,12 @@ import type { Task } from '../../base/task.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { runClient } from '../../../workloads/clients/client-script.ts'
 import type { PayloadOf } from '../../../workloads/clients/records.ts'
-import type { ClientContext, Workload } from '../../../workloads/contract.ts'
+import type { ClientContext, UserCode, Workload } from '../../../workloads/contract.ts'
 import { consumerSpec, inTimeOrder } from '../../../workloads/draft-parts.ts'
 import {
   drawSends,
   feederHosts,
+  feederLabels,
   feederSpec,
   type UserTopic,
   userTopicSpec,
@@ -84,6 +85,7 @@ export function defineService(definition: ServiceDefinition): Workload {
     checkers: ['kafka-log'],
     allowed: definition.allowed ?? [],
     isAsync: true,
+    userCode: { folder, hosts: hostLabelsOf(programs), firstId: FIRST_ID },
     ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
     restartsAfter({ host, reason, time, outside }) {
       const { restart = 'always' } = programs.find(({ hosts }) => hosts.includes(host))?.definition ?? {}
@@ -94,6 +96,13 @@ export function defineService(definition: ServiceDefinition): Workload {
     check: (history, context, outside) =>
       judgeService(definition, history, context, outside, { entries, databases: databasesIn(outside) }),
   }
+}
+
+function hostLabelsOf(programs: readonly Program[]): UserCode['hosts'] {
+  const instances = programs.flatMap(({ name, hosts }) =>
+    hosts.map((host, index) => [host, { label: `${name}-${index + 1}`, program: name }] as const),
+  )
+  return { ...feederLabels(FEEDERS), ...Object.fromEntries(instances) }
 }
 
 function databasesIn(outside: ReadonlyOutside): ServiceDatabases {

@@ -83,7 +83,7 @@ const LEVELS: Readonly<Record<string, string>> = {
 }
 
 /** Many loggers write JSON, which begins with the time and the host. Only level, message and error tell something. */
-function messageOf(line: string): string {
+export function messageOf(line: string): string {
   if (!line.startsWith('{')) return line
   let entry: Readonly<Record<string, unknown>>
   try {

@@ -30,10 +30,22 @@ export function userPlace(stack: string): UserPlace | undefined {
 export const isUserPath = (path: string): boolean =>
   isAbsolute(path) && !path.includes(`${sep}node_modules${sep}`) && !OWN_FOLDERS.some(folder => path.startsWith(folder))
 
+/** By folder and name, the paths for which `pathBelow` has given that name. */
+const named = new Map<string, Set<string>>()
+
 /** The path below the folder, or only the file's name if it is elsewhere: reports hold no path of the machine. */
 export function pathBelow(folder: string, path: string): string {
   const below = relative(folder, path)
-  return below.startsWith('..') ? basename(path) : below.split(sep).join('/')
+  const name = below.startsWith('..') ? basename(path) : below.split(sep).join('/')
+  const key = `${folder}\n${name}`
+  named.set(key, (named.get(key) ?? new Set<string>()).add(path))
+  return name
+}
+
+/** The file that `pathBelow` has given this name; undefined: none has it, or several. */
+export function pathNamed(folder: string, name: string): string | undefined {
+  const [path, other] = named.get(`${folder}\n${name}`) ?? []
+  return other === undefined ? path : undefined
 }
 
 /** The place from which users' code has made the current call. */

@@ -1,0 +1,92 @@
+/**
+ * People read `billing-1` where plans, traces and JSON have `client-3`. Everything is computed with the ids; what is
+ * about to be shown passes through `labelled`. Texts of the user, such as records, SQL and lines of the log, may
+ * contain `client-3`, too: a report lists these places, and they stay as they are.
+ */
+import type { ReportModel } from './report-model.ts'
+
+export interface HostLabels {
+  /** By the id of the host. `program`: its name in sentences such as `client-3 (billing) reads`. */
+  readonly hosts: { readonly [id: string]: { readonly label: string; readonly program?: string } }
+  /** Where a text of the user has an id: the id with some characters before and after it. */
+  readonly verbatim: readonly (readonly [before: string, id: string, after: string])[]
+}
+
+/** An id as a word of a sentence. Between quotes, in a path or in an address it is the user's. */
+const HOST_ID = /(?<![^\s(])client-\d+(?=$|[\s)]|[,.:;](?:\s|$)|'s\b)/g
+const CONTEXT = 6
+/** Fields that hold nothing but texts of the user, or commands. */
+const NOT_SENTENCES: ReadonlySet<string> = new Set(
+  'code contents evidence hostLabels records reproduce seed source verbatim workload'.split(' '),
+)
+
+/**
+ * @param userTexts all that the user's code and its definition brought into the run
+ * @param taken names of servers and partitions
+ */
+export function hostLabels(
+  wanted: HostLabels['hosts'],
+  userTexts: Iterable<string>,
+  taken: ReadonlySet<string>,
+): HostLabels {
+  const verbatim = new Map<string, HostLabels['verbatim'][number]>()
+  for (const text of userTexts) {
+    if (!text.includes('client-')) continue
+    for (const { 0: id, index } of text.matchAll(HOST_ID)) {
+      // Sentences escape or drop line breaks, quotes and the like, so the context ends before them.
+      const before = /[ !#-[\]-~]*$/.exec(text.slice(Math.max(0, index - CONTEXT), index))![0]
+      const after = /^[ !#-[\]-~]*/.exec(text.slice(index + id.length, index + id.length + CONTEXT))![0]
+      if (id in wanted) verbatim.set(`${before}\n${id}\n${after}`, [before, id, after])
+    }
+  }
+  const used = new Set([...taken, ...Object.keys(wanted)])
+  const hosts = Object.entries(wanted).flatMap(([id, host]) => {
+    // A topic `billing` has a partition `billing-1`.
+    const label = used.has(host.label) ? host.label.replace(/-(?=\d+$)/, '#') : host.label
+    // Without any context, the user's `client-3` cannot be told from ours.
+    if (used.has(label) || verbatim.has(`\n${id}\n`)) return []
+    used.add(label)
+    return [[id, { ...host, label }] as const]
+  })
+  return { hosts: Object.fromEntries(hosts), verbatim: [...verbatim.values()] }
+}
+
+/** A copy of plain data with labels in place of ids. */
+export function labelled<T>(value: T, labels: HostLabels | undefined): T {
+  if (labels === undefined || typeof value !== 'object' || value === null)
+    return labels !== undefined && typeof value === 'string' ? (labelledText(value, labels) as T) : value
+  if (Array.isArray(value)) return value.map(item => labelled(item, labels)) as T
+  if (ArrayBuffer.isView(value)) return value
+  const fields = Object.entries(value).map(([key, field]) => [
+    key,
+    NOT_SENTENCES.has(key) ? field : labelled(field, labels),
+  ])
+  return Object.fromEntries(fields) as T
+}
+
+/** The report as people read it. */
+export const withLabels = (model: ReportModel): ReportModel => labelled(model, model.hostLabels)
+
+function labelledText(text: string, { hosts, verbatim }: HostLabels): string {
+  if (!text.includes('client-')) return text
+  let [shown, end] = ['', 0]
+  for (const { 0: id, index } of text.matchAll(HOST_ID)) {
+    const host = hosts[id]
+    if (host === undefined) continue
+    const rest = text.slice(index + id.length)
+    const isUsers = verbatim.some(
+      ([before, other, after]) => other === id && text.endsWith(before, index) && beginsLike(rest, after),
+    )
+    if (isUsers) continue
+    const program = ` (${host.program})`
+    shown += text.slice(end, index) + host.label
+    end = index + id.length + (rest.startsWith(program) ? program.length : 0)
+  }
+  return shown + text.slice(end)
+}
+
+/** Also if the text was cut within `start`. */
+function beginsLike(text: string, start: string): boolean {
+  const cut = text.indexOf('…')
+  return text.startsWith(start) || (cut >= 0 && start.startsWith(text.slice(0, cut)))
+}

@@ -1,0 +1,44 @@
+/** What a report adds for a run of a user's code: labels for its hosts, and its lines for code frames. */
+import { readFileSync } from 'node:fs'
+import type { Finding } from '../../checkers/contract.ts'
+import { codeExcerpts } from '../../reports/code-excerpts.ts'
+import { hostLabels } from '../../reports/host-labels.ts'
+import type { ReportModel } from '../../reports/report-model.ts'
+import { userTexts } from '../../reports/user-texts.ts'
+import type { UserCode } from '../../workloads/contract.ts'
+import { pathNamed } from '../../workloads/user/scripts/user-place.ts'
+import { decodeLeniently } from '../base/file-text.ts'
+import type { TracedRun } from './failure-report.ts'
+
+type Run = Pick<TracedRun, 'plan' | 'timeline' | 'trace' | 'story'> & { readonly findings: readonly Finding[] }
+
+export function userCodeOf(run: Run, { folder, hosts }: UserCode): Pick<ReportModel, 'hostLabels' | 'code'> {
+  const { plan, timeline, trace, story, findings } = run
+  const programs = new Map(plan.operations.flatMap(one => (one.f === 'run' ? [[one.client, one.script] as const] : [])))
+  // A plan of an earlier version of the definition may have other programs on these hosts.
+  const wanted = Object.entries(hosts).filter(
+    ([id, { program }]) => !plan.clients.some(({ host }) => host === id) || programs.get(id) === program,
+  )
+  const texts = [...userTexts(timeline, trace), ...findings.flatMap(finding => wordsOfUser(finding, run))]
+  const taken = new Set([...timeline.hosts.map(({ name }) => name), ...Object.keys(timeline.partitions)])
+  const sources = [...story, ...timeline.events].flatMap(({ source }) => source ?? [])
+  return {
+    hostLabels: hostLabels(Object.fromEntries(wanted), texts, taken),
+    code: codeExcerpts(sources, file => textOf(pathNamed(folder, file))),
+  }
+}
+
+/** The user's check writes these sentences. Ours name a host with its program: `client-3 (billing)`. */
+function wordsOfUser({ checker, anomaly, title, contradiction }: Finding, { plan }: Run): string[] {
+  if (checker !== plan.workload && anomaly !== 'client-error') return []
+  return [title, contradiction].map(text => text.replaceAll(/client-\d+ \(/g, '('))
+}
+
+/** Stacks may name code that a program has generated, or a source that was not published. */
+function textOf(path: string | undefined): string | undefined {
+  try {
+    return path === undefined ? undefined : decodeLeniently(readFileSync(path))
+  } catch {
+    return undefined
+  }
+}
