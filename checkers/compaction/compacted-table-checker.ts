@@ -159,7 +159,7 @@ function body(
       ...story.sending(send),
       ...seen,
       ...story.faultsBetween(send.invoked, at, 2),
-      story.step(at, `${reader} has read ${key} from offset ${from} past offset ${offset} without getting it.`),
+      story.step(at, `${reader} reads ${key} from offset ${from} on, and gets no record at offset ${offset}.`),
     ),
     contradiction:
       older !== undefined

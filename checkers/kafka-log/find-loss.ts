@@ -158,8 +158,8 @@ function lostWrite(story: Story, scan: Scan, partition: PartitionReads, send: Se
     ...(instead === undefined ? [] : [story.read(instead.at, key, send.offset, instead.value)]),
     story.step(
       passedAt,
-      `${story.who(passedAt)} has read ${show(key)} past offset ${send.offset}, to ${partition.highest}, and no ` +
-        `reader ever got record ${value}.`,
+      `${story.who(passedAt)} has read ${show(key)} through offset ${partition.highest}, and no reader ever got ` +
+        `record ${value}.`,
     ),
   ]
   return {
@@ -186,7 +186,7 @@ function unseen(story: Story, scan: Scan, partition: PartitionReads | undefined,
   const key = send.key ?? send.target
   const value = show(send.value)
   const { drainHighestAt: last = -1, highest = -1 } = partition ?? {}
-  const end = highest === -1 ? 'is empty' : `ends at offset ${highest}`
+  const end = highest === -1 ? 'is empty' : `has no record after offset ${highest}`
   const reading = scan.drained
     ? `The drain reads ${show(key)} to its end`
     : `The polls have read ${show(key)} to its end`

@@ -153,7 +153,7 @@ function describeLoss({ change, seenAt, title, evidence, contradiction }: Loss, 
     evidence,
     steps: story.ordered(
       story.step(change.invoked, `${story.who(change.invoked)} requests ${change.f} ${topicOf(change)}.`),
-      story.step(change.completed, 'It is acknowledged.'),
+      story.step(change.completed, 'The request is acknowledged.'),
       ...story.faultsBetween(change.invoked, seenAt, 3),
       story.step(seenAt, `${story.who(seenAt)} requests the description of the cluster: ${title}`),
     ),

@@ -81,7 +81,7 @@ function addConflict(
         evidence: { values: [send.value, other.value], offsets: [offset], producer: send.producer },
         steps: story.ordered(
           ...story.sending(send),
-          story.step(send.completed, `Record ${value} had got offset ${offset} of ${show(key)}.`),
+          story.step(send.completed, `Record ${value} was stored at offset ${offset} of ${show(key)}.`),
           ...other.steps,
           story.read(proof.seenAt, proof.key!, proof.seenOffset, proof.value),
         ),

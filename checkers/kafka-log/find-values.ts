@@ -234,7 +234,10 @@ function findDuplicate(send: SendRecord, story: Story, found: FindingCollector):
       'duplicate',
       () =>
         duplicate(story, send, [
-          [send.offset, story.step(send.completed, `It is acknowledged at offset ${send.offset}.`)],
+          [
+            send.offset,
+            story.step(send.completed, `Record ${show(send.value)} is acknowledged at offset ${send.offset}.`),
+          ],
           [send.seenOffset, story.read(send.seenAt, key, send.seenOffset, send.value)],
         ]),
       ['no-duplicate', 'no-loss'],

@@ -39,17 +39,23 @@ export class Story {
   /** The send, and its completion if there is one. */
   sending(send: SendRecord): ExplanationStep[] {
     const steps = [this.sent(send)]
-    if (send.outcome === 'ok') steps.push(this.step(send.completed, `It is acknowledged at offset ${send.offset}.`))
+    // Other steps may come between the send and its outcome, so each names the record.
+    const record = show(send.value)
+    if (send.outcome === 'ok')
+      steps.push(this.step(send.completed, `Record ${record} is acknowledged at offset ${send.offset}.`))
     else if (send.outcome === 'fail')
       steps.push(
         this.step(
           send.completed,
-          `The send fails, and the record was not written: ${this.timeline.error(send.completed) ?? 'failed'}.`,
+          `The send fails, and record ${record} was not written: ${this.timeline.error(send.completed) ?? 'failed'}.`,
         ),
       )
     else if (send.completed !== -1)
       steps.push(
-        this.step(send.completed, `The outcome is unknown: ${this.timeline.error(send.completed) ?? 'no answer'}.`),
+        this.step(
+          send.completed,
+          `The outcome for record ${record} is unknown: ${this.timeline.error(send.completed) ?? 'no response'}.`,
+        ),
       )
     return steps
   }

@@ -27,8 +27,8 @@ export function renumberedSteps(
   if (fact === undefined) return []
   const { index, event, data } = fact
   const text =
-    `${event.host} numbers its batches for ${key} anew, under epoch ${data.toEpoch} instead of ${data.fromEpoch}: ` +
-    'the broker cannot recognise those that it already has.'
+    `${event.host} bumps its epoch from ${data.fromEpoch} to ${data.toEpoch} and resets its sequences for ${key}: ` +
+    'the broker cannot recognise the batches that it already has.'
   const step: StoryStep = { text, time: event.time, event: index, operation: null, source: event.source, isAdded: true }
   return [step]
 }

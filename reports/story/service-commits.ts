@@ -67,8 +67,8 @@ export function commitText(
 ): string {
   if (isConfirmed) return `commits ${place}: ${record} counts as done`
   if (error !== undefined) return `asks to commit ${place}, but gets the error ${error}`
-  if (data.transactionalId === null) return `asks to commit ${place}, and gets no answer`
-  return `asks to commit ${place} in a transaction, ${isAborted ? 'but it is aborted' : 'and learns of no end of it'}`
+  if (data.transactionalId === null) return `asks to commit ${place}, and gets no response`
+  return `asks to commit ${place} in a transaction, ${isAborted ? 'but it is aborted' : 'and never learns how it ends'}`
 }
 
 /** -1: it is for other partitions. */

@@ -5,7 +5,7 @@ import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { ServiceWrite } from './service-writes.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
 
-interface Query extends Fact<'service-queried'> {
+export interface Query extends Fact<'service-queried'> {
   /** Undefined: there was no response. */
   readonly end: Fact<'service-query-ended'> | undefined
 }
@@ -13,11 +13,16 @@ interface Query extends Fact<'service-queried'> {
 type Loss = Fact<'machine-crash-loss'>
 
 export interface Queries {
+  /** Those of all records. */
+  readonly all: readonly Query[]
   readonly writes: readonly ServiceWrite[]
   readonly reads: readonly ServiceWrite[]
 }
 
-const CHANGES = /\b(?:insert|update|delete|merge|replace\s+into)\b/i
+/** `FOR UPDATE` only locks. */
+const CHANGES = /\b(?:insert|(?<!\b(?:for|key)\s+)update|delete|merge|replace\s+into)\b/i
+/** Group: the table, without its schema. */
+const TABLE = /\b(?:into|update(?:\s+or\s+\w+)?|delete\s+from)\s+(?:only\s+)?(?:["`]?\w+["`]?\.)?["`]?(\w+)/i
 const READS = /^\s*(?:select|with)\b/i
 /** Parameters in the text of a statement. */
 const VALUES = /'(?:[^']|'')*'|\b\d[\w.]*/g
@@ -25,7 +30,13 @@ const CHANGED_NONE = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b|^0 rows changed/
 /** Groups: the verb, and the name of the savepoint. */
 const OF_SAVEPOINT = /^(savepoint|release|rollback(?: transaction| work)? to)(?: savepoint)? ([^;]+);?$/
 
-export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace): Queries {
+export const isChange = (sql: string): boolean => CHANGES.test(sql.replace(VALUES, '?'))
+
+/** The table that a statement changes; empty: it is not known. */
+export const tableOf = (sql: string): string => TABLE.exec(sql)?.[1] ?? ''
+
+/** All statements of a run, each with its result. */
+export function queriesIn(timeline: Timeline, trace: ColumnarTrace): Query[] {
   const nameOf = (one: Fact<'service-queried'> | Fact<'service-query-ended'>): string =>
     `${processOf(one)} ${one.data.id}`
   const ends = new Map(
@@ -34,27 +45,48 @@ export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace)
       ...factsOf('service-query-ended', 'failed', timeline, trace),
     ].map(end => [nameOf(end), end]),
   )
-  const all = factsOf('service-queried', 'database', timeline, trace).map((query): Query => ({
+  return factsOf('service-queried', 'database', timeline, trace).map((query): Query => ({
     ...query,
     end: ends.get(nameOf(query)),
   }))
+}
+
+export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace): Queries {
+  const all = queriesIn(timeline, trace)
   const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
   const ofRecord = all.filter(({ data, end }) => hasName(data.sql, id) || hasName(end?.data.result ?? '', id))
   return {
-    writes: ofRecord.filter(({ data }) => CHANGES.test(data.sql)).map(query => writeOf(query, all, losses)),
-    reads: ofRecord.filter(({ data }) => READS.test(data.sql) && !CHANGES.test(data.sql)).map(readOf),
+    all,
+    writes: ofRecord.filter(({ data }) => isChange(data.sql)).map(query => writeOf(query, all, losses)),
+    reads: ofRecord.filter(({ data }) => READS.test(data.sql) && !isChange(data.sql)).map(readOf),
   }
+}
+
+export interface Effect {
+  /** Why the statement had no effect, as the end of a sentence; undefined: it had one. */
+  readonly outcome: string | undefined
+  /** The power failure that took it after its commit. */
+  readonly loss: Loss | undefined
+  /** When the service learned of the end of its transaction; undefined: never. */
+  readonly endedAt: number | undefined
+}
+
+export function effectOf(query: Query, all: readonly Query[], losses: readonly Loss[]): Effect {
+  const transaction = restOfTransaction(query, all)
+  const outcome = outcomeOf(query, transaction)
+  const { end } = transaction.at(-1)!
+  const loss = outcome === undefined ? lossOf(end!, all, losses) : undefined
+  return { outcome, loss, endedAt: end?.event.time }
 }
 
 function writeOf(query: Query, all: readonly Query[], losses: readonly Loss[]): ServiceWrite {
   const { index, event, data, end } = query
-  const transaction = restOfTransaction(query, all)
-  const outcome = outcomeOf(query, transaction)
-  const loss = outcome === undefined ? lossOf(transaction.at(-1)!.end!, all, losses) : undefined
+  const { outcome, loss } = effectOf(query, all, losses)
   return {
     index,
     event,
     work: data.sql.replace(VALUES, '?'),
+    place: `table ${tableOf(data.sql)}`,
     text: (name, again) => `writes ${name}${again} to its database${outcome ?? ''}: ${resultText(data.sql, end)}`,
     isDone: outcome === undefined && loss === undefined,
     loss,
@@ -65,6 +97,7 @@ const readOf = ({ index, event, data, end }: Query): ServiceWrite => ({
   index,
   event,
   work: data.sql,
+  place: '',
   text: name => `looks for ${name} in its database: ${resultText(data.sql, end)}`,
   isDone: true,
 })
@@ -84,14 +117,14 @@ function restOfTransaction(query: Query, all: readonly Query[]): readonly Query[
 
 /** Why the statement had no effect; undefined: it had one. */
 function outcomeOf({ end }: Query, transaction: readonly Query[]): string | undefined {
-  if (end === undefined) return ', but gets no answer'
+  if (end === undefined) return ', but gets no response'
   if (end.data.error !== null) return `, but gets the error ${end.data.error}`
   if (CHANGED_NONE.test(end.data.result)) return ', but changes no row'
   if (!end.data.isOpen) return undefined
   if (returnsToEarlierSavepoint(transaction)) return ', but rolls it back to a savepoint'
   // The statement counts when its transaction is committed.
   const last = transaction.at(-1)!
-  if (last.end === undefined) return ', but gets no answer to its COMMIT'
+  if (last.end === undefined) return ', but gets no response to its COMMIT'
   if (last.end.data.isOpen) return ', but never commits it'
   return /^commit|^end|^release/i.test(last.data.sql) && last.end.data.result.startsWith('COMMIT')
     ? undefined

@@ -3,14 +3,17 @@
  * ended in between. What a service writes belongs to the record if it carries its id.
  */
 import { posix } from 'node:path'
+import type { Finding } from '../../checkers/contract.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
+import { duration } from '../../src/base/words.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { hasName } from '../../src/trace/timeline/causes.ts'
 import type { Timeline, TimelineEvent } from '../../src/trace/timeline/timeline.ts'
 import type { RecordPlace, Subject } from './find-subject.ts'
 import { commitAfter, commitText } from './service-commits.ts'
-import { queriesFor } from './service-queries.ts'
+import { failureStep } from './service-failures.ts'
+import { type Query, queriesFor } from './service-queries.ts'
 import { type ServiceWrite, writesFor } from './service-writes.ts'
 import type { StoryStep } from './story.ts'
 import { type Fact, factsOf, processOf } from './user-facts.ts'
@@ -21,6 +24,7 @@ interface RankedStep {
 }
 
 export interface ServiceRun {
+  readonly finding: Finding
   readonly timeline: Timeline
   readonly trace: ColumnarTrace
   readonly nameOf: (host: string) => string
@@ -34,12 +38,17 @@ interface Case {
   readonly record: RecordPlace
   /** When a process of the service got the record. */
   readonly reads: readonly Fact<'client-polled'>[]
+  /** Those to the places that the finding is about. */
   readonly writes: readonly ServiceWrite[]
+  /** ` to table bills`, if the record has reached other places; else empty. */
+  readonly where: string
+  readonly queries: readonly Query[]
 }
 
 const MAX_WRITES = 3
 const MAX_READS = 2
 const MAX_LINES = 2
+const SOON_US = 1_000_000
 
 /** @param reads when a process of the service got the record */
 export function serviceSteps(
@@ -51,10 +60,14 @@ export function serviceSteps(
   const { timeline, trace } = run
   const id = name.replace(/^record /, '')
   const queries = queriesFor(id, timeline, trace)
-  const writes = [...writesFor(id, record, timeline, trace), ...queries.writes].sort((a, b) => a.index - b.index)
-  const told: Case = { name, id, record, reads, writes }
-  return [
+  const all = [...writesFor(id, record, timeline, trace), ...queries.writes].sort((a, b) => a.index - b.index)
+  const { writes, where } = writesInQuestion(all, run.finding)
+  const told: Case = { name, id, record, reads, writes, where, queries: queries.all }
+  // Such as the row in a table of processed events, because of which the record is skipped later.
+  const elsewhere = where === '' ? [] : all.filter(write => !writes.includes(write))
+  const steps = [
     ...writeSteps(told, run),
+    ...writeSteps({ ...told, writes: elsewhere }, run).map(({ step }) => ({ step, worth: 8 })),
     ...lossSteps(told, run),
     // What a process found explains why it wrote again.
     ...(writes.length > 1 ? queries.reads.slice(0, MAX_READS) : []).map(read => ({
@@ -65,7 +78,24 @@ export function serviceSteps(
     ...lineSteps(told, run),
     ...conclusion(told, run),
   ]
+  return steps.filter(({ step }, at) => steps.findIndex(other => isSameStep(other.step, step)) === at)
 }
+
+const isSameStep = (one: StoryStep, other: StoryStep): boolean => one.event === other.event && one.text === other.text
+
+/** The default check names the place that has a record twice (`place`), or those that lack it (`missed`). */
+function writesInQuestion(all: readonly ServiceWrite[], { evidence }: Finding): Pick<Case, 'writes' | 'where'> {
+  const { place, missed } = (evidence ?? {}) as { readonly place?: unknown; readonly missed?: unknown }
+  const to = (places: readonly unknown[]): ServiceWrite[] =>
+    all.filter(write => places.some(one => plainPlace(String(one)) === plainPlace(write.place)))
+  if (Array.isArray(missed)) return { writes: to(missed), where: ` to ${missed.join(' or ')}` }
+  // A trigger or a function may write to a table that no statement names.
+  const there = to([place])
+  return { writes: there.length > 0 ? there : all, where: '' }
+}
+
+/** A table without its schema and its file: `table shop.Bills in a.db` is `table bills`. */
+const plainPlace = (place: string): string => place.replace(/^table (?:\S+\.)?(\S+).*/, 'table $1').toLowerCase()
 
 function writeSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[] {
   const told = writes.length <= MAX_WRITES ? writes : [...writes.slice(0, MAX_WRITES - 1), writes.at(-1)!]
@@ -93,39 +123,51 @@ const isSameWork = (one: ServiceWrite, other: ServiceWrite): boolean =>
   one.work === other.work && one.event.source === other.event.source
 
 /**
- * What the process did next that got the record: the commit of an offset after it, and the end of the process if it
- * came between this commit and the write.
+ * What the process did next that got the record: what failed, the commit of an offset after the record, and the end of
+ * the process if that explains a lost or repeated write.
  */
 function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): RankedStep[] {
-  const { name, record, writes } = told
+  const { name, id, record, writes, queries } = told
   const { timeline, trace, nameOf } = run
   const { host } = read.event
-  const end = timeline.events.findIndex(
-    (event, at) => at > read.index && event.host === host && event.kind === 'stopped' && isEnd(event, trace),
+  const found = timeline.events.findIndex(
+    (event, at) => at > read.index && event.host === host && event.kind === 'stopped' && endOf(event, trace),
   )
-  const hasWritten = writes.some(
-    ({ index, event }) => event.host === host && index > read.index && (end < 0 || index < end),
-  )
+  const end = found < 0 ? Infinity : found
+  const hasWritten = writes.some(({ index, event }) => event.host === host && index > read.index && index < end)
   const isMissing = writes.every(({ isDone }) => !isDone)
+  const isReadAgain = told.reads.some(({ index }) => index > end)
   const commit = commitAfter(read, record, timeline, trace)
   const steps: RankedStep[] = []
   if (commit !== undefined) {
-    const how = commit.data.source === null ? ' by itself' : ''
+    const how = commit.data.source === null ? ' automatically' : ''
     const text = `${nameOf(host)} ${commitText(commit, `offset ${commit.offset} of ${record.partition}${how}`, name)}.`
     steps.push({ step: stepAt(text, commit), worth: isMissing ? 9 : 5 })
   }
-  const isLost = isMissing && !hasWritten && commit !== undefined && commit.mayCount
-  const isReadAgain = told.reads.some(({ index }) => index > end)
+  const isLost = isMissing && !hasWritten && (commit?.mayCount === true || read === told.reads.at(-1))
+  const until = Math.min(end, endOfHandling(read, commit?.index ?? read.index, run))
+  const failure = isLost ? failureStep(nameOf(host), { id, read, until, queries }, timeline, trace) : undefined
+  if (failure !== undefined) steps.push({ step: failure, worth: 10 })
+  const stop = timeline.events[end]
+  // After an error that the service has swallowed, a later end of its process explains nothing.
+  if (stop === undefined || (failure !== undefined && stop.time - failure.time! > SOON_US)) return steps
+  const isLast = isEndOfTrial(end, run)
   const isRepeated = writes.length > 1 && hasWritten && commit?.isConfirmed !== true && isReadAgain
-  if (end >= 0 && (isLost || isRepeated)) {
-    const stop = timeline.events[end]!
-    const when = isLost
-      ? `before it has written anything for ${name}`
-      : `before it has committed an offset after ${name}, which will be read again`
-    const text = `${nameOf(host)} ${howEnded(stop, trace)} ${when}.`
-    steps.push({ step: { ...stepAt(text, { index: end, event: stop }), source: null }, worth: 9 })
-  }
-  return steps
+  if (!isLost && !isRepeated) return steps
+  const waited = stop.time - read.event.time
+  const after = waited < SOON_US ? '' : ` ${duration(waited)} after the read,`
+  const text = !isLost
+    ? `${howEnded(stop, trace)} before it has committed an offset after ${name}, which will be read again`
+    : isLast
+      ? `is stopped at the end of the trial,${after} and has written nothing${told.where} for ${name}`
+      : `${howEnded(stop, trace)}${after} before it has written anything${told.where} for ${name}`
+  return [...steps, { step: stepAt(`${nameOf(host)} ${text}.`, { index: end, event: stop }), worth: 9 }]
+}
+
+/** A process is done with a record when it has committed it and reads on. @param commit index of an event */
+function endOfHandling(read: Fact<'client-polled'>, commit: number, { timeline: { events } }: ServiceRun): number {
+  const next = events.findIndex(({ host, kind }, at) => at > commit && host === read.event.host && kind === 'polled')
+  return next < 0 ? Infinity : next
 }
 
 /** `process-stopped` of an event; undefined: it is about something else. */
@@ -134,16 +176,18 @@ function endOf({ row }: TimelineEvent, trace: ColumnarTrace): ObservationOf<'pro
   return traced.type === 'observation' && traced.event.kind === 'process-stopped' ? traced.event : undefined
 }
 
-/** Every process shuts down when its trial is over, which explains nothing. */
-function isEnd(event: TimelineEvent, trace: ColumnarTrace): boolean {
-  const end = endOf(event, trace)
-  return end !== undefined && end.reason !== 'shutdown'
+/** When its trial is over, every process gets SIGTERM, and is not started again. */
+function isEndOfTrial(index: number, { timeline: { events }, trace }: ServiceRun): boolean {
+  const { host } = events[index]!
+  const { reason } = endOf(events[index]!, trace)!
+  const isStartedAgain = events.some((event, at) => at > index && event.host === host && event.kind === 'started')
+  return !isStartedAgain && /^(?:shutdown|exit code 0)$|SIGTERM/.test(reason)
 }
 
 function howEnded(event: TimelineEvent, trace: ColumnarTrace): string {
   const { how, reason } = endOf(event, trace)!
-  if (how === 'halt') return `ends (${reason})`
-  return { crash: 'is killed', 'machine-crash': 'loses power', shutdown: 'shuts down' }[how]
+  if (how === 'halt' && reason !== 'shutdown') return `ends (${reason})`
+  return { crash: 'is killed', 'machine-crash': 'loses power', shutdown: 'shuts down', halt: 'shuts down' }[how]
 }
 
 /** What the service logged about the record. */
@@ -155,7 +199,7 @@ function lineSteps({ id }: Case, { timeline, trace, nameOf }: ServiceRun): Ranke
 }
 
 /** Nothing was written, and the next reader goes on behind the record. */
-function conclusion({ name, record, reads, writes }: Case, run: ServiceRun): RankedStep[] {
+function conclusion({ name, record, reads, writes, where }: Case, run: ServiceRun): RankedStep[] {
   const last = reads.at(-1)
   if (last === undefined || writes.length > 0) return []
   const { timeline, trace, nameOf } = run
@@ -167,13 +211,13 @@ function conclusion({ name, record, reads, writes }: Case, run: ServiceRun): Ran
       one.data.partitions.some(span => placeOf(span) === record.partition && span.firstOffset > record.offset),
   )
   const service = /\((.+)\)$/.exec(nameOf(last.event.host))?.[1] ?? nameOf(last.event.host)
-  const never = `${service} never writes anything for ${name}`
+  const never = `${service} never writes anything${where} for ${name}`
   if (next === undefined)
     return [
       { step: { text: `${never}.`, time: null, event: null, operation: null, source: null, isAdded: true }, worth: 9 },
     ]
   const { firstOffset } = next.data.partitions.find(one => placeOf(one) === record.partition)!
-  const text = `${nameOf(next.event.host)} goes on at offset ${firstOffset} of ${record.partition}: ${never}.`
+  const text = `${nameOf(next.event.host)} resumes at offset ${firstOffset} of ${record.partition}: ${never}.`
   return [{ step: stepAt(text, next), worth: 9 }]
 }
 

@@ -12,6 +12,8 @@ export interface ServiceWrite {
   readonly event: TimelineEvent
   /** Where it goes. A write of the same line to the same place is the same work again. */
   readonly work: string
+  /** As findings name it: `topic bills`, `table bills`, `POST https://example.com/bills/{id}`. */
+  readonly place: string
   /** `writes record 17 again: it is stored in bills-0 at offset 7`, after the name of the host. */
   readonly text: (name: string, again: string) => string
   /** False: it had no effect. */
@@ -37,6 +39,7 @@ export function writesFor(id: string, record: RecordPlace, timeline: Timeline, t
       index,
       event,
       work: `${method} ${url.replace(/\?.*/s, '')}`,
+      place: `${method} ${url.replace(/\?.*/s, '').replaceAll(id, '{id}')}`,
       text: (name, again) => `calls ${method} ${url} for ${name}${again}`,
       isDone: true,
     }))
@@ -88,13 +91,15 @@ function storedBy(copy: Copy, sends: readonly Send[]): ServiceWrite[] {
   const { index, event } = send
   const text = (name: string, again: string): string =>
     `writes ${name}${again}: ${FATES[fate](`${partition} at offset ${offset}`)}`
-  return [{ index, event, work: topicOf(partition), text, isDone: fate === 'stored' }]
+  const work = topicOf(partition)
+  return [{ index, event, work, place: `topic ${work}`, text, isDone: fate === 'stored' }]
 }
 
 const unstoredWrite = ({ index, event, places }: Send): ServiceWrite => ({
   index,
   event,
   work: places.map(topicOf).join(' '),
+  place: `topic ${topicOf(places[0]!)}`,
   text: (name, again) => `sends ${name}${again} to ${places.join(', ')}, but no broker stores it`,
   isDone: false,
 })

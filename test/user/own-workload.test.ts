@@ -40,7 +40,7 @@ describe('a consumer that keeps its offsets in its own database', () => {
   it('loses an order when the offset is written first; the message has the token and the report', LONG, async () => {
     const message = await failureOf(runTrials({ workload: careless, ...CRASHES, seeds: 10, shrinkBudget: 5, out }))
     expect(message).toMatch(/^FAIL lost-order/)
-    expect(message).toMatch(/billing crashes/)
+    expect(message).toMatch(/writer crashes/)
     const report = /report +(\S+)/.exec(message)?.[1] ?? ''
     expect(readFileSync(report, 'utf8')).toContain('lost-order')
     const token = tokenIn(message)

@@ -20,7 +20,15 @@ import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
 import { checkDefinition } from './scripts/definition-problems.ts'
 import { DRAINED_LOG, judgeByUser, SQL_DATABASE, type UserCheck } from './scripts/finished-trial.ts'
 import type { PayloadOf } from '../clients/records.ts'
-import { drainForUser, drawSends, feederHosts, feederLabels, feederSpec, type UserTopic, userTopicSpec } from './fed-topics.ts'
+import {
+  drainForUser,
+  drawSends,
+  feederHosts,
+  feederLabels,
+  feederSpec,
+  type UserTopic,
+  userTopicSpec,
+} from './fed-topics.ts'
 import { runScript, type Script, type ScriptSurroundings } from './scripts/run-script.ts'
 import { SCRIPT_ACTIVITY } from './scripts/script-activity.ts'
 import { thrownAt } from './scripts/thrown-at.ts'

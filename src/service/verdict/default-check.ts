@@ -109,8 +109,8 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
       anomaly: 'never-handled',
       title: `Record ${id} of topic ${topic} was never handled: nothing that the service left carries its id.`,
       because:
-        `It is ${name}, and its producer got an acknowledgement. The service left something for ${handled} of ` +
-        `${records.size} records (${listed(where)}), but nothing for this one. ${undeclaredNote(undeclared)}${OWN_CHECK}`,
+        `Kafka acknowledged it, in ${name}. ${handled} of ${records.size} records had a side effect ` +
+        `(${listed(where)}), but this one had none. ${undeclaredNote(undeclared)}${OWN_CHECK}`,
       evidence: { id, record: name, ...namedRecord(record), value },
       records: [namedRecord(record)],
     }
@@ -123,7 +123,7 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
         anomaly: 'handled-twice',
         title: `Record ${id} was handled ${times(same.length)}: ${place} has it ${times(same.length)}.`,
         because:
-          `${record === undefined ? 'It' : `It is ${record.name}, and it`} must be there once. If your service may ` +
+          `${record === undefined ? 'It' : `It is the record in ${record.name}, and`} must be there only once. If your service may ` +
           `repeat work after a failure (at least once), accept it with \`allowed: ['handled-twice']\`.`,
         evidence: {
           id,
@@ -151,7 +151,7 @@ function lostResult(id: number, record: FedRecord, reached: readonly string[], m
       `Record ${id} of topic ${topic} was handled only in part: ` +
       `it is in ${listed(reached)}, but not in ${listed(missed, ' or ')}.`,
     because:
-      `It is ${name}, and its producer got an acknowledgement. Without faults, every record of ${topic} reaches ` +
+      `Kafka acknowledged it, in ${name}. Without faults, every record of ${topic} reaches ` +
       `${missed.length === 1 ? missed[0] : 'these places, or one of them if they exclude each other'}. ${OWN_CHECK}`,
     evidence: { id, record: name, ...namedRecord(record), value, reached, missed },
     records: [namedRecord(record)],

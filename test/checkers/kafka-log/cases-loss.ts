@@ -136,7 +136,7 @@ export const LOSS_CASES: Cases = {
         name: 'the log ends before it',
         history: h => h.sends('a b').fault('every broker restarts').drain('0:a'),
         counts: { unseen: 1 },
-        says: ['record b on orders-0 was never seen', 'ends at offset 0', 'every broker restarts'],
+        says: ['record b on orders-0 was never seen', 'no record after offset 0', 'every broker restarts'],
       },
       {
         name: 'the partition is empty',

@@ -27,7 +27,11 @@ const LOST_METADATA: AnomalyCases = {
       history: h =>
         topics(h.change(4, 'create-topic', topic).fault('the active controller loses power'), { orders: 1 }),
       counts: lost,
-      says: ['Topic refunds was created and does not exist', 'the active controller loses power', 'It is acknowledged'],
+      says: [
+        'Topic refunds was created and does not exist',
+        'the active controller loses power',
+        'The request is acknowledged',
+      ],
     },
     {
       name: 'a partition is absent',

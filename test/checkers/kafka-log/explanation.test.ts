@@ -39,13 +39,13 @@ describe('an explanation', () => {
       evidence: { value: 'a', producer: 'client-1', offsets: [0], highestRead: 0, foundInstead: 'b' },
       steps: [
         { operation: 0, time: 0, text: 'client-1 sends record a to orders-0.' },
-        { operation: 1, time: 1_000, text: 'It is acknowledged at offset 0.' },
+        { operation: 1, time: 1_000, text: 'Record a is acknowledged at offset 0.' },
         { operation: 2, time: 2_000, text: 'Fault: broker 1 loses power.' },
         { operation: 7, time: 7_000, text: 'client-3 reads record b at offset 0 of orders-0.' },
         {
           operation: 7,
           time: 7_000,
-          text: 'client-3 has read orders-0 past offset 0, to 0, and no reader ever got record a.',
+          text: 'client-3 has read orders-0 through offset 0, and no reader ever got record a.',
         },
       ],
       contradiction:
@@ -91,9 +91,9 @@ describe('an explanation', () => {
 
   it('says how a send ended', () => {
     const aborted = only(h => h.send(1, 'a', 'fail').poll(2, '0:a'), 'aborted-read')
-    expect(texts(aborted)[1]).toBe('The send fails, and the record was not written: MESSAGE_TOO_LARGE.')
+    expect(texts(aborted)[1]).toBe('The send fails, and record a was not written: MESSAGE_TOO_LARGE.')
     const unknown = only(h => h.send(1, 'a', 'info').poll(2, '0:a 1:a'), 'duplicate')
-    expect(texts(unknown)[1]).toBe('The outcome is unknown: TIMED_OUT.')
+    expect(texts(unknown)[1]).toBe('The outcome for record a is unknown: TIMED_OUT.')
     const open = only(h => h.send(1, 'a', 'open').poll(2, '0:a 1:a'), 'duplicate')
     expect(texts(open)).toEqual([
       'process 1 sends record a to orders-0.',
@@ -109,8 +109,8 @@ describe('an explanation', () => {
     expect(texts(same)).toEqual([
       'process 1 sends record a to orders-0.',
       'process 1 sends record b to orders-0.',
-      'It is acknowledged at offset 5.',
-      'It is acknowledged at offset 4.',
+      'Record a is acknowledged at offset 5.',
+      'Record b is acknowledged at offset 4.',
     ])
   })
 

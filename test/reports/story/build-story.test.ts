@@ -63,7 +63,7 @@ describe('the story of a defect', () => {
     const text = textOf(await storyOf('kafka-5494-duplicate-window'))
     expect(text).toContain('after REQUEST_TIMED_OUT')
     expect(text).toContain('OUT_OF_ORDER_SEQUENCE_NUMBER')
-    expect(text).toContain('client-1 numbers its batches for orders-0 anew, under epoch 1 instead of 0')
+    expect(text).toContain('client-1 bumps its epoch from 0 to 1 and resets its sequences for orders-0')
   })
 
   it('tells of the new leader of a share-partition', async () => {

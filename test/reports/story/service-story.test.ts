@@ -13,20 +13,20 @@ const BILL = '{"order":1000017,"amount":12}'
 const HOSTS = ['client-3', 'client-4']
 
 /** Steps without those of brokers, with the line of the user's code where there is one. */
-function told(run: ServiceTrace, title: string): string[] {
-  return runOf(run, title)
+function told(run: ServiceTrace, title: string, evidence: Finding['evidence'] = { id: 1_000_017 }): string[] {
+  return runOf(run, title, SMALL.workload, evidence)
     .story.filter(({ text }) => !text.startsWith('broker'))
     .map(({ text, source }) => (source === null ? text : `${text} ${source}`))
 }
 
-function runOf({ trace }: ServiceTrace, title: string, workload = SMALL.workload) {
+function runOf({ trace }: ServiceTrace, title: string, workload = SMALL.workload, evidence: Finding['evidence'] = {}) {
   const finding: Finding = {
     anomaly: 'never-handled',
     checker: workload,
     status: 'bad',
     title,
     guarantee: null,
-    evidence: { id: 1_000_017 },
+    evidence,
     steps: [],
     contradiction: '',
   }
@@ -45,7 +45,7 @@ describe('the story of a service', () => {
       .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
     expect(told(run, 'Record 1000017 of topic orders was never handled.')).toEqual([
       'client-3 (billing) reads record 1000017, at offset 4 of orders-0.',
-      'client-3 (billing) asks to commit offset 5 of orders-0, and gets no answer. billing.js:20',
+      'client-3 (billing) asks to commit offset 5 of orders-0, and gets no response. billing.js:20',
       'client-3 (billing) is killed before it has written anything for record 1000017.',
       'billing never writes anything for record 1000017.',
     ])
@@ -115,7 +115,7 @@ describe('the story of a service', () => {
       'client-3 (billing) loses power before it has committed an offset after record 1000017, which will be read again.',
       'client-4 (billing) reads record 1000017 again, at offset 4 of orders-0.',
       'client-4 (billing) writes record 1000017 again: it is stored in bills-0 at offset 7. billing.js:12',
-      'client-4 (billing) asks to commit offset 5 of orders-0 by itself, and gets no answer.',
+      'client-4 (billing) asks to commit offset 5 of orders-0 automatically, and gets no response.',
     ])
   })
 
@@ -202,7 +202,7 @@ describe('the story of a service', () => {
       .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
       .query(1_300_000, 'client-3', 'select 1', 'SELECT 1')
     expect(told(run, 'Record 1000017 was never handled.')).toContain(
-      `client-3 (billing) writes record 1000017 to its database, but gets no answer: ${insert}. billing.js:14`,
+      `client-3 (billing) writes record 1000017 to its database, but gets no response: ${insert}. billing.js:14`,
     )
   })
 
@@ -247,7 +247,7 @@ describe('the story of a service', () => {
     [
       null,
       'it is stored in bills-0 at offset 7, but its transaction is never committed',
-      'asks to commit offset 5 of orders-0 in a transaction, and learns of no end of it',
+      'asks to commit offset 5 of orders-0 in a transaction, and never learns how it ends',
     ],
   ] as const)('tells how the transaction ended that has the write and the offset: %s', (phase, write, commit) => {
     const transaction = { transactionalId: 'billing-1', producerId: 9, producerEpoch: 0 }
@@ -314,5 +314,71 @@ describe('the story of a service', () => {
     expect(told(run, 'Record 1000017 was never handled.')).toContain(
       'No client of the workload ever reads record 1000017.',
     )
+  })
+})
+
+describe('the cause in the story of a service', () => {
+  const LOST = 'Record 1000017 of topic orders was never handled.'
+  const read = (): ServiceTrace =>
+    new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
+  const insert = (table: string): string => `INSERT INTO ${table} VALUES (1000017)`
+  const crash = { kind: 'process-stopped', how: 'crash', reason: 'killed' } as const
+  const having = (story: readonly string[], part: string): string[] => story.filter(text => text.includes(part))
+
+  it('is the repeated statement on the table that has the record twice', () => {
+    const run = read()
+    for (const time of [1_100_000, 2_100_000])
+      ['audit', 'public."Events"', 'alerts'].forEach((table, nth) =>
+        run.query(time + nth * 10_000, 'client-3', insert(table), 'INSERT 0 1'),
+      )
+    const writes = having(told(run, 'Record 1000017 was handled twice.', { place: 'table Events' }), 'INSERT')
+    expect(writes.map(text => [text.includes('Events'), text.includes('again')])).toEqual([
+      [true, false],
+      [true, true],
+    ])
+  })
+
+  it('is the crash between a marker and the write that it hides', () => {
+    const run = read().query(1_100_000, 'client-3', insert('seen'), 'INSERT 0 1').observe(1_200_000, 'client-3', crash)
+    const story = told(run, 'Record 1000017 was handled only in part.', { missed: ['table bills'] })
+    expect(having(story, 'INTO seen')).toHaveLength(1)
+    expect(having(having(story, 'killed'), 'table bills')).toHaveLength(1)
+  })
+
+  it('is a failed statement without the id, not that of another record, and no crash long after it', () => {
+    const failed = {
+      kind: 'service-query-ended',
+      id: 1,
+      result: '',
+      error: '57P01',
+      isOpen: false,
+      source: null,
+    } as const
+    const run = read()
+      .query(1_050_000, 'client-3', 'INSERT INTO bills VALUES (1000016)', null)
+      .query(1_100_000, 'client-3', 'SELECT * FROM prices', null)
+      .observe(1_101_000, 'client-3', failed)
+      .commit(1_200_000, 'client-3', 5, null)
+      .observe(8_000_000, 'client-3', crash)
+    const story = told(run, LOST)
+    expect(having(having(story, 'FROM prices'), '57P01')).toHaveLength(1)
+    expect([...having(story, '1000016'), ...having(story, 'killed')]).toEqual([])
+  })
+
+  it('is the logged error if the database could not be reached', () => {
+    const run = read()
+      .observe(1_100_000, 'client-3', { kind: 'service-wrote', line: 'connect ECONNREFUSED postgres:5432' })
+      .commit(1_200_000, 'client-3', 5, null)
+    expect(having(told(run, LOST), 'ECONNREFUSED')).toHaveLength(1)
+  })
+
+  it('is the restart or the end of the trial for work that waits in a timer', () => {
+    const stopped = (): ServiceTrace =>
+      read()
+        .commit(1_100_000, 'client-3', 5, null)
+        .observe(9_000_000, 'client-3', { kind: 'process-stopped', how: 'shutdown', reason: 'shutdown' })
+    expect(having(having(told(stopped(), LOST), 'end of the trial'), '8 s')).toHaveLength(1)
+    const restarted = stopped().observe(9_500_000, 'client-3', { kind: 'process-started', wiped: false })
+    expect(having(having(told(restarted, LOST), 'shuts down'), '8 s')).toHaveLength(1)
   })
 })

@@ -1,0 +1,47 @@
+/** What failed in a process of a service while it had a record that it then did not write. */
+import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
+import type { Timeline } from '../../src/trace/timeline/timeline.ts'
+import type { Query } from './service-queries.ts'
+import { stepAt, type StoryStep } from './story.ts'
+import { type Fact, factsOf, processOf } from './user-facts.ts'
+
+export interface Handling {
+  readonly id: string
+  readonly read: Fact<'client-polled'>
+  /** Index of the event with which the process was done with the record. */
+  readonly until: number
+  readonly queries: readonly Query[]
+}
+
+const RECORD_IDS = /(?<!\d)1\d{6}(?!\d)/g
+const TELLS_OF_ERROR = /error|fail|exception|ECONN|ETIMEDOUT|timeout|terminated/i
+/** Kafka's clients log the errors that they retry by themselves. */
+const OF_KAFKA_CLIENT = /"logger":\s*"kafkajs"/
+
+/**
+ * The first statement that failed, such as a BEGIN or a lookup. Without a connection there is no statement: then the
+ * first error in the log. What carries only the ids of other records belongs to those.
+ *
+ * @param name of the host
+ */
+export function failureStep(
+  name: string,
+  { id, read, until, queries }: Handling,
+  timeline: Timeline,
+  trace: ColumnarTrace,
+): StoryStep | undefined {
+  const isDuring = (one: Pick<Query, 'index' | 'event' | 'incarnation'>, text: string): boolean =>
+    one.index > read.index &&
+    one.index < until &&
+    processOf(one) === processOf(read) &&
+    (text.match(RECORD_IDS)?.includes(id) ?? true)
+  const failed = queries.find(one => one.end?.data.error !== null && isDuring(one, one.data.sql))
+  if (failed !== undefined) {
+    const outcome = failed.end === undefined ? 'no response' : `the error ${failed.end.data.error}`
+    return stepAt(`${name} gets ${outcome} from its database: ${failed.data.sql}.`, failed.index, failed.event)
+  }
+  const logged = factsOf('service-wrote', 'note', timeline, trace).find(
+    one => isDuring(one, one.data.line) && TELLS_OF_ERROR.test(one.event.text) && !OF_KAFKA_CLIENT.test(one.data.line),
+  )
+  return logged && stepAt(`${name} ${logged.event.text.replace(/\.$/, '')}.`, logged.index, logged.event)
+}
