@@ -181,7 +181,7 @@ function isEndOfTrial(index: number, { timeline: { events }, trace }: ServiceRun
   const { host } = events[index]!
   const { reason } = endOf(events[index]!, trace)!
   const isStartedAgain = events.some((event, at) => at > index && event.host === host && event.kind === 'started')
-  return !isStartedAgain && /^(?:shutdown|exit code 0)$|SIGTERM/.test(reason)
+  return !isStartedAgain && reason === 'shutdown'
 }
 
 function howEnded(event: TimelineEvent, trace: ColumnarTrace): string {

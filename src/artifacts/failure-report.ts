@@ -102,17 +102,7 @@ export function describeRun(
   trace: ColumnarTrace,
 ): TracedRun {
   const { plan, token, expected } = request
-  const finding =
-    result.findings.find(
-      other =>
-        request.finding !== undefined &&
-        other.anomaly === request.finding.anomaly &&
-        other.status === request.finding.status &&
-        other.isClusterBug === request.finding.isClusterBug,
-    ) ??
-    request.finding ??
-    request.choose?.(result.findings) ??
-    result.findings.find(({ status }) => status === 'bad')
+  const finding = findingOf(request, result)
   // The report of a valid run explains the known issue of Kafka that it showed, if any.
   const known = result.findings.find(({ status }) => status === 'known')
   // The report of a session is also about anomalies that its settings allow.
@@ -166,6 +156,22 @@ export function describeRun(
   const { checkers } = request
   const given = { ...(file === undefined ? {} : { file }), ...(checkers === undefined ? {} : { checkers }) }
   return { plan, token, home, result, finding, trace, timeline, story, model, userCode, ...given }
+}
+
+/** The finding of this run that the request asks for. */
+function findingOf(request: ReportRequest, result: TrialResult): Finding | undefined {
+  return (
+    result.findings.find(
+      other =>
+        request.finding !== undefined &&
+        other.anomaly === request.finding.anomaly &&
+        other.status === request.finding.status &&
+        other.isClusterBug === request.finding.isClusterBug,
+    ) ??
+    request.finding ??
+    request.choose?.(result.findings) ??
+    result.findings.find(({ status }) => status === 'bad')
+  )
 }
 
 type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file'>
