@@ -1,76 +1,94 @@
 /**
- * Tests the README and the pages below docs/: tables match the output of the commands, links have valid targets, and
- * every page is linked.
+ * Tests the README and the manual: links lead somewhere, generated parts are up to date, and examples compile.
+ * `npm run check:docs` runs their commands.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, normalize } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { describe, expect, it } from 'vitest'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { publicExports } from '../scripts/docs/api-reference.ts'
+import { brokenLinks, codeBlocks, exists, linksOf, markdownFiles, readPage, ROOT } from '../scripts/docs/markdown.ts'
+import { stalePages } from '../scripts/docs/reference.ts'
 import { REPORTER_NAMES } from '../src/cli/reporters/index.ts'
 import { KNOWN_ISSUES } from '../src/config/known-issues/known-issues.ts'
+import { LONG } from './long.ts'
 
-const ROOT = fileURLToPath(new URL('..', import.meta.url))
-const DOCS = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
-  .filter(name => name.endsWith('.md'))
-  .map(name => `docs/${name}`)
-const PAGES: ReadonlyMap<string, string> = new Map(
-  ['README.md', ...DOCS].map(page => [page, readFileSync(join(ROOT, page), 'utf8')]),
-)
+const PAGES: ReadonlyMap<string, string> = new Map(markdownFiles().map(path => [path, readPage(path)]))
 
-/** Targets of links and pictures, except in code. */
-function linksOf(text: string): string[] {
-  const prose = text.replace(/^```[\s\S]*?^```$/gm, '').replace(/`[^`\n]*`/g, '')
-  return [...prose.matchAll(/\]\(([^()\s]+(?:\([^()\s]*\)[^()\s]*)*)\)/g)].map(match => match[1]!)
-}
-
-/** Anchors as GitHub derives them from headings. */
-function anchorsOf(text: string): string[] {
-  return [...text.matchAll(/^#+ (.+)$/gm)].map(([, heading]) =>
-    heading!
-      .toLowerCase()
-      .replace(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-'),
-  )
-}
-
-/** Relative links of a page without a valid target. */
-function brokenLinks(page: string, text: string): string[] {
-  return linksOf(text)
-    .filter(link => !/^https?:/.test(link))
-    .filter(link => {
-      const [path, anchor] = link.split('#') as [string, string | undefined]
-      const target = path === '' ? page : normalize(join(dirname(page), path))
-      return (
-        !existsSync(join(ROOT, target)) ||
-        (anchor !== undefined && !anchorsOf(PAGES.get(target) ?? '').includes(anchor))
-      )
-    })
-}
-
-describe('the README and docs/', () => {
+describe('Markdown files', () => {
   it('have only links that lead somewhere', () => {
-    for (const [page, text] of PAGES) expect(brokenLinks(page, text), page).toEqual([])
-    expect(
-      brokenLinks(
-        'README.md',
-        '[a](docs/nowhere.md) [b](docs/guides/histories.md#nothing) [c](#nothing) [d](docs/guides/histories.md#bounds)',
-      ),
-    ).toHaveLength(3)
+    expect([...PAGES].flatMap(([path, page]) => brokenLinks(path, page).map(link => `${path}: ${link}`))).toEqual([])
+    const wrong = ['nowhere.md', 'guides/histories.md#nothing', '#nothing', '../package.json#name']
+    const page = [...wrong, 'guides/histories.md#bounds', '#checkers'].map(link => `[a](${link})`).join(' ')
+    expect(brokenLinks('docs/benchmarks.md', page)).toEqual(wrong)
   })
 
+  it('are there when the source names them', () => {
+    const folders = ['src', 'checkers', 'workloads', 'reports', 'bench', 'scripts', ':!*engine.mjs']
+    const pattern = String.raw`(^|[ (.]/?)docs/[a-z/-]+\.md`
+    const { stdout, status } = spawnSync('git', ['grep', '-ohE', pattern, '--', ...folders], { cwd: ROOT })
+    // A copy of the sources without git has no list of files.
+    const named = status === 0 ? String(stdout).match(/docs\/.*/g)! : []
+    expect(named.filter(path => !exists(path))).toEqual([])
+  })
+})
+
+describe('the reference', () => {
+  it('is what `npm run docs` writes', async () => {
+    const outdated = 'docs/reference/faults.md'
+    expect([...(await stalePages()).keys()], 'run `npm run docs`').toEqual([])
+    const stale = await stalePages(path => readPage(path).replace('| `swizzle` |', '| `swirl` |'))
+    expect([...stale]).toEqual([[outdated, PAGES.get(outdated)]])
+  })
+
+  it('has an example for every function, class and constant', () => {
+    const values = publicExports().filter(({ kind }) => kind !== 'type')
+    const without = values.filter(
+      ({ name, doc }) => !name.startsWith('Async') && !doc.tags.some(tag => tag.name === 'example'),
+    )
+    expect(values.length).toBeGreaterThan(10)
+    expect(without.map(({ name }) => name)).toEqual([])
+  })
+
+  it('reproduces each known issue by plans that show a known anomaly, or by a test', () => {
+    for (const { plans = [], test } of KNOWN_ISSUES) {
+      if (test !== undefined) expect(existsSync(join(ROOT, test)), test).toBe(true)
+      for (const name of plans) {
+        const { known } = JSON.parse(readPage(`test/corpus/${name}.trial.json`)).expect as { known: string[] }
+        expect(known.length, name).toBeGreaterThan(0)
+      }
+    }
+  })
+})
+
+describe('the README and the manual', () => {
   it('have every page in the README', () => {
     const linked = linksOf(PAGES.get('README.md')!)
-    for (const page of DOCS) expect(linked).toContain(page)
+    expect(markdownFiles('docs').filter(page => !linked.includes(page))).toEqual([])
   })
 
-  it('have the tables that the commands print (`npm run docs` writes them)', () => {
-    for (const things of ['faults', 'apis'])
-      expect(PAGES.get('README.md')).toContain(`<!-- trial list ${things} --markdown -->\n\n| `)
-    const check = spawnSync(process.execPath, [join(ROOT, 'scripts/write-doc-tables.mjs'), '--check'], {
-      encoding: 'utf8',
-    })
-    expect(check).toMatchObject({ status: 0, stdout: '', stderr: '' })
+  it('have examples that compile with the published types', LONG, () => {
+    const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-examples-'))
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+    mkdirSync(join(folder, 'node_modules'))
+    symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'))
+    for (const name of ['@types', 'vitest'])
+      symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name))
+    const files = [...PAGES].flatMap(([path, page]) =>
+      codeBlocks(page)
+        .filter(({ language, code }) => language === 'ts' && /^import .* from 'kafka-trial/m.test(code))
+        .map(({ code }, index) => {
+          const file = `${path.replace(/\W/g, '-')}-${index + 1}.mts`
+          writeFileSync(join(folder, file), code)
+          return file
+        }),
+    )
+    expect(files.length).toBeGreaterThan(12)
+    const flags = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', 'node']
+    const compiler = join(ROOT, 'node_modules/typescript/bin/tsc')
+    const run = spawnSync(process.execPath, [compiler, ...flags, ...files], { cwd: folder, encoding: 'utf8' })
+    expect(run).toMatchObject({ stdout: '', status: 0 })
   })
 
   it('have every reporter in a table', () => {
@@ -118,10 +136,5 @@ describe('the README and docs/', () => {
       ['docs/guides/ci.md', 'kafka-trial.yml'],
     ] as const)
       expect(PAGES.get(page)).toContain(`\n${readFileSync(join(ROOT, 'examples', name), 'utf8')}\`\`\`\n`)
-  })
-
-  it('tell of every known issue', () => {
-    for (const { id } of KNOWN_ISSUES)
-      expect(PAGES.get('docs/reference/known-issues.md')).toMatch(new RegExp(`^\\| \\[?${id}\\b`, 'm'))
   })
 })

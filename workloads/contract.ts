@@ -150,6 +150,7 @@ export interface UserCode {
   readonly firstId: number
 }
 
+/** What runs in a trial, and how it is checked. Users make one with `defineService` or `defineWorkload`. */
 export interface Workload {
   readonly name: string
   readonly describes: string

@@ -8,7 +8,7 @@ export function wrongShape(operation: Operation, what: string): TrialError {
   return new TrialError(
     'input',
     `operation ${operation.index}: ${operation.f}: ${what}.`,
-    'See docs/guides/histories.md for the formats.',
+    'See docs/reference/history-formats.md for the formats.',
   )
 }
 

@@ -17,17 +17,30 @@ import { infosOf, type LinearizabilityResult, type Witness, witnessOf } from './
 import type { Limits } from './search-result.ts'
 import { Transitions } from './transitions.ts'
 
+/** The model, and the limits of the search. */
 export interface LinearizabilityOptions {
   readonly model: Model
-  /** `auto`: a monitor if its conditions hold, otherwise the search. */
+  /**
+   * `auto`: a monitor if its conditions hold, otherwise the search.
+   * @default 'auto'
+   */
   readonly engine?: Engine
-  /** Search steps for the whole history; each step places one operation. */
+  /**
+   * Search steps for the whole history; each step places one operation.
+   * @default 100_000_000
+   */
   readonly budget?: number
   /** Called regularly; true ends the check with `unknown`. */
   readonly deadline?: () => boolean
-  /** Values are `[key value]` tuples, as in Jepsen's independent workloads. */
+  /**
+   * Values are `[key value]` tuples, as in Jepsen's independent workloads.
+   * @default false
+   */
   readonly independent?: boolean
-  /** What the object holds at the start; for several keys an object with their values, or one value for all. */
+  /**
+   * What the object holds at the start; for several keys an object with their values, or one value for all.
+   * @default the model's `init`
+   */
   readonly initial?: Json
 }
 
@@ -35,7 +48,22 @@ export const DEFAULT_BUDGET = 100_000_000
 const COUNTEREXAMPLES_KEPT = 8
 const OPERATIONS_BETWEEN_LOOKS = 16_384
 
-/** Throws TrialError('input') if the history does not fit the model. */
+/**
+ * Checks whether one order of the operations that respects real time is legal for the model.
+ * @throws TrialError('input') if the history does not fit the model
+ * @example
+ * ```ts
+ * import { checkLinearizability, MODELS, type Operation } from 'kafka-trial'
+ *
+ * const history: Operation[] = [
+ *   { index: 0, time: 0, process: 0, type: 'invoke', f: 'write', value: 1 },
+ *   { index: 1, time: 1, process: 0, type: 'ok', f: 'write', value: 1 },
+ *   { index: 2, time: 2, process: 1, type: 'invoke', f: 'read', value: null },
+ *   { index: 3, time: 3, process: 1, type: 'ok', f: 'read', value: null },
+ * ]
+ * checkLinearizability(history, { model: MODELS['register']! }).verdict // 'invalid'
+ * ```
+ */
 export function checkLinearizability(
   history: Iterable<Operation>,
   options: LinearizabilityOptions,
@@ -45,7 +73,19 @@ export function checkLinearizability(
   return check.finish()
 }
 
-/** For a history that is read piece by piece: `add` every operation, then `finish`. */
+/**
+ * For a history that is read piece by piece: `add` every operation, then `finish`.
+ * @example
+ * ```ts
+ * import { LinearizabilityCheck, MODELS, type Operation } from 'kafka-trial'
+ *
+ * export async function verdictOf(operations: AsyncIterable<Operation>): Promise<string> {
+ *   const check = new LinearizabilityCheck({ model: MODELS['cas-register']! })
+ *   for await (const operation of operations) check.add(operation)
+ *   return check.finish().verdict
+ * }
+ * ```
+ */
 export class LinearizabilityCheck {
   private readonly table: OperationTable
   private readonly options: LinearizabilityOptions

@@ -17,6 +17,15 @@ export const LINEARIZABLE = 'linearizable'
 const PREFIX_SHOWN = 64
 const STATES_SHOWN = 3
 
+/**
+ * Wraps a model as a checker, whose findings have explanations like those of `trial check`.
+ * @example
+ * ```ts
+ * import { linearizabilityChecker, MODELS } from 'kafka-trial'
+ *
+ * export const checker = linearizabilityChecker(MODELS['register']!, { independent: true })
+ * ```
+ */
 export function linearizabilityChecker(model: Model, options: Omit<LinearizabilityOptions, 'model'> = {}): Checker {
   const begin = ({ guarantees, limits, independent, isExplained, explainedUpTo = 0 }: CheckContext): HistoryCheck => {
     const check = new LinearizabilityCheck({

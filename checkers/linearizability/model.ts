@@ -2,13 +2,6 @@
  * A sequential specification: an initial state and one pure step function. Users write only this to check a system of
  * their own. `checkLinearizability` looks for one order of the operations that respects real time and in which every
  * step is legal (Herlihy and Wing 1990).
- *
- *   const stack: Model<readonly Json[]> = {
- *     name: 'stack', describes: 'last in, first out', functions: ['push', 'pop'], init: [],
- *     step: (state, { f, value }, output) => f === 'push' ? [true, [...state, value]]
- *       : state.length === 0 ? [output === null, state]
- *       : [output === undefined || sameValue(output, state.at(-1)!), state.slice(0, -1)],
- *   }
  */
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { Json } from '../../src/history/operation.ts'
@@ -23,6 +16,24 @@ export interface Call {
 /** The result of an operation; `undefined`: unknown. Such an operation may take effect at any later time, or never. */
 export type Output = Json | undefined
 
+/**
+ * A sequential specification: an initial state and a pure step function.
+ * @example
+ * ```ts
+ * import { type Json, type Model, sameValue } from 'kafka-trial'
+ *
+ * export const stack: Model<readonly Json[]> = {
+ *   name: 'stack',
+ *   describes: 'last in, first out',
+ *   functions: ['push', 'pop'],
+ *   init: [],
+ *   step(state, { f, value }, output) {
+ *     if (f === 'push') return [true, [...state, value]]
+ *     return [output === undefined || sameValue(output, state.at(-1) ?? null), state.slice(0, -1)]
+ *   },
+ * }
+ * ```
+ */
 export interface Model<State = any> {
   readonly name: string
   readonly describes: string
@@ -36,9 +47,15 @@ export interface Model<State = any> {
   step(state: State, call: Call, output: Output): readonly [ok: boolean, next: State]
   /** Replaces `step` if one operation may lead to several states, such as taking an unknown element out of a bag. */
   branches?(state: State, call: Call, output: Output): readonly State[]
-  /** Equal states have equal hashes. Default: the state as JSON with sorted keys. */
+  /**
+   * Equal states have equal hashes.
+   * @default the state as JSON with sorted keys
+   */
   hash?(state: State): string | number
-  /** Returns whether two states of equal hash are equal. Default: always. */
+  /**
+   * Returns whether two states of equal hash are equal.
+   * @default always
+   */
   equal?(a: State, b: State): boolean
   /**
    * False for calls that never change a state. The search places such a read as soon as it is legal, and need not try
@@ -46,7 +63,7 @@ export interface Model<State = any> {
    */
   changes?(call: Call): boolean
   /**
-   * The key of a call. Operations on different keys are independent, so each key is judged separately
+   * The key of a call. Operations on different keys are independent, so each key is checked separately
    * (P-compositionality).
    */
   partition?(call: Call): Json
@@ -74,7 +91,15 @@ function textOf(value: Json): string {
   return text.length > SHOWN ? `${text.slice(0, SHOWN)}...` : text
 }
 
-/** Returns whether two values are equal as JSON. Users' models can import it from the package. */
+/**
+ * Returns whether two values are equal as JSON, whatever the order of their keys.
+ * @example
+ * ```ts
+ * import { sameValue } from 'kafka-trial'
+ *
+ * sameValue({ a: 1, b: 2 }, { b: 2, a: 1 }) // true
+ * ```
+ */
 export function sameValue(a: Json, b: Json): boolean {
   if (a === b) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false

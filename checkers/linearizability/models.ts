@@ -12,6 +12,15 @@ import { uniqueIds } from './models/unique-ids.ts'
 import { unorderedQueue } from './models/unordered-queue.ts'
 import type { Model } from './model.ts'
 
+/**
+ * The built-in models, by the names that `trial check --model` accepts.
+ * @example
+ * ```ts
+ * import { MODELS } from 'kafka-trial'
+ *
+ * Object.keys(MODELS) // ['register', 'cas-register', ...]
+ * ```
+ */
 export const MODELS: { readonly [name: string]: Model } = {
   // Without a prototype, `constructor` and similar names find no model.
   __proto__: null as never,

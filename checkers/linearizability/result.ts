@@ -7,6 +7,7 @@ import { AT_START } from './initial-values.ts'
 import { describeCall } from './model.ts'
 import { NEVER, type OperationTable } from './operation-table.ts'
 
+/** An operation in a counterexample. */
 export interface OperationInfo {
   readonly index: number
   readonly process: number
@@ -18,6 +19,7 @@ export interface OperationInfo {
   readonly text: string
 }
 
+/** Why no order explains a history. */
 export interface Counterexample {
   /** The independent key; null if there is only one object. */
   readonly key: Json
@@ -67,6 +69,7 @@ export interface Explored {
   readonly decidedPartitions: number
 }
 
+/** The verdict of `checkLinearizability`, with its evidence. */
 export interface LinearizabilityResult {
   readonly verdict: 'valid' | 'invalid' | 'unknown'
   readonly model: string

@@ -12,6 +12,15 @@ export type TrialErrorCode =
   | 'nothing-run'
   | 'internal'
 
+/**
+ * A problem that the user can act on: one sentence, a hint, and a code that decides the exit code.
+ * @example
+ * ```ts
+ * import { TrialError } from 'kafka-trial'
+ *
+ * export const hintOf = (error: unknown) => (error instanceof TrialError ? error.hint : undefined)
+ * ```
+ */
 export class TrialError extends Error {
   override readonly name = 'TrialError'
   readonly code: TrialErrorCode

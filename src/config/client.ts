@@ -6,16 +6,28 @@ import type { CompressionType } from '../base/compression-type.ts'
 
 /** Settings of all clients. */
 export interface CommonClientConfig {
+  /** @default ''; in a trial the host name */
   readonly clientId: string
-  /** Hosts for bootstrapping; the port is the broker port. */
+  /**
+   * Hosts for bootstrapping; the port is the broker port.
+   * @default []; in a trial all brokers
+   */
   readonly bootstrapServers: readonly string[]
+  /** @default null */
   readonly clientRack: string | null
+  /** @default 300_000; in a trial 1_500 */
   readonly metadataMaxAgeMs: Millis
+  /** @default 30_000; in a trial a time that fits its cluster */
   readonly requestTimeoutMs: Millis
+  /** @default 100; in a trial 20 */
   readonly retryBackoffMs: Millis
+  /** @default 1_000; in a trial 200 */
   readonly retryBackoffMaxMs: Millis
+  /** @default 50; in a trial 20 */
   readonly reconnectBackoffMs: Millis
+  /** @default 1_000; in a trial 200 */
   readonly reconnectBackoffMaxMs: Millis
+  /** @default 10_000; in a trial a time that fits its cluster */
   readonly socketConnectionSetupTimeoutMs: Millis
 }
 
@@ -32,24 +44,47 @@ const COMMON = {
   socketConnectionSetupTimeoutMs: 10_000,
 } as const
 
+/** Settings of `context.producer()`. */
 export interface ProducerConfig extends CommonClientConfig {
-  /** -1: all. */
+  /**
+   * -1: all.
+   * @default -1
+   */
   readonly acks: 0 | 1 | -1
+  /** @default 2_147_483_647 */
   readonly retries: number
+  /** @default true */
   readonly enableIdempotence: boolean
+  /** @default 5 */
   readonly maxInFlightRequestsPerConnection: number
+  /** @default 120_000; in a trial a time that fits its cluster */
   readonly deliveryTimeoutMs: Millis
+  /** @default 5 */
   readonly lingerMs: Millis
+  /** @default 16_384 */
   readonly batchSize: number
+  /** @default 33_554_432 */
   readonly bufferMemory: number
+  /** @default 60_000; in a trial a time that fits its cluster */
   readonly maxBlockMs: Millis
+  /** @default 1_048_576 */
   readonly maxRequestSize: number
+  /** @default 'none' */
   readonly compressionType: CompressionType
-  /** `default`: murmur2 of the key, else sticky (KIP-794). `round-robin`: RoundRobinPartitioner, ignores keys. */
+  /**
+   * `default`: murmur2 of the key, else sticky (KIP-794). `round-robin`: RoundRobinPartitioner, ignores keys.
+   * @default 'default'
+   */
   readonly partitioner: 'default' | 'round-robin'
-  /** Makes the producer transactional; requires idempotence. */
+  /**
+   * Makes the producer transactional; requires idempotence.
+   * @default null
+   */
   readonly transactionalId: string | null
-  /** After this time the coordinator aborts an open transaction and fences the producer. */
+  /**
+   * After this time the coordinator aborts an open transaction and fences the producer.
+   * @default 60_000; in a trial a time that fits its cluster
+   */
   readonly transactionTimeoutMs: Millis
 }
 
@@ -73,33 +108,62 @@ export const DEFAULT_PRODUCER_CONFIG: ProducerConfig = Object.freeze({
 
 export type PartitionAssignmentStrategy = 'range' | 'roundrobin' | 'sticky' | 'cooperative-sticky'
 
+/** Settings of `context.consumer()`. */
 export interface ConsumerConfig extends CommonClientConfig {
-  /** null: no group; positions start according to auto.offset.reset. */
+  /**
+   * null: no group; positions start according to auto.offset.reset.
+   * @default null
+   */
   readonly groupId: string | null
-  /** Makes the consumer a static member (KIP-345), which stays in the group when it closes. */
+  /**
+   * Makes the consumer a static member (KIP-345), which stays in the group when it closes.
+   * @default null
+   */
   readonly groupInstanceId: string | null
+  /** @default 'classic' */
   readonly groupProtocol: 'classic' | 'consumer'
+  /** @default 45_000; in a trial a time that fits its cluster */
   readonly sessionTimeoutMs: Millis
+  /** @default 3_000; in a trial a time that fits its cluster */
   readonly heartbeatIntervalMs: Millis
+  /** @default 300_000; in a trial a time that fits its cluster */
   readonly maxPollIntervalMs: Millis
+  /** @default true */
   readonly enableAutoCommit: boolean
+  /** @default 5_000 */
   readonly autoCommitIntervalMs: Millis
-  /** Classic protocol only; in order of preference. */
+  /**
+   * Classic protocol only; in order of preference.
+   * @default ['range', 'cooperative-sticky']
+   */
   readonly partitionAssignmentStrategy: readonly PartitionAssignmentStrategy[]
-  /** KIP-848: name of the assignor on the broker; null: the broker's default. */
+  /**
+   * KIP-848: name of the assignor on the broker; null: the broker's default.
+   * @default null
+   */
   readonly groupRemoteAssignor: string | null
+  /** @default 'read_uncommitted' */
   readonly isolationLevel: 'read_uncommitted' | 'read_committed'
+  /** @default 'latest'; in a trial 'earliest' */
   readonly autoOffsetReset: 'earliest' | 'latest' | 'none'
+  /** @default 1 */
   readonly fetchMinBytes: number
+  /** @default 52_428_800 */
   readonly fetchMaxBytes: number
+  /** @default 500; in a trial 100 */
   readonly fetchMaxWaitMs: Millis
+  /** @default 1_048_576 */
   readonly maxPartitionFetchBytes: number
+  /** @default 500 */
   readonly maxPollRecords: number
+  /** @default true */
   readonly checkCrcs: boolean
+  /** @default 60_000 */
   readonly defaultApiTimeoutMs: Millis
   /**
    * Unlike Kafka: always read from this broker, as kafka-replica-verification does, even if it is not the leader. null:
    * read from the leader, or from the follower that it names (KIP-392).
+   * @default null
    */
   readonly readReplica: number | null
 }
@@ -134,15 +198,25 @@ export interface ShareConsumerConfig extends CommonClientConfig {
   /**
    * `implicit`: the next poll accepts all records of the previous poll. `explicit`: the application acknowledges each
    * record.
+   * @default 'implicit'
    */
   readonly shareAcknowledgementMode: 'implicit' | 'explicit'
-  /** KIP-1206: acquire whole batches, or never more than max.poll.records. */
+  /**
+   * KIP-1206: acquire whole batches, or never more than max.poll.records.
+   * @default 'batch_optimized'
+   */
   readonly shareAcquireMode: 'batch_optimized' | 'record_limit'
+  /** @default 1 */
   readonly fetchMinBytes: number
+  /** @default 52_428_800 */
   readonly fetchMaxBytes: number
+  /** @default 500; in a trial 100 */
   readonly fetchMaxWaitMs: Millis
+  /** @default 500 */
   readonly maxPollRecords: number
+  /** @default true */
   readonly checkCrcs: boolean
+  /** @default 60_000 */
   readonly defaultApiTimeoutMs: Millis
 }
 
@@ -158,8 +232,11 @@ export const DEFAULT_SHARE_CONSUMER_CONFIG: Omit<ShareConsumerConfig, 'groupId'>
   defaultApiTimeoutMs: 60_000,
 })
 
+/** Settings of `context.admin()`. */
 export interface AdminConfig extends CommonClientConfig {
+  /** @default 60_000 */
   readonly defaultApiTimeoutMs: Millis
+  /** @default 2_147_483_647 */
   readonly retries: number
 }
 

@@ -9,8 +9,10 @@
 export type OperationType = 'invoke' | 'ok' | 'fail' | 'info'
 export type Process = number | 'nemesis'
 
+/** A value that JSON can hold. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json }
 
+/** One line of a history, in Jepsen's shape: the invocation of an operation, or its completion. */
 export interface Operation {
   readonly index: number
   /** Virtual microseconds (nanoseconds in imported Jepsen histories). */
@@ -27,6 +29,7 @@ export interface Operation {
   readonly [extra: string]: Json | undefined
 }
 
+/** What clients saw, in order. */
 export type History = readonly Operation[]
 
 /**

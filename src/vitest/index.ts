@@ -27,28 +27,59 @@ import { type Failure, sizeOf } from '../trial/shrink-failure.ts'
 import type { TrialResult } from '../trial/trial-result.ts'
 import { withRealTimers } from './real-timers.ts'
 
+/** The argument of `runTrials`. */
 export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workload'>> {
-  /** A workload made with `defineWorkload`, or the name of a workload of this package. */
+  /** A workload made with `defineService` or `defineWorkload`, or the name of a workload of this package. */
   readonly workload: Workload | string
-  /** Known issues of Kafka to fix in the simulated cluster (`trial list fixes`). `mends` is an alias. */
+  /**
+   * Known issues of Kafka to fix in the simulated cluster (`trial list fixes`). `mends` is an alias.
+   * @default []
+   */
   readonly fixes?: GenerateOptions['mends']
-  /** Number of trials; default 100. */
+  /**
+   * Number of trials.
+   * @default 100
+   */
   readonly seeds?: number
-  /** Base seed; the same seed explores the same trials. Default: the name of the workload. */
+  /**
+   * Base seed; the same seed explores the same trials.
+   * @default the name of the workload
+   */
   readonly seed?: string
-  /** Start no new trial after this many milliseconds of wall time. */
+  /**
+   * Start no new trial after this many milliseconds of wall time.
+   * @default no limit
+   */
   readonly timeMs?: number
-  /** Names of checkers and of groups of checkers; default: all. */
+  /**
+   * Names of checkers and of groups of checkers.
+   * @default ['all']
+   */
   readonly checkers?: readonly string[]
-  /** Limit of executions for shrinking the failure; default 200. With 0 the failure is not shrunk. */
+  /**
+   * Limit of executions for shrinking the failure. With 0 the failure is not shrunk.
+   * @default 200
+   */
   readonly shrinkBudget?: number
-  /** Folder for reports; default `reports/runs`. */
+  /**
+   * Folder for reports.
+   * @default 'reports/runs'
+   */
   readonly out?: string
-  /** By mark, a counter of how often something rare happened: the minimum that these trials must reach together. */
+  /**
+   * Coverage thresholds: how often these trials together must reach each coverage mark.
+   * @default {}
+   */
   readonly requireMarks?: { readonly [mark: string]: number }
-  /** Tokens and plan files of fixed failures. They run first and must be valid. */
+  /**
+   * Tokens and plan files of fixed failures. They run first and must be valid.
+   * @default []
+   */
   readonly regressions?: readonly string[]
-  /** Also fail when the simulated servers break a rule beside your own workload. Default: that is a warning. */
+  /**
+   * Fail, instead of warn, when the simulated servers break a rule beside your own workload.
+   * @default false
+   */
   readonly failOnClusterBug?: boolean
 }
 
@@ -56,8 +87,15 @@ export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workloa
 const AT_LEAST_ONE_TRIAL = { enough: ({ trials }: CampaignTotals) => trials > 0, patienceMs: Number.POSITIVE_INFINITY }
 
 /**
- * Runs trials until the first failure. @returns the totals of a campaign without failures
+ * Runs trials until the first failure.
+ * @returns the totals of a campaign without failures
  * @throws Error with the text of the failure as on the terminal; TrialError for options that cannot be used
+ * @example
+ * ```ts
+ * import { runTrials } from 'kafka-trial/vitest'
+ *
+ * await runTrials({ workload: 'produce-consume', seeds: 20, families: ['crash', 'partition'] })
+ * ```
  */
 export function runTrials(options: RunTrialsOptions): Promise<CampaignTotals> {
   return withRealTimers(() => runUntilFailure(options))
@@ -133,15 +171,26 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   return totals
 }
 
+/** What `replayToken` expects, and where it finds the workload. */
 export interface ReplayOptions {
   /** `valid`, or the anomaly that the run must show. */
   readonly expect: string
-  /** Workloads in addition to those of this package. */
+  /**
+   * Workloads in addition to those of this package.
+   * @default []
+   */
   readonly workloads?: readonly Workload[]
   /** Path of a config file that defines further workloads. */
   readonly config?: string
-  /** As in `RunTrialsOptions`. */
+  /**
+   * As in `RunTrialsOptions`.
+   * @default false
+   */
   readonly failOnClusterBug?: boolean
+  /**
+   * Folder for the report of a run that fails.
+   * @default 'reports/runs'
+   */
   readonly out?: string
 }
 
@@ -151,6 +200,12 @@ export interface ReplayOptions {
  * must only be deterministic.
  * @throws Error when the run does not show what is expected or differs from the recorded run; TrialError for a bad
  * token
+ * @example
+ * ```ts
+ * import { replayToken } from 'kafka-trial/vitest'
+ *
+ * await replayToken('lost-order.trial.json', { expect: 'valid', config: 'trial.config.ts' })
+ * ```
  */
 export function replayToken(tokenOrFile: string, options: ReplayOptions): Promise<TrialResult> {
   return withRealTimers(() => replay(tokenOrFile, options))

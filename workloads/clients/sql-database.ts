@@ -12,7 +12,9 @@ import { FollowedTransactions } from './followed-transactions.ts'
 import { RemoteTransactions, transactionIsOver } from './remote-transactions.ts'
 import { hasSeveralStatements } from './sql-text.ts'
 
+/** A parameter of a statement, or a value in its result. */
 export type SqlValue = string | number | null
+/** A row of a result, by the names of its columns. */
 export type SqlRow = Readonly<Record<string, SqlValue>>
 
 /** Operations of a transaction, between BEGIN and COMMIT. An error of a statement or of the caller rolls back. */

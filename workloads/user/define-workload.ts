@@ -36,44 +36,100 @@ import { callingFolder } from './scripts/user-place.ts'
 import { clientHost, consumerSpec, inTimeOrder } from '../draft-parts.ts'
 import type { Outside, ReadonlyOutside } from '../outside.ts'
 
+/** The argument of `defineWorkload`. */
 export interface WorkloadDefinition {
+  /** The name for `trial run NAME`, and in tokens. */
   readonly name: string
+  /**
+   * One line for `trial list workloads`.
+   * @default 'a workload of your own'
+   */
   readonly describes?: string
-  /** The topics that reference producers fill. Default: one topic `events` with 3 partitions. */
+  /**
+   * The topics that reference producers fill.
+   * @default [{ name: 'events' }]
+   */
   readonly topics?: readonly UserTopic[]
-  /** Topics that only your clients write. */
+  /**
+   * Topics that only your clients write.
+   * @default []
+   */
   readonly writes?: readonly UserTopic[]
   /**
    * Settings of all brokers, as in `server.properties`: `{ 'offsets.retention.minutes': '0.05' }`. Trials last only a
    * few virtual seconds, so minutes and hours may be fractions.
    */
   readonly brokerConfig?: BrokerConfig
-  /** Number of reference producers that write to the topics, by default 2, and their configuration. */
+  /**
+   * Number of reference producers that write to the topics.
+   * @default 2
+   */
   readonly producers?: number
+  /** Settings of these producers that every trial keeps. */
   readonly producerConfig?: Partial<ProducerConfig>
-  /** Smallest and largest number of records that the reference producers send in a trial; default: 20 and 120. */
+  /**
+   * Smallest and largest number of records that the reference producers send in a trial.
+   * @default [20, 120]
+   */
   readonly records?: readonly [number, number]
-  /** The value of the record of send `id`; must depend on the arguments only. Default: JSON with both arguments. */
+  /**
+   * The value of the record of send `id`; must depend on the arguments only.
+   * @default JSON with both arguments
+   */
   readonly value?: (id: number, key: string | null) => string
   /** Your clients: each runs as a process on a machine of its own. */
   readonly clients: Readonly<Record<string, Script>>
   /** SQL statements that create the tables of `context.sql`, an SQLite database that outlives the clients. */
   readonly schema?: string
-  /** Judges the finished trial, in addition to `checkers`. */
+  /** Checks the finished trial, in addition to `checkers`: gets a `JudgedTrial`, and yields `UserFinding`s. */
   readonly check?: UserCheck
   /**
    * Guarantees of the cluster that `check` relies on. Where the settings of a trial lack one, and Kafka is seen to
-   * break it, a finding about those `records` is no failure, and others make the verdict unknown. Default: records that
-   * were read stay in the log.
+   * break it, a finding about those `records` is no failure, and others make the verdict unknown.
+   * @default ['read-stays']
    */
   readonly requires?: readonly GuaranteeId[]
-  /** Checkers of the history; default: `kafka-log`, which checks Kafka's guarantees for records. */
+  /**
+   * Checkers of the history (`trial list checkers`).
+   * @default ['kafka-log']
+   */
   readonly checkers?: readonly string[]
-  /** Anomalies that this workload accepts. */
+  /**
+   * Anomalies that this workload accepts.
+   * @default []
+   */
   readonly allowed?: readonly string[]
 }
 
-/** Defines a workload of your own, for `workloads` in `trial.config.ts` or `runTrials`. @throws TrialError('config') */
+/**
+ * Defines a workload of your own, for `workloads` in `trial.config.ts` or for `runTrials`.
+ * @throws TrialError('config') for a definition that cannot be used
+ * @example
+ * ```ts
+ * import { defineWorkload } from 'kafka-trial'
+ *
+ * export const billing = defineWorkload({
+ *   name: 'billing',
+ *   topics: [{ name: 'orders' }],
+ *   clients: {
+ *     async billing(context) {
+ *       const consumer = context.consumer({ groupId: 'billing' })
+ *       consumer.subscribe(['orders'])
+ *       await consumer.run({
+ *         eachMessage: ({ partition, message }) =>
+ *           context.transaction(tx => tx.put(`orders-${partition}/${message.offset}`, 'billed')),
+ *       })
+ *     },
+ *   },
+ *   *check({ log, database }) {
+ *     for (const [partition, records] of Object.entries(log))
+ *       for (const { offset, value, record } of records)
+ *         if (!database.has(`${partition}/${offset}`))
+ *           yield { anomaly: 'never-billed', title: `${value} was never billed.`, records: [record] }
+ *   },
+ * })
+ * ```
+ */
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   checkDefinition(definition)
   const { name } = definition

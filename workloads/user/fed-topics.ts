@@ -20,7 +20,9 @@ import { DRAINED_LOG, DrainedLog } from './scripts/finished-trial.ts'
 
 export interface UserTopic {
   readonly name: string
+  /** @default 3 */
   readonly partitions?: number
+  /** Settings of the topic under Kafka's names: `{ 'cleanup.policy': 'compact' }`. */
   readonly configs?: Readonly<Record<string, string>>
 }
 

@@ -90,7 +90,7 @@ const LISTS: Readonly<
 export function defineList(command: Command): void {
   command
     .option('--json', 'print JSON')
-    .option('--markdown', 'print a Markdown table, as in the README')
+    .option('--markdown', 'print a Markdown table')
     .option('--out <DIR>', 'where runs are kept', DEFAULT_OUT)
     .action((things: string, flags: ListFlags) =>
       runAction(flags, async output => {

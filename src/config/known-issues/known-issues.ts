@@ -1,379 +1,837 @@
 /**
  * Known issues of Kafka 4.3.1 that break a guarantee, each with a switch (`--fix`) that corrects it. A finding
  * counts as `known` only if the trace shows the mechanism, and a replay with the fix removes the anomaly.
+ * `npm run docs` writes docs/reference/known-issues.md from this list. Its order decides ties between suspects.
  */
-import { GROUP_ISSUES } from './groups.ts'
-import { LOG_ISSUES } from './logs.ts'
-import { TRANSACTION_ISSUES } from './transactions.ts'
 
 export interface KnownIssue {
   readonly id: string
+  readonly area: 'producers' | 'logs' | 'controller' | 'transactions' | 'groups'
+  /** What a user of Kafka sees, in one sentence. */
+  readonly symptom: string
   readonly mechanism: string
+  /** Further conditions and related issues. */
+  readonly notes?: string
   readonly link: string
+  /** The deciding places in Kafka's source. */
+  readonly methods?: readonly string[]
+  /** Plans of test/corpus that show it. */
+  readonly plans?: readonly string[]
+  /** A test that shows it, where no plan does. */
+  readonly test?: string
 }
 
 const issues = [
   {
     id: 'KAFKA-14359',
+    area: 'producers',
+    symptom: "An idempotent producer's records are reordered or written twice.",
     mechanism:
       'A leader without state for a producer id accepts any first sequence number. If a later batch overtakes an ' +
       'earlier one, the earlier batch is then rejected for ever.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-14359',
+    plans: ['known-first-sequence'],
   },
   {
     id: 'KAFKA-5494-snapshot',
+    area: 'producers',
+    symptom: "A retry after a broker's restart is written twice, despite idempotence.",
     mechanism:
       'Producer snapshots contain only the last batch of each producer. After a restart, a broker therefore detects ' +
       'duplicates of one batch instead of five.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-5494',
+    plans: ['known-producer-snapshot'],
   },
   {
     id: 'KAFKA-14034',
+    area: 'producers',
+    symptom: 'An idempotent producer writes a record twice.',
     mechanism:
       'After an OUT_OF_ORDER_SEQUENCE_NUMBER, the Java client raises its epoch and renumbers its batches, although ' +
       'an older batch may already be in the log. The broker then cannot detect the duplicate.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-14034',
+    test: 'test/client/producer-retries.test.ts',
   },
   {
     id: 'producer-state-behind-log-start',
+    area: 'producers',
+    symptom: 'A retried batch is written twice after retention has removed its first copy.',
     mechanism:
       'Brokers keep the state of producers whose batches are below the log start only in memory. A restart or ' +
       'truncation loses it, and a new replica or a copy in another log directory never gets it. If such a replica ' +
       'becomes leader, it appends a repeated batch that retention has already removed.',
+    notes:
+      'A follower whose log start reaches its log end before its first snapshot writes none, not even in a clean ' +
+      'shutdown. Only with remote storage does a new replica get a snapshot (KIP-405).',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/ProducerStateManager.java',
+    methods: [
+      'ProducerStateManager#truncateAndReload',
+      'ProducerStateManager#onLogStartOffsetIncremented',
+      'ProducerStateManager#truncateFullyAndStartAt',
+    ],
+    plans: ['known-producer-state-behind-log-start'],
   },
   {
     id: 'validation-ignores-epoch',
+    area: 'logs',
+    symptom: 'A consumer misses a truncation after an unclean election, and skips records.',
     mechanism:
       'After a leader change, a consumer asks the new leader where its last leader epoch ends. It checks only the ' +
       'offset in the response, not the epoch. If an unclean election has restored an older but longer log, the ' +
       'consumer continues in the middle of records that it has never read.',
+    notes: 'The validation is that of KIP-320.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/clients/src/main/java/org/apache/kafka/clients/consumer/internals/SubscriptionState.java',
+    methods: ['SubscriptionState#maybeCompleteValidation'],
+    plans: ['known-validation-ignores-epoch'],
   },
   {
     id: 'timestamp-below-log-start',
+    area: 'logs',
+    symptom: '`offsetsForTimes` returns nothing, although there are matching records.',
     mechanism:
       'A search for an offset by timestamp stops at the first segment that has a matching record. If that record is ' +
       'below the log start, the broker returns no offset, although later segments have matching records.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java',
+    methods: ['UnifiedLog#searchOffsetInLocalLog'],
+    test: 'test/storage/time-index.test.ts',
   },
   {
     id: 'pending-isr-overwritten',
+    area: 'logs',
+    symptom: 'A replica that may be elected lacks committed records.',
     mechanism:
       'A leader drops its pending ISR change when it applies metadata with a partition epoch that it already knows, ' +
       'but the controller may still accept the change. Until the new metadata arrives, the leader computes the high ' +
       'watermark without a replica that the controller may elect.',
+    notes:
+      'The leader still waits for the proposed follower as long as that counts as caught up. Related: KAFKA-12686.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/cluster/Partition.scala',
+    methods: ['Partition#makeLeader', 'Partition#maybeIncrementLeaderHW'],
+    plans: ['known-pending-isr'],
   },
   {
     id: 'follower-offsets-outlive-epoch',
+    area: 'logs',
+    symptom: 'Acknowledged records are lost after three quick changes of leader.',
     mechanism:
       'A leader that is replaced and elected again, and reads both changes at once, keeps the end offsets of its ' +
       'followers. A follower may have truncated its log for the leader in between. It then counts for records that ' +
       'it lacks, and may be elected after they were committed.',
+    notes: 'The follower must be elected before its next fetch. KAFKA-7164 fixed the counterpart on followers.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/server/src/main/java/org/apache/kafka/server/replica/Replica.java',
+    methods: ['MetadataLoader#handleCommit', 'Partition#makeLeader', 'Replica#resetReplicaState'],
+    plans: ['known-follower-offsets-outlive-epoch'],
   },
   {
     id: 'fetch-without-broker-epoch',
+    area: 'logs',
+    symptom: 'A broker with an empty disk joins the ISR, and acknowledged records are lost.',
     mechanism:
       'A broker that starts may fetch before it knows its broker epoch. Neither leader nor controller checks which ' +
-      'incarnation sent such a fetch. If the broker restarts without its records before the controller gets the ' +
-      'ISR change, it joins the ISR nevertheless, and may be elected. The change must arrive before the new disk is ' +
+      'incarnation sent such a fetch. If the broker restarts without its records before the controller gets the ISR ' +
+      'change, it joins the ISR nevertheless, and may be elected. The change must arrive before the new disk is ' +
       'assigned, which raises the partition epoch. With the fix, such a fetch does not count.',
+    notes:
+      'The broker epoch -1 skips the checks of KIP-903. The window is short: the disk is assigned about 100 ms after ' +
+      'the first metadata. Related: KAFKA-15221.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/cluster/Partition.scala',
+    methods: [
+      'BrokerServer#startup',
+      'RemoteLeaderEndPoint#buildFetch',
+      'Partition#isBrokerEpochIsrEligible',
+      'ReplicationControlManager#ineligibleReplicasForIsr',
+      'AssignmentsManager',
+    ],
+    plans: ['known-fetch-without-broker-epoch', 'known-coordinator-forgets-transaction'],
   },
   {
     id: 'min-isr-applied-late',
+    area: 'logs',
+    symptom: 'Acknowledged records are lost after `min.insync.replicas` was changed.',
     mechanism:
       'If min.insync.replicas is changed at run time, a leader applies it later than a new role from the same ' +
       "metadata, and learns a new ISR from the controller's response before it reads either. Until then, it commits " +
       'with an ISR that is too small for the new value. The controller already uses the new value and considers ' +
       'replicas eligible that lack these records.',
+    notes: 'KAFKA-16540 states the invariant that this breaks.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/server/metadata/BrokerMetadataPublisher.scala',
+    methods: ['BrokerMetadataPublisher#onMetadataUpdate', 'Partition#submitAlterPartition'],
+    plans: ['known-min-isr-applied-late'],
   },
   {
     id: 'elr-outlives-replica',
+    area: 'controller',
+    symptom: 'After a reassignment an empty replica is elected, or none can be.',
     mechanism:
       'The ELR keeps replicas that a reassignment has removed. If such a replica is added again while the ISR is ' +
       'below min.insync.replicas, it counts as eligible although its log is empty.',
+    notes: 'If the removed replica stays away, no other replica can be elected.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java',
+    methods: ['PartitionChangeBuilder#maybePopulateTargetElr', 'PartitionChangeBuilder#canElectLastKnownLeader'],
+    test: 'test/controller/partition-change-builder.test.ts',
   },
   {
     id: 'elr-cleared-without-leader',
+    area: 'controller',
+    symptom: 'A partition stays offline or loses records after `min.insync.replicas` was changed.',
     mechanism:
       'A change of min.insync.replicas clears the ELR, even if the ISR is so small that every committed record is ' +
       'also on the ELR members. Without a leader, no replica can then be elected. If the last in-sync replica loses ' +
       'its disk, it is elected although an eligible replica had all records.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java',
+    methods: ['ReplicationControlManager#removeTopicElrs'],
+    plans: ['known-elr-cleared-without-leader', 'known-elr-cleared-below-min-isr'],
   },
   {
     id: 'metadata-log-start-forgotten',
+    area: 'controller',
+    symptom: 'A controller stops after a truncation of its metadata log.',
     mechanism:
-      'After a restart, the metadata log starts at its first segment again, but the leader epochs below the ' +
-      'previous log start remain deleted. A truncation to that offset leaves records without an epoch, and the ' +
-      'server stops at its next fetch.',
+      'After a restart, the metadata log starts at its first segment again, but the leader epochs below the previous ' +
+      'log start remain deleted. A truncation to that offset leaves records without an epoch, and the server stops ' +
+      'at its next fetch.',
+    notes: 'It stops once: the next start reads the epochs from the records again.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java',
+    methods: ['KafkaRaftLog#lastFetchedEpoch'],
+    plans: ['known-metadata-log-start-forgotten'],
   },
   {
     id: 'observer-ahead-of-leader',
+    area: 'controller',
+    symptom: 'A healthy broker gets no metadata, even after a restart, and may be fenced.',
     mechanism:
       'A broker learns a new epoch from a candidate that cannot reach the other voters. The leader of the older ' +
       'epoch rejects its fetches but stays leader, so the broker gets no metadata and finds no controller until the ' +
       'next election, which comes when the candidate reaches a voter again. The candidate must be cut off between ' +
       'its pre-vote and its vote. With the fix, such a fetch makes the leader join the new epoch.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java',
+    methods: [
+      'KafkaRaftClient#maybeHandleCommonResponse',
+      'KafkaRaftClient#validateLeaderOnlyRequest',
+      'RaftControllerNodeProvider#get',
+      'KafkaRaftClient#handleVoteRequest',
+    ],
+    plans: ['known-observer-ahead-of-leader'],
   },
   {
     id: 'coordinator-reads-stale-watermark',
+    area: 'groups',
+    symptom: "A committed offset seems older or missing after a coordinator's failover.",
     mechanism:
       'A new coordinator responds with the state below its high watermark. This lags behind what the previous ' +
       'coordinator acknowledged until the followers have fetched, so a committed offset may seem older or missing.',
+    notes: 'This affects `OffsetFetch` without `requireStable`. KIP-207 protects only `ListOffsets`.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/coordinator-common/src/main/java/org/apache/kafka/coordinator/common/runtime/CoordinatorLoaderImpl.java',
+    methods: ['CoordinatorLoaderImpl'],
+    plans: ['known-coordinator-reads-stale-watermark'],
   },
   {
     id: 'deposed-coordinator-answers',
+    area: 'groups',
+    symptom: '`OffsetFetch` returns an outdated offset, or a healthy producer is rejected.',
     mechanism:
       'A group coordinator responds to OffsetFetch from memory, without checking that it still leads its partition. ' +
       'If it does not know its successor yet, the response lacks commits that the successor has acknowledged. A ' +
       'transaction coordinator rejects producers in the same way.',
+    notes: '`requireStable` does not help if nothing is pending.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupCoordinatorService.java',
+    methods: ['GroupCoordinatorService#fetchOffsets', 'TransactionCoordinator'],
+    plans: ['known-deposed-coordinator-answers', 'known-deposed-coordinator-refuses'],
   },
   {
     id: 'deposed-coordinator-keeps-members',
+    area: 'groups',
+    symptom: 'Two members of a group own one partition.',
     mechanism:
       'A group coordinator responds to heartbeats from memory, without checking that it still leads its partition. ' +
       'If it does not know its successor yet, its members go on while the successor lets their sessions end and ' +
       'gives their partitions to other members.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupCoordinatorService.java',
+    methods: ['CoordinatorRuntime'],
+    plans: ['known-deposed-coordinator-keeps-members'],
   },
   {
     id: 'unrecorded-join',
+    area: 'groups',
+    symptom: "A static member is fenced after a coordinator's failover.",
     mechanism:
-      'A group coordinator lets members join before it has written a record about them. If it fails before it ' +
-      'writes the assignment, the next coordinator does not know the new member id of a static member and fences ' +
-      'the member, as if it were an old instance. An old coordinator that does not know its successor does the same ' +
-      'to a member that has joined there. With the fix, the member gets UNKNOWN_MEMBER_ID and joins again.',
+      'A group coordinator lets members join before it has written a record about them. If it fails before it writes ' +
+      'the assignment, the next coordinator does not know the new member id of a static member and fences the ' +
+      'member, as if it were an old instance. An old coordinator that does not know its successor does the same to a ' +
+      'member that has joined there. With the fix, the member gets UNKNOWN_MEMBER_ID and joins again.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupMetadataManager.java',
+    methods: ['GroupMetadataManager#completeClassicGroupJoin'],
+    plans: ['known-unrecorded-join-of-a-deposed-coordinator'],
   },
   {
     id: 'static-member-reverted',
+    area: 'groups',
+    symptom: 'A static member is fenced while it rejoins.',
     mechanism:
       'A static member that rejoins gets a new member id. If the coordinator cannot write the new id in time, it ' +
       'restores the old one. If the member has joined a rebalance with the new id in the meantime, it is fenced.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupMetadataManager.java',
+    methods: ['GroupMetadataManager#updateStaticMemberThenRebalanceOrCompleteJoin'],
+    plans: ['known-static-member-reverted'],
   },
   {
     id: 'KAFKA-20434',
+    area: 'groups',
+    symptom: 'A change of `group.remote.assignor` has no effect.',
     mechanism:
       'Static members of a KIP-848 group restart with another group.remote.assignor. The coordinator computes no new ' +
-      'assignment, so that of the old assignor stays until members, subscriptions or topics change. Fixed ' +
-      'for 4.4.',
+      'assignment, so that of the old assignor stays until members, subscriptions or topics change. Fixed for 4.4.',
+    notes: 'No checker reports this.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-20434',
+    methods: ['GroupMetadataManager#consumerGroupHeartbeat'],
+    test: 'test/coordinator/group/consumer-changes.test.ts',
   },
   {
     id: 'KAFKA-20601',
+    area: 'groups',
+    symptom: 'A static member of a full KIP-848 group cannot restart.',
     mechanism:
       'A KIP-848 group that has reached group.consumer.max.size refuses a static member that restarts, although the ' +
-      'member would only replace its former self. Its partitions have no reader until the old session expires. ' +
-      'Fixed on the 4.3 branch after 4.3.1, and for 4.4.',
+      'member would only replace its former self. Its partitions have no reader until the old session expires. Fixed ' +
+      'on the 4.3 branch after 4.3.1, and for 4.4.',
+    notes: 'No checker reports this.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-20601',
+    methods: ['GroupMetadataManager#throwIfConsumerGroupIsFull'],
+    test: 'test/coordinator/group/consumer-changes.test.ts',
   },
   {
     id: 'late-join-fences',
+    area: 'groups',
+    symptom: 'A static member is fenced although no other instance runs.',
     mechanism:
-      'A static member that joins without a member id replaces the current member with the same group.instance.id. ' +
-      'A delayed copy of such a request, from a closed connection or an earlier instance, therefore fences the ' +
-      'running member. The replacement is by design.',
+      'A static member that joins without a member id replaces the current member with the same group.instance.id. A ' +
+      'delayed copy of such a request, from a closed connection or an earlier instance, therefore fences the running ' +
+      'member. The replacement is by design.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupMetadataManager.java',
+    methods: ['GroupMetadataManager#classicGroupJoinNewStaticMember'],
+    plans: ['known-late-join-fences'],
   },
   {
     id: 'late-commit-wins',
+    area: 'groups',
+    symptom: 'A committed offset goes back, and records are processed again.',
     mechanism:
       'A group coordinator accepts all commits of a member in the current generation in the order of arrival. A ' +
       'delayed copy of a commit, from a connection that the consumer has closed, overwrites later commits with an ' +
       'older offset, and the next owner of the partition starts there.',
+    notes:
+      'Member and generation outlive a change of the coordinator. With `transaction.version=1`, a copy of ' +
+      '`TxnOffsetCommit` does the same to the next transaction of its producer, and an input gets two committed ' +
+      'outputs.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/OffsetMetadataManager.java',
+    methods: ['OffsetMetadataManager#commitOffset', 'ClassicGroup#validateOffsetCommit'],
+    plans: [
+      'known-late-commit-wins',
+      'known-late-commit-after-coordinator-returned',
+      'known-late-commit-in-transaction',
+    ],
   },
   {
     id: 'former-member-commits',
+    area: 'groups',
+    symptom: "A consumer that has left its KIP-848 group sets the group's offsets back.",
     mechanism:
       'A KIP-848 consumer that was fenced or has left its group commits without a member epoch, and a group without ' +
-      'members accepts this. The commit overwrites the offsets of members that owned the partitions meanwhile. ' +
-      'Only a consumer with a rebalance listener or explicit offsets has anything to commit by then.',
+      'members accepts this. The commit overwrites the offsets of members that owned the partitions meanwhile. Only ' +
+      'a consumer with a rebalance listener or explicit offsets has anything to commit by then.',
+    notes:
+      'A group that was deleted is created again as a simple group, so it seems to have had a member while its ' +
+      'offsets expired.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/modern/consumer/ConsumerGroup.java',
+    methods: [
+      'CommitRequestManager',
+      'AbstractMembershipManager#transitionToStale',
+      'AbstractMembershipManager#transitionToFenced',
+      'ConsumerGroup#validateOffsetCommit',
+      'OffsetMetadataManager#validateOffsetCommit',
+    ],
+    plans: ['known-former-member-commits', 'known-former-member-commits-to-deleted-group'],
   },
   {
     id: 'withdrawn-partitions-taken',
+    area: 'groups',
+    symptom: '`onPartitionsAssigned` runs in two members for one partition.',
     mechanism:
       'A KIP-848 consumer finishes a reconciliation even if its new partitions were withdrawn meanwhile. If a ' +
       'heartbeat has told the coordinator that it does not own them, another member has them by then.',
+    notes: 'The late member then revokes the partitions again.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/clients/src/main/java/org/apache/kafka/clients/consumer/internals/AbstractMembershipManager.java',
+    methods: ['AbstractMembershipManager#maybeAbortReconciliation'],
+    plans: ['known-withdrawn-partitions-taken'],
   },
   {
     id: 'abort-index-hides-next',
+    area: 'transactions',
+    symptom: 'Consumers with `read_committed` get aborted records from a new leader.',
     mechanism:
-      'When a follower appends the abort marker of a transaction together with later batches, the last ' +
-      'stable offset in its abort index can skip the next transaction of the same producer. If that transaction is ' +
-      'aborted, too, a search of the index may stop before it, and consumers with read_committed get its records.',
+      'When a follower appends the abort marker of a transaction together with later batches, the last stable offset ' +
+      'in its abort index can skip the next transaction of the same producer. If that transaction is aborted, too, a ' +
+      'search of the index may stop before it, and consumers with read_committed get its records.',
+    notes:
+      'This needs a fetch whose search ends early: at the next entry of the offset index after the fetched bytes, or ' +
+      'with their segment. The plan therefore has `index.interval.bytes=0`.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/ProducerStateManager.java',
+    methods: [
+      'UnifiedLog#append',
+      'ProducerStateManager#findNextIncompleteTxn',
+      'TransactionIndex#collectAbortedTxns',
+      'LocalLog#addAbortedTransactions',
+    ],
+    plans: ['known-abort-index-hides-next'],
   },
   {
     id: 'deposed-leader-resets-readers',
+    area: 'logs',
+    symptom: 'A consumer starts again at `auto.offset.reset`, although its position is valid.',
     mechanism:
-      'An old leader that does not know the new leader yet returns OFFSET_OUT_OF_RANGE for a position beyond its ' +
-      'log end. A consumer with equally old metadata that has reached this position by a seek accepts the error and ' +
+      'An old leader that does not know the new leader yet returns OFFSET_OUT_OF_RANGE for a position beyond its log ' +
+      'end. A consumer with equally old metadata that has reached this position by a seek accepts the error and ' +
       'resets its position (auto.offset.reset).',
+    notes:
+      'Committed offsets contain a leader epoch and wait for newer metadata; a plain `seek` does not. This affects ' +
+      'applications that store their own positions, or seek back after an abort.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/clients/src/main/java/org/apache/kafka/clients/consumer/internals/FetchCollector.java',
+    methods: ['FetchCollector#handleInitializeErrors'],
+    plans: ['known-deposed-leader-resets-readers'],
   },
   {
     id: 'empty-marker-forgets-epoch',
+    area: 'transactions',
+    symptom: 'A broker accepts writes of a fenced producer to a compacted topic.',
     mechanism:
       'The cleaner keeps the last marker of a producer as an empty batch, to preserve the producer epoch. A broker ' +
       'that reads the log again (after a restart, as a new replica, or in another log directory) ignores the epoch ' +
       'of an empty batch, and so does not fence older epochs.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/ProducerAppendInfo.java',
+    methods: ['Cleaner#cleanInto', 'ProducerAppendInfo#append'],
+    plans: ['known-empty-marker-forgets-epoch'],
   },
   {
     id: 'cleaner-trusts-crc',
+    area: 'logs',
+    symptom: 'Damaged records of a compacted topic pass the CRC check.',
     mechanism:
       'The log cleaner copies records into new batches with new CRCs, without checking the CRC of the old batch. ' +
       'Damage on one disk then looks like valid data.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/Cleaner.java',
+    methods: ['Cleaner#cleanInto', 'MemoryRecords#filterTo'],
+    test: 'test/storage/cleaner/log-cleaner.test.ts',
   },
   {
     id: 'served-beyond-crc',
+    area: 'logs',
+    symptom: 'Consumers and followers get damaged batches.',
     mechanism:
-      'The CRC of a batch does not cover its offset, its length, its leader epoch or its place in the file. If ' +
-      'these are damaged on disk, the broker serves the batch as it is. With the fix, the file system has its own ' +
+      'The CRC of a batch does not cover its offset, its length, its leader epoch or its place in the file. If these ' +
+      'are damaged on disk, the broker serves the batch as it is. With the fix, the file system has its own ' +
       'checksums, like ZFS and Btrfs, and a damaged file cannot be read.',
+    notes: 'Occurs only with `--beyond-budget`.',
     link: 'https://kafka.apache.org/documentation/#recordbatch',
+    methods: ['DefaultRecordBatch'],
+    plans: ['corruption-outside-crc', 'corruption-misdirected-write'],
   },
-  ...TRANSACTION_ISSUES,
+  {
+    id: 'KAFKA-17754',
+    area: 'transactions',
+    symptom: 'A transaction is torn or gets the wrong outcome, with `transaction.version=1`.',
+    mechanism:
+      'With transaction.version 1, all transactions of a producer have the same epoch. A delayed copy of an EndTxn ' +
+      'request or of a marker can therefore end a later transaction, and a delayed record of an earlier transaction ' +
+      'can become part of a later one. With the fix, the cluster uses transaction.version 2.',
+    notes:
+      'In the middle of a run the fix drops the delayed requests instead, because clients learn of another version ' +
+      'only when they connect.',
+    link: 'https://issues.apache.org/jira/browse/KAFKA-17754',
+    methods: ['TransactionManager#maybeTransitionToErrorState'],
+    plans: ['known-late-end-commits-offset', 'known-late-marker-decides-next'],
+  },
+  {
+    id: 'late-init-fences',
+    area: 'transactions',
+    symptom: 'A producer is fenced although no other instance runs.',
+    mechanism:
+      'An InitProducerId request fences the current producer with the same transactional id. A delayed copy of such ' +
+      'a request, from a connection that the producer has closed, therefore fences the producer itself or its ' +
+      'successor. With transaction.version 2, the commit of its open transaction fails with INVALID_TXN_STATE.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionCoordinator.scala',
+    methods: ['TransactionCoordinator#handleInitProducerId'],
+    plans: ['known-late-init-fences'],
+  },
+  {
+    id: 'stale-epoch-fences',
+    area: 'transactions',
+    symptom: 'An old producer instance fences its successor.',
+    mechanism:
+      'A fenced producer that does not know this yet may request a new epoch, as with transaction.version 1 after ' +
+      'some errors (KIP-360). The coordinator checks the epoch in the request only if no transaction is open. ' +
+      'Otherwise it aborts the transaction of the newer producer and fences that producer. With transaction.version ' +
+      '2, the commit of that transaction fails with INVALID_TXN_STATE.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionCoordinator.scala',
+    methods: ['TransactionCoordinator#prepareInitProducerIdTransit'],
+    plans: ['known-stale-epoch-fences'],
+  },
+  {
+    id: 'transaction-timeout-by-wall-clock',
+    area: 'transactions',
+    symptom: 'With a wrong clock, transactions time out too late or at once.',
+    mechanism:
+      'A transaction times out by the wall clock, counted from the start time that its first coordinator recorded. ' +
+      'If that clock was ahead, the next coordinator aborts the transaction too late, and consumers with ' +
+      'read_committed wait. If a clock steps forward, new transactions time out at once and their producers are ' +
+      'fenced.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',
+    methods: ['TransactionStateManager#timedOutTransactions'],
+    plans: ['known-clock-step-fences'],
+  },
+  {
+    id: 'late-add-opens-transaction',
+    area: 'transactions',
+    symptom: 'An idle producer is fenced for a transaction that it never began.',
+    mechanism:
+      'With transaction.version 1, a delayed copy of an AddPartitionsToTxn or AddOffsetsToTxn request may arrive ' +
+      'after its transaction has ended. It opens a transaction that the producer does not know. When that ' +
+      'transaction times out, the coordinator fences the producer.',
+    notes: 'It is not fenced if it ends its next transaction within `transaction.timeout.ms` of that moment.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionCoordinator.scala',
+    methods: ['TransactionCoordinator#handleAddPartitionsToTransaction'],
+    plans: ['known-late-add-opens-transaction'],
+  },
   {
     id: 'epoch-start-behind-gap',
+    area: 'logs',
+    symptom: 'Replicas of a compacted topic differ, and one serves records that were never committed.',
     mechanism:
       'A replica that copies a compacted log records the first remaining batch of an epoch as the start of the ' +
       'epoch. If it becomes leader, it does not make another replica truncate different records in the gap before ' +
       'that batch.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java',
+    methods: ['UnifiedLog#assignEpochStartOffset'],
+    plans: ['known-epoch-start-behind-gap'],
   },
   {
     id: 'deposed-leader-delivers',
+    area: 'groups',
+    symptom: 'A share group gets records again that it has acknowledged.',
     mechanism:
       'The leader of a share-partition delivers records without checking that it still leads. If it does not know ' +
       'the new leader yet, it delivers records that were already acknowledged there. Acknowledgements of these ' +
       'deliveries are rejected.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/java/kafka/server/share/SharePartition.java',
+    methods: ['SharePartition#acquire'],
+    plans: ['known-deposed-leader-delivers'],
   },
   {
     id: 'lost-deliveries-count',
+    area: 'groups',
+    symptom: 'A share group never gets a record.',
     mechanism:
       'A delivery of a share group counts when the leader sends the records, even if the response is lost. After as ' +
       'many lost responses as the delivery limit allows, the record is archived, although no consumer has received ' +
       'it.',
+    notes:
+      'Responses left empty by a quota count, too. A client that acknowledges such a record gets an error, even if ' +
+      'the archiving is lost with the leader and the record is delivered again.',
     link: 'https://cwiki.apache.org/confluence/display/KAFKA/KIP-932%3A+Queues+for+Kafka',
+    methods: ['SharePartition#acknowledge', 'KafkaApis#processShareFetchResponse'],
   },
   {
     id: 'verified-before-replication',
+    area: 'transactions',
+    symptom: 'A transaction hangs, and blocks consumers with `read_committed`.',
     mechanism:
       'A new transaction coordinator reads its log to the end, beyond the high watermark, and confirms partitions ' +
       'that were added to a transaction there. If these records are lost with this coordinator, the next one does ' +
       'not know the transaction. Records written in the meantime then belong to a transaction that never ends, or ' +
       'that ends with the next transaction of the producer.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',
+    methods: ['TransactionStateManager#loadTransactionMetadata'],
+    plans: ['known-verified-before-replication'],
   },
   {
     id: 'shorter-copy-replaces-log',
+    area: 'controller',
+    symptom: 'A replica loses records when its broker stops during a move between log directories.',
     mechanism:
       'A broker moves a log to another directory, and stops after the controller has agreed but before the copy ' +
       'replaces the log. At the next start, the copy replaces the log even if it is shorter, and this replica loses ' +
       'the missing records.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/log/LogManager.scala',
+    methods: ['LogManager#recoverAbandonedFutureLogs'],
+    test: 'test/scenarios/alter-log-dirs.test.ts',
   },
   {
     id: 'markers-before-replication',
+    area: 'transactions',
+    symptom: 'Consumers with `read_committed` see half of a transaction.',
     mechanism:
       'A new transaction coordinator reads its log to the end, beyond the high watermark, and sends markers for the ' +
       'decisions there at once. If it fails before these decisions are replicated, the next coordinator does not ' +
       'know them and may end the transaction with the opposite outcome.',
+    notes: 'Reading to the log end was chosen in the review of KAFKA-5059.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',
+    methods: ['TransactionStateManager#loadTransactionsForTxnTopicPartition'],
+    plans: ['known-markers-before-replication'],
   },
   {
     id: 'expired-producer-repeats',
+    area: 'producers',
+    symptom: 'A long-delayed batch is written twice, even with an older producer epoch.',
     mechanism:
       'A broker forgets a producer id that has not written for producer.id.expiration.ms. If a delayed copy of one ' +
       'of its batches arrives later, the broker appends the batch again.',
+    notes:
+      'Kafka recommends an expiration of at least `delivery.timeout.ms`, which limits how long a client retries, not ' +
+      'how long the network delays a message.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/ProducerStateManager.java',
+    methods: ['ProducerStateManager#removeExpiredProducers', 'ProducerAppendInfo#checkSequence'],
+    plans: ['known-expired-producer-repeats'],
   },
   {
     id: 'KAFKA-15608',
-    link: 'https://issues.apache.org/jira/browse/KAFKA-15608',
+    area: 'logs',
+    symptom: "A follower stays out of the ISR after its leader's log has moved.",
     mechanism:
       'When a log moves to another log directory, the copy has only the leader epochs of the remaining records. A ' +
-      'follower with a different last epoch gets OFFSET_OUT_OF_RANGE again and again, and stays out of the ISR ' +
-      'until a new record is written.',
+      'follower with a different last epoch gets OFFSET_OUT_OF_RANGE again and again, and stays out of the ISR until ' +
+      'a new record is written.',
+    notes:
+      "That write may be impossible without the follower. Upstream's pull request 14553 was closed without a merge.",
+    link: 'https://issues.apache.org/jira/browse/KAFKA-15608',
+    methods: [
+      'LogManager#replaceCurrentWithFutureLog',
+      'Partition#readRecords',
+      'AbstractFetcherThread#fetchOffsetAndTruncate',
+    ],
+    plans: ['known-moved-log-forgets-epochs'],
   },
   {
     id: 'last-leader-outlives-replica',
+    area: 'controller',
+    symptom: 'Controllers resign one after another, and brokers cannot register.',
     mechanism:
       'The last known leader of a partition stays recorded after a reassignment, or its cancellation, has removed ' +
       'that replica. An election that uses it fails because the replica has no log directory. The controller then ' +
       'resigns, the next controller fails in the same way, and brokers cannot register meanwhile.',
+    notes:
+      "The removed replica's broker must be running. After an unclean election during a reassignment that is then " +
+      'cancelled, the remaining replica cannot register after a crash.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java',
+    methods: [
+      'PartitionChangeBuilder#maybeUpdateLastKnownLeader',
+      'PartitionRegistration#directory',
+      'QuorumController#handleEventException',
+    ],
+    plans: ['known-last-leader-outlives-replica'],
   },
   {
     id: 'cleaned-before-copied',
+    area: 'logs',
+    symptom: 'Deleted values, aborted records or removed group members come back.',
     mechanism:
-      'Each broker removes tombstones and transaction markers by itself once delete.retention.ms has passed, even ' +
-      'if some replicas lack them. A replica that was away for longer never gets the deletion or the abort, and ' +
-      'applies the next marker of the producer to the old transaction. With the fix, brokers keep tombstones and ' +
-      'markers for ever.',
+      'Each broker removes tombstones and transaction markers by itself once delete.retention.ms has passed, even if ' +
+      'some replicas lack them. A replica that was away for longer never gets the deletion or the abort, and applies ' +
+      'the next marker of the producer to the old transaction. With the fix, brokers keep tombstones and markers for ' +
+      'ever.',
+    notes:
+      'One crash or one pause is enough. In `__consumer_offsets`, a removed KIP-848 member returns with its old ' +
+      'epoch and partitions, which then have two owners.',
     link: 'https://www.redpanda.com/blog/kafka-log-compaction-bug-fix-streaming',
+    methods: ['Cleaner#cleanInto', 'ProducerAppendInfo#appendEndTxnMarker', 'ConsumerGroup#addPartitionEpochs'],
+    plans: [
+      'known-deleted-value-lives-on',
+      'known-aborted-record-comes-back',
+      'known-tombstone-missed-in-empty-batch',
+      'known-removed-member-returns',
+    ],
   },
   {
     id: 'diverged-below-log-start',
+    area: 'logs',
+    symptom: 'A record is acknowledged that no log contains.',
     mechanism:
       'A leader forgets where leader epochs started below its log start. A replica with different records there ' +
       'truncates its log only to that log start. The records below are soon deleted, but the replica keeps their ' +
       'producer state. If it becomes leader, it treats a repeated batch that was never committed as a duplicate and ' +
       'acknowledges it, although no log contains the batch.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/epoch/LeaderEpochFileCache.java',
+    methods: ['LeaderEpochFileCache#endOffsetFor'],
+    plans: ['known-diverged-below-log-start'],
   },
   {
     id: 'deleted-records-return',
+    area: 'logs',
+    symptom: 'Records return after `DeleteRecords` was acknowledged.',
     mechanism:
-      'A follower counts as in sync when it reaches the high watermark, even if it does not know yet that the ' +
-      'leader has deleted records. If it becomes leader, the deleted records return. They may even differ from the ' +
+      'A follower counts as in sync when it reaches the high watermark, even if it does not know yet that the leader ' +
+      'has deleted records. If it becomes leader, the deleted records return. They may even differ from the ' +
       'committed records, because a leader cannot detect a divergence below its own log start.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/cluster/Partition.scala',
+    methods: ['Partition#isFollowerInSync', 'LeaderEpochFileCache#endOffsetFor'],
+    plans: ['known-deleted-records-return'],
   },
   {
     id: 'watermark-waits-for-write',
+    area: 'logs',
+    symptom: 'The last records stay unreadable after `min.insync.replicas` was lowered.',
     mechanism:
       'If the ISR is below min.insync.replicas, the leader cannot advance its high watermark. After ' +
       'min.insync.replicas is lowered, the leader checks again only at the next write or ISR change. Until then, ' +
       'consumers cannot read the last records. ListOffsets returns the old high watermark, or OFFSET_NOT_AVAILABLE ' +
       'if the leader was elected after these records were written.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/cluster/Partition.scala',
+    methods: ['Partition#updateFollowerFetchState'],
+    plans: ['known-watermark-waits-for-write'],
   },
   {
     id: 'late-heartbeat-unfences',
+    area: 'controller',
+    symptom: 'A broker that has shut down is elected as leader.',
     mechanism:
       'A broker sends a heartbeat and shuts down. If the heartbeat arrives after that and before the broker ' +
-      'registers again, the controller unfences the broker and elects it as leader, although it is not running. ' +
-      'This lasts until the session times out.',
+      'registers again, the controller unfences the broker and elects it as leader, although it is not running. This ' +
+      'lasts until the session times out.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/metadata/src/main/java/org/apache/kafka/controller/BrokerHeartbeatManager.java',
+    methods: ['BrokerHeartbeatManager#calculateNextBrokerState', 'ReplicationControlManager#handleBrokerUnfenced'],
+    plans: ['known-late-heartbeat-unfences'],
   },
   {
     id: 'half-loaded-coordinator',
+    area: 'transactions',
+    symptom: 'A healthy producer is rejected as unknown, or markers of old decisions are sent again.',
     mechanism:
       'A broker may lose a partition of the transaction log while it loads the partition, or cannot read it because ' +
       'the log directory is offline. It then uses the incomplete state until it learns that it is no longer the ' +
       'coordinator: it rejects producers as unknown, and decides transactions again that ended long ago.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',
+    methods: [
+      'TransactionStateManager#loadTransactionMetadata',
+      'TransactionStateManager#loadTransactionsForTxnTopicPartition',
+    ],
+    plans: ['known-half-loaded-coordinator', 'known-coordinator-without-a-log'],
   },
-  ...GROUP_ISSUES,
-  ...LOG_ISSUES,
+  {
+    id: 'late-initialization-resets',
+    area: 'groups',
+    symptom: 'A share group gets acknowledged records again, or skips records.',
+    mechanism:
+      'A share coordinator accepts InitializeShareGroupState again with the same state epoch, and writes an empty ' +
+      'state. After a late copy of this request, the next leader delivers records again that were acknowledged.',
+    notes: 'It skips them under `share.auto.offset.reset=latest`.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/share-coordinator/src/main/java/org/apache/kafka/coordinator/share/ShareCoordinatorShard.java',
+    methods: ['ShareCoordinatorShard#initializeState'],
+    plans: ['known-late-initialization-resets'],
+  },
+  {
+    id: 'KAFKA-20742',
+    area: 'groups',
+    symptom: 'A share group skips the first records of an added partition.',
+    mechanism:
+      'A partition that is added to a topic which a share group reads already begins by share.auto.offset.reset. ' +
+      'With the default, latest, the group skips the records that were written before its first fetch there. Fixed ' +
+      'for 4.4.',
+    link: 'https://issues.apache.org/jira/browse/KAFKA-20742',
+    methods: ['GroupMetadataManager#buildInitializeShareGroupStateRequest'],
+    plans: ['known-added-partition-skips'],
+  },
+  {
+    id: 'static-member-locked-out',
+    area: 'groups',
+    symptom: 'A static KIP-848 consumer stops with `UNRELEASED_INSTANCE_ID`.',
+    mechanism:
+      'A static KIP-848 member joins again under its member id, such as after a lost response. The coordinator ' +
+      'answers UNRELEASED_INSTANCE_ID, although the member itself has the instance id, and the consumer stops.',
+    notes:
+      'It also rejoins after a lost heartbeat that leaves, or `FENCED_MEMBER_EPOCH`. A new consumer can join when ' +
+      'the session has expired. The trace shows this, but no checker reports it.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupMetadataManager.java',
+    methods: [
+      'GroupMetadataManager#throwIfInstanceIdIsUnreleased',
+      'ConsumerHeartbeatRequestManager#handleSpecificExceptionInResponse',
+    ],
+    test: 'test/user/static-member-locked-out.test.ts',
+  },
+  {
+    id: 'offsets-by-name',
+    area: 'groups',
+    symptom: 'A group skips the first records of a topic that was created again.',
+    mechanism:
+      'The classic consumer commits and fetches offsets by the name of their topic. If the topic is deleted and ' +
+      'created again before a commit arrives, the offset counts for the new topic, whose first records are skipped.',
+    notes: 'The same happens if the topic is created again between fetching the offset and the first records.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/clients/src/main/java/org/apache/kafka/clients/consumer/internals/ConsumerCoordinator.java',
+    methods: [
+      'ConsumerCoordinator#sendOffsetCommitRequest',
+      'ConsumerCoordinator#sendOffsetFetchRequest',
+      'KafkaApis#handleOffsetCommitRequest',
+    ],
+    plans: ['known-offsets-by-name'],
+  },
+  {
+    id: 'failed-index-repeats-offsets',
+    area: 'logs',
+    symptom: 'Two batches have the same offsets: readers get either, and replicas differ.',
+    mechanism:
+      'A broker writes a batch to its log, then to the offset and time indexes, and then advances its log end. If an ' +
+      'index write fails without an IOException, the batch stays in the log, and the next batch gets the same ' +
+      'offsets. In Kafka this needs a follower whose index fills up in the middle of a fetched append, so a ' +
+      'segment.index.bytes far below the default. With the fix, a full index gets no further entries, and the fault ' +
+      'index-write-error takes the log directory offline.',
+    notes:
+      'A segment checks for room once for each append, but since KAFKA-806 each fetched batch may get an entry. ' +
+      'Recovery keeps both batches or empties the segment. No generated plan has so small an index.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/LogSegment.java',
+    methods: [
+      'LogSegment#append',
+      'LocalLog#append',
+      'LocalLog#maybeHandleIOException',
+      'LogLoader#recoverLog',
+      'LogSegment#shouldRoll',
+    ],
+    plans: ['known-failed-index-repeats-offsets'],
+  },
+  {
+    id: 'failed-index-loses-abort',
+    area: 'logs',
+    symptom: 'Consumers with `read_committed` get aborted records, or a replica forgets its producers.',
+    mechanism:
+      'If the write of an abort to the transaction index fails without an IOException, the last stable offset stays ' +
+      'where it is, but the next producer snapshot has the transaction as ended. After a restart without recovery of ' +
+      'that segment, consumers with read_committed get its records. Kafka shows no cause for such a failure but lack ' +
+      'of memory or an index that is already out of order, so no generated plan has it. With the fix, the log ' +
+      'directory goes offline.',
+    notes:
+      'If the end offset of the producer state is still 0, a clean shutdown writes no snapshot, and the next start ' +
+      'takes an empty one. A coordinator that gets the error sends no further markers of that request until it loads ' +
+      'again. KAFKA-7866 designed this path.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java',
+    methods: [
+      'UnifiedLog#append',
+      'ProducerStateManager#takeSnapshot',
+      'UnifiedLog#rebuildProducerState',
+      'TransactionMarkerRequestCompletionHandler#onComplete',
+      'TransactionIndex#append',
+    ],
+    plans: ['known-failed-index-loses-abort', 'known-failed-index-forgets-producers'],
+  },
+  {
+    id: 'empty-state-skips-replay',
+    area: 'producers',
+    symptom: 'Consumers with `read_committed` get aborted records.',
+    mechanism:
+      'A replica whose producers have all expired does not read its log again after a truncation, unless it still ' +
+      'remembers a transaction with an unreplicated marker. So this also takes a restart, or a truncation below the ' +
+      'high watermark. If the truncation removes a marker, the replica does not know that the transaction is open ' +
+      'again, and its abort index later lacks it. Consumers with read_committed then get the aborted records.',
+    notes: 'Producers expire after a day by default; the plan sets 564 ms.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java',
+    methods: ['UnifiedLog#rebuildProducerState', 'ProducerStateManager#isEmpty'],
+    plans: ['known-empty-state-skips-replay'],
+  },
 ] as const satisfies readonly KnownIssue[]
 
 export type KnownIssueId = (typeof issues)[number]['id']

@@ -44,7 +44,25 @@ const runtime: ServiceRuntime = inProcessNode
 const FEEDERS = 2
 const OTHER_VERSION = 'the plan was made with another version of the definition'
 
-/** Defines a trial of your own service, for `workloads` in `trial.config.ts`. @throws TrialError('config') */
+/**
+ * Defines a trial of your own service, for `workloads` in `trial.config.ts` or for `runTrials`.
+ * @throws TrialError('config') for a definition that cannot be used
+ * @example
+ * ```ts
+ * import { defineConfig, defineService } from 'kafka-trial'
+ *
+ * export default defineConfig({
+ *   workloads: [
+ *     defineService({
+ *       name: 'billing',
+ *       entry: './src/main.ts',
+ *       feeds: [{ name: 'orders', value: id => JSON.stringify({ orderId: id }) }],
+ *       postgres: { migrations: './migrations' },
+ *     }),
+ *   ],
+ * })
+ * ```
+ */
 export function defineService(definition: ServiceDefinition): Workload {
   const folder = callingFolder()
   checkServiceDefinition(definition, folder)

@@ -11,16 +11,28 @@ import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
 
+/** The default export of `trial.config.ts`. */
 export interface TrialConfig {
   /** Default flags of `trial run`, by their long names, and `workload`: `{ seeds: 200, workload: 'orders' }`. */
   readonly run?: Readonly<Record<string, string | number | boolean>>
   /** Named sets of flags, chosen by `--profile`. */
   readonly profiles?: Readonly<Record<string, Readonly<Record<string, string | number | boolean>>>>
-  /** Your own workloads, made with `defineWorkload`. */
+  /**
+   * Your own workloads, made with `defineService` or `defineWorkload`.
+   * @default those that ship
+   */
   readonly workloads?: readonly Workload[]
 }
 
-/** Gives a config file its type; returns it unchanged. */
+/**
+ * Gives a config file its type; returns it unchanged.
+ * @example
+ * ```ts
+ * import { defineConfig } from 'kafka-trial'
+ *
+ * export default defineConfig({ run: { seeds: 200 }, profiles: { weekend: { time: '6h' } } })
+ * ```
+ */
 export function defineConfig(config: TrialConfig): TrialConfig {
   return config
 }

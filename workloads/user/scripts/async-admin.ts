@@ -20,6 +20,7 @@ import { KafkaError } from './kafka-errors.ts'
 import { checkConfigs, type TopicChanges } from './topic-changes.ts'
 import type { Call, UserCalls } from './user-calls.ts'
 
+/** The admin client of `context.admin()`. Its calls reject with `KafkaError`. */
 export class AsyncAdmin {
   private readonly calls: UserCalls
   private readonly admin: Admin

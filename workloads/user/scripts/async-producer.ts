@@ -11,9 +11,12 @@ import { checkRecord } from './check-arguments.ts'
 import { KafkaError, TransactionError } from './kafka-errors.ts'
 import type { Call, UserCalls } from './user-calls.ts'
 
+/** The argument of a producer's `send`. */
 export interface RecordToSend {
   readonly topic: string
+  /** @default the partitioner's choice */
   readonly partition?: number
+  /** @default null */
   readonly key?: string | Uint8Array | null
   readonly value: string | Uint8Array | null
   readonly headers?: Readonly<Record<string, string | Uint8Array | null>>
@@ -23,6 +26,7 @@ const encoder = new TextEncoder()
 const bytes = (data: string | Uint8Array | null): Uint8Array | null =>
   typeof data === 'string' ? encoder.encode(data) : data
 
+/** The producer of `context.producer()`. */
 export class AsyncProducer {
   private readonly calls: UserCalls
   private readonly producer: Producer

@@ -21,7 +21,7 @@ export interface SharedRecord extends ConsumedRecord {
 const RUN_POLL_MS = 100
 const CLOSE_MS = 30_000
 
-/** Concurrent calls run one after another, in the order of the calls. */
+/** The member of a share group of `context.shareConsumer()`. Concurrent calls run one after another, in order. */
 export class AsyncShareConsumer {
   private readonly calls: UserCalls
   private readonly consumer: ShareConsumer

@@ -1,6 +1,7 @@
 /** Records as users' `async` code gets them, with Buffers instead of Uint8Arrays. */
 import type { ConsumerRecord } from '../../../src/client/completed-fetch.ts'
 
+/** A record as a consumer gets it. */
 export interface ConsumedRecord {
   readonly topic: string
   readonly partition: number

@@ -34,7 +34,9 @@ export interface LoggedRecord {
   readonly record?: ConsumedRecord
 }
 
+/** What is left of a trial when all faults have healed and every partition was read. */
 export interface FinishedTrial {
+  /** The operations of the reference producers and the final reader, and those that `context.record` added. */
   readonly history: History
   /** For each `topic-partition` the records of the final drain, by offset. */
   readonly log: { readonly [key: string]: readonly LoggedRecord[] }
@@ -62,6 +64,7 @@ export interface SqliteDatabase {
   sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]
 }
 
+/** A violation that your `check` reports. */
 export interface UserFinding {
   /** A name of your own, such as `lost-order`; may be listed in `allowed`. */
   readonly anomaly: string

@@ -1,7 +1,21 @@
 /** The errors with which calls of the reference clients reject in users' `async` code. */
 import type { TransactionOutcome } from '../../../src/client/transaction/transaction-outcome.ts'
 
-/** An error with the name that Kafka gives it. */
+/**
+ * An error with the name that Kafka gives it.
+ * @example
+ * ```ts
+ * import { type AsyncConsumer, KafkaError } from 'kafka-trial'
+ *
+ * export async function tryCommit(consumer: AsyncConsumer): Promise<void> {
+ *   try {
+ *     await consumer.commit()
+ *   } catch (error) {
+ *     if (!(error instanceof KafkaError)) throw error
+ *   }
+ * }
+ * ```
+ */
 export class KafkaError extends Error {
   override readonly name = 'KafkaError'
   readonly error: string
@@ -17,6 +31,19 @@ export class KafkaError extends Error {
 
 /**
  * A failed call of a transactional producer. `remedy`: abort the transaction, close the producer, or repeat the call.
+ * @example
+ * ```ts
+ * import { type AsyncProducer, TransactionError } from 'kafka-trial'
+ *
+ * export async function commitOrAbort(producer: AsyncProducer): Promise<void> {
+ *   try {
+ *     await producer.commitTransaction()
+ *   } catch (error) {
+ *     if (!(error instanceof TransactionError) || error.remedy !== 'abort') throw error
+ *     await producer.abortTransaction()
+ *   }
+ * }
+ * ```
  */
 export class TransactionError extends KafkaError {
   readonly remedy: 'abort' | 'close' | 'retry'

@@ -1,0 +1,69 @@
+/** The reference of the API, from the declarations and doc comments that the entries of the package export. */
+import { join } from 'node:path'
+import { type Declared, type Doc, exportsOf, findDeclared, type Member } from './declarations.ts'
+import { anchorOf, ROOT } from './markdown.ts'
+
+const ENTRIES = { 'kafka-trial': 'src/index.ts', 'kafka-trial/vitest': 'src/vitest/index.ts' }
+/** What these contain may change with any release, so the reference names them without their members. */
+const OPAQUE = ['Workload']
+/** Users get these from the context of a client, and never construct them. */
+const isHandedOut = ({ name }: Declared): boolean => name.startsWith('Async')
+
+export const publicExports = (): Declared[] => Object.values(ENTRIES).flatMap(file => exportsOf(join(ROOT, file)))
+
+export function apiReference(): string {
+  const exported = new Set(publicExports().map(({ name }) => name))
+  return Object.entries(ENTRIES)
+    .flatMap(([entry, file]) => {
+      const all = exportsOf(join(ROOT, file))
+      const links = all.map(({ name }) => `[\`${name}\`](#${anchorOf(name)})`)
+      return [`## ${entry}`, links.join(' · '), ...all.flatMap(one => section(one, exported))]
+    })
+    .join('\n\n')
+}
+
+function section(declared: Declared, exported: ReadonlySet<string>): string[] {
+  const { name, signature, doc } = declared
+  const members = OPAQUE.includes(name) ? [] : membersOf(declared, exported)
+  const shown = members.filter(member => !(isHandedOut(declared) && member.signature.startsWith('constructor(')))
+  return [
+    `### ${name}`,
+    `\`\`\`ts\n${signature}\n\`\`\``,
+    sentences(doc),
+    shown.map(item).join('\n'),
+    ...doc.tags.filter(tag => tag.name === 'example').map(tag => tag.text),
+  ].filter(part => part !== '')
+}
+
+/** With the members of each base type that has no section of its own. */
+function membersOf({ signature, members, file }: Declared, exported: ReadonlySet<string>): Member[] {
+  const bases = / extends ([^]*)/.exec(signature)?.[1] ?? ''
+  const omitted = [...bases.matchAll(/'(\w+)'/g)].map(([, name]) => name!)
+  const hidden = new Set([...omitted, ...members.map(nameOf)])
+  const inherited = (bases.match(/\b[A-Z]\w+/g) ?? [])
+    .filter(name => !exported.has(name))
+    .flatMap(name => findDeclared(file, name) ?? [])
+    .flatMap(base => membersOf(base, exported))
+    .filter(member => !hidden.has(nameOf(member)))
+  const optional = (member: Member): Member => ({ ...member, signature: member.signature.replace(/^(\w+):/, '$1?:') })
+  return [...members, ...(bases.includes('Partial<') ? inherited.map(optional) : inherited)]
+}
+
+const nameOf = ({ signature }: Member): string => /^\w*/.exec(signature)![0]
+
+function item({ signature, doc }: Member): string {
+  const text = sentences(doc).replace(/\s+/g, ' ')
+  const quoted = signature.includes('`') ? `\`\` ${signature} \`\`` : `\`${signature}\``
+  return `- ${quoted}${text === '' ? '' : `<br>${text}`}`
+}
+
+const LABELS: Readonly<Record<string, string>> = { default: 'Default:', returns: 'Returns', throws: 'Throws' }
+/** The value with which a default begins, unless it is told in words. */
+const VALUE = /^(?:[-\d_.]+|true|false|null|'[^']*'|[[{][^]*[\]}])(?=$|;)/
+
+function sentences({ text, tags }: Doc): string {
+  const told = tags
+    .filter(({ name }) => name in LABELS)
+    .map(tag => `${LABELS[tag.name]} ${tag.text.replace(/\.$/, '').replace(VALUE, '`$&`')}.`)
+  return [text, ...told].join(' ').trim()
+}

@@ -1,0 +1,99 @@
+/** The parts of the reference that list a catalogue of the source: faults, known issues, defects and others. */
+import { ANOMALIES } from '../../checkers/anomalies.ts'
+import { CHECKERS } from '../../checkers/index.ts'
+import { markdownTable, type Row } from '../../src/cli/table.ts'
+import { BUGGIFY_SITES } from '../../src/config/buggify.ts'
+import { DEFECTS } from '../../src/config/defects.ts'
+import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
+import { definitionOf, FAULT_KINDS } from '../../src/nemesis/fault.ts'
+import { API_CATALOGUE } from '../../src/trial/api-catalogue.ts'
+import { WORKLOADS } from '../../workloads/index.ts'
+import { anchorOf } from './markdown.ts'
+
+const code = (text: string): string => `\`${text}\``
+const table = (columns: readonly string[], rows: readonly Row[]): string => markdownTable(columns, rows).join('\n')
+
+const AREAS: Readonly<Record<KnownIssue['area'], string>> = {
+  producers: 'Producers and their state',
+  logs: 'Logs and replication',
+  controller: 'Controller and metadata quorum',
+  transactions: 'Transactions',
+  groups: 'Groups and share groups',
+}
+
+function knownIssues(): string {
+  return Object.entries(AREAS)
+    .flatMap(([area, heading]) => {
+      const issues = KNOWN_ISSUES.filter(issue => issue.area === area)
+      const index = issues.map(({ id, symptom }) => [`[${id}](#${anchorOf(id)})`, symptom])
+      return [`## ${heading}`, table(['issue', 'symptom'], index), ...issues.map(knownIssue)]
+    })
+    .join('\n\n')
+}
+
+function knownIssue({ id, symptom, mechanism, notes, link, methods = [], plans, test }: KnownIssue): string {
+  const { hostname, pathname } = new URL(link)
+  const name = /github|issues/.test(hostname) ? pathname.split('/').at(-1)! : hostname
+  const byTest = test === undefined ? 'none is stored' : code(`npx vitest run ${test}`)
+  return [
+    `### ${id}`,
+    '',
+    `- **Symptom:** ${symptom}`,
+    `- **Cause:** ${mechanism}`,
+    ...(notes === undefined ? [] : [`- **Notes:** ${notes}`]),
+    `- **Source:** ${[`[${name}](${link})`, ...methods.map(code)].join(', ')}`,
+    `- **Reproduction:** ${plans === undefined ? byTest : code(`npx trial corpus run ${plans.join(' ')}`)}`,
+  ].join('\n')
+}
+
+const ORACLES = { S: 'safety', L: 'liveness', W: 'monitors only' } as const
+
+function defects(): string {
+  return [...new Set(DEFECTS.map(({ area }) => area))]
+    .flatMap(area => [
+      `## ${area[0]!.toUpperCase()}${area.slice(1)}`,
+      DEFECTS.filter(defect => defect.area === area)
+        .map(({ id, depth, oracle, fixedIn, mechanism }) => {
+          const facts = [`depth ${depth}`, ORACLES[oracle], ...(fixedIn === '' ? [] : [`fixed in ${fixedIn}`])]
+          return `- **${id}** (${facts.join(', ')}). ${mechanism}`
+        })
+        .join('\n'),
+    ])
+    .join('\n\n')
+}
+
+/** By the name in the marker of a page. */
+export const CATALOGUES: Readonly<Record<string, () => string>> = {
+  'known-issues': knownIssues,
+  defects,
+  faults: () =>
+    table(
+      ['fault', 'family', 'what happens'],
+      FAULT_KINDS.map(definitionOf).map(({ kind, family, summary }) => [code(kind), family, summary]),
+    ),
+  buggify: () =>
+    table(
+      ['site', 'what happens'],
+      BUGGIFY_SITES.map(({ id, describes }) => [code(id), describes]),
+    ),
+  apis: () =>
+    table(
+      ['key', 'API', 'versions', 'served by'],
+      API_CATALOGUE.map(({ key, name, versions, servedBy }) => [key, name, versions, servedBy.join(', ') || '-']),
+    ),
+  workloads: () =>
+    table(
+      ['workload', 'what it does', 'checkers'],
+      WORKLOADS.map(({ name, describes, checkers }) => [code(name), describes, checkers.join(', ')]),
+    ),
+  checkers: () =>
+    table(
+      ['checker', 'kind', 'what it checks'],
+      CHECKERS.map(({ name, kind, describes }) => [code(name), kind, describes]),
+    ),
+  anomalies: () =>
+    table(
+      ['anomaly', 'checker', 'meaning'],
+      ANOMALIES.map(({ id, checker, title }) => [code(id), checker, title]),
+    ),
+}

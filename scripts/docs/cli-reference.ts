@@ -1,0 +1,63 @@
+/** The reference of the command line, from the definitions of its commands. */
+import { Command, type Option } from 'commander'
+import { withCommonFlags } from '../../src/cli/command-context.ts'
+import { COMMANDS } from '../../src/cli/commands/index.ts'
+import { markdownTable } from '../../src/cli/table.ts'
+import { anchorOf } from './markdown.ts'
+
+export async function cliReference(): Promise<string> {
+  const commands: Command[] = []
+  for (const { usage, describes, load } of COMMANDS) {
+    const command = new Command('trial').command(usage).description(describes)
+    const define = await load()
+    define(command)
+    commands.push(...(command.commands.length === 0 ? [command] : command.commands))
+  }
+  const common = withCommonFlags(new Command()).options
+  const index = commands.map(one => [`[\`${nameOf(one)}\`](#${anchorOf(nameOf(one))})`, escaped(one.description())])
+  return [
+    markdownTable(['command', 'what it does'], index).join('\n'),
+    '## Options of every command',
+    ...optionTables(common),
+    ...commands.flatMap(command => section(command, common)),
+  ].join('\n\n')
+}
+
+const nameOf = (command: Command): string =>
+  command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`
+
+/** GitHub would take `<NAME>` for a tag. */
+const escaped = (text: string): string => text.replace(/`[^`]*`|</g, found => (found === '<' ? '\\<' : found))
+
+function section(command: Command, common: readonly Option[]): string[] {
+  const description = escaped(command.description())
+  const own = command.options.filter(
+    option => !common.some(({ flags, description }) => flags === option.flags && description === option.description),
+  )
+  return [
+    `## ${nameOf(command)}`,
+    `\`${nameOf(command)} ${command.usage()}\`: ${description}.`,
+    ...command.registeredArguments
+      .filter(argument => argument.description !== '')
+      .map(argument => `\`${argument.name()}\`: ${escaped(argument.description)}.`),
+    ...optionTables(own),
+  ]
+}
+
+/** One table for each group of `--help`. */
+function optionTables(options: readonly Option[]): string[] {
+  const shown = options.filter(({ hidden }) => !hidden)
+  return [...new Set(shown.map(({ helpGroupHeading }) => helpGroupHeading))].flatMap(group => [
+    ...(group === undefined ? [] : [`**${group.replace(/:$/, '')}**`]),
+    markdownTable(
+      ['option', 'meaning', 'default'],
+      shown.filter(({ helpGroupHeading }) => helpGroupHeading === group).map(row),
+    ).join('\n'),
+  ])
+}
+
+function row({ flags, description, defaultValue, defaultValueDescription }: Option): string[] {
+  const [meaning, told = ''] = description.split('; default: ')
+  const value = defaultValueDescription ?? [defaultValue ?? []].flat().join(', ')
+  return [`\`${flags}\``, escaped(meaning!), told === '' && value !== '' ? `\`${value}\`` : escaped(told)]
+}

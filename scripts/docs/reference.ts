@@ -1,0 +1,30 @@
+/** Fills the generated parts of pages. Each lies between `<!-- generated: NAME -->` and `<!-- end -->`. */
+import { apiReference } from './api-reference.ts'
+import { CATALOGUES } from './catalogue-reference.ts'
+import { cliReference } from './cli-reference.ts'
+import { markdownFiles, readPage } from './markdown.ts'
+
+const PARTS: Readonly<Record<string, () => string | Promise<string>>> = {
+  ...CATALOGUES,
+  api: apiReference,
+  cli: cliReference,
+}
+const PART = /^<!-- generated: ([\w-]+) -->\n[^]*?^<!-- end -->$/gm
+
+/** The pages that differ from what the source says, with their right text. */
+export async function stalePages(read = readPage): Promise<Map<string, string>> {
+  const unused = new Set(Object.keys(PARTS))
+  const stale = new Map<string, string>()
+  for (const path of markdownFiles('docs')) {
+    const before = read(path)
+    let page = before
+    for (const [part, name] of before.matchAll(PART)) {
+      if (!unused.delete(name!)) throw new Error(`${path}: the part '${name}' is unknown, or on another page too`)
+      const text = await PARTS[name!]!()
+      page = page.replace(part, () => `<!-- generated: ${name} -->\n\n${text}\n\n<!-- end -->`)
+    }
+    if (page !== before) stale.set(path, page)
+  }
+  if (unused.size > 0) throw new Error(`no page has the generated parts ${[...unused].join(', ')}`)
+  return stale
+}
