@@ -4,6 +4,7 @@ import type { Env } from '../env/env.ts'
 import type { ConnectionTap } from '../wire/tap/tap.ts'
 import type { ConnectionObserver } from './databases/sqlite/connection.ts'
 import type { Storage } from './databases/sqlite/storage.ts'
+import type { RewriterOf } from './probe.ts'
 import type { StartOptions } from './programs.ts'
 
 export interface ServiceRuntime {
@@ -21,6 +22,8 @@ export interface ServiceRuntime {
 export interface ServiceProcess {
   /** Sends the signal as an orchestrator does: an end that follows is in order. */
   stop(signal: string): void
+  /** Runs code of the service, as a callback of its event loop. */
+  enter(code: () => void): void
   /** The files of its machine. Creates the folder of the database `file`, as a volume would be there. */
   volume(project: string, file: string): Storage
 }
@@ -98,6 +101,8 @@ export interface Surroundings {
   connects?(name: string, port: number): (greeting: Uint8Array) => void
   /** The service asks for an environment variable. */
   readsVariable?(name: string, isSet: boolean): void
+  /** Only with a probe. */
+  readonly rewriterOf?: RewriterOf | undefined
   /** A line that the service has written. */
   wrote(line: string): void
   /** The process has ended by itself, for this reason. */

@@ -2,8 +2,8 @@
 import type { Env } from '../../env/env.ts'
 import { errorFields, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
 import { rowsOf } from './postgres/rows.ts'
+import type { EndedStatement } from '../probe.ts'
 import type { ByteTap } from '../runtime.ts'
-import type { FailedStatement } from '../watch.ts'
 
 /** Codes in the place of a protocol version: the client asks whether it may encrypt, and gets one byte. */
 const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])
@@ -25,7 +25,7 @@ export class ObservedStatements implements ByteTap {
   private readonly connection: number
   private readonly line: () => string | null
   private readonly number: () => number
-  private readonly failed: FailedStatement[] | undefined
+  private readonly onEnd: ((statement: EndedStatement) => void) | undefined
   private sent: Uint8Array = new Uint8Array()
   private answers: Uint8Array = new Uint8Array()
   private hasStarted = false
@@ -39,12 +39,9 @@ export class ObservedStatements implements ByteTap {
   /** What has come of the current result. */
   private result: Message[] = []
 
-  /**
-   * @param number numbers the statements of the process
-   * @param failed takes those that fail
-   */
-  constructor(env: Env, line: () => string | null, number: () => number, failed?: FailedStatement[]) {
-    this.failed = failed
+  /** @param number numbers the statements of the process */
+  constructor(env: Env, line: () => string | null, number: () => number, onEnd?: (statement: EndedStatement) => void) {
+    this.onEnd = onEnd
     this.env = env
     this.connection = number()
     this.line = line
@@ -116,7 +113,11 @@ export class ObservedStatements implements ByteTap {
 
   private endStatement({ type, bytes }: Message): void {
     const [statement] = this.running
-    if (type === 'E') this.failed?.push({ sql: statement?.sql ?? '', fields: errorFields({ type, bytes }) })
+    this.onEnd?.({
+      sql: statement?.sql ?? '',
+      rows: type === 'C' ? Number(/\d*$/.exec(textsOf(bytes, 5)[0]!)![0]) : 0,
+      error: type === 'E' ? errorFields({ type, bytes }) : undefined,
+    })
     if (statement === undefined) return
     if (type === 'E') statement.error = errorText(bytes)
     else if (type === 'C') statement.result = [textsOf(bytes, 5)[0]!, ...rowTexts(this.result)].join(' ')

@@ -64,7 +64,7 @@ export function configText(draft: Draft, root: string): string {
   ]
   const body = fields.map(text => (text.startsWith('//') ? text : `${text},`)).join('\n')
   return `/** Tests ${name} against crashes and other faults: \`npx trial run\`. */
-import { defineConfig, defineService } from 'kafka-trial'
+import { defineConfig, defineService${body.includes('uuidOf(') ? ', uuidOf' : ''} } from 'kafka-trial'
 ${draft.prelude.map(text => `${text.replaceAll('{root}', root)}\n`).join('')}
 export default defineConfig({
   workloads: [

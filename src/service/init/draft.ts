@@ -88,6 +88,8 @@ export interface RunOptions {
   readonly given?: ReadonlyOutside
   /** How long the service may take after the last record; default: 30 s. */
   readonly settleMs?: number
+  /** The service is started again when it ends. */
+  readonly restarts?: boolean
 }
 
 /** A further try, for a learner that has its own question. */

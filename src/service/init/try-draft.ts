@@ -34,10 +34,10 @@ export interface ConfigPlace {
 export async function tryDraft(
   draft: Draft,
   { file, root }: ConfigPlace,
-  { given, settleMs = SETTLE_MS }: RunOptions = {},
+  { given, settleMs = SETTLE_MS, restarts = false }: RunOptions = {},
 ): Promise<Observed> {
   const feeds = draft.feeds.length > 0 ? draft.feeds : [{ topic: NO_TOPIC, fields: {} }]
-  const fields = { ...draft.fields, instances: '1', restart: "'never'" }
+  const fields = { ...draft.fields, instances: '1', restart: restarts ? "'always'" : "'never'" }
   const [watch, topics] = [newWatch(), noRequestedTopics()]
   const outside = new Map([...(given ?? []), ...SERVICE_WATCH.given(watch), ...REQUESTED_TOPICS.given(topics)])
   const seen = { ...watch, topics, refusal: undefined }

@@ -16,6 +16,7 @@ export const inProcessNode: ServiceRuntime = {
         incarnation.isStopping = true
         incarnation.kill(signal)
       },
+      enter: code => incarnation.enter(code),
       volume(project, file) {
         const overlay = new Overlay(incarnation, () => project)
         overlay.makeDirectory(dirname(file))

@@ -35,6 +35,7 @@ export function startService(surroundings: Surroundings, options: StartOptions):
   const scope = scopeOf(incarnation, globals, (id, from) => loader.import(id, from))
   const names = ['global', 'globalThis', 'Function', ...Object.keys(globals)]
   sources ??= new ModuleSources(names, resolver.packages)
+  sources.rewriterOf = surroundings.rewriterOf
   const loader: ModuleLoader = new ModuleLoader({
     sources,
     resolver,

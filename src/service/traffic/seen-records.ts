@@ -77,7 +77,7 @@ function add(places: Places, { key, value, headers }: LogRecord, partition: stri
 }
 
 /** A response may end with a part of a batch, and a damaged disk may have changed one. */
-function dataIn(records: Uint8Array): readonly LogRecord[] {
+export function dataIn(records: Uint8Array): readonly LogRecord[] {
   return batchPositions(records).flatMap(at => {
     try {
       return isControlOf(records, at) ? [] : readRecords(records, at)

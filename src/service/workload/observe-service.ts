@@ -9,6 +9,8 @@ import type { ClientContext } from '../../../workloads/contract.ts'
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import { observeSqlite } from '../databases/observed-sqlite.ts'
 import { ObservedStatements } from '../databases/observed-statements.ts'
+import { type EndedStatement, SERVICE_PROBE } from '../probe.ts'
+import { noteProduced, probeSqlite } from './probed-effects.ts'
 import { noteTopics, REQUESTED_TOPICS } from '../traffic/requested-topics.ts'
 import type { Address, ByteTap, CodeLine, OutsideCall, ServiceRuntime, Surroundings } from '../runtime.ts'
 import { SERVICE_WATCH, type ServiceWatch, type WatchedConnection } from '../watch.ts'
@@ -33,11 +35,17 @@ export function observeService(
   const service = new ObservedService({ env, topicOf, line })
   const requested = REQUESTED_TOPICS.in(outside)
   const watch = SERVICE_WATCH.in(outside)
+  const probe = SERVICE_PROBE.in(outside)
+  const ended = (statement: EndedStatement): void => {
+    if (statement.error !== undefined) watch?.failedStatements.push({ sql: statement.sql, fields: statement.error })
+    probe?.queried(statement)
+  }
   let statements = 0
   return {
     watched: watch === undefined ? {} : watching(watch),
     follow(broker: string, tap: ConnectionTap): ConnectionTap {
       service.follow(broker, tap)
+      if (probe !== undefined) tap.subscribe(undefined, noteProduced(probe, topicOf))
       return requested === undefined ? tap : tap.subscribe(undefined, noteTopics(requested, topicOf))
     },
     called(call: OutsideCall): void {
@@ -51,10 +59,10 @@ export function observeService(
             env,
             () => (env.isTraced ? line() : null),
             () => ++statements,
-            watch?.failedStatements,
+            watch && ended,
           )
         : undefined,
-    followSqlite: () => observeSqlite(env, line, () => ++statements),
+    followSqlite: () => (env.isTraced ? observeSqlite(env, line, () => ++statements) : probe && probeSqlite(probe)),
     wrote(text: string): void {
       watch?.log.push(text)
       env.observe({ kind: 'service-wrote', line: text, source: env.isTraced ? line() : null })

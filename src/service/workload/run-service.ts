@@ -10,6 +10,7 @@ import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import { showsAbortMarker, showsTimeout } from '../traffic/client-libraries.ts'
 import { observeService } from './observe-service.ts'
 import type { HostNames, StartOptions } from '../programs.ts'
+import { SERVICE_PROBE } from '../probe.ts'
 import { routeOf } from '../routes.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { ServiceTraffic } from '../traffic/service-traffic.ts'
@@ -45,6 +46,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   const process = runtime.start(
     {
       ...observed.watched,
+      rewriterOf: SERVICE_PROBE.in(outside)?.rewriterOf,
       env,
       trial: outside,
       touched: drained => edge.touched(drained),
@@ -66,9 +68,10 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
             storage,
           })
         if (path !== undefined) opened(path)
+        const runs = observed.followSqlite()
         return {
           attached: opened,
-          ...(env.isTraced ? { runs: observed.followSqlite() } : {}),
+          ...(runs && { runs }),
           wrote(phase) {
             traffic.works()
             env.observe({ kind: 'database-commit', phase, client: env.node })
@@ -91,6 +94,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
     program,
   )
   program.sqlite?.provide(process, env.disk)
+  yield* SERVICE_PROBE.in(outside)?.run({ env, outside, enter: process.enter }) ?? []
   yield* stop.wait()
   while (program.feeders.some(isBusy) || !traffic.isDone(program.reads, settleUs, activity.isRecovering(env.now())))
     yield* env.sleep(msToUs(LOOK_EVERY_MS)).wait()

@@ -22,6 +22,7 @@ import { TYPED } from './module-resolver.ts'
 import { KnownSchemas } from './module-schemas.ts'
 import { settingsOf } from './module-settings.ts'
 import { ModuleStore } from './module-store.ts'
+import type { RewriterOf } from '../../probe.ts'
 import { showInStacks } from '../stacks.ts'
 
 /** Variables of CommonJS. */
@@ -58,6 +59,8 @@ export class ModuleSources {
   private readonly compiled = new Map<string, CommonCode | ModuleCode>()
   private readonly store = new ModuleStore()
   readonly schemas = new KnownSchemas()
+  /** Of the present run. Rewritten modules are kept apart, so that no other run gets them. */
+  rewriterOf: RewriterOf | undefined = undefined
 
   /** @param globals names of the globals */
   constructor(globals: readonly string[], packages: Packages) {
@@ -66,13 +69,15 @@ export class ModuleSources {
   }
 
   compile(file: string): CommonCode | ModuleCode {
-    let known = this.compiled.get(file)
-    if (known === undefined) this.compiled.set(file, (known = this.compileAnew(file)))
+    const rewrite = this.rewriterOf?.(file)
+    const key = rewrite === undefined ? file : `rewritten ${file}`
+    let known = this.compiled.get(key)
+    if (known === undefined) this.compiled.set(key, (known = this.compileAnew(file, rewrite)))
     return known
   }
 
-  private compileAnew(file: string): CommonCode | ModuleCode {
-    const source = decodeLeniently(readFileSync(file))
+  private compileAnew(file: string, rewrite = (source: string) => source): CommonCode | ModuleCode {
+    const source = rewrite(decodeLeniently(readFileSync(file)))
     const type = this.packages.of(file)?.type
     if (TYPED.test(file)) return this.compileTyped(file, source, !/\.mtsx?$/.test(file) && type !== 'module')
     if (file.endsWith('.mjs') || (type === 'module' && !file.endsWith('.cjs'))) return this.compileModule(file, source)
