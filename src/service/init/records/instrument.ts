@@ -1,0 +1,194 @@
+/**
+ * Adds calls of the watcher to the functions of a service's own modules, for what no proxy can see: comparisons, lookups,
+ * caught errors, and which code has run. The code does what it did, and keeps its lines.
+ */
+import { parseSync } from 'oxc-parser'
+
+/** The global by which instrumented code finds the `Watcher`. */
+export const WATCHER = '$trialWatcher'
+
+interface Node {
+  readonly type: string
+  readonly start: number
+  readonly end: number
+  // oxlint-disable-next-line no-explicit-any
+  readonly [field: string]: any
+}
+
+const FUNCTIONS = /^(?:Arrow)?Function(?:Expression|Declaration)$/
+/** Types, and places where a call would change the meaning. */
+const SKIPPED = /^(?:Decorator|JSX|TS(?!As|Satisfies|NonNull|TypeAssertion|Module))/
+const LOOKUPS = /^(?:get|has|includes|indexOf|hasOwnProperty|startsWith|endsWith|test|match|emit)$/
+const VALIDATES = /valid|parse|check|assert|schema/i
+const CONVERSIONS: readonly (readonly [RegExp, string])[] = [
+  [/^(?:Number(?:\.\w+)?|BigInt|parseInt|parseFloat|isNaN|isFinite|Math\.\w+|\w*\.?Decimal)$/, 'number'],
+  [/^(?:Date|Date\.parse|dayjs|moment|parseISO)$/, 'date'],
+  [/^Array\.isArray$/, 'array'],
+]
+
+export function instrument(file: string, source: string): string {
+  const { program, errors } = parseSync(file, source, { preserveParens: true, sourceType: 'unambiguous' })
+  return errors.length > 0 ? source : new Instrumenter(file, source).rewritten(program as unknown as Node)
+}
+
+class Instrumenter {
+  private readonly source: string
+  /** Sets the places of this file apart from those of others. */
+  private readonly base: number
+  private readonly insertions: (readonly [number, string])[] = []
+  /** By a node, the texts before and behind it, the outermost first. */
+  private readonly wrappers = new Map<Node, (readonly [string, string])[]>()
+
+  constructor(file: string, source: string) {
+    this.source = source
+    this.base = [...file].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 1_000_003, 0) * 10_000_000
+  }
+
+  rewritten(program: Node): string {
+    this.visit(program, program, false)
+    let at = 0
+    const pieces = this.insertions
+      .sort(([a], [b]) => a - b)
+      .map(([position, inserted]) => this.source.slice(at, (at = position)) + inserted)
+    return pieces.join('') + this.source.slice(at)
+  }
+
+  private visit(node: Node, parent: Node, isInFunction: boolean): void {
+    if (SKIPPED.test(node.type) || (parent.type === 'NewExpression' && parent['callee'] === node)) return
+    if (isInFunction) this.watch(node, parent)
+    const wrappers = this.wrappers.get(node) ?? []
+    for (const [before] of wrappers) this.insertions.push([node.start, before])
+    if (isInFunction && node.type === 'BlockStatement') this.enter(node, parent)
+    const children = Object.values(node)
+      .flat()
+      .filter((child): child is Node => typeof child?.type === 'string')
+    for (const child of children.sort((a, b) => a.start - b.start))
+      this.visit(child, node, isInFunction || FUNCTIONS.test(node.type))
+    for (const [, behind] of wrappers.toReversed()) this.insertions.push([node.end, behind])
+  }
+
+  /** `node` becomes the first argument of a method of the watcher, which returns it. */
+  private wrap(node: Node | null | undefined, method: string, ...more: readonly (string | number)[]): void {
+    if (!node || /^(?:SpreadElement|Super|PrivateIdentifier|MetaProperty)$/.test(node.type)) return
+    const [open, close] = node.type === 'SequenceExpression' ? ['(', ')'] : ['', '']
+    const wrapper = [` ${WATCHER}.${method}(${open}`, `${[close, ...more].join(',')})`] as const
+    this.wrappers.set(node, [...(this.wrappers.get(node) ?? []), wrapper])
+  }
+
+  private watch(node: Node, parent: Node): void {
+    switch (node.type) {
+      case 'MemberExpression':
+        return this.member(node, parent)
+      case 'BinaryExpression':
+        return this.binary(node)
+      case 'CallExpression':
+      case 'NewExpression':
+        return this.call(node)
+      case 'VariableDeclarator':
+        return node['id'].type === 'ObjectPattern' ? this.wrap(node['init'], 'read', ...keysOf(node['id'])) : undefined
+      case 'ForOfStatement':
+        return this.wrap(node['right'], 'used', '"array"')
+      case 'SwitchStatement':
+        return this.among(node['discriminant'], `[${node['cases'].flatMap(({ test }: Node) => this.pure(test) ?? [])}]`)
+    }
+  }
+
+  private enter(block: Node, parent: Node): void {
+    // Directives and `super()` must come first.
+    if (block['body'][0]?.directive || /^\s*super\b/m.test(this.textOf(block))) return
+    const calls = [`ran(${this.base + block.start})`]
+    if (parent.type === 'CatchClause')
+      calls.push(`caught(${parent['param']?.type === 'Identifier' ? parent['param'].name : ''})`)
+    if (parent.type.startsWith('Function') && parent['params'][0]?.name !== 'this')
+      for (const [index, given] of (parent['params'] as Node[]).entries())
+        if (given.type === 'ObjectPattern') calls.push(`read(arguments[${index}],${keysOf(given)})`)
+    this.insertions.push([block.start + 1, calls.map(call => `${WATCHER}.${call};`).join('')])
+  }
+
+  private member(node: Node, parent: Node): void {
+    const { object, property } = node
+    if (parent.type === 'AssignmentExpression' && parent['left'] === node) return
+    if (node['computed']) return this.among(property, this.pure(object))
+    // A call in the middle of `a?.b.c` would end its short circuit.
+    if (object.type === 'ThisExpression' || property.type !== 'Identifier') return
+    if (!node['optional'] && isOptional(object)) return
+    this.wrap(object, parent['callee'] === node ? 'called' : 'read', `"${property.name}"`)
+  }
+
+  private binary({ operator, left, right, start }: Node): void {
+    if (operator === 'in') return this.among(left, this.pure(right))
+    if (/^[-*/%]$/.test(operator)) for (const side of [left, right]) this.wrap(side, 'used', '"number"')
+    if (!/^(?:[!=]==?|[<>]=?)$/.test(operator)) return
+    if (left.operator !== 'typeof') {
+      this.wrap(left, 'left', this.base + start)
+      return this.wrap(right, /[<>]/.test(operator) ? 'bound' : 'right')
+    }
+    const tested = this.pure(left.argument)
+    if (tested !== undefined) this.wrap(right, 'typed', `()=>${tested}`, this.base + start)
+  }
+
+  private call(node: Node): void {
+    const { callee, arguments: given } = node
+    const isMethod = callee.type === 'MemberExpression' && !callee.computed
+    const name: string = (isMethod ? callee.property.name : callee.name) ?? ''
+    const whole = this.textOf(callee)
+    const type = CONVERSIONS.find(([pattern]) => pattern.test(whole))?.[1]
+    if (type !== undefined) return this.wrap(given[0], 'used', `"${type}"`)
+    if (isMethod && LOOKUPS.test(name)) return this.among(given[0], this.pure(callee.object))
+    if (whole === 'Object.hasOwn') return this.among(given[1], this.pure(given[0]))
+    if (isMethod && name === 'catch') return this.wrap(given[0], 'catching')
+    if (node.type === 'NewExpression' || !VALIDATES.test(name) || whole === 'JSON.parse' || isOptional(node)) return
+    const involved = [callee, callee.object, ...given].flatMap(one => this.pure(one) ?? [])
+    for (const one of given) this.wrap(one, 'checked')
+    this.wrap(node, 'validated', `()=>[${involved}]`)
+  }
+
+  private among(key: Node | undefined, container: string | undefined): void {
+    if (container !== undefined) this.wrap(key, 'among', `()=>(${container})`)
+  }
+
+  /** The text of an expression that can be evaluated once more without an effect, on one line. */
+  private pure(node: Node | null | undefined): string | undefined {
+    if (!node || !isPure(node)) return undefined
+    const written = this.textOf(node)
+    return /\n/.test(written) && /\/\//.test(written) ? undefined : written.replace(/\s*\n\s*/g, ' ')
+  }
+
+  private textOf({ start, end }: Node): string {
+    return this.source.slice(start, end)
+  }
+}
+
+const keysOf = (pattern: Node): readonly string[] =>
+  (pattern['properties'] as Node[]).flatMap(({ key, computed }) =>
+    key === undefined || computed ? [] : JSON.stringify(key.name ?? String(key.value)),
+  )
+
+function isOptional(node: Node | undefined): boolean {
+  if (node === undefined || !/^(?:Member|Call|TSNonNull)Expression$/.test(node.type)) return false
+  return node['optional'] === true || isOptional(node['object'] ?? node['callee'] ?? node['expression'])
+}
+
+function isPure(node: Node | null): boolean {
+  switch (node?.type) {
+    case 'Identifier':
+    case 'Literal':
+    case 'ThisExpression':
+      return true
+    case 'MemberExpression':
+      return isPure(node['object']) && (!node['computed'] || isPure(node['property']))
+    case 'ArrayExpression':
+      return node['elements'].every(isPure)
+    case 'ChainExpression':
+    case 'ParenthesizedExpression':
+    case 'TSAsExpression':
+    case 'TSNonNullExpression':
+      return isPure(node['expression'])
+    case 'CallExpression':
+      return node['callee'].object?.name === 'Object' && /^(?:keys|values)$/.test(node['callee'].property.name)
+        ? node['arguments'].every(isPure)
+        : false
+    default:
+      return false
+  }
+}

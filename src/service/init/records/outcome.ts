@@ -1,0 +1,71 @@
+/** What one record has done in a service, and how good that makes its shape. */
+import type { Trace } from '../../traces.ts'
+import type { Demand } from './demands.ts'
+import type { Change, Path, Shape } from './shape.ts'
+import type { Idea } from './watcher.ts'
+
+/** A record for the service to handle. */
+export interface Experiment {
+  readonly shape: Shape
+  /** How long its side effects may take after the handler has returned. */
+  readonly patienceMs: number
+}
+
+export interface Outcome {
+  readonly id: number
+  readonly isParsed: boolean
+  readonly reads: ReadonlySet<Path>
+  readonly demands: readonly Demand[]
+  readonly ideas: readonly Idea[]
+  /** See `StatementReader`. */
+  readonly neededRows: readonly Change[]
+  readonly missedRows: readonly (readonly Change[])[]
+  /** How many places in the service's code ran before anything failed. */
+  readonly coverage: number
+  /** Those that carry the id. */
+  readonly sideEffects: readonly Trace[]
+  /** From the return of the handler until the first of them. */
+  readonly delayMs: number
+  /** Writes of any kind, also without the id. */
+  readonly writes: number
+  /** The first one, also one that the service has caught or only logged. */
+  readonly error: string | undefined
+  /** The handler has thrown or has not returned, or the process has ended: the record would block its partition. */
+  readonly isFatal: boolean
+  /** The side effects that the record of the experiment before has now. */
+  readonly earlier: () => readonly Trace[]
+}
+
+const DEAD_LETTER = /dlq|dlt\b|dead|poison|quarantin|retr(?:y|ies)|parking|invalid|error/i
+const FAILURE = /fail|reject|declin|denied|insufficient|not.?found|out.?of.?stock|unavailable|compensat/i
+/** In a row or a record: `"status":"FAILED"`, `"event_type":"PaymentFailed"`. */
+const FAILED_VALUE = new RegExp(String.raw`"\s*:\s*\\?"[\w.-]*(?:${FAILURE.source}|error|dead)[\w.-]*\\?"`, 'i')
+
+/** The places of its regular work: not where the service puts what it could not handle. */
+export function regularPlaces(topic: string, { sideEffects, error }: Outcome): readonly string[] {
+  const isAboutFailures = DEAD_LETTER.test(topic) || FAILURE.test(topic)
+  const quoted = error === undefined ? undefined : JSON.stringify(error.replace(/^\w*Error: /, '')).slice(1, -1)
+  const isRegular = ({ place, text }: Trace): boolean =>
+    !(quoted !== undefined && quoted.length > 8 && text.includes(quoted.slice(0, 40))) &&
+    (isAboutFailures || !(DEAD_LETTER.test(place) || FAILURE.test(place)))
+  return [...new Set(sideEffects.filter(isRegular).map(({ place }) => place))]
+}
+
+/** Whether a trial can be judged with such records. */
+export function hasEffect(topic: string, outcome: Outcome): boolean {
+  const regular = regularPlaces(topic, outcome)
+  const isDeadLetter = outcome.sideEffects.some(({ place }) => !regular.includes(place) && DEAD_LETTER.test(place))
+  return regular.length > 0 && !outcome.isFatal && !isDeadLetter
+}
+
+/** What counts in a shape, without the amount of code: equal for two shapes that do the same. */
+export function rankOf(topic: string, outcome: Outcome): number {
+  const { sideEffects, error, writes } = outcome
+  const regular = regularPlaces(topic, outcome)
+  const countAt = (place: string): number => sideEffects.filter(one => one.place === place).length
+  const hasFailed = sideEffects.some(({ place, text }) => !regular.includes(place) || FAILED_VALUE.test(text))
+  if (!hasEffect(topic, outcome)) return regular.length + Number(writes > 0 && !hasFailed && error === undefined)
+  // An id that a place gets twice would look like repeated work.
+  const places = regular.reduce((sum, place) => sum + (countAt(place) === 1 ? 4 : 1), 0)
+  return 1000 + places - (hasFailed ? 9 : 0) - (error === undefined ? 0 : 9)
+}

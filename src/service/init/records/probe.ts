@@ -1,0 +1,290 @@
+/**
+ * Runs the searches for all topics inside one run of a service. It hands each record straight to the handler and waits
+ * for the end of its work, so a record that fails blocks nothing, and all that happens meanwhile belongs to it.
+ */
+import type { Task } from '../../../base/task.ts'
+import { msToUs } from '../../../base/time.ts'
+import { POSTGRES_DATABASE } from '../../databases/postgres-host.ts'
+import type { EndedStatement, ProbedProcess, ServiceProbe } from '../../probe.ts'
+import { FIRST_ID, idsIn, type Trace, TRACES } from '../../traces.ts'
+import { SERVICE_WATCH } from '../../watch.ts'
+import type { Hints } from './hints.ts'
+import { WATCHER } from './instrument.ts'
+import { LIBRARIES, Libraries, type ProbedRecord, rewriterOf } from './libraries.ts'
+import type { Experiment, Outcome } from './outcome.ts'
+import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
+import { type Found, Search, type SearchOptions } from './search.ts'
+import { fieldsOf, type Shape, valueAt } from './shape.ts'
+import { writtenTable } from './sql.ts'
+import { Tables } from './tables.ts'
+import { Watcher } from './watcher.ts'
+
+/** Of virtual time, for all topics. */
+export const MAX_PROBE_MS = 1_500_000
+const MAX_START_MS = 40_000
+const MAX_HANDLER_MS = 40_000
+/** A start takes much processor time. */
+const MAX_STARTS = 25
+/** What a service begins after its consumer, such as a producer, is ready by then. */
+const WARM_UP_MS = 2_000
+const STEP_MS = 20
+const QUIET_MS = 60
+/** Above the ids of the records that the run itself sends. */
+const FIRST_PROBED_ID = FIRST_ID + 500_000
+const LOGGED_ERROR = /\b(?:\w*error|exception|invalid|failed)\b/i
+const NOW = Date.parse('2026-01-01T00:00:00Z')
+
+export interface Learned extends Found {
+  readonly rows: readonly SeededRow[]
+}
+
+interface Running {
+  readonly id: number
+  readonly experiment: Experiment
+  readonly watcher: Watcher
+  readonly statements: EndedStatement[]
+  readonly seeded: readonly Trace[]
+  /** Lengths of the log and of `sent` at its begin. */
+  readonly from: { readonly log: number; readonly sent: number }
+  readonly cleanups: (() => void)[]
+  fatal: string | undefined
+  delayMs: number
+}
+
+export class Probe implements ServiceProbe {
+  readonly rewriterOf = rewriterOf
+  readonly learned = new Map<string, Learned>()
+  private readonly hints: Hints
+  private readonly waiting: SearchOptions[]
+  private search: { readonly of: Search; readonly steps: ReturnType<Search['run']>; next: Experiment } | undefined
+  private running: Running | undefined
+  private previous: Running | undefined
+  private libraries = new Libraries()
+  private tables: Tables | undefined
+  private process!: ProbedProcess
+  /** Records, calls, and rows of SQLite. */
+  private readonly sent: Trace[] = []
+  private calls = 0
+  private activity = 0
+  private starts = 0
+  private nextId = FIRST_PROBED_ID
+
+  constructor(topics: readonly SearchOptions[], hints: Hints) {
+    this.waiting = [...topics]
+    this.hints = hints
+  }
+
+  queried(statement: EndedStatement): void {
+    this.activity++
+    this.running?.statements.push(statement)
+    const table = this.tables === undefined && statement.rows > 0 ? writtenTable(statement.sql) : undefined
+    if (table !== undefined) this.sent.push({ place: `table ${table}`, text: statement.sql })
+  }
+
+  produced(record: Trace): void {
+    this.activity++
+    this.sent.push(record)
+  }
+
+  /** After the run. A search that it has cut short counts as one without success. */
+  close(): void {
+    this.release()
+    const best = this.search?.of.best
+    if (best === undefined) return
+    const shape = new Map([...best.shape].filter(([path]) => path.startsWith('value')))
+    this.learned.set(this.waiting[0]!.topic, { ...best, shape, hasEffect: false, experiments: 0, rows: [] })
+  }
+
+  *run(process: ProbedProcess): Task<void> {
+    this.process = process
+    setGlobal(LIBRARIES, (this.libraries = new Libraries()))
+    if (this.running === undefined) this.release()
+    else {
+      this.running.fatal ??= this.watch.ends.at(-1) ?? 'the process has ended'
+      this.conclude(this.running)
+    }
+    if (++this.starts > MAX_STARTS || this.waiting.length === 0) return
+    const isReady = ({ topic }: SearchOptions): boolean => this.libraries.handlersOf(topic).length > 0
+    yield* this.until(MAX_START_MS, () => this.waiting.every(isReady))
+    yield* this.until(WARM_UP_MS, () => false)
+    const database = POSTGRES_DATABASE.in(process.outside)
+    this.tables ??= database && new Tables(database)
+    for (let options; (options = this.waiting[0]) !== undefined;) {
+      if (this.search === undefined && !isReady(options)) this.waiting.shift()
+      else {
+        this.search ??= begun(options)
+        this.conclude(yield* this.experiment(options, this.search.next))
+      }
+    }
+  }
+
+  private *experiment({ topic }: SearchOptions, experiment: Experiment): Task<Running> {
+    const running = (this.running = this.prepared(experiment))
+    const { id, watcher } = running
+    const record = this.recordOf(topic, experiment.shape, id)
+    const { parse } = JSON
+    const fed = record.value.toString()
+    JSON.parse = (source, reviver) => watcher.parsed(source, () => parse(source, reviver), fed)
+    running.cleanups.push(() => void (JSON.parse = parse))
+    setGlobal(WATCHER, watcher)
+    let open = 0
+    const handle = async (code: () => unknown): Promise<void> => {
+      open++
+      try {
+        await code()
+      } catch (error) {
+        watcher.caught(error)
+        running.fatal ??= textOf(error)
+      }
+      open--
+    }
+    for (const handler of this.libraries.handlersOf(topic))
+      this.process.enter(() => void handle(() => handler.handle(record, watcher)))
+    yield* this.until(MAX_HANDLER_MS, () => open === 0)
+    if (open > 0) running.fatal ??= 'the handler did not return'
+    yield* this.quiet(running)
+    const isOver = (): boolean => watcher.errors.length > 0 || this.sideEffectsOf(running).length > 0
+    for (; running.delayMs < experiment.patienceMs && !isOver(); running.delayMs += 500) {
+      yield* this.process.env.sleep(msToUs(500)).wait()
+      yield* this.quiet(running)
+    }
+    return running
+  }
+
+  private prepared(experiment: Experiment): Running {
+    const { shape } = experiment
+    const id = this.nextId++
+    const rows = seededRows(shape, this.tables)
+    const cleanups: (() => void)[] = []
+    let fatal: string | undefined
+    for (const { table, path, isShared } of rows) {
+      this.tables!.refusal = undefined
+      const remove = this.tables!.insert(table, rowAt(shape, path, id))
+      if (isShared && remove !== undefined) cleanups.unshift(remove)
+      if (this.tables!.refusal !== undefined) fatal ??= `a seeded row was refused: ${this.tables!.refusal}`
+    }
+    const seeded = rows.length === 0 ? [] : this.tables!.rowsWith(id)
+    const from = { log: this.watch.log.length, sent: this.allSent().length }
+    return {
+      id,
+      experiment,
+      watcher: new Watcher(shape, id),
+      statements: [],
+      seeded,
+      from,
+      cleanups,
+      fatal,
+      delayMs: 0,
+    }
+  }
+
+  private recordOf(topic: string, shape: Shape, id: number): ProbedRecord {
+    const bytes = (data: unknown): Buffer => Buffer.from(typeof data === 'object' ? JSON.stringify(data) : String(data))
+    const [key, value] = [valueAt(shape, 'key', id), valueAt(shape, 'value', id) ?? {}]
+    const headers = fieldsOf(shape, 'headers').map(([name, path]) => [name, bytes(valueAt(shape, path, id))] as const)
+    return {
+      topic,
+      offset: id - FIRST_PROBED_ID,
+      timestamp: NOW,
+      key: key === undefined ? null : bytes(key),
+      value: bytes(value),
+      headers: Object.fromEntries(headers),
+    }
+  }
+
+  /** Gives the outcome to the search, and takes its next experiment. */
+  private conclude(running: Running): void {
+    const outcome = this.outcomeOf(running)
+    this.release()
+    this.previous = running
+    const step = this.search!.steps.next(outcome)
+    if (step.done !== true) return void (this.search!.next = step.value)
+    this.learned.set(this.waiting.shift()!.topic, { ...step.value, rows: seededRows(step.value.shape, this.tables) })
+    this.search = undefined
+  }
+
+  private release(): void {
+    for (const cleanup of this.running?.cleanups ?? []) cleanup()
+    this.running = undefined
+    setGlobal(WATCHER, new Watcher(new Map(), 0))
+  }
+
+  private outcomeOf(running: Running): Outcome {
+    const { id, watcher, statements, fatal, from, experiment, delayMs } = running
+    const reader = this.tables && new StatementReader(experiment.shape, id, this.tables, this.hints)
+    for (const statement of statements) reader?.take(statement)
+    const refused = statements.find(({ error }) => error !== undefined)?.error?.get('M')
+    const caught = watcher.errors.length > 0 ? textOf(watcher.errors[0]) : undefined
+    const logged = this.watch.log.slice(from.log).find(line => LOGGED_ERROR.test(line.slice(0, 120)))
+    const written = statements.filter(({ sql, rows }) => rows > 0 && writtenTable(sql) !== undefined)
+    const { previous } = this
+    return {
+      id,
+      isParsed: watcher.isParsed,
+      reads: watcher.reads,
+      demands: [...watcher.demands, ...(reader?.demands ?? [])],
+      ideas: watcher.ideas,
+      neededRows: reader?.needed ?? [],
+      missedRows: reader?.missed ?? [],
+      coverage: watcher.coverage.size + statements.filter(({ error }) => error === undefined).slice(0, 20).length,
+      sideEffects: this.sideEffectsOf(running),
+      delayMs,
+      writes: written.length + this.allSent().length - from.sent,
+      error: refused ?? caught ?? fatal ?? (logged && textOf(logged)),
+      isFatal: fatal !== undefined,
+      earlier: () => (previous === undefined ? [] : this.sideEffectsOf(previous)),
+    }
+  }
+
+  private sideEffectsOf({ id, seeded, statements, from }: Running): readonly Trace[] {
+    const sent = this.allSent().slice(from.sent)
+    const hasWritten = statements.some(({ error, rows, sql }) => !error && (rows > 0 || /^\s*call/i.test(sql)))
+    const rows = hasWritten ? (this.tables?.rowsWith(id) ?? []) : seeded
+    const added = rows.filter(row => !seeded.some(({ text }) => text === row.text))
+    const deleted = seeded.filter(({ place }) => !rows.some(row => row.place === place))
+    return [...sent, ...added, ...deleted].filter(({ text }) => idsIn(text).has(id))
+  }
+
+  private allSent(): readonly Trace[] {
+    const calls = TRACES.in(this.process.outside)
+    this.sent.push(...calls.slice(this.calls))
+    this.calls = calls.length
+    return this.sent
+  }
+
+  private get watch() {
+    return SERVICE_WATCH.in(this.process.outside)!
+  }
+
+  /** Work may go on that the handler has not waited for. A timer of the service may never let it rest. */
+  private *quiet({ watcher }: Running): Task<void> {
+    const state = (): number => this.activity + watcher.coverage.size + this.watch.calls.length
+    for (let before = -1, rounds = 0; before !== state() && rounds < 20; rounds++) {
+      before = state()
+      yield* this.process.env.sleep(msToUs(QUIET_MS)).wait()
+    }
+  }
+
+  private *until(limitMs: number, condition: () => boolean): Task<void> {
+    for (let ms = 0; ms < limitMs && !condition(); ms += STEP_MS) yield* this.process.env.sleep(msToUs(STEP_MS)).wait()
+  }
+}
+
+function begun(options: SearchOptions): NonNullable<Probe['search']> {
+  const of = new Search(options)
+  const steps = of.run()
+  return { of, steps, next: steps.next().value as Experiment }
+}
+
+const setGlobal = (name: string, value: unknown): void =>
+  void Object.defineProperty(globalThis, name, { value, configurable: true, writable: true })
+
+/** On one line, and without what the instrumentation has put into it. */
+function textOf(error: unknown): string {
+  const { message = error } = Object(error) as { readonly message?: unknown }
+  return String(message)
+    .replace(/\p{Cc}\[[\d;]*m/gu, '')
+    .replace(/\$trialWatcher\.\w+\(\.\.\.\)/g, '(...)')
+    .replace(/\s+/g, ' ')
+    .slice(0, 200)
+}

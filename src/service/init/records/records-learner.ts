@@ -1,0 +1,123 @@
+/** Learns the records of each topic that a service reads, in one run with a probe, and tells what it could not learn. */
+import { SERVICE_PROBE } from '../../probe.ts'
+import { quoted } from '../config-text.ts'
+import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
+import type { Project } from '../project.ts'
+import { FeedCode } from './feed-code.ts'
+import { type Hints, hintsOf } from './hints.ts'
+import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
+import { type Change, constant, ID, pathOf, shownPath, text } from './shape.ts'
+
+const MAX_PROBES = 4
+const MAX_NAMED = 12
+/** What `ClientKafka.send` of NestJS adds to a request. Without it the result of a handler goes nowhere. */
+const REQUEST: readonly Change[] = [
+  [pathOf('headers', 'kafka_correlationId'), text(ID)],
+  [pathOf('headers', 'kafka_replyTopic'), constant('replies')],
+]
+
+interface Source {
+  readonly project: Project
+  /** The modules of the service. */
+  readonly files: readonly string[]
+}
+
+export const recordsLearner = (source: Source): Learner => new RecordsLearner(source)
+
+class RecordsLearner implements Learner {
+  private readonly hints: Hints
+  private readonly takesRequests: boolean
+  private readonly learned = new Map<string, Learned>()
+  /** By topic, the surroundings in which it was probed last. */
+  private readonly probed = new Map<string, string>()
+  private probes = 0
+
+  constructor({ project, files }: Source) {
+    this.hints = hintsOf(project)
+    this.takesRequests = files.some(file => project.text(file)?.includes('MessagePattern'))
+  }
+
+  async propose(draft: Draft, _observed: Observed, run: Run): Promise<Proposal | undefined> {
+    const topics = draft.feeds.map(({ topic }) => topic).filter(topic => this.isOpen(topic, draft))
+    if (topics.length === 0 || ++this.probes > MAX_PROBES) return undefined
+    const { hints } = this
+    const ideas = this.takesRequests ? [REQUEST] : []
+    const probe = new Probe(
+      topics.map(topic => ({ topic, hints, ideas })),
+      hints,
+    )
+    const writes = this.takesRequests ? [...new Set([...draft.writes, 'replies'])] : draft.writes
+    try {
+      await run({ ...draft, writes }, { given: SERVICE_PROBE.given(probe), settleMs: MAX_PROBE_MS, restarts: true })
+    } finally {
+      probe.close()
+    }
+    for (const [topic, learned] of probe.learned)
+      if (learned.hasEffect || this.learned.get(topic)?.hasEffect !== true) this.learned.set(topic, learned)
+    const next = this.applied(draft)
+    for (const topic of topics) this.probed.set(topic, surroundingsOf(next))
+    const isSame = JSON.stringify(next) === JSON.stringify(draft)
+    return isSame ? undefined : { draft: next, because: `with the records that it wants in ${named(topics)}` }
+  }
+
+  tell({ feeds }: Draft, { records }: Observed) {
+    const topics = [...new Set([...feeds.map(({ topic }) => topic), ...this.probed.keys()])]
+    const works = (topic: string): boolean =>
+      this.learned.get(topic)?.hasEffect ?? records.some(one => one.topic === topic && one.sideEffects.length > 0)
+    const assumes = topics.filter(works).flatMap(topic => {
+      const error = this.learned.get(topic)?.outcome.error
+      return error === undefined ? [] : `records   ${topic}: they have side effects, but also lead to: ${error}`
+    })
+    return { assumes, lacks: topics.filter(topic => !works(topic)).flatMap(topic => this.lacking(topic)) }
+  }
+
+  /** Another learner may have removed what stood in the way, such as a missing table. */
+  private isOpen(topic: string, draft: Draft): boolean {
+    const learned = this.learned.get(topic)
+    const isDone = learned?.hasEffect === true && learned.outcome.error === undefined
+    return !isDone && this.probed.get(topic) !== surroundingsOf(draft)
+  }
+
+  private applied(draft: Draft): Draft {
+    const all = draft.feeds.flatMap(({ topic }) => this.learned.get(topic) ?? [])
+    const feeds = draft.feeds.map(feed => {
+      const learned = this.learned.get(feed.topic)
+      if (learned === undefined) return feed
+      const fields = new FeedCode(learned.shape).fields(learned.rows)
+      return { ...feed, fields: learned.hasEffect ? fields : { ...fields, checked: 'false' } }
+    })
+    const written = all.flatMap(({ outcome }) =>
+      outcome.sideEffects.flatMap(({ place }) => /^topic (.*)/.exec(place)?.[1] ?? []),
+    )
+    const shared = all.flatMap(({ rows }) => rows.filter(({ isShared }) => isShared))
+    const seed = new FeedCode(new Map(all.flatMap(({ shape }) => [...shape]))).seed([
+      ...new Map(shared.map(row => [row.path, row])).values(),
+    ])
+    return {
+      ...draft,
+      feeds,
+      writes: [...new Set([...draft.writes, ...written])],
+      fields: { ...draft.fields, ...(shared.length > 0 && { seed }) },
+    }
+  }
+
+  private lacking(topic: string): readonly string[] {
+    const { outcome, shape } = this.learned.get(topic) ?? {}
+    const fields = [...(outcome?.reads ?? [])].map(shownPath)
+    const places = [...new Set(outcome?.sideEffects.map(({ place }) => place))]
+    const value = shape && new FeedCode(shape).fields([])['value']!.replace(/,\n\s*(?=[\]}])|\n\s*/g, ' ')
+    return [
+      `No record of ${topic} was found that has a side effect.`,
+      ...(fields.length > 0 ? [`  The service read: ${named(fields)}`] : []),
+      ...(places.length > 0 ? [`  The best one only reached: ${named(places)}`] : []),
+      ...(outcome?.error === undefined ? [] : [`  The last error: ${outcome.error}`]),
+      '  If there is such a record, write it in `feeds`, with `id` in a field that the service keeps or passes on:',
+      `  { name: ${quoted(topic)}, value: ${value ?? 'id => ({ id })'} },`,
+    ]
+  }
+}
+
+const surroundingsOf = ({ feeds: _, ...others }: Draft): string => JSON.stringify(others)
+
+const named = (names: readonly string[]): string =>
+  names.slice(0, MAX_NAMED).join(', ') + (names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '')

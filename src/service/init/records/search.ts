@@ -1,0 +1,302 @@
+/**
+ * Searches for the shape of one topic's records, one experiment after the other. What the service demands is put right
+ * at once; what it only suggests, such as another case of a `switch`, is kept if the record then gets further. The best
+ * shape is then made short, and must work several times in a row.
+ */
+import { type Demand, guess, isIdentity, meeting, otherForms } from './demands.ts'
+import type { Hints } from './hints.ts'
+import { type Experiment, hasEffect, type Outcome, rankOf, regularPlaces } from './outcome.ts'
+import {
+  ABSENT,
+  type Change,
+  changed,
+  constant,
+  type Field,
+  fieldsOf,
+  ID,
+  isBelow,
+  isLeaf,
+  isSame,
+  leafValue,
+  nameOf,
+  parentOf,
+  type Path,
+  pathOf,
+  type Shape,
+  text,
+} from './shape.ts'
+
+export interface Tried {
+  readonly shape: Shape
+  readonly outcome: Outcome
+}
+
+export interface Found extends Tried {
+  readonly hasEffect: boolean
+  readonly experiments: number
+}
+
+export interface SearchOptions {
+  readonly topic: string
+  readonly hints: Hints
+  /** What a schema prescribes: no field is added or removed. */
+  readonly fixed?: Shape | undefined
+  /** Further changes that are worth a try, such as the headers of a request. */
+  readonly ideas?: readonly (readonly Change[])[]
+}
+
+type Steps<T> = Generator<Experiment, T, Outcome>
+
+const MAX_EXPERIMENTS = 220
+/** Once records have a side effect. */
+const MAX_IMPROVEMENTS = 45
+const MAX_REPAIRS = 60
+const MAX_DEPTH = 9
+const LATE_WORK_MS = 35_000
+const MAX_PATIENT_EXPERIMENTS = 12
+/** A shape with a seeded row must run this much more code to be better. */
+const ROW_COST = 6
+/** Tells the copies of the headers from other objects. */
+const PROBE_HEADER = pathOf('headers', 'trial-probe')
+const START: readonly Change[] = [
+  ['key', text(`key-${ID}`)],
+  [PROBE_HEADER, text(`probe-${ID}`)],
+]
+
+export class Search {
+  private readonly options: SearchOptions
+  private readonly tried = new Set<string>()
+  /** Fields that the service's code has asked for, or a validator or a database has demanded. */
+  private readonly wanted = new Set<Path>()
+  private experiments = 0
+  private limit = MAX_EXPERIMENTS
+  private patienceMs = 0
+  /** So far. */
+  best: Tried | undefined = undefined
+
+  constructor(options: SearchOptions) {
+    this.options = options
+  }
+
+  *run(): Steps<Found> {
+    const start = changed(this.options.fixed ?? new Map(), START)
+    let best = yield* this.improved(
+      yield* this.repaired(this.options.fixed ? start : changed(start, [[pathOf('value', 'id'), text(`id-${ID}`)]])),
+    )
+    if (!this.works(best) && !best.outcome.isFatal) {
+      this.patienceMs = LATE_WORK_MS
+      this.limit = this.experiments + MAX_PATIENT_EXPERIMENTS
+      const patient = yield* this.repaired(best.shape)
+      if (this.works(patient) || patient.outcome.error !== undefined) best = patient
+      this.patienceMs = patient.outcome.delayMs * 2 + 1000
+    }
+    const steady = this.works(best) ? yield* this.finished(best) : undefined
+    const { shape, outcome } = steady ?? best
+    const shown = without(shape, steady === undefined ? [PROBE_HEADER, 'key', 'rows'] : [PROBE_HEADER])
+    return { shape: shown, outcome, hasEffect: steady !== undefined, experiments: this.experiments }
+  }
+
+  private *attempt(shape: Shape): Steps<Tried> {
+    this.experiments++
+    const outcome = yield { shape, patienceMs: this.patienceMs }
+    for (const path of outcome.reads) this.wanted.add(path)
+    this.best ??= { shape, outcome }
+    return { shape, outcome }
+  }
+
+  /** Meets demands until none is left. @returns the best shape on the way; of equal ones, the latest */
+  private *repaired(first: Shape, kept: readonly Change[] = []): Steps<Tried> {
+    const made = new Set(kept.map(keyOf))
+    let latest = yield* this.attempt(first)
+    let best = latest
+    for (let step = 0; step < MAX_REPAIRS && this.experiments < this.limit; step++) {
+      const repairs = this.repairsOf(latest, made)
+      if (repairs.length === 0) break
+      for (const repair of repairs) made.add(keyOf(repair))
+      latest = yield* this.attempt(changed(latest.shape, repairs))
+      if (!this.works(best) || this.rank(latest) >= this.rank(best)) best = latest
+    }
+    return best
+  }
+
+  private repairsOf({ shape, outcome }: Tried, made: ReadonlySet<string>): readonly Change[] {
+    const { hints } = this.options
+    const isNew = (change: Change): boolean =>
+      !made.has(keyOf(change)) && !isSame(shape.get(change[0]), change[1]) && this.mayChange(change)
+    const demanded = merged(outcome.demands).flatMap(demand => {
+      const changes = meeting(demand, shape.get(demand.path), hints).map((field): Change => [demand.path, field])
+      const isMet = changes.some(([path, field]) => isSame(shape.get(path), field)) && changes.length < 5
+      return isMet ? [] : changes.filter(isNew).slice(0, 1)
+    })
+    const missing = [...outcome.reads]
+      .filter(path => !shape.has(path) && !demanded.some(([other]) => other === path || isBelow(path, other)))
+      .map((path): Change => [path, guess(path, hints)])
+    const repairs = [...missing.filter(isNew), ...demanded, ...outcome.neededRows.filter(isNew)]
+    // A list needs an item, or the code for its items does not run.
+    const next = changed(shape, repairs)
+    const items = [...next].flatMap(([path, { is }]) =>
+      is === 'list' && !next.has(pathOf(path, 0)) ? [[pathOf(path, 0), guess(pathOf(path, 0), hints)] as const] : [],
+    )
+    return [...repairs, ...items.filter(isNew)]
+  }
+
+  private mayChange([path, field]: Change): boolean {
+    const before = this.options.fixed?.get(path)
+    if (this.options.fixed === undefined || !path.startsWith('value')) return path.split('\t').length < MAX_DEPTH
+    return before !== undefined && isLeaf(field) && typeof leafValue(field, 1) === typeof leafValue(before, 1)
+  }
+
+  private *improved(first: Tried): Steps<Tried> {
+    let best = (this.best = first)
+    while (this.experiments < this.limit) {
+      if (this.works(best)) this.limit = Math.min(this.limit, this.experiments + MAX_IMPROVEMENTS)
+      const idea = this.nextIdea(best)
+      if (idea === undefined) break
+      const other = yield* this.repaired(changed(best.shape, idea), idea)
+      if (this.score(other) <= this.score(best)) continue
+      best = this.best = other
+      // What did not help before may help now that the record gets further.
+      if (!this.works(best)) this.tried.clear()
+    }
+    return best
+  }
+
+  private nextIdea(best: Tried): readonly Change[] | undefined {
+    for (const changes of this.ideasOf(best)) {
+      const key = changes.map(keyOf).join()
+      const isNew = changes.some(([path, field]) => !isSame(best.shape.get(path), field))
+      if (this.tried.has(key) || !isNew || !changes.every(change => this.mayChange(change))) continue
+      this.tried.add(key)
+      return changes
+    }
+    return undefined
+  }
+
+  /** The most promising first. */
+  private *ideasOf(best: Tried): Iterable<readonly Change[]> {
+    const { shape, outcome } = best
+    const { hints, ideas = [] } = this.options
+    yield* outcome.missedRows
+    yield* ideas
+    for (const { field, ...demand } of outcome.ideas)
+      for (const one of field === undefined ? meeting(demand, shape.get(demand.path), hints).slice(0, 2) : [field])
+        yield [[demand.path, one]]
+    const fields = [...shape].filter(([path]) => outcome.reads.has(path) || isBelow(path, 'rows')).toReversed()
+    for (const [path, field] of fields)
+      if (field.is === 'constant' && typeof field.value === 'boolean') yield [[path, constant(!field.value)]]
+    if (this.works(best) && outcome.error === undefined && this.rank(best) > 1000) return
+    for (const [path] of fields) if (!isBelow(path, 'rows')) yield [[path, ABSENT]]
+    if (!outcome.isParsed) yield [['value', text(ID)]]
+    const all = [...shape].filter(([path]) => isBelow(path, 'value') && fieldsOf(shape, path).length === 0)
+    const leaves = (
+      all.some(([path]) => outcome.reads.has(path)) ? all.filter(([path]) => outcome.reads.has(path)) : all
+    )
+      .map(([path]) => ({ path, forms: otherForms(path, hints) }))
+      .toReversed()
+    for (let index = 0; leaves.some(({ forms }) => index < forms.length); index++)
+      for (const { path, forms } of leaves) if (index < forms.length) yield [[path, forms[index]!]]
+  }
+
+  /** @returns undefined if no variant of the shape works for record after record */
+  private *finished(best: Tried): Steps<Tried | undefined> {
+    const isAsGood = (other: Tried): boolean =>
+      this.rank(other) >= this.rank(best) && other.outcome.coverage >= best.outcome.coverage * 0.9
+    let short = best
+    for (const path of this.spareFields(best)) {
+      if (!short.shape.has(path)) continue
+      const other = yield* this.attempt(without(short.shape, [path]))
+      if (isAsGood(other)) short = other
+    }
+    const everyUnique = [...best.shape].flatMap(([path, field]) =>
+      field.is === 'constant' && outcomeShows(best, field) && isBelow(path, 'value')
+        ? [[path, meeting({ path, isUnique: true }, field, this.options.hints)[0]!] as const]
+        : [],
+    )
+    const variants = [
+      changed(short.shape, this.plainTexts(short)),
+      short.shape,
+      best.shape,
+      ...everyUnique.slice(0, 12).map(change => changed(best.shape, [change])),
+    ]
+    let some: Tried | undefined
+    for (const shape of variants) {
+      const [steady, places] = yield* this.repeated(shape)
+      if (steady === undefined) continue
+      // A service may decide by chance, so that its records reach different places.
+      if (places >= regularPlaces(this.options.topic, best.outcome).length) return steady
+      some ??= steady
+      if (shape === best.shape) break
+    }
+    return some
+  }
+
+  /** Two records, of which the second must not overwrite the first. Without a key of their own they share one. */
+  private *repeated(shape: Shape): Steps<readonly [Tried | undefined, number]> {
+    const fed = shape.has('key') ? shape : changed(shape, [['key', constant('k1')]])
+    const first = yield* this.attempt(fed)
+    if (!this.works(first)) return [undefined, 0]
+    const second = yield* this.attempt(fed)
+    const earlier = { ...first, outcome: { ...first.outcome, sideEffects: second.outcome.earlier() } }
+    if (!this.works(second) || !this.works(earlier)) return [undefined, 0]
+    const counts = [earlier, second].map(({ outcome }) => regularPlaces(this.options.topic, outcome).length)
+    return [{ shape, outcome: second.outcome }, Math.min(...counts)]
+  }
+
+  /** Those that a record may do without. Identities stay: a service may drop duplicates by them. */
+  private spareFields(best: Tried): readonly Path[] {
+    const { shape } = best
+    const isNeeded = ([path, field]: Change): boolean =>
+      isLeaf(field) && this.wanted.has(path) && (isIdentity(path) || outcomeShows(best, field))
+    const spare = [...shape].filter(([path, field]) => {
+      if (path === 'key' || (parentOf(path) === 'headers' && path !== PROBE_HEADER)) return !isNeeded([path, field])
+      if (parentOf(path) === 'rows') return fieldsOf(shape, path).some(([, one]) => shape.get(one)!.is !== 'constant')
+      if (!isBelow(path, 'value') || this.options.fixed || field.is === 'absent' || path.endsWith('\t0')) return false
+      const isShown = this.wanted.has(path) && isLeaf(field) && shape.size < 16
+      return !isShown && ![...shape].some(one => (one[0] === path || isBelow(one[0], path)) && isNeeded(one))
+    })
+    return spare.slice(0, 60).map(([path]) => path)
+  }
+
+  /** Strings carry the id so that they are recognised. Those that name nothing can be the same in all records. */
+  private plainTexts({ shape }: Tried): readonly Change[] {
+    const rows = [...shape].filter(([path]) => isBelow(path, 'rows'))
+    return [...shape].flatMap(([path, field]): readonly Change[] => {
+      const name = nameOf(path)
+      if (field.is !== 'text' || !/^[a-z-]+-\{id\}$/.test(field.template) || !/^(?:value|headers)\t/.test(path))
+        return []
+      if (isIdentity(path) || /name|title/i.test(name) || rows.some(([, one]) => isSame(one, field))) return []
+      return [[path, constant(field.template.slice(0, -ID.length - 1))]]
+    })
+  }
+
+  private works({ outcome }: Tried): boolean {
+    return hasEffect(this.options.topic, outcome)
+  }
+
+  private rank({ outcome }: Tried): number {
+    return rankOf(this.options.topic, outcome)
+  }
+
+  private score(tried: Tried): number {
+    const rows = this.works(tried) ? fieldsOf(tried.shape, 'rows').length : 0
+    return this.rank(tried) * 10_000 + tried.outcome.coverage - rows * ROW_COST
+  }
+}
+
+const keyOf = (change: Change): string => JSON.stringify(change)
+
+const without = (shape: Shape, paths: readonly Path[]): Shape =>
+  new Map([...shape].filter(([path]) => !paths.some(gone => path === gone || isBelow(path, gone))))
+
+const outcomeShows = ({ outcome: { sideEffects, id } }: Tried, field: Field): boolean =>
+  sideEffects.some(({ text: shown }) => shown.includes(String(leafValue(field, id))))
+
+/** One for each field, with all that is said of it. */
+function merged(demands: readonly Demand[]): readonly Demand[] {
+  const byPath = new Map<Path, Demand>()
+  for (const demand of demands) {
+    const said = Object.entries(demand).filter(([, value]) => value !== undefined && value !== false)
+    byPath.set(demand.path, { ...Object.fromEntries(said), ...byPath.get(demand.path) } as Demand)
+  }
+  return [...byPath.values()]
+}

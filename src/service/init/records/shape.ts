@@ -1,0 +1,85 @@
+/**
+ * The shape of a topic's records: a flat list of fields by their paths, below the roots `value`, `key`, `headers` and
+ * `rows` (what the database must hold for each record, by table and column).
+ */
+
+export type Constant = string | number | boolean | null
+
+export type Field =
+  /** `json`: an object inside a string. `absent`: the service reads it, but does better without. */
+  | { readonly is: 'object' | 'list' | 'json' | 'absent' }
+  /** The id, as a number. */
+  | { readonly is: 'id' }
+  | { readonly is: 'constant'; readonly value: Constant }
+  /** A string in which `ID` stands for the id. */
+  | { readonly is: 'text'; readonly template: string }
+
+/** Names with a tab between them, since names may have dots. The item of a list has the name `0`. */
+export type Path = string
+export type Shape = ReadonlyMap<Path, Field>
+export type Change = readonly [Path, Field]
+
+export const ID = '{id}'
+export const OBJECT: Field = { is: 'object' }
+export const ABSENT: Field = { is: 'absent' }
+export const constant = (value: Constant): Field => ({ is: 'constant', value })
+export const text = (template: string): Field => ({ is: 'text', template })
+
+export const pathOf = (...names: readonly PropertyKey[]): Path => names.map(String).join('\t')
+export const namesOf = (path: Path): readonly string[] => path.split('\t')
+export const parentOf = (path: Path): Path => path.slice(0, Math.max(0, path.lastIndexOf('\t')))
+export const isBelow = (path: Path, above: Path): boolean => path.startsWith(`${above}\t`)
+/** For an item, the name of its list in the singular. */
+export const nameOf = (path: Path): string =>
+  path.endsWith('\t0') ? nameOf(parentOf(path)).replace(/s$/, '') : namesOf(path).at(-1)!
+
+export const isLeaf = ({ is }: Field): boolean => is === 'id' || is === 'constant' || is === 'text'
+export const isSame = (a: Field | undefined, b: Field | undefined): boolean => JSON.stringify(a) === JSON.stringify(b)
+
+/** Makes the objects and lists above a field, and removes what was below it. */
+export function changed(shape: Shape, changes: readonly Change[]): Shape {
+  const next = new Map(shape)
+  const set = (path: Path, field: Field): void => {
+    const before = next.get(path)?.is
+    const keepsFields = (before === 'object' || before === 'json') && (field.is === 'object' || field.is === 'json')
+    if (before !== field.is && !keepsFields) for (const old of next.keys()) if (isBelow(old, path)) next.delete(old)
+    next.set(path, field)
+  }
+  for (const [path, field] of changes) {
+    const names = namesOf(path)
+    for (let length = 1; length < names.length; length++) {
+      const above = pathOf(...names.slice(0, length))
+      if (names[length] === '0') set(above, { is: 'list' })
+      else if (next.get(above)?.is !== 'json') set(above, OBJECT)
+    }
+    set(path, field)
+  }
+  return next
+}
+
+/** The fields directly below a path that are not absent, by their names. */
+export const fieldsOf = (shape: Shape, path: Path): readonly (readonly [string, Path])[] =>
+  [...shape].flatMap(([inner, { is }]) =>
+    is !== 'absent' && parentOf(inner) === path ? [[inner.slice(path.length + 1), inner] as const] : [],
+  )
+
+export function leafValue(field: Field, id: number): Constant | undefined {
+  if (field.is === 'text') return field.template.replaceAll(ID, String(id))
+  return field.is === 'id' ? id : field.is === 'constant' ? field.value : undefined
+}
+
+/** What the record with this id holds at a path. */
+export function valueAt(shape: Shape, path: Path, id: number): unknown {
+  const field = shape.get(path) ?? ABSENT
+  if (field.is === 'absent' || isLeaf(field)) return leafValue(field, id)
+  const entries = fieldsOf(shape, path).map(([name, inner]) => [name, valueAt(shape, inner, id)] as const)
+  if (field.is === 'list') return entries.map(([, item]) => item)
+  return field.is === 'json' ? JSON.stringify(Object.fromEntries(entries)) : Object.fromEntries(entries)
+}
+
+/** `order.lines[].sku`, `header type` */
+export function shownPath(path: Path): string {
+  const [root, ...names] = namesOf(path)
+  const shown = names.join('.').replace(/\.0(?=\.|$)/g, '[]')
+  return root === 'headers' ? `header ${shown}` : shown || root!
+}

@@ -1,0 +1,263 @@
+/**
+ * Watches what a service does with one record: which fields it reads and misses, as what it uses them, and with what it
+ * compares them. Instrumented code calls these methods; each returns its first argument. A field is recognised by its
+ * value.
+ */
+import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
+import { complaintsIn, type Foreign, requiredBy } from './complaints.ts'
+import { type Demand, isConstant } from './demands.ts'
+import { constant, type Field, ID, isLeaf, type Path, pathOf, type Shape, text, valueAt } from './shape.ts'
+
+/** A demand or a content that may lead further, or not. */
+export type Idea = Demand & { readonly field?: Field }
+
+const MAX_OPTIONS = 40
+/** What loggers, promises and conversions ask of any object. */
+const NO_FIELDS = /^(?:then|toJSON|constructor|length|inspect|stack|\d+|[_$].*[_$])$/
+
+export class Watcher {
+  readonly demands: Demand[] = []
+  readonly ideas: Idea[] = []
+  /** Fields that the service's own code has asked for, also missing ones. */
+  readonly reads = new Set<Path>()
+  /** Places in the code that ran before anything failed. */
+  readonly coverage = new Set<number>()
+  readonly errors: unknown[] = []
+  isParsed = false
+  /** What a validator was given last. */
+  base: Path = 'value'
+  private readonly shape: Shape
+  private readonly id: number
+  /** Paths by the values there; strings in lower case, since services normalise them. */
+  private readonly leaves = new Map<unknown, Path[]>()
+  private readonly objects: (readonly [Path, Foreign])[] = []
+  /** Objects of the record and their copies; undefined: it is neither. */
+  private readonly paths = new WeakMap<object, Path | undefined>()
+  private readonly methods = new Set<Path>()
+  private operand: unknown
+
+  constructor(shape: Shape, id: number) {
+    this.shape = shape
+    this.id = id
+    for (const [path, field] of shape) {
+      const value = keyOf(valueAt(shape, path, id))
+      if (isLeaf(field) || field.is === 'json') this.leaves.set(value, [...(this.leaves.get(value) ?? []), path])
+    }
+  }
+
+  /** The fields that hold this value. */
+  pathsOf(value: Foreign): readonly Path[] {
+    if (typeof value !== 'object' || value === null) return this.leaves.get(keyOf(value)) ?? []
+    if (Buffer.isBuffer(value)) return value.length < 100 ? this.pathsOf(value.toString()) : []
+    if (!this.paths.has(value)) this.paths.set(value, this.objects.find(([, own]) => isCopy(value, own))?.[0])
+    const path = this.paths.get(value)
+    return path === undefined ? [] : [path]
+  }
+
+  /** The value for the service: it tells of the fields that it lacks. */
+  watched(value: Foreign, path: Path): Foreign {
+    if (typeof value !== 'object' || value === null || Buffer.isBuffer(value)) return value
+    for (const name of Object.keys(value)) value[name] = this.watched(value[name], pathOf(path, name))
+    const get = (target: Foreign, name: string | symbol): unknown => {
+      if (typeof name === 'string' && !(name in target) && !NO_FIELDS.test(name)) {
+        // Libraries also ask for fields that are optional, or that no record has.
+        if (isUserPath(callerOf(get))) this.asked(path, name)
+      }
+      return target[name]
+    }
+    const given = Array.isArray(value) ? value : new Proxy(value, { get })
+    this.paths.set(given, path)
+    if (!Array.isArray(value)) this.objects.push([path, value])
+    return given
+  }
+
+  /** For a client that gives the headers in a form of its own. */
+  alias(copy: object, path: Path): void {
+    this.paths.set(copy, path)
+  }
+
+  /** Stands in for `JSON.parse`. @param fed the value of the record */
+  parsed(source: unknown, parse: () => unknown, fed: string): unknown {
+    const written = Buffer.isBuffer(source) ? source.toString() : source
+    if (typeof written !== 'string') return parse()
+    if (written === fed) this.isParsed = true
+    const [path] = written === fed ? ['value'] : this.pathsOf(written)
+    if (path === undefined) return parse()
+    if (this.shape.get(path)?.is === 'text') this.ideas.push({ path, type: 'json' })
+    return this.watched(parse(), path)
+  }
+
+  ran(place: number): void {
+    if (this.errors.length === 0) this.coverage.add(place)
+  }
+
+  read<T>(value: T, ...names: readonly string[]): T {
+    const isObject = typeof value === 'object'
+    for (const path of isObject || this.isMarked(value) ? this.pathsOf(value) : []) {
+      for (const name of names) {
+        if (name === 'length' && isObject && !Array.isArray(value)) this.ideas.push({ path, type: 'array' })
+        if (Object.hasOwn(Object(value), name) ? this.shape.has(pathOf(path, name)) : name in Object(value)) {
+          if (this.shape.has(pathOf(path, name))) this.reads.add(pathOf(path, name))
+        } else if (!NO_FIELDS.test(name) && (value as Foreign)[name] === undefined) this.asked(path, name)
+      }
+    }
+    return value
+  }
+
+  called<T>(value: T, name: string): T {
+    if (value === null || value === undefined || name in Object(value)) return value
+    const type = name in [] ? 'array' : name in Object(0) ? 'number' : name in Object('') ? 'string' : undefined
+    for (const path of this.pathsOf(value)) {
+      this.methods.add(pathOf(path, name))
+      if (type !== undefined) this.demands.push({ path, type })
+    }
+    return value
+  }
+
+  used<T>(value: T, type: string): T {
+    const fits =
+      type === 'array'
+        ? Array.isArray(value)
+        : typeof value !== 'object' && !Number.isNaN(type === 'date' ? +new Date(value as string) : Number(value))
+    const isMisread = type === 'date' && this.isMarked(value)
+    // Code that takes a list or a single item asks of both whether they are lists.
+    const into = type === 'array' && typeof value === 'object' ? this.ideas : this.demands
+    if (!fits || isMisread) for (const path of this.pathsOf(value)) into.push({ path, type })
+    return value
+  }
+
+  /** `typeof tested() === type` */
+  typed<T>(type: T, tested: () => unknown, place: number): T {
+    this.ran(place)
+    const value = attempt(tested)
+    if (typeof value !== type) for (const path of this.pathsOf(value)) this.ideas.push({ path, type: String(type) })
+    return type
+  }
+
+  left<T>(value: T, place: number): T {
+    this.ran(place)
+    return (this.operand = value)
+  }
+
+  /** The other side of `===` and its like. */
+  right<T>(value: T): T {
+    this.offer(this.operand, [value])
+    this.offer(value, [this.operand])
+    return value
+  }
+
+  /** The other side of `<` and its like. */
+  bound<T>(value: T): T {
+    for (const [one, other] of [
+      [this.operand, value],
+      [value, this.operand],
+    ]) {
+      if (typeof other !== 'number' || !Number.isFinite(other)) continue
+      this.used(one, 'number')
+      if (one !== this.id) this.offer(one, other > 1 ? [other + 1, other - 1] : [other + 1])
+    }
+    return value
+  }
+
+  /** A key that is looked up in a table, a list, the cases of a `switch`, a pattern or a string. */
+  among<T>(key: T, container: () => unknown): T {
+    const within: Foreign = attempt(container)
+    if (within === undefined || within === null) return key
+    const [pattern, tested] = key instanceof RegExp ? [key, within] : [within, key]
+    if (pattern instanceof RegExp) for (const path of this.pathsOf(tested)) this.ideas.push({ path, pattern })
+    else if (typeof within === 'string' && typeof key === 'string') {
+      const fields = [constant(key), text(`${key}${ID}`), text(`${ID}${key}`)]
+      for (const path of this.pathsOf(within)) this.ideas.push(...fields.map(field => ({ path, field })))
+    } else if (this.pathsOf(key).length > 0) this.offer(key, attempt(() => keysOf(within)) ?? [])
+    else if (typeof key === 'string') this.read(within, key)
+    else if (key === 0 && !Array.isArray(within)) this.used(within, 'array')
+    return key
+  }
+
+  caught(error: unknown = 'an error that the service ignores'): void {
+    this.errors.push(error)
+    this.demands.push(...(attempt(() => complaintsIn(error, this.base)) ?? []))
+  }
+
+  catching(handler: Foreign): unknown {
+    if (typeof handler !== 'function') return handler
+    return (error: unknown) => (this.caught(error), handler(error))
+  }
+
+  checked<T>(value: T): T {
+    if (typeof value === 'object') this.base = this.pathsOf(value)[0] ?? this.base
+    return value
+  }
+
+  /** @param involved the validator, and what it was given */
+  validated<T>(result: T, involved: () => readonly Foreign[]): T {
+    const { base } = this
+    const take = (said: Foreign): void => {
+      const others = said === false ? involved() : []
+      const complaints = [said, ...others].flatMap(one => complaintsIn(one, base))
+      const schema = others.map(one => one?.schema ?? one).find(one => one?.type === 'object' && one.properties)
+      this.demands.push(...(complaints.length > 0 ? complaints : requiredBy(schema, base)))
+    }
+    const safely = (said: unknown): void => attempt(() => take(said))
+    if (result instanceof Promise) result.then(safely, safely)
+    else safely(result)
+    return result
+  }
+
+  private asked(path: Path, name: string): void {
+    if (!this.methods.has(pathOf(path, name))) this.reads.add(pathOf(path, name))
+  }
+
+  /** Other strings and numbers may equal that of a field by chance. */
+  private isMarked(value: unknown): boolean {
+    return typeof value === 'string' && value.includes(String(this.id))
+  }
+
+  private offer(value: unknown, others: readonly unknown[]): void {
+    if (typeof value === 'object' && !Buffer.isBuffer(value)) return
+    // What has an id in it comes from this record or an earlier one.
+    const options = others.filter(isConstant).filter(one => one !== value && one !== '' && !/1\d{6}/.test(String(one)))
+    for (const path of this.pathsOf(value))
+      for (const option of options.slice(0, MAX_OPTIONS)) this.ideas.push({ path, field: constant(option) })
+  }
+}
+
+const keyOf = (value: unknown): unknown => (typeof value === 'string' ? value.toLowerCase() : value)
+
+function keysOf(container: Foreign): readonly unknown[] {
+  if (Array.isArray(container)) return container
+  if (container instanceof Map || container instanceof Set) return [...container.keys()]
+  if (typeof container.eventNames === 'function') return container.eventNames()
+  return Object.keys(container)
+}
+
+/** As a spread, a validator or a transformer makes it: with the same values, and with fewer fields or with more. */
+function isCopy(value: Foreign, original: Foreign): boolean {
+  const valueOf = (name: string): unknown => Object.getOwnPropertyDescriptor(value, name)?.value
+  const own = Object.keys(original)
+  const isShared = (name: string): boolean =>
+    valueOf(name) === original[name] || (Buffer.isBuffer(original[name]) && valueOf(name) === String(original[name]))
+  if (ArrayBuffer.isView(value) || !own.some(isShared)) return false
+  const names = Object.keys(value).filter(name => valueOf(name) !== undefined)
+  return own.every(name => names.includes(name)) || names.every(name => own.includes(name))
+}
+
+/** What the watcher evaluates on its own must not disturb the service. */
+function attempt<T>(code: () => T): T | undefined {
+  try {
+    return code()
+  } catch {
+    return undefined
+  }
+}
+
+/** The file of the code that has called this function. */
+function callerOf(called: Function): string {
+  const { prepareStackTrace, stackTraceLimit } = Error
+  const holder: { stack?: readonly NodeJS.CallSite[] } = {}
+  Object.assign(Error, { prepareStackTrace: (_: Error, calls: unknown) => calls, stackTraceLimit: 1 })
+  Error.captureStackTrace(holder, called)
+  const file = holder.stack?.[0]?.getFileName()
+  Object.assign(Error, { prepareStackTrace, stackTraceLimit })
+  return file ?? ''
+}
