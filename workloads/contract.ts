@@ -68,6 +68,8 @@ export interface ClientContext {
   readonly spec: ClientSpec
   /** The client's operations, by time. */
   readonly operations: readonly PlanOperation[]
+  /** The operations of all clients. */
+  readonly allOperations: readonly PlanOperation[]
   readonly topics: readonly TopicSpec[]
   /** Topics that the plan deletes and creates again: the history names them with their topic id. */
   readonly recreated: ReadonlySet<string>

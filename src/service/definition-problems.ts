@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { GUARANTEES } from '../../checkers/guarantees.ts'
-import { closest } from '../base/closest.ts'
 import { shownValue as shown } from '../base/shown-value.ts'
 import { TrialError } from '../base/trial-error.ts'
 import {
@@ -12,15 +11,10 @@ import {
   isCount,
   type Refuse,
 } from '../../workloads/user/scripts/definition-problems.ts'
-import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
-import {
-  EXTENSIONS,
-  type FedTopicDefinition,
-  type PostgresDefinition,
-  type ProgramDefinition,
-  type ServiceDefinition,
-} from './definition.ts'
-import { FIRST_ID, idsIn } from './traces.ts'
+import { EXTENSIONS, type PostgresDefinition, type ProgramDefinition, type ServiceDefinition } from './definition.ts'
+import { checkRecords, checkSurroundings } from './feeds/problems.ts'
+import { TopicSchemas } from './registry/topic-schemas.ts'
+import { checkFields } from './unknown-fields.ts'
 
 const PROGRAM_FIELDS = ['entry', 'args', 'preload', 'cwd', 'env', 'instances', 'restart']
 const FIELDS = [
@@ -32,13 +26,17 @@ const FIELDS = [
   'records',
   'postgres',
   'sqlite',
+  'seed',
+  'registry',
+  'responses',
   'standIns',
   'check',
   'requires',
   'allowed',
   ...PROGRAM_FIELDS,
 ]
-const TOPIC_FIELDS = ['name', 'partitions', 'configs']
+const TOPIC_FIELDS = ['name', 'partitions', 'configs', 'schema', 'keySchema']
+const FEED_FIELDS = [...TOPIC_FIELDS, 'value', 'key', 'headers', 'seed', 'checked']
 const RESTARTS = ['always', 'on-failure', 'never']
 const MAX_INSTANCES = 100
 /** Names that other machines of a trial have. */
@@ -46,9 +44,10 @@ const TAKEN = /^(?:localhost|postgres|drain|(?:broker|controller|client)-\d+)$/
 
 /**
  * @param folder of the file with the definition
+ * @returns its schemas, which it has to read for this
  * @throws TrialError('config')
  */
-export function checkServiceDefinition(definition: ServiceDefinition, folder: string): void {
+export function checkServiceDefinition(definition: ServiceDefinition, folder: string): TopicSchemas {
   const {
     name,
     services = {},
@@ -75,7 +74,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
       "name the topics that it reads, which the trial fills: feeds: [{ name: 'orders', partitions: 3 }]",
     )
   if (!Array.isArray(writes)) refuse(`has writes: ${shown(writes)}`, "give a list such as [{ name: 'bills' }]")
-  for (const topic of feeds) checkFields(topic, [...TOPIC_FIELDS, 'value'], ' in `feeds`', refuse)
+  for (const topic of feeds) checkFields(topic, FEED_FIELDS, ' in `feeds`', refuse)
   for (const topic of writes) checkFields(topic, TOPIC_FIELDS, ' in `writes`', refuse)
   // A topic may be fed and written.
   const topics = [...feeds, ...writes.filter(({ name: one }) => !feeds.some(fed => fed.name === one))]
@@ -84,7 +83,6 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
     const position = feeds.indexOf(topic)
     return position < 0 ? `writes[${writes.indexOf(topic)}]` : `feeds[${position}]`
   })
-  for (const topic of feeds) checkValue(topic, refuse)
   if (records !== undefined) checkRecordCount(records, refuse)
   checkStandIns(standIns, folder, refuse)
   if (definition.postgres !== undefined && definition.postgres !== true) checkPostgres(definition.postgres, refuse)
@@ -96,6 +94,10 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   if (wrong !== undefined) refuse(`has requires with ${shown(wrong)}`, `a list of: ${guarantees.join(', ')}`)
   if (!Array.isArray(allowed) || !allowed.every(one => typeof one === 'string'))
     refuse(`has allowed: ${shown(allowed)}`, "a list of anomalies, such as ['handled-twice']")
+  checkSurroundings(definition, folder, refuse)
+  const schemas = new TopicSchemas(definition, folder)
+  for (const topic of feeds) checkRecords(topic, schemas, refuse)
+  return schemas
 }
 
 function checkSqlite({ sqlite }: ServiceDefinition, refuse: Refuse): void {
@@ -119,17 +121,6 @@ function checkOther(
   const place = ` in services.${host}`
   checkFields(program, PROGRAM_FIELDS, place, refuse)
   checkProgram(program, folder, place, refuse)
-}
-
-function checkFields(value: unknown, known: readonly string[], place: string, refuse: Refuse): void {
-  if (typeof value !== 'object' || value === null) return refuse(`has ${shown(value)}${place}`, 'it must be an object')
-  const unknown = Object.keys(value).find(field => !known.includes(field))
-  if (unknown === undefined) return
-  const near = closest(unknown, known)
-  refuse(
-    `has an unknown field '${unknown}'${place}`,
-    near === undefined ? `known are ${known.join(', ')}` : `did you mean '${near}'?`,
-  )
 }
 
 function checkProgram(program: ProgramDefinition, folder: string, place: string, refuse: Refuse): void {
@@ -187,31 +178,5 @@ function checkStandIns(standIns: unknown, folder: string, refuse: Refuse): void 
         `has a stub for ${module} that does not exist: ${path}`,
         'the path begins at the folder of the config file',
       )
-  }
-}
-
-/** Without its id in the value, the default check would miss every record. */
-function checkValue({ name, value }: FedTopicDefinition, refuse: Refuse): void {
-  if (value === undefined) return
-  const hint = 'it is called with the id of a record and its key, and returns a text that contains the id'
-  if (typeof value !== 'function') refuse(`has a value of topic '${name}' that is ${shown(value)}`, hint)
-  for (const key of ['k1', null]) {
-    let texts: readonly unknown[] = []
-    try {
-      texts = [value(FIRST_ID, key), value(FIRST_ID, key)]
-    } catch (error) {
-      const place = thrownAt(error)
-      const what = error instanceof Error ? `${error.name}: ${error.message}` : shown(error)
-      refuse(`has a value of topic '${name}' that threw ${what}${place === undefined ? '' : ` at ${place}`}`, hint)
-    }
-    const [text, again] = texts
-    if (typeof text !== 'string') refuse(`has a value of topic '${name}' that returned ${shown(text)}`, hint)
-    if (text !== again)
-      refuse(
-        `has a value of topic '${name}' that returns another text each time: ${shown(text)} and ${shown(again)}`,
-        'it must depend on its arguments only: no clock and no random numbers',
-      )
-    if (!idsIn(text as string).has(FIRST_ID))
-      refuse(`has a value of topic '${name}' without the id: ${shown(text)} for id ${FIRST_ID}`, hint)
   }
 }

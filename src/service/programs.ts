@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { clientHost } from '../../workloads/draft-parts.ts'
 import type { ProgramDefinition, ServiceDefinition } from './definition.ts'
+import { REGISTRY_URL } from './registry/addresses.ts'
 
 /** Host, user and name of the database that stands for `{postgres}`. */
 export const POSTGRES_URL = 'postgres://postgres:postgres@postgres:5432/postgres'
@@ -55,9 +56,15 @@ export function startOptions(
   folder: string,
   brokers: readonly string[],
   hasDatabase: boolean,
+  hasRegistry = false,
 ): StartOptions {
   const kafka = brokers.map(host => `${host}:9092`).join(',')
-  const given = { KAFKA_BROKERS: '{kafka}', ...(hasDatabase ? { DATABASE_URL: '{postgres}' } : {}), ...env }
+  const given = {
+    KAFKA_BROKERS: '{kafka}',
+    ...(hasDatabase ? { DATABASE_URL: '{postgres}' } : {}),
+    ...(hasRegistry ? { SCHEMA_REGISTRY_URL: '{registry}' } : {}),
+    ...env,
+  }
   return {
     entry: resolve(folder, entry),
     folder: resolve(folder, cwd),
@@ -66,7 +73,10 @@ export function startOptions(
     environment: Object.fromEntries(
       Object.entries(given).map(([key, value]) => [
         key,
-        value.replaceAll('{kafka}', kafka).replaceAll('{postgres}', POSTGRES_URL),
+        value
+          .replaceAll('{kafka}', kafka)
+          .replaceAll('{postgres}', POSTGRES_URL)
+          .replaceAll('{registry}', REGISTRY_URL),
       ]),
     ),
   }

@@ -54,6 +54,8 @@ export interface OutsideCall {
   /** Names in lower case. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>
   readonly body: string
+  /** The body as it was sent. */
+  readonly bytes?: Uint8Array
   /** When the request had arrived whole, on the monotonic clock of the calling machine. */
   readonly time: Micros
   /** The process that called: its host, and how often it had been started before. */
@@ -66,7 +68,7 @@ export interface OutsideAnswer {
   readonly status?: number
   readonly headers?: Readonly<Record<string, string>>
   /** Default: `{}`. */
-  readonly body?: string
+  readonly body?: string | Uint8Array
 }
 
 /** Sees the bytes of one connection of the service. */

@@ -2,10 +2,11 @@
  * What services leave outside themselves: records, rows of databases and calls to other systems. The default check
  * looks for the ids of the fed records in it.
  */
+import { unescape } from 'node:querystring'
 import { partitionName } from '../base/partition-name.ts'
-import { decodeUtf8 } from '../base/utf8.ts'
 import type { ConsumerRecord } from '../client/completed-fetch.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
+import { encodedIds, mayHideIds, possibleIds, textOfBytes } from './feeds/encoded-ids.ts'
 import type { OutsideCall } from './runtime.ts'
 
 /**
@@ -25,22 +26,79 @@ export interface Trace {
   readonly text: string
   /** Which one of its place it is, such as `copies-0 at offset 3`. */
   readonly name?: string
+  /** Its parts that are not text, for `withEncodedIds`. */
+  readonly bytes?: readonly Uint8Array[]
+  /** Of a row its columns, with bytes in hexadecimal. */
+  readonly row?: Readonly<Record<string, unknown>>
 }
 
 /** All that the services of a trial have left. Each part that keeps something adds it, at the latest in the drain. */
 export const TRACES = new OutsideKey<Trace[]>('service-traces', () => [])
 
-export function traceOf({ topic, partition, offset, key, value, headers }: ConsumerRecord): Trace {
-  const texts = [key, value, ...headers.map(header => header.value)]
+type RecordParts = Pick<ConsumerRecord, 'key' | 'value' | 'headers'>
+
+const partsOf = ({ key, value, headers }: RecordParts): readonly Uint8Array[] =>
+  [key, value, ...headers.map(header => header.value)].map(bytes => bytes ?? new Uint8Array())
+
+/** The ids that a record may carry, in any encoding. Some may be coincidence. */
+export const possibleIdsOf = (record: RecordParts): ReadonlySet<number> =>
+  new Set(partsOf(record).flatMap(bytes => [...idsIn(textOfBytes(bytes)), ...possibleIds(bytes)]))
+
+function binary(parts: readonly Uint8Array[]): Pick<Trace, 'bytes'> {
+  const bytes = parts.filter(mayHideIds)
+  return bytes.length === 0 ? {} : { bytes }
+}
+
+/** @param decoded key and value as their schemas read them */
+export function traceOf(record: ConsumerRecord, decoded: readonly (string | undefined)[] = []): Trace {
+  const { topic, partition, offset } = record
+  const parts = partsOf(record)
   return {
     place: `topic ${topic}`,
-    text: texts.map(bytes => (bytes === null ? '' : decodeUtf8(bytes))).join(' '),
+    text: parts.map((bytes, at) => decoded[at] ?? textOfBytes(bytes)).join(' '),
     name: `${partitionName(topic, partition)} at offset ${offset}`,
+    ...binary(parts),
   }
 }
 
+/** In `%221000001%22` or `%201000001` the digits of the escape would hide the id. */
+const withIdsUnescaped = (text: string): string => text.replace(/%[\da-f]\d(?=1\d{6}(?!\d))/gi, code => unescape(code))
+
 /** The path without its ids and the query, so that calls for several records have the same place. */
-export function traceOfCall({ method, url, headers, body }: OutsideCall): Trace {
-  const path = url.replace(/\?.*/s, '').replaceAll(IDS, '{id}')
-  return { place: `${method} ${path}`, text: `${url} ${JSON.stringify(headers)} ${body}`, name: `${method} ${url}` }
+export function traceOfCall({ method, url, headers, body, bytes }: OutsideCall): Trace {
+  const path = withIdsUnescaped(url.replace(/\?.*/s, '')).replaceAll(IDS, '{id}')
+  return {
+    place: `${method} ${path}`,
+    text: withIdsUnescaped(`${url} ${JSON.stringify(headers)} ${body}`),
+    name: `${method} ${url}`,
+    ...binary(bytes === undefined ? [] : [bytes]),
+  }
+}
+
+export function traceOfRow(place: string, columns: Readonly<Record<string, unknown>>): Trace {
+  const withBytesAs = (shown: (bytes: Uint8Array) => string) =>
+    Object.fromEntries(
+      Object.entries(columns).map(([name, one]) => [name, one instanceof Uint8Array ? shown(one) : one]),
+    )
+  return {
+    place,
+    text: JSON.stringify(withBytesAs(textOfBytes)),
+    row: withBytesAs(bytes => `\\x${Buffer.from(bytes).toString('hex')}`),
+    ...binary(Object.values(columns).filter(one => one instanceof Uint8Array)),
+  }
+}
+
+/** Adds the ids that stand in bytes, such as varints, to the texts that show none of the `known` ones. */
+export function withEncodedIds(traces: readonly Trace[], known: ReadonlySet<number>): readonly Trace[] {
+  const opaque = traces.filter(({ bytes, text }) => bytes !== undefined && ![...idsIn(text)].some(id => known.has(id)))
+  const found = new Map<Trace, readonly number[]>()
+  for (const place of new Set(opaque.map(trace => trace.place))) {
+    const own = opaque.filter(trace => trace.place === place)
+    const ids = encodedIds(
+      own.map(({ bytes }) => bytes!),
+      known,
+    )
+    for (const [at, trace] of own.entries()) if (ids[at]!.length > 0) found.set(trace, ids[at]!)
+  }
+  return traces.map(trace => (found.has(trace) ? { ...trace, text: `${found.get(trace)} in ${trace.text}` } : trace))
 }

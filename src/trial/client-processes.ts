@@ -143,6 +143,7 @@ export class ClientProcesses implements Observer {
         env,
         spec,
         operations,
+        allOperations: plan.operations,
         topics: plan.topics,
         recreated,
         recorder: history.client(host),

@@ -16,7 +16,7 @@ import type { Json } from '../../src/history/operation.ts'
 import type { ClientContext } from '../contract.ts'
 import { finish } from './finish-operation.ts'
 import { runPartitionOperation } from './partition-operations.ts'
-import { encodeRecord, type PayloadOf, type SendOperation, valueOf } from './records.ts'
+import { asSent, encodeRecord, type PayloadOf, type SendOperation, valueOf } from './records.ts'
 import { RecordedPolls } from './recorded-polls.ts'
 import { logName } from './topic-incarnations.ts'
 import { watchOffsets } from './watch-offsets.ts'
@@ -59,7 +59,7 @@ function* runProducer(context: ClientContext, payload: PayloadOf): Task<void> {
     const invoked = recorder.invoke('send', [['send', key, operation.id]], {
       producer: name,
       sequence: sequence++,
-      ...compactionFields(operation, context.topics),
+      ...compactionFields(payload.envelope === undefined ? operation : asSent(operation, record), context.topics),
     })
     const settled = new Future<void>()
     open.push(settled)

@@ -11,7 +11,13 @@ export type SendOperation = Extract<PlanOperation, { f: 'send' }>
 
 const EMPTY = new Uint8Array(0)
 
-export type PayloadOf = (id: number, key: string | null, size: number) => string
+export interface PayloadOf {
+  (id: number, key: string | null, size: number): string | Uint8Array | null
+  /** Replaces the key of the plan, and adds headers. */
+  envelope?(id: number, key: string | null, size: number): Pick<ReadRecord, 'key' | 'headers'>
+  /** Key and value for the user's check, where they are not their UTF-8. */
+  texts?(record: ReadRecord): { readonly key?: string; readonly value?: string }
+}
 
 /** Name of a record in the history; undefined: the history leaves the record out, so that no checker judges it. */
 export type NameOf = (record: ReadRecord) => Json | undefined
@@ -27,11 +33,14 @@ export interface ReadRecord {
 }
 
 /** `v17|<key>|<padding>`: enough to verify itself. */
-export const plainPayload: PayloadOf = (id, key, size) => `v${id}|${key ?? ''}|${'x'.repeat(size)}`
+export const plainPayload = (id: number, key: string | null, size: number): string =>
+  `v${id}|${key ?? ''}|${'x'.repeat(size)}`
 export const plainName: NameOf = record => valueOf(record, plainPayload)
 
 /** Stands in the header `id` of a tombstone instead of a size, because a tombstone has no value. */
 const NO_VALUE = '-'
+/** Stands for the header `id` in a record whose envelope has one of that name. */
+const OTHER_ID_HEADER = 'trial-id'
 
 export function encodeRecord(
   operation: Pick<SendOperation, 'id' | 'key' | 'size' | 'tombstone'>,
@@ -39,12 +48,29 @@ export function encodeRecord(
 ): ReadRecord {
   const isTombstone = operation.tombstone === true
   // Readers decode the key from UTF-8, so the payload must hold the key in the same form.
-  const key = operation.key === null ? null : asReadBack(operation.key)
+  const planned = operation.key === null ? null : asReadBack(operation.key)
+  const { id, size } = operation
+  const envelope = payload.envelope?.(id, planned, size)
+  const { key, headers } = envelope ?? { key: planned === null ? null : encodeUtf8(planned), headers: [] }
+  const value = isTombstone ? null : payload(id, envelope === undefined ? planned : key && decodeUtf8(key), size)
+  const name = headers.some(header => header.key === 'id') ? OTHER_ID_HEADER : 'id'
   return {
-    key: key === null ? null : encodeUtf8(key),
-    value: isTombstone ? null : encodeUtf8(payload(operation.id, key, operation.size)),
-    headers: [{ key: 'id', value: encodeUtf8(`${operation.id}/${isTombstone ? NO_VALUE : operation.size}`) }],
+    key,
+    value: typeof value === 'string' ? encodeUtf8(value) : value,
+    headers: [{ key: name, value: encodeUtf8(`${id}/${isTombstone ? NO_VALUE : size}`) }, ...headers],
   }
+}
+
+/** The send with the key and the kind of value that its envelope has given it. */
+export const asSent = (operation: SendOperation, { key, value }: ReadRecord): SendOperation => ({
+  ...operation,
+  key: key && textOf(key),
+  ...(value === null ? { tombstone: true } : {}),
+})
+
+function isPayload(value: Uint8Array | null, expected: ReturnType<PayloadOf>): boolean {
+  if (typeof expected === 'string') return isUtf8Of(value ?? EMPTY, expected)
+  return value === null || expected === null ? value === expected : Buffer.compare(value, expected) === 0
 }
 
 /** Value of a record in the history: its id, or a description of the corruption. */
@@ -55,7 +81,7 @@ export function valueOf(record: ReadRecord, payload: PayloadOf): Json {
   if (match[2] === NO_VALUE) return record.value === null ? id : `corrupt ${id}: ${textOf(record.value)}`
   const key = record.key === null ? null : decodeUtf8(record.key)
   const expected = payload(id, key, Number(match[2]))
-  return isUtf8Of(record.value ?? EMPTY, expected) ? id : `corrupt ${id}: ${textOf(record.value)}`
+  return isPayload(record.value, expected) ? id : `corrupt ${id}: ${textOf(record.value)}`
 }
 
 /**
@@ -69,7 +95,7 @@ export const NOT_OF_PLAN = Object.freeze({ key: 'id', value: null })
 export const isOfPlan = (record: ReadRecord): boolean => idHeaderOf(record) !== null
 
 function idHeaderOf({ headers }: ReadRecord): RegExpExecArray | null {
-  const header = headers.find(({ key }) => key === 'id')?.value
+  const header = headers.find(({ key }) => key === 'id' || key === OTHER_ID_HEADER)?.value
   return header === undefined || header === null ? null : /^(\d+)\/(\d+|-)$/.exec(decodeUtf8(header))
 }
 

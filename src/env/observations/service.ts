@@ -11,6 +11,8 @@ interface OfLine {
 export type ServiceObservation =
   /** The service wrote a line to its output. */
   | { readonly kind: 'service-wrote'; readonly line: string; readonly source?: string | null }
+  /** What a binary key or value holds that it reads or writes. */
+  | { readonly kind: 'record-decoded'; readonly fingerprint: string; readonly text: string }
   /** It sends records to a broker. */
   | (OfLine & {
       readonly kind: 'service-sent'

@@ -12,6 +12,9 @@ import { extensionsIn, readMigrations } from './migrations.ts'
 import { runMigrationProgram } from './migration-program.ts'
 import { startOptions } from '../programs.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { INCREMENTS, withoutSeeds } from '../feeds/seeded-rows.ts'
+import type { Seeds } from '../feeds/seeds.ts'
+import { PostgresSeeds, rowsIn } from './postgres-seeds.ts'
 import { TRACES } from '../traces.ts'
 import { optionalKey, type Outside } from '../../../workloads/outside.ts'
 import type { ServiceRuntime } from '../runtime.ts'
@@ -20,6 +23,8 @@ export const POSTGRES_HOST = 'postgres'
 
 /** The database of the trial, for checks: `query` and `tables` show what is committed. */
 export const POSTGRES_DATABASE = optionalKey<PostgresDatabase>('postgres')
+
+export const POSTGRES_SEEDS = optionalKey<PostgresSeeds>('postgres-seeds')
 
 export class PostgresHost {
   private readonly definition: PostgresDefinition
@@ -49,27 +54,22 @@ export class PostgresHost {
   }
 
   /** Starts the server process. It has no end of its own. */
-  run({ env, outside }: Pick<ClientContext, 'env' | 'outside'>): void {
+  run({ env, outside }: Pick<ClientContext, 'env' | 'outside'>, seeds?: Seeds): void {
     const database = this.loaded!
     const isFirst = POSTGRES_DATABASE.in(outside) === undefined
     if (isFirst) database.reset()
     POSTGRES_DATABASE.set(outside, database)
+    if (isFirst && seeds !== undefined) POSTGRES_SEEDS.set(outside, new PostgresSeeds(database, seeds))!.insert(true)
     void new PostgresServer(env, database, isFirst, () => TRAFFIC.in(outside)?.works())
   }
 
-  /** Leaves each row as a trace for the default check. */
+  /** Leaves each row as a trace for the default check. @throws TrialError('config') if seeds never had their tables */
   leaveTraces(outside: Outside): void {
-    const traces = TRACES.of(outside)
-    for (const { name, primaryKey, rows } of POSTGRES_DATABASE.in(outside)?.tables() ?? []) {
-      for (const row of rows) {
-        const key = primaryKey.map(column => `${column} ${row[column]}`).join(', ')
-        traces.push({
-          place: `table ${name}`,
-          text: JSON.stringify(row),
-          ...(key === '' ? {} : { name: `row of ${name} with ${key}` }),
-        })
-      }
-    }
+    const [database, seeding] = [POSTGRES_DATABASE.in(outside), POSTGRES_SEEDS.in(outside)]
+    if (seeding?.wasLate === true) seeding.insert(false)
+    const rows = database === undefined ? [] : rowsIn(database)
+    const effects = seeding?.rows ? withoutSeeds(seeding.rows, rows, seeding.seeds.ids, INCREMENTS.of(outside)) : rows
+    for (const effect of effects) TRACES.of(outside).push(effect)
   }
 
   private async create(runtime: ServiceRuntime): Promise<PostgresDatabase> {

@@ -1,12 +1,13 @@
 /** The SQLite files that the services of a trial have opened: their rows are traces, and checks can query them. */
 import { TrialError } from '../../base/trial-error.ts'
 import { type Connection, quotedName } from './sqlite/connection.ts'
-import { DatabaseCopy, filesIn } from './sqlite/database-copy.ts'
+import { DatabaseCopy, type DatabaseFiles, filesIn } from './sqlite/database-copy.ts'
 import { SqliteFailure, translating } from './sqlite/result-codes.ts'
 import type { Storage } from './sqlite/storage.ts'
 import { rowOf, type Value } from './sqlite/values.ts'
 import type { SqlRow, SqlValue } from '../../../workloads/clients/sql-database.ts'
-import { type Trace, TRACES } from '../traces.ts'
+import { INCREMENTS, withoutSeeds } from '../feeds/seeded-rows.ts'
+import { type Trace, traceOfRow, TRACES } from '../traces.ts'
 import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
 import type { SqliteDatabase } from '../../../workloads/user/scripts/finished-trial.ts'
 
@@ -22,6 +23,8 @@ const TABLES = `SELECT name FROM pragma_table_list
 const STORED_COLUMNS = 'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden IN (0, 3)'
 
 export class SqliteDatabases {
+  /** The file with the seeded rows, as every machine has got it. */
+  seeded: { readonly path: string; readonly files: DatabaseFiles; readonly ids: ReadonlySet<number> } | undefined
   private readonly opened = new Map<string, OpenedFile>()
   private readonly copies = new Map<OpenedFile, Connection>()
 
@@ -50,41 +53,27 @@ export class SqliteDatabases {
 
   /** Leaves each row as a trace. The same table on all machines of a program is one place. */
   leaveTraces(outside: Outside): void {
-    const { files } = this
+    const { files, seeded } = this
+    const start = seeded && new DatabaseCopy(seeded.files).connection
     const hasSeveralPrograms = new Set(files.map(({ program }) => program)).size > 1
     for (const opened of files) {
       const database = hasSeveralPrograms ? `${opened.file} of ${opened.program}` : opened.file
-      for (const { name } of this.readable(opened, TABLES))
-        for (const trace of this.tracesOf(opened, String(name), database)) TRACES.of(outside).push(trace)
+      const rows = rowsIn(() => this.copyOf(opened), opened.host, database)
+      const effects =
+        seeded?.path === opened.path
+          ? withoutSeeds(
+              rowsIn(() => start!, opened.host, database),
+              rows,
+              seeded.ids,
+              INCREMENTS.of(outside),
+            )
+          : rows
+      for (const effect of effects) TRACES.of(outside).push(effect)
     }
   }
 
   private get files(): readonly OpenedFile[] {
     return [...this.opened].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, file]) => file)
-  }
-
-  private tracesOf(opened: OpenedFile, table: string, database: string): readonly Trace[] {
-    const columns = this.readable(opened, STORED_COLUMNS, [table])
-    const keys = columns.filter(({ pk }) => pk !== 0).sort((a, b) => Number(a['pk']) - Number(b['pk']))
-    const names = columns.map(({ name }) => quotedName(String(name))).join(', ')
-    return this.readable(opened, `SELECT ${names} FROM ${quotedName(table)}`).map(row => {
-      const key = keys.map(({ name }) => `${name} ${row[name!]}`).join(', ')
-      return {
-        place: `table ${table} in ${database}`,
-        text: JSON.stringify(row),
-        name: `row of ${table} on ${opened.host}${key === '' ? `: ${JSON.stringify(row)}` : ` with ${key}`}`,
-      }
-    })
-  }
-
-  /** What cannot be read is lost: without syncs (`synchronous = OFF`), a power failure may corrupt a file. */
-  private readable(opened: OpenedFile, sql: string, values: readonly Value[] = []): readonly SqlRow[] {
-    try {
-      return this.copyOf(opened).all(sql, values).map(shownRow)
-    } catch (error) {
-      if (error instanceof SqliteFailure) return []
-      throw error
-    }
   }
 
   private query(opened: OpenedFile, sql: string, values: readonly SqlValue[] = []): readonly SqlRow[] {
@@ -100,6 +89,32 @@ export class SqliteDatabases {
       this.copies.set(opened, new DatabaseCopy(filesIn(opened.storage, opened.path)).connection)
     return this.copies.get(opened)!
   }
+}
+
+function rowsIn(copy: () => Connection, host: string, database: string): readonly Trace[] {
+  // What cannot be read is lost: without syncs (`synchronous = OFF`), a power failure may corrupt a file.
+  const readable = (sql: string, values: readonly Value[] = []): readonly Readonly<Record<string, Value>>[] => {
+    try {
+      return copy().all(sql, values)
+    } catch (error) {
+      if (error instanceof SqliteFailure) return []
+      throw error
+    }
+  }
+  return readable(TABLES).flatMap(({ name: table }) => {
+    const columns = readable(STORED_COLUMNS, [table!]).map(shownRow)
+    const keys = columns.filter(({ pk }) => pk !== 0).sort((a, b) => Number(a['pk']) - Number(b['pk']))
+    const names = columns.map(({ name }) => quotedName(String(name))).join(', ')
+    return readable(`SELECT ${names} FROM ${quotedName(String(table))}`).map(stored => {
+      const row = shownRow(stored)
+      const key = keys.map(({ name }) => `${name} ${row[name!]}`).join(', ')
+      const blobs = Object.entries(stored).filter(([, value]) => value instanceof Uint8Array)
+      return {
+        ...traceOfRow(`table ${table} in ${database}`, { ...row, ...Object.fromEntries(blobs) }),
+        name: `row of ${table} on ${host}${key === '' ? `: ${JSON.stringify(row)}` : ` with ${key}`}`,
+      }
+    })
+  })
 }
 
 export function shownValue(value: Value): SqlValue {

@@ -5,6 +5,13 @@ import { DatabaseCopy, type DatabaseFiles, filesIn, putFiles } from './sqlite/da
 import { translating } from './sqlite/result-codes.ts'
 import type { Storage } from './sqlite/storage.ts'
 import type { ServiceDefinition, SqliteDefinition } from '../definition.ts'
+import { toJson } from '../feeds/fed-records.ts'
+import { columnsOf, quotedTable, refusedSeed, type SeedStep } from '../feeds/seeds.ts'
+import { quotedName } from './sqlite/connection.ts'
+import { SQLITE_DATABASES } from './sqlite-databases.ts'
+import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
+import type { Outside } from '../../../workloads/outside.ts'
+import type { Value } from './sqlite/values.ts'
 import { readMigrations } from './migrations.ts'
 import { runMigrationProgram } from './migration-program.ts'
 import { type StartOptions, startOptions } from '../programs.ts'
@@ -39,11 +46,16 @@ export class SqliteStart {
     if (this.definition.migrations !== undefined) this.files = await (this.migrating ??= this.migrate(runtime))
   }
 
-  /** Called before the program of a process runs. */
-  provide(process: ServiceProcess, disk: object): void {
+  /** Called before the program of a process runs. @throws TrialError('config') when a seed fails */
+  provide(process: ServiceProcess, disk: object, outside: Outside = new Map()): void {
     if (this.disks.has(disk)) return
     this.disks.add(disk)
-    this.put(process, this.files)
+    const storage = this.put(process, this.files)
+    const seeds = TRIAL_FEEDS.in(outside)?.seeds
+    if (seeds === undefined) return
+    const [{ path }, databases] = [this, SQLITE_DATABASES.of(outside)]
+    databases.seeded ??= { path, files: seeded(filesIn(storage, path), seeds.steps), ids: seeds.ids }
+    putFiles(storage, path, databases.seeded.files)
   }
 
   /** @param files undefined: the file of the project stays, if any */
@@ -70,6 +82,33 @@ export class SqliteStart {
     }
     return files
   }
+}
+
+function seeded(files: DatabaseFiles, steps: readonly SeedStep[]): DatabaseFiles {
+  const copy = new DatabaseCopy(files)
+  const insert = (step: SeedStep): unknown => {
+    if ('sql' in step) return copy.connection.exec(step.sql)
+    const columns = columnsOf(step.row)
+    const names = `(${columns.map(quotedName).join()}) VALUES (${columns.map(() => '?').join()})`
+    const sql = `INSERT INTO ${quotedTable(step.table)} ${columns.length === 0 ? 'DEFAULT VALUES' : names}`
+    return copy.connection.all(
+      sql,
+      columns.map(name => storedValue(step.row[name])),
+    )
+  }
+  for (const step of steps)
+    translating(
+      ({ message }) => refusedSeed('SQLite', step, message),
+      () => insert(step),
+    )
+  return copy.close()
+}
+
+function storedValue(value: unknown): Value {
+  if (typeof value === 'boolean' || Number.isSafeInteger(value)) return BigInt(value as number)
+  if (value instanceof Date) return value.toISOString()
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value as Value
+  return toJson(value, bytes => Buffer.from(bytes).toString('base64'))
 }
 
 function applied(files: DatabaseFiles, { name, sql }: { readonly name: string; readonly sql: string }): DatabaseFiles {

@@ -1,5 +1,4 @@
 /** Finds the records of aborted transactions in the response to a fetch, as a consumer with read_committed must. */
-import { decodeUtf8 } from '../../base/utf8.ts'
 import {
   baseOffsetOf,
   batchPositions,
@@ -7,7 +6,7 @@ import {
   producerIdOf,
   readRecords,
 } from '../../protocol/records/record-batch.ts'
-import { idsIn } from '../traces.ts'
+import { possibleIdsOf } from '../traces.ts'
 
 export interface AbortedTransaction {
   readonly producerId: number
@@ -25,8 +24,6 @@ export function abortedIds(records: Uint8Array, aborted: readonly AbortedTransac
     ahead = ahead.filter(({ firstOffset }) => firstOffset > offset)
     if (isControlOf(records, at)) aborting.delete(producerIdOf(records, at))
     if (!aborting.has(producerIdOf(records, at))) return []
-    return readRecords(records, at).flatMap(({ key, value }) =>
-      [key, value].flatMap(bytes => (bytes === null ? [] : [...idsIn(decodeUtf8(bytes))])),
-    )
+    return readRecords(records, at).flatMap(record => [...possibleIdsOf(record)])
   })
 }

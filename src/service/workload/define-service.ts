@@ -9,7 +9,6 @@ import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../config/
 import type { Task } from '../../base/task.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { runClient } from '../../../workloads/clients/client-script.ts'
-import type { PayloadOf } from '../../../workloads/clients/records.ts'
 import type { ClientContext, UserCode, Workload } from '../../../workloads/contract.ts'
 import { consumerSpec, inTimeOrder } from '../../../workloads/draft-parts.ts'
 import {
@@ -24,10 +23,14 @@ import { callingFolder } from '../../../workloads/user/scripts/user-place.ts'
 import { readableCodecs } from '../traffic/client-libraries.ts'
 import { checkServiceDefinition } from '../definition-problems.ts'
 import type { ServiceDefinition } from '../definition.ts'
+import { payloadOf } from '../feeds/fed-records.ts'
+import { RepeatedUpdates } from '../feeds/repeated-updates.ts'
+import { TrialFeeds } from '../feeds/trial-feeds.ts'
+import { hasRegistry } from '../registry/addresses.ts'
 import { drainServices } from './drain-services.ts'
 import { judgeService } from '../verdict/judge-service.ts'
 import { LostResults } from '../verdict/lost-results.ts'
-import { POSTGRES_DATABASE, POSTGRES_HOST, PostgresHost } from '../databases/postgres-host.ts'
+import { POSTGRES_DATABASE, POSTGRES_HOST, POSTGRES_SEEDS, PostgresHost } from '../databases/postgres-host.ts'
 import { HostNames, type Program, programsOf, startOptions } from '../programs.ts'
 import { runService } from './run-service.ts'
 import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
@@ -42,6 +45,7 @@ import type { SqlRow } from '../../../workloads/clients/sql-database.ts'
 
 const runtime: ServiceRuntime = inProcessNode
 const FEEDERS = 2
+const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
 const OTHER_VERSION = 'the plan was made with another version of the definition'
 
 /**
@@ -65,7 +69,7 @@ const OTHER_VERSION = 'the plan was made with another version of the definition'
  */
 export function defineService(definition: ServiceDefinition): Workload {
   const folder = callingFolder()
-  checkServiceDefinition(definition, folder)
+  const schemas = checkServiceDefinition(definition, folder)
   const { name, feeds } = definition
   const programs = programsOf(definition, FEEDERS)
   const postgres =
@@ -74,11 +78,8 @@ export function defineService(definition: ServiceDefinition): Workload {
   const entries = new Map(programs.map(program => [program.name, resolve(folder, program.definition.entry)]))
   const codecs = readableCodecs([...entries.values()])
   const lostResults = new LostResults(definition)
-  const payload: PayloadOf = (id, key, size) => {
-    // A service may have written a record with a header that looks like one of the reference producers.
-    const value = feeds[size]?.value ?? defaultValue
-    return value(FIRST_ID + id, key) as string
-  }
+  const repeatedUpdates = new RepeatedUpdates()
+  const payload = payloadOf(feeds, schemas)
   return {
     name,
     describes: definition.describes ?? 'a service of your own',
@@ -89,16 +90,20 @@ export function defineService(definition: ServiceDefinition): Workload {
     },
     ended: () => runtime.ended(),
     *client(context) {
+      const surroundings = TrialFeeds.of(definition, schemas, context.allOperations, context.outside)
       if (!context.operations.some(({ f }) => f === 'run')) {
         checkSends(definition, context)
+        if (context.env.isTraced) surroundings.observeSends(context.env, context.operations, payload)
         yield* runClient(context, payload)
-      } else if (context.env.node === POSTGRES_HOST) postgres?.run(context)
+      } else if (context.env.node === POSTGRES_HOST) postgres?.run(context, surroundings.seeds)
       else yield* runProgram(definition, programs, folder, context, sqlite)
     },
     drain(context) {
+      const surroundings = TrialFeeds.of(definition, schemas, context.operations, context.outside)
+      surroundings.throwFailure()
       postgres?.leaveTraces(context.outside)
       SQLITE_DATABASES.in(context.outside).leaveTraces(context.outside)
-      return drainServices(context, payload, definition)
+      return drainServices(context, payload, definition, surroundings)
     },
     checkers: ['kafka-log'],
     allowed: definition.allowed ?? [],
@@ -110,9 +115,13 @@ export function defineService(definition: ServiceDefinition): Workload {
       SERVICE_ACTIVITY.of(outside).ends(host, { reason, time, isMissed: restart !== 'never' })
       return restart === 'always' || (restart === 'on-failure' && reason !== 'exit code 0')
     },
-    ...(definition.check === undefined ? { compare: (trial, runs) => lostResults.compare(trial, runs) } : {}),
+    ...(definition.check === undefined
+      ? { compare: (trial, runs) => repeatedUpdates.compare(trial, runs).then(() => lostResults.compare(trial, runs)) }
+      : {}),
     check: (history, context, outside) =>
-      judgeService(definition, history, context, outside, { entries, databases: databasesIn(outside) }),
+      POSTGRES_SEEDS.in(outside)?.wasLate === true
+        ? { checker: name, verdict: 'unknown', findings: [], counts: {}, reason: SEEDED_LATE }
+        : judgeService(definition, history, context, outside, { entries, databases: databasesIn(outside) }),
   }
 }
 
@@ -130,8 +139,6 @@ function databasesIn(outside: ReadonlyOutside): ServiceDatabases {
     sqlite: sqlite.all,
   }
 }
-
-const defaultValue = (id: number, key: string | null): string => JSON.stringify({ id, key })
 
 /** Sends find the `value` of their topic by its position in `feeds`. @throws TrialError('config') */
 function checkSends({ name, feeds }: ServiceDefinition, { operations }: ClientContext): void {
@@ -159,7 +166,7 @@ function runProgram(
   const brokers = spec.config.bootstrapServers ?? []
   return runService(runtime, context, {
     name: program.name,
-    ...startOptions(program.definition, folder, brokers, definition.postgres !== undefined),
+    ...startOptions(program.definition, folder, brokers, definition.postgres !== undefined, hasRegistry(definition)),
     root: folder,
     hosts: new HostNames(programs),
     feeders: feederHosts(FEEDERS),

@@ -4,18 +4,20 @@
  */
 import type { Task } from '../../base/task.ts'
 import { openTransactions } from '../../../workloads/clients/end-transactions.ts'
-import type { PayloadOf, ReadRecord } from '../../../workloads/clients/records.ts'
+import { type PayloadOf, type ReadRecord, valueOf } from '../../../workloads/clients/records.ts'
 import type { DrainContext, DrainResult } from '../../../workloads/contract.ts'
 import { drainForUser } from '../../../workloads/user/fed-topics.ts'
 import type { ServiceDefinition } from '../definition.ts'
+import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
-import { traceOf, TRACES } from '../traces.ts'
+import { FIRST_ID, traceOf, TRACES } from '../traces.ts'
 
 export function* drainServices(
   context: DrainContext,
   payload: PayloadOf,
   { feeds, writes = [] }: ServiceDefinition,
+  surroundings: TrialFeeds,
 ): Task<DrainResult> {
   const { outside, clients } = context
   const fed = new Set(feeds.map(({ name }) => name))
@@ -31,11 +33,19 @@ export function* drainServices(
   const isOfService = ({ producerId = -1 }: ReadRecord): boolean =>
     producerIds.has(producerId) && (producerId >= 0 || areFeedersIdempotent)
   const traces = TRACES.of(outside)
-  return yield* drainForUser(context, payload, yield* openTransactions(context), {
+  const texts = (record: ReadRecord) => {
+    const id = fed.has(record.topic!) ? valueOf(record, payload) : undefined
+    return surroundings.logged(record, typeof id === 'number' ? FIRST_ID + id : undefined)
+  }
+  const decoding: PayloadOf = Object.assign(payload.bind(undefined), { texts })
+  const result = yield* drainForUser(context, decoding, yield* openTransactions(context), {
     isFed: record => fed.has(record.topic!) && !isOfService(record),
     isolationLevel: 'read_committed',
     onRecord: record => {
-      if (written.has(record.topic) && (!fed.has(record.topic) || isOfService(record))) traces.push(traceOf(record))
+      if (written.has(record.topic) && (!fed.has(record.topic) || isOfService(record)))
+        traces.push(traceOf(record, surroundings.decoded(record)))
     },
   })
+  surroundings.conclude(outside)
+  return result
 }

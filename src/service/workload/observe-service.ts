@@ -11,6 +11,7 @@ import { observeSqlite } from '../databases/observed-sqlite.ts'
 import { ObservedStatements } from '../databases/observed-statements.ts'
 import { type EndedStatement, SERVICE_PROBE } from '../probe.ts'
 import { noteProduced, probeSqlite } from './probed-effects.ts'
+import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import { noteTopics, REQUESTED_TOPICS } from '../traffic/requested-topics.ts'
 import type { Address, ByteTap, CodeLine, OutsideCall, ServiceRuntime, Surroundings } from '../runtime.ts'
 import { SERVICE_WATCH, type ServiceWatch, type WatchedConnection } from '../watch.ts'
@@ -24,6 +25,7 @@ export function observeService(
   { env, logEnds, outside }: Pick<ClientContext, 'env' | 'logEnds' | 'outside'>,
   folder: string,
 ) {
+  const surroundings = TRIAL_FEEDS.in(outside)!
   const topics = new Map<string, string>()
   const topicOf = (id: string): string | undefined => {
     if (!topics.has(id)) for (const { topicId, topic } of logEnds()) topics.set(topicId, topic)
@@ -32,7 +34,7 @@ export function observeService(
   const shown = (line: CodeLine | undefined): string | null =>
     line === undefined ? null : `${pathBelow(folder, line.path)}:${line.line}`
   const line = (call?: RegExp): string | null => shown(runtime.currentLine(call))
-  const service = new ObservedService({ env, topicOf, line })
+  const service = new ObservedService({ env, topicOf, line, decoderOf: topic => surroundings.decoderOf(env, topic) })
   const requested = REQUESTED_TOPICS.in(outside)
   const watch = SERVICE_WATCH.in(outside)
   const probe = SERVICE_PROBE.in(outside)
@@ -49,9 +51,11 @@ export function observeService(
       return requested === undefined ? tap : tap.subscribe(undefined, noteTopics(requested, topicOf))
     },
     called(call: OutsideCall): void {
-      const { method, url, body } = call
+      const { method, url, bytes } = call
       watch?.calls.push(call)
-      if (env.isTraced) env.observe({ kind: 'service-called', method, url, body: body.slice(0, LONGEST), source: null })
+      if (!env.isTraced) return
+      const body = bytes === undefined ? call.body : surroundings.shownBytes(bytes)
+      env.observe({ kind: 'service-called', method, url, body: body.slice(0, LONGEST), source: null })
     },
     followBytes: ({ port }: Address): ByteTap | undefined =>
       (env.isTraced || watch !== undefined) && port === POSTGRES_PORT

@@ -114,6 +114,7 @@ class TimelineBuilder {
     this.groups.observe(event, time)
     this.transactions.observe(event, time)
     if (event.kind === 'fault') this.faults.observe(event, time)
+    if (event.kind === 'record-decoded') this.contents.texts.set(event.fingerprint, event.text)
   }
 
   /** The host that an event is listed under: for a fault, the first host that it hit. */

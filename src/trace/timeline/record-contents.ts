@@ -14,7 +14,7 @@ import {
   lastOffsetDeltaOf,
   readRecords,
 } from '../../protocol/records/record-batch.ts'
-import { recordText } from '../../protocol/records/record-text.ts'
+import { type Decoded, fingerprintOf, recordText } from '../../protocol/records/record-text.ts'
 
 interface PartitionRecords {
   readonly records?: Uint8Array | null
@@ -22,6 +22,10 @@ interface PartitionRecords {
 
 export class RecordContents {
   private readonly batches = new Map<number, { readonly bytes: Uint8Array; readonly at: number }>()
+  /** By fingerprint, the texts of keys and values that the workload has decoded. */
+  readonly texts = new Map<string, string>()
+  private readonly decoded: Decoded = bytes =>
+    this.texts.size === 0 ? undefined : this.texts.get(fingerprintOf(bytes))
 
   frame({ apiKey, isResponse, body }: Frame): void {
     if (apiKey === ApiKey.Produce && !isResponse) {
@@ -45,7 +49,7 @@ export class RecordContents {
       const records = readRecords(bytes, at)
       const first = baseOffsetOf(bytes, at)
       const texts = Array.from({ length: lastOffsetDeltaOf(bytes, at) + 1 }, (): string | null => null)
-      for (const { offset, key, value } of records) texts[offset - first] = masked(recordText(key, value))
+      for (const { offset, key, value } of records) texts[offset - first] = masked(recordText(key, value, this.decoded))
       return texts
     } catch {
       // A fault damaged the batch on its way.

@@ -1,7 +1,16 @@
 /** What users' services do that run unmodified. */
 import type { ServiceObservation } from '../../env/observations/service.ts'
 import { commitLabel } from './groups.ts'
-import { count, label, offsets as offsetsText, placeOf, shown, shownWithin, type WordsFor } from './phrases.ts'
+import {
+  count,
+  label,
+  offsets as offsetsText,
+  placeOf,
+  shown,
+  shownWithin,
+  unlisted,
+  type WordsFor,
+} from './phrases.ts'
 
 /** Records of one request that its sentence shows. */
 const MAX_RECORDS = 3
@@ -14,6 +23,7 @@ export const SERVICE_WORDS: WordsFor<ServiceObservation> = {
     const text = shownWithin(messageOf(line.split('\n', 1)[0]!), LONGEST_LINE)
     return { kind: 'note', weight: 1, text: `logs: ${text}`, label: label(text, 'log') }
   },
+  'record-decoded': ({ text }) => unlisted(() => `has a record with ${shown(text)}`),
   'service-sent': ({ batches }) => {
     const places = batches.map(placeOf)
     const records = batches.flatMap(batch => batch.records)

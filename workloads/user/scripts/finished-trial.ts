@@ -24,7 +24,7 @@ export interface LoggedRecord {
   /** For records of reference producers the id of the send, for others a description with the whole value. */
   readonly id: Json
   /**
-   * Key, value and headers as text. A trial sets these fields and `record`; only records that users write to test their
+   * Key, value and headers as text; JSON where a schema has decoded them. A trial sets these fields and `record`; only records that users write to test their
    * check may lack them.
    */
   readonly key?: string | null
@@ -130,6 +130,7 @@ export class DrainedLog {
       id: valueOf(record, payload),
       key: text(record.key),
       value: text(record.value),
+      ...payload.texts?.(record),
       headers: Object.fromEntries(record.headers.map(({ key, value }) => [key, text(value)])),
       record: consumed(record),
     })

@@ -98,8 +98,8 @@ export class PostgresDatabase {
   }
 
   /** Runs SQL with any number of statements. @throws PostgresError */
-  execute(sql: string): void {
-    rowsOf(run(this.processes, queryMessage(sql), undefined, this.whileMigrating))
+  execute(sql: string, outside = this.whileMigrating): void {
+    rowsOf(run(this.processes, queryMessage(sql), undefined, outside))
   }
 
   /** Lets every trial begin with the present content. */

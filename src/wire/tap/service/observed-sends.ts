@@ -7,7 +7,7 @@ import {
   readRecords,
   recordCountOf,
 } from '../../../protocol/records/record-batch.ts'
-import { recordText } from '../../../protocol/records/record-text.ts'
+import { type Decoded, recordText } from '../../../protocol/records/record-text.ts'
 import { unlessMalformed, type WriteResult, type Written } from '../decode.ts'
 import type { Exchange, Subscriber } from '../tap.ts'
 import type { ServiceContext } from './observed-service.ts'
@@ -65,10 +65,12 @@ export class ObservedSends implements Subscriber<string> {
   private observeSent(id: number, partitions: readonly Written[], source: string | null): void {
     const { env } = this.context
     if (!env.isTraced) return
-    const batches = partitions.map(({ records, ...named }) => ({
-      ...this.context.partition(named),
-      records: records === null ? [] : batchPositions(records).flatMap(at => textsOf(records, at)),
-    }))
+    const batches = partitions.map(({ records, ...named }) => {
+      const place = this.context.partition(named)
+      const decoded = this.context.decoderOf(place.topic)
+      const texts = records === null ? [] : batchPositions(records).flatMap(at => textsOf(records, at, decoded))
+      return { ...place, records: texts }
+    })
     env.cause = env.observe({ kind: 'service-sent', id, batches, source })
   }
 
@@ -123,5 +125,5 @@ const nameOf = ({ producerId, baseSequence, topic, partition }: SentBatch): stri
   `${producerId} ${baseSequence} ${topic}-${partition}`
 
 /** Empty for bytes that are no records: the broker refuses them. */
-const textsOf = (records: Uint8Array, at: number): string[] =>
-  unlessMalformed(() => readRecords(records, at).map(({ key, value }) => recordText(key, value))) ?? []
+const textsOf = (records: Uint8Array, at: number, decoded: Decoded | undefined): string[] =>
+  unlessMalformed(() => readRecords(records, at).map(({ key, value }) => recordText(key, value, decoded))) ?? []

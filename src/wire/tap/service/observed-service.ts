@@ -5,6 +5,7 @@
  */
 import type { TopicPartition } from '../../../client/topic-partition.ts'
 import type { Env } from '../../../env/env.ts'
+import type { Decoded } from '../../../protocol/records/record-text.ts'
 import { ZERO_UUID } from '../../../protocol/uuid.ts'
 import type { NamedPartition } from '../log-names.ts'
 import type { ConnectionTap, Subscriber } from '../tap.ts'
@@ -23,6 +24,8 @@ export interface ServiceSurroundings {
    * contain, for requests that libraries also send by themselves. Called only for a trace.
    */
   line(call?: RegExp): string | null
+  /** Called only for a trace. */
+  decoderOf?(topic: string): Decoded
 }
 
 /** What the observers of single requests share. */
@@ -38,6 +41,10 @@ export class ServiceContext {
   /** Requests name topics by name or by id, as the version of the API demands. */
   partition({ name, topicId, partition }: NamedPartition): TopicPartition {
     return { topic: topicId === ZERO_UUID ? name : (this.surroundings.topicOf(topicId) ?? topicId), partition }
+  }
+
+  decoderOf(topic: string): Decoded | undefined {
+    return this.surroundings.decoderOf?.(topic)
   }
 
   line(call?: RegExp): string | null {

@@ -76,7 +76,7 @@ function outsideServer(): ReturnType<typeof createServer> {
   server = createServer((request, response) => {
     const pieces: Buffer[] = []
     request.on('data', (piece: Buffer) => pieces.push(piece))
-    request.on('end', () => answer(request, response, Buffer.concat(pieces).toString()))
+    request.on('end', () => answer(request, response, Buffer.concat(pieces)))
   })
   server.on('clientError', (_error, socket) => {
     if (socket instanceof OutsideEnd) note(socket.incarnation, `${socket.url} got something other than HTTP.`)
@@ -85,14 +85,15 @@ function outsideServer(): ReturnType<typeof createServer> {
   return server
 }
 
-function answer(request: IncomingMessage, response: ServerResponse, body: string): void {
+function answer(request: IncomingMessage, response: ServerResponse, bytes: Buffer): void {
   const { incarnation, url } = request.socket as unknown as OutsideEnd
   const { env, surroundings } = incarnation
   const given = surroundings.called?.({
     url: url + request.url!,
     method: request.method!,
     headers: request.headers,
-    body,
+    body: bytes.toString(),
+    bytes,
     time: env.now(),
     host: env.node,
     incarnation: env.incarnation,

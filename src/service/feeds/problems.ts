@@ -1,0 +1,167 @@
+/** Rejects feeds, schemas, seeds and responses that cannot work. Calls the user's functions to find out. */
+import { existsSync } from 'node:fs'
+import { extname, resolve } from 'node:path'
+import { shownValue as shown } from '../../base/shown-value.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { decodeUtf8 } from '../../base/utf8.ts'
+import type { Refuse } from '../../../workloads/user/scripts/definition-problems.ts'
+import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
+import type { ServiceDefinition } from '../definition.ts'
+import { messageOf } from '../registry/codec.ts'
+import { optionsOf, type Part, SCHEMA_FILES, type TopicSchemas } from '../registry/topic-schemas.ts'
+import { checkFields } from '../unknown-fields.ts'
+import { FIRST_ID, idsIn } from '../traces.ts'
+import type { FedTopicDefinition, RecordData, SchemaDefinition } from './definition.ts'
+import { isText, possibleIds, textOfBytes } from './encoded-ids.ts'
+import { encodePart, headersOf, toJson } from './fed-records.ts'
+import { RESPONSE_PATTERN } from './responses.ts'
+
+const SOURCES = ['file', 'avro', 'protobuf', 'json'] as const
+const HINTS = {
+  value: 'it is called with the id of a record and its key, and returns a text, bytes or an object with the id',
+  key: 'it is called with the id of a record, and returns a text, bytes, an object or null: id => `order-${id}`',
+  headers: "give texts, numbers or bytes by name: id => ({ replyTo: 'quotes', correlationId: id })",
+  seed: 'it is called with the id of a record, and returns SQL or rows by table: id => ({ loans: { id } })',
+}
+
+const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Promise)
+const isScalar = (value: unknown): boolean => /string|number|bigint/.test(typeof value) || value instanceof Uint8Array
+const isData = (value: unknown): boolean =>
+  isScalar(value) || (typeof value === 'object' && !(value instanceof Promise))
+const isHeaders = (value: unknown): boolean =>
+  isObject(value) && Object.values(value).every(one => one === undefined || isScalar(one))
+const isSeed = (value: unknown): boolean =>
+  typeof value === 'string' || (isObject(value) && Object.values(value).flat().every(isObject))
+const FITS = { value: isData, key: isData, headers: isHeaders, seed: isSeed }
+
+/** All that can be checked before the schemas are read. */
+export function checkSurroundings(definition: ServiceDefinition, folder: string, refuse: Refuse): void {
+  const { feeds, writes = [], registry, responses = {} } = definition
+  for (const { name, schema, keySchema } of [...feeds, ...writes])
+    for (const one of [schema, keySchema]) if (one !== undefined) checkSchema(one, `topic '${name}'`, folder, refuse)
+  if (registry !== undefined && registry !== true) {
+    checkFields(registry, ['subjects', 'url'], ' in `registry`', refuse)
+    const { subjects = {}, url = 'http://registry' } = registry
+    if (!isObject(subjects)) refuse(`has subjects: ${shown(subjects)}`, "give { 'taxi.Fare': './fare.avsc' }")
+    for (const [subject, one] of Object.entries(subjects)) checkSchema(one, `subject '${subject}'`, folder, refuse)
+    if (!/^https?:\/\//.test(url) || !URL.canParse(url))
+      refuse('has a `url` in `registry` that is no URL', "such as 'http://localhost:8085'")
+  }
+  const hint = "give bodies or functions by `[METHOD] host[/path]`: { 'GET rates.example.com/eur': { rate: 1.1 } }"
+  if (!isObject(responses)) refuse(`has responses: ${shown(responses)}`, hint)
+  for (const [pattern, response] of Object.entries(responses)) {
+    if (!RESPONSE_PATTERN.test(pattern)) refuse(`has a response for ${shown(pattern)}, which is no address`, hint)
+    if (response === undefined) refuse(`has the response undefined for '${pattern}'`, hint)
+  }
+  checkSeeds(definition, refuse)
+  for (const { name, checked = true } of feeds)
+    if (typeof checked !== 'boolean') refuse(`has checked: ${shown(checked)} for topic '${name}'`, 'true or false')
+  if (definition.check === undefined && feeds.every(({ checked }) => checked === false))
+    refuse('has no feed that is checked', 'remove `checked: false` from one of them, or write a `check`')
+}
+
+function checkSchema(schema: SchemaDefinition, of: string, folder: string, refuse: Refuse): void {
+  const options = optionsOf(schema)
+  checkFields(options, [...SOURCES, 'message', 'references', 'subject', 'registry'], ` as a schema of ${of}`, refuse)
+  const { file, references = [], message = '', subject = '', registry = true } = options
+  const hint = "give a file, './trip.avsc', or options: { file: './trips.proto', message: 'Trip', registry: false }"
+  if (SOURCES.filter(source => options[source] !== undefined).length !== 1)
+    refuse(`has a schema of ${of} that needs exactly one of ${SOURCES.join(', ')}`, hint)
+  const files = Array.isArray(references) ? [...(file === undefined ? [] : [file]), ...references] : [undefined]
+  if ([...files, message, subject].some(text => typeof text !== 'string') || typeof registry !== 'boolean')
+    refuse(`has the schema ${shown(schema)} of ${of}`, hint)
+  for (const one of files as readonly string[]) {
+    if (SCHEMA_FILES[extname(one)] === undefined)
+      refuse(`has a schema of ${of} in an unknown format: ${one}`, `known are ${Object.keys(SCHEMA_FILES).join(', ')}`)
+    if (!existsSync(resolve(folder, one)))
+      refuse(`has a schema of ${of} that does not exist: ${one}`, 'the path begins at the folder of the config file')
+  }
+}
+
+function checkSeeds({ seed, feeds, postgres, sqlite }: ServiceDefinition, refuse: Refuse): void {
+  if (seed !== undefined && !isSeed(seed))
+    refuse(`has seed: ${shown(seed)}`, "give SQL, or rows by table: { customers: [{ id: 1, name: 'Ada' }] }")
+  const hasSeeds = seed !== undefined || feeds.some(feed => feed.seed !== undefined)
+  if (hasSeeds && postgres === undefined && typeof sqlite !== 'object')
+    refuse('has a seed, but no database for it', 'add `postgres`, or `sqlite` with its `file`')
+}
+
+/** Without its id in the record, the default check would miss every record. */
+export function checkRecords(feed: FedTopicDefinition, schemas: TopicSchemas, refuse: Refuse): void {
+  const { name, headers, checked = true } = feed
+  const call = (field: keyof typeof HINTS, id: number, key: string | null): unknown =>
+    checkedCall(feed, field, refuse, make => make(id, key))
+  const encoded = (part: Part, data: unknown): Uint8Array | null => {
+    try {
+      return encodePart(schemas, name, part, data as RecordData)
+    } catch (error) {
+      if (error instanceof TrialError) throw error
+      const hint = `\`${part}\` must return what the schema of the topic describes, or what JSON can hold`
+      return refuse(`has a ${part} of topic '${name}' that cannot be encoded: ${messageOf(error)}`, hint)
+    }
+  }
+  if (headers !== undefined && typeof headers !== 'function' && !isHeaders(headers))
+    refuse(`has headers of topic '${name}' that are ${shown(headers)}`, HINTS.headers)
+  const recordOf = (id: number, drawn: string | null) => {
+    const key = encoded('key', feed.key === undefined ? drawn : call('key', id, drawn))
+    const text = key && decodeUtf8(key)
+    const data = feed.value === undefined ? { id, key: text } : call('value', id, text)
+    if (typeof headers === 'function') call('headers', id, text)
+    const parts = [encoded('value', data), key, ...headersOf(feed, id, text).map(({ value }) => value)]
+    return { data, parts: parts.map(bytes => bytes ?? new Uint8Array()) }
+  }
+  for (const drawn of ['k1', null]) {
+    const [{ data, parts }, other] = [recordOf(FIRST_ID, drawn), recordOf(FIRST_ID + 1, drawn)]
+    // Bytes may hold the id in any way, so they only have to depend on it.
+    const hasId = (bytes: Uint8Array, at: number): boolean =>
+      isText(bytes) ? carriesId(bytes) : Buffer.compare(bytes, other.parts[at] ?? new Uint8Array()) !== 0
+    if (checked && !parts.some(hasId))
+      refuse(
+        `has a value of topic '${name}' without the id: ${shown(data)} for id ${FIRST_ID}`,
+        'the id must be in the value, the key or a header, with no digit beside it; `uuidOf(id)` makes a UUID with it',
+      )
+  }
+  if (feed.seed === undefined) return
+  const [seed, binary] = [call('seed', FIRST_ID, null), [] as Uint8Array[]]
+  if (![Buffer.from(toJson(seed, bytes => binary.push(bytes))), ...binary].some(carriesId))
+    refuse(
+      `has a seed of topic '${name}' without the id: ${shown(seed)} for id ${FIRST_ID}`,
+      'rows that all records share belong in `seed` of the service',
+    )
+}
+
+const carriesId = (bytes: Uint8Array): boolean =>
+  idsIn(textOfBytes(bytes)).has(FIRST_ID) || possibleIds(bytes).includes(FIRST_ID)
+
+type Make = (id: number, key: string | null) => unknown
+
+function checkedCall(
+  feed: FedTopicDefinition,
+  field: keyof typeof HINTS,
+  refuse: Refuse,
+  call: (make: Make) => unknown,
+) {
+  const make = feed[field]
+  const what = `has ${field === 'headers' ? 'a function for headers' : `a ${field}`} of topic '${feed.name}' that`
+  if (typeof make !== 'function') return refuse(`${what} is ${shown(make)}`, HINTS[field])
+  const attempt = (): readonly [unknown, string] => {
+    try {
+      const result = call(make)
+      return [result, toJson(result, bytes => Buffer.from(bytes).toString('hex'))]
+    } catch (error) {
+      const place = thrownAt(error)
+      const thrown = error instanceof Error ? `${error.name}: ${error.message}` : shown(error)
+      return refuse(`${what} threw ${thrown}${place === undefined ? '' : ` at ${place}`}`, HINTS[field])
+    }
+  }
+  const [[first, text], [second, again]] = [attempt(), attempt()]
+  if (!FITS[field](first))
+    refuse(`${what} returned ${first instanceof Promise ? 'a promise' : shown(first)}`, HINTS[field])
+  if (text !== again)
+    refuse(
+      `${what} returns another text each time: ${shown(first)} and ${shown(second)}`,
+      'it must depend on its arguments only: no clock and no random numbers',
+    )
+  return first
+}

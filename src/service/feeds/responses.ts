@@ -1,0 +1,82 @@
+/** What hosts outside the trial respond, by the `responses` of a definition. */
+import { TrialError } from '../../base/trial-error.ts'
+import { shownValue } from '../../base/shown-value.ts'
+import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
+import { portOf } from '../registry/addresses.ts'
+import type { OutsideAnswer, OutsideCall } from '../runtime.ts'
+import type { HttpCall, HttpResponse, ResponseDefinition } from './definition.ts'
+import { bytesOf } from './fed-records.ts'
+
+/** `[METHOD] [scheme://]host[:port][/path]` */
+export const RESPONSE_PATTERN = /^(?:([A-Z]+) +)?(?:https?:\/\/)?([\w.*-]+)(?::(\d+))?(\/[^\s?#]*)?$/
+
+const wildcards = (pattern: string): string => pattern.replace(/[^\w*/-]/g, '\\$&').replaceAll('*', '[^/]*')
+
+export class Responses {
+  private readonly rules
+
+  constructor(responses: Readonly<Record<string, ResponseDefinition>> = {}) {
+    this.rules = Object.entries(responses).map(([pattern, response]) => {
+      const [, method, host = '', port, path = ''] = RESPONSE_PATTERN.exec(pattern)!
+      return {
+        pattern,
+        response,
+        method,
+        host: new RegExp(`^${wildcards(host)}$`, 'i'),
+        port: port === undefined ? undefined : Number(port),
+        path: new RegExp(`^${wildcards(path.replace(/\/$/, ''))}(?:/|$)`),
+      }
+    })
+  }
+
+  /** True if a pattern names this port, which then leads outside even on `localhost`. */
+  namesAddress(host: string, port: number): boolean {
+    return this.rules.some(rule => rule.port === port && rule.host.test(host))
+  }
+
+  /** @returns undefined if no pattern matches @throws TrialError('config') when the user's function fails */
+  to({ method, headers, body }: OutsideCall, url: URL): OutsideAnswer | undefined {
+    const rule = this.rules.find(
+      one =>
+        (one.method ?? method) === method &&
+        (one.port ?? portOf(url)) === portOf(url) &&
+        one.host.test(url.hostname) &&
+        one.path.test(url.pathname),
+    )
+    if (rule === undefined) return undefined
+    try {
+      return respond(rule.response, { method, url, headers, body, json: jsonIn(body) })
+    } catch (error) {
+      const place = thrownAt(error)
+      throw new TrialError(
+        'config',
+        `the response for '${rule.pattern}' failed${place === undefined ? '' : ` at ${place}`}: ${String(error)}`,
+        'the function gets the call and the response, may set `response.status`, and returns the body',
+      )
+    }
+  }
+}
+
+function respond(definition: ResponseDefinition, call: HttpCall): OutsideAnswer {
+  const response: HttpResponse = { status: 200, headers: {} }
+  const body: unknown = typeof definition === 'function' ? definition(call, response) : definition
+  const { status } = response
+  if (body instanceof Promise) {
+    body.catch(() => {})
+    throw new TypeError('it is async, but must be a plain function')
+  }
+  if (!Number.isInteger(status) || status < 200 || status > 599) throw new RangeError(`status ${shownValue(status)}`)
+  const isText = typeof body === 'string' && jsonIn(body) === undefined
+  const type = body instanceof Uint8Array ? 'application/octet-stream' : isText ? 'text/plain' : 'application/json'
+  // `Headers` refuses what HTTP cannot carry, and has names in lower case.
+  const headers = { 'content-type': type, ...Object.fromEntries(new Headers(response.headers)) }
+  return { status, headers, body: status === 204 ? '' : bytesOf(body === undefined ? {} : body) }
+}
+
+function jsonIn(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

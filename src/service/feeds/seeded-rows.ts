@@ -1,0 +1,109 @@
+/**
+ * A seeded row carries the id of its record from the start, so only its change is a side effect. Each changed column is
+ * a place of its own, and so is each word that it takes: a row that stays at `processing` has then missed `done`.
+ */
+import { OutsideKey } from '../../../workloads/outside.ts'
+import { idsIn, type Trace, withEncodedIds } from '../traces.ts'
+
+/** How far a number in a seeded row has moved, or a list has grown. */
+export interface Increment {
+  readonly id: number
+  /** The place, and the path within a column of JSON. */
+  readonly counter: string
+  readonly by: number
+  readonly trace: Trace
+}
+
+export const INCREMENTS = new OutsideKey<Increment[]>('service-increments', () => [])
+
+const WORD = /^(?:[A-Za-z][a-z_-]{0,29}|[A-Z_-]{1,30})$/
+/** Larger steps are those of timestamps. */
+const MAX_INCREMENT = 1e9
+
+/**
+ * The side effects among the rows of one database.
+ * @param seeded its rows after the seeding
+ * @param ids those with seeded rows
+ * @param increments takes those of the changed rows
+ */
+export function withoutSeeds(
+  seeded: readonly Trace[],
+  final: readonly Trace[],
+  ids: ReadonlySet<number>,
+  increments: Increment[],
+): readonly Trace[] {
+  const idsOf = ({ text }: Trace): number[] => [...idsIn(text)].filter(id => ids.has(id))
+  const before = withEncodedIds(seeded, ids).filter(row => idsOf(row).length > 0)
+  const rest = new Set(withEncodedIds(final, ids))
+  const successors = new Map<Trace, Trace>()
+  // Without a primary key, or after the service has replaced the row, only its ids tell which one it was.
+  for (const identity of [(row: Trace) => JSON.stringify(row.row), (row: Trace) => row.name, idsOf]) {
+    const keyOf = (row: Trace): string => `${row.place} ${identity(row)}`
+    const byKey = new Map<string, Trace[]>()
+    for (const row of rest)
+      if (identity(row) !== undefined) byKey.set(keyOf(row), [...(byKey.get(keyOf(row)) ?? []), row])
+    for (const row of before) {
+      const successor = successors.has(row) ? undefined : byKey.get(keyOf(row))?.shift()
+      if (successor === undefined) continue
+      successors.set(row, successor)
+      rest.delete(successor)
+    }
+  }
+  const counts = new Map<string, number>()
+  const changes = before.flatMap(row => {
+    // Two rows of one record in one table are not one side effect twice.
+    const key = `${row.place} ${idsOf(row)}`
+    const count = counts.set(key, (counts.get(key) ?? 0) + 1).get(key)!
+    const place = count === 1 ? row.place : `${row.place} (row ${count})`
+    const now = successors.get(row)
+    if (now === undefined) return [{ place: `${place} (deleted)`, text: row.text, name: row.name ?? row.text }]
+    return Object.entries(now.row!).flatMap(([column, value]) => {
+      const old = row.row![column] ?? null
+      if (value === old) return []
+      const word = WORD.test(String(value)) ? `=${value}` : ''
+      const trace = {
+        place: place.replace(/^table \S+/, table => `${table}.${column}${word}`),
+        text: `${row.text} ${now.text}`,
+        name: `${now.name ?? now.text}: ${column} from ${old} to ${value}`,
+      }
+      const from = numbersIn(old)
+      for (const [path, to] of numbersIn(value)) {
+        const by = to - (from.get(path) ?? 0)
+        if (by !== 0 && Math.abs(by) < MAX_INCREMENT)
+          increments.push({ id: idsOf(row)[0]!, counter: trace.place + path, by, trace })
+      }
+      return [trace]
+    })
+  })
+  return [...rest, ...changes]
+}
+
+/** By their paths: a number, the numbers in JSON, and the lengths of lists. */
+function numbersIn(column: unknown): ReadonlyMap<string, number> {
+  const numbers = new Map<string, number>()
+  const add = (value: unknown, path: string): void => {
+    if (typeof value === 'number') numbers.set(path, value)
+    else if (Array.isArray(value)) numbers.set(path, value.length)
+    else if (typeof value === 'object' && value !== null)
+      for (const [name, inner] of Object.entries(value)) add(inner, `${path}/${name}`)
+  }
+  try {
+    add(JSON.parse(String(column)), '')
+  } catch {
+    // An array of PostgreSQL.
+    if (/^\{.*\}$/s.test(String(column)))
+      add(
+        String(column)
+          .replace(/"(?:\\.|[^"\\])*"/g, '')
+          .split(','),
+        '',
+      )
+  }
+  return numbers
+}
+
+/** Leaves out the places that a decoy has reached: a job or a statement goes there for rows of any record. */
+export function withoutDecoyPlaces(traces: readonly Trace[], decoys: ReadonlySet<number>): readonly Trace[] {
+  const places = new Set(traces.filter(({ text }) => [...idsIn(text)].some(id => decoys.has(id))).map(one => one.place))
+  return traces.filter(({ place }) => !places.has(place))
+}

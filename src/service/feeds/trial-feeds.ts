@@ -1,0 +1,134 @@
+/** What surrounds the services of one trial: its seeds, its schema registry, and the responses of other hosts. */
+import { TrialError } from '../../base/trial-error.ts'
+import { decodeUtf8 } from '../../base/utf8.ts'
+import type { PlanOperation } from '../../config/workload.ts'
+import type { Env } from '../../env/env.ts'
+import { type Decoded, fingerprintOf } from '../../protocol/records/record-text.ts'
+import { encodeRecord, type PayloadOf, type ReadRecord } from '../../../workloads/clients/records.ts'
+import { optionalKey, type Outside } from '../../../workloads/outside.ts'
+import type { ServiceDefinition } from '../definition.ts'
+import { portOf, registryAddresses } from '../registry/addresses.ts'
+import { registryResponse } from '../registry/rest-api.ts'
+import type { SchemaStore } from '../registry/schema-store.ts'
+import type { Part, TopicSchemas } from '../registry/topic-schemas.ts'
+import type { OutsideAnswer, OutsideCall } from '../runtime.ts'
+import { FIRST_ID, idsIn, TRACES, withEncodedIds } from '../traces.ts'
+import { isText, shownBytes, textOfBytes } from './encoded-ids.ts'
+import { toJson } from './fed-records.ts'
+import { Responses } from './responses.ts'
+import { withoutDecoyPlaces } from './seeded-rows.ts'
+import { type Seeds, seedsOf } from './seeds.ts'
+
+/** Set before the first client of a trial runs. */
+export const TRIAL_FEEDS = optionalKey<TrialFeeds>('service-feeds')
+
+export class TrialFeeds {
+  readonly seeds: Seeds | undefined
+  private readonly ids: ReadonlySet<number>
+  private readonly schemas: TopicSchemas
+  private readonly store: SchemaStore
+  private readonly responses: Responses
+  private readonly isRegistry: (host: string, port: number) => boolean
+  /** The first fault of the definition that showed while code of a service ran, which must not catch it. */
+  private failure: TrialError | undefined = undefined
+
+  static of(definition: ServiceDefinition, schemas: TopicSchemas, plan: readonly PlanOperation[], outside: Outside) {
+    return TRIAL_FEEDS.in(outside) ?? TRIAL_FEEDS.set(outside, new TrialFeeds(definition, schemas, plan))!
+  }
+
+  private constructor(definition: ServiceDefinition, schemas: TopicSchemas, plan: readonly PlanOperation[]) {
+    this.seeds = seedsOf(definition, plan)
+    const sent = plan.flatMap(({ f, id }) => (f === 'send' ? [FIRST_ID + id] : []))
+    this.ids = new Set([...sent, ...(this.seeds?.decoys ?? [])])
+    this.schemas = schemas
+    this.store = schemas.initial.copy()
+    this.responses = new Responses(definition.responses)
+    this.isRegistry = registryAddresses(definition)
+  }
+
+  /** True for an address that leads outside, even if it is one of the service's own machine. */
+  serves(host: string, port: number): boolean {
+    return this.isRegistry(host, port) || this.responses.namesAddress(host, port)
+  }
+
+  /** @returns `isOfRegistry`: the call is no side effect */
+  respond(call: OutsideCall): { readonly response: OutsideAnswer | undefined; readonly isOfRegistry: boolean } {
+    let [response, isOfRegistry]: [OutsideAnswer | undefined, boolean] = [undefined, false]
+    if (URL.canParse(call.url))
+      this.guarded(() => {
+        const url = new URL(call.url)
+        response = this.responses.to(call, url)
+        isOfRegistry = response === undefined && this.isRegistry(url.hostname, portOf(url))
+        if (isOfRegistry) response = registryResponse(this.store, call.method, url, call.body)
+      })
+    return { response, isOfRegistry }
+  }
+
+  /** Keeps a TrialError for `throwFailure`. */
+  guarded(work: () => void): void {
+    try {
+      work()
+    } catch (error) {
+      if (!(error instanceof TrialError)) throw error
+      this.failure ??= error
+    }
+  }
+
+  throwFailure(): void {
+    if (this.failure !== undefined) throw this.failure
+  }
+
+  /** Key and value as JSON, or as the strings that they are; undefined where no schema is known. */
+  decoded({ topic = '', key, value }: ReadRecord): readonly (string | undefined)[] {
+    return [key ? this.decode(topic, 'key', key) : undefined, value ? this.decode(topic, 'value', value) : undefined]
+  }
+
+  private decode(topic: string, part: Part, bytes: Uint8Array): string | undefined {
+    const found = this.schemas.decode(this.store, topic, part, bytes)
+    return found && (typeof found.data === 'string' ? found.data : toJson(found.data, textOfBytes))
+  }
+
+  /**
+   * Key and value for the drained log, in which checks look for ids. Bytes stay their UTF-8 if that shows an id.
+   * @param fedId of a record of the feeds, whose bytes may hold it in any way
+   */
+  logged(record: ReadRecord, fedId: number | undefined): { key?: string; value?: string } {
+    const [key, value] = this.decoded(record)
+    const decoded = { ...(key === undefined ? {} : { key }), ...(value === undefined ? {} : { value }) }
+    const plain = [record.key, record.value, ...record.headers.map(header => header.value)]
+    const texts = plain.map((bytes, at) => [key, value][at] ?? (bytes === null ? '' : decodeUtf8(bytes)))
+    if (fedId === undefined || idsIn(texts.join(' ')).has(fedId)) return decoded
+    const shown = value ?? (record.value === null ? 'null' : shownBytes(record.value, () => false))
+    return { ...decoded, value: `${fedId} in ${shown}` }
+  }
+
+  /** For a trace: it also notes each text there, so that the logs of the brokers show it. */
+  decoderOf(env: Env, topic: string): Decoded {
+    return (bytes, part) => {
+      const text = this.decode(topic, part, bytes) ?? this.shownBytes(bytes)
+      if (isText(bytes) && text === decodeUtf8(bytes)) return undefined
+      env.observe({ kind: 'record-decoded', fingerprint: fingerprintOf(bytes), text })
+      return text
+    }
+  }
+
+  /** Notes in the trace what the records of these sends hold. */
+  observeSends(env: Env, operations: readonly PlanOperation[], payload: PayloadOf): void {
+    for (const operation of operations) {
+      if (operation.f !== 'send') continue
+      const record = encodeRecord(operation, payload)
+      const decoded = this.decoderOf(env, operation.topic)
+      for (const part of ['key', 'value'] as const) if (record[part] !== null) decoded(record[part], part)
+    }
+  }
+
+  shownBytes(bytes: Uint8Array): string {
+    return shownBytes(bytes, id => this.ids.has(id))
+  }
+
+  /** Called when all side effects are known. Afterwards the text of each has all its ids. */
+  conclude(outside: Outside): void {
+    const traces = withEncodedIds(TRACES.in(outside), this.ids)
+    TRACES.set(outside, [...(this.seeds === undefined ? traces : withoutDecoyPlaces(traces, this.seeds.decoys))])
+  }
+}

@@ -1,0 +1,30 @@
+/** JSON Schema, through ajv. Only encoding needs the package. */
+import type { Ajv, ValidateFunction } from 'ajv'
+import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts'
+import type { Codec, Dependency, Libraries } from './codec.ts'
+
+/** For versions 6 to 8, and schemas of any draft. Formats need a further package, so they are not checked. */
+const OPTIONS = { strict: false, validateSchema: false, validateFormats: false, format: false, logger: false } as const
+
+export function jsonCodec(text: string, dependencies: readonly Dependency[], libraries: Libraries): Codec {
+  const canonical = JSON.stringify(JSON.parse(text))
+  let validate: ValidateFunction | undefined
+  const compile = (): ValidateFunction => {
+    const loaded = libraries<typeof Ajv & { readonly default?: typeof Ajv }>('ajv')
+    const ajv = new (loaded.default ?? loaded)(OPTIONS)
+    for (const dependency of dependencies) ajv.addSchema(JSON.parse(dependency.text), dependency.name)
+    return ajv.compile(JSON.parse(text))
+  }
+  return {
+    canonical,
+    text: () => canonical,
+    encode(data) {
+      const json = JSON.stringify(data)
+      validate ??= compile()
+      if (validate(JSON.parse(json))) return encodeUtf8(json)
+      const [{ instancePath = '', message = 'is invalid' } = {}] = validate.errors ?? []
+      throw new Error(`${instancePath.slice(1) || 'it'} ${message}`)
+    },
+    decode: bytes => JSON.parse(decodeUtf8(bytes)),
+  }
+}
