@@ -1,4 +1,4 @@
-/** Makes `docs/report.png`: runs the command of the README and takes a picture of its report in Chromium. */
+/** Makes `docs/report.png`: runs `npm run example` and takes a picture of its report in Chromium. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,12 +6,13 @@ import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const command = /^trial (run .*--until-failure)$/m.exec(readFileSync(join(root, 'README.md'), 'utf8'))[1]
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-picture-'))
 try {
-  const main = join(root, 'dist/src/cli/main.js')
-  const run = spawnSync(process.execPath, [main, ...command.split(' '), '--out', out], { stdio: 'inherit' })
-  if (run.status !== 1) throw new Error(`the command of the README found no failure: exit code ${run.status}`)
+  const run = spawnSync('npm', ['run', 'example', '--', '--out', out], {
+    cwd: root,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  if (run.status !== 0) throw new Error(`the example found no failure: exit code ${run.status}`)
   const page = pathToFileURL(join(out, readFileSync(join(out, 'latest'), 'utf8').trim(), 'report.html')).href
   const options = ['--headless', '--no-sandbox', '--disable-gpu', '--hide-scrollbars', '--virtual-time-budget=3000']
   const picture = join(root, 'docs/report.png')

@@ -1,0 +1,76 @@
+/**
+ * Compares the output that a page shows with what its command printed, and brings it up to date. A line `…` stands
+ * for any lines, and `…` at the end of a line for the rest of it.
+ */
+const GAP = '…'
+const MAX_COLUMNS = 120
+
+/** What may differ between two runs, or with the plans that a seed generates. Everything else must be equal. */
+const MASKS: readonly (readonly [RegExp, string])[] = [
+  [/\bt5[A-Za-z0-9]{6,}/g, 'TOKEN'],
+  [/\b(build|seed) (?=[a-z]*\d)\w+/g, '$1 ID'],
+  [/(?:\b\d+(?:\.\d+)? ?(?:ms|s|min|h)\b ?)+/g, 'TIME '],
+  // Counts, offsets and the numbers in names; not settings such as `acks=1`, lines of source, or ids of Kafka's issues.
+  [/(?<![\d=]|\.[jt]s:|KAFKA-|KIP-)\d+(?:[., ]\d+)*/g, 'N'],
+  [/\b(N [a-z]+)s\b/g, '$1'],
+  [/\s+/g, ' '],
+]
+
+const masked = (line: string): string => MASKS.reduce((text, [from, to]) => text.replace(from, to), line).trim()
+const linesOf = (text: string): string[] => (text.trim() === '' ? [] : text.replace(/^\n+|\s+$/g, '').split('\n'))
+const isGap = (line: string | undefined): boolean => line?.trim() === GAP
+
+const fits = (shown: string, real: string): boolean =>
+  masked(shown) === masked(real) || (shown.endsWith(GAP) && masked(real).startsWith(masked(shown.slice(0, -1))))
+
+/** @returns the first shown line that the real output lacks at its place; undefined if all is as shown */
+export function firstDifference(shownText: string, realText: string): string | undefined {
+  const real = linesOf(realText)
+  // The places in the real output at which the next shown line may stand.
+  let places = [0]
+  for (const line of linesOf(shownText)) {
+    places = isGap(line)
+      ? Array.from({ length: real.length - places[0]! + 1 }, (_, index) => places[0]! + index)
+      : places.filter(place => place < real.length && fits(line, real[place]!)).map(place => place + 1)
+    if (places.length === 0) return line
+  }
+  return places.includes(real.length) ? undefined : '(the end of the output)'
+}
+
+/** The same excerpt of the real output: each passage runs between the lines most like its first and its last. */
+export function updated(shownText: string, realText: string): string {
+  const [shown, real] = [linesOf(shownText), linesOf(realText)]
+  const result: string[] = []
+  let next = 0
+  for (let first = 0; first < shown.length && next < real.length; first++) {
+    if (isGap(shown[first])) continue
+    let last = first
+    while (last + 1 < shown.length && !isGap(shown[last + 1])) last++
+    const from = first === 0 ? 0 : mostLike(shown[first]!, real, next)
+    const to = last === shown.length - 1 ? real.length - 1 : mostLike(shown[last]!, real, from)
+    if (from > next) result.push(GAP)
+    result.push(...real.slice(from, to + 1).map(cut))
+    next = to + 1
+    first = last
+  }
+  if (shown.length === 0) result.push(...real.map(cut))
+  else if (next < real.length) result.push(GAP)
+  return result.map(line => `${line}\n`).join('')
+}
+
+function mostLike(shown: string, real: readonly string[], from: number): number {
+  const words = new Set(masked(shown).split(' '))
+  const scores = real.slice(from).map(line => {
+    const others = new Set(masked(cut(line)).split(' '))
+    return [...others].filter(word => words.has(word)).length / new Set([...words, ...others]).size
+  })
+  return from + scores.indexOf(Math.max(...scores))
+}
+
+/** Cuts between words, and before a number, since its mask may include what follows it. */
+function cut(line: string): string {
+  if (line.length <= MAX_COLUMNS) return line.trimEnd()
+  const start = line.slice(0, MAX_COLUMNS - 1)
+  const token = /^.*?\bt5\w{10}(?=\w{30})/.exec(start)
+  return token === null ? `${start.replace(/(?: +[\d.,]+(?: \w{1,3})?)* +\S*$/, '')} ${GAP}` : token[0] + GAP
+}

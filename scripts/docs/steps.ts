@@ -1,0 +1,49 @@
+/**
+ * What a reader of a page does, in order, as its code blocks say:
+ *
+ *   ```sh exit=1          commands, one a line or joined by `&&`; the exit code of the last one, by default 0
+ *   ```text               the output of the command before it
+ *   ```diff file=PATH     an edit of this file
+ *   ```js file=PATH       a new file, in any language
+ */
+import { type CodeBlock, codeBlocks } from './markdown.ts'
+
+export interface CommandStep {
+  readonly command: string
+  readonly exit: number
+  shown?: CodeBlock
+}
+
+export interface FileStep {
+  readonly file: string
+  /** Gets the file's text, or nothing if there is no such file. */
+  readonly change: (text: string) => string
+}
+
+export function stepsOf(page: string): (CommandStep | FileStep)[] {
+  const steps: (CommandStep | FileStep)[] = []
+  for (const block of codeBlocks(page)) {
+    const { language, attributes, code } = block
+    const { file, exit = '0' } = attributes
+    if (file !== undefined) steps.push({ file, change: text => (language === 'diff' ? patched(text, code) : code) })
+    else if (language === 'sh') {
+      const commands = code
+        .split(/\n| && /)
+        .map(line => line.replace(/(?:^|\s)#.*/, '').trim())
+        .filter(line => line !== '')
+      steps.push(...commands.map((command, index) => ({ command, exit: index < commands.length - 1 ? 0 : +exit })))
+    } else if (language === 'text') {
+      const last = steps.at(-1)
+      if (last === undefined || !('command' in last) || last.shown !== undefined)
+        throw new Error(`no command belongs to this output:\n${code}`)
+      last.shown = block
+    } else if (language !== 'ts') throw new Error(`this block would go unchecked; give it a language:\n${code}`)
+  }
+  return steps
+}
+
+function patched(text: string, diff: string): string {
+  const side = (other: string): string => diff.replace(new RegExp(`^\\${other}.*\n`, 'gm'), '').replace(/^./gm, '')
+  if (!text.includes(side('+'))) throw new Error(`the file does not have these lines:\n${side('+')}`)
+  return text.replace(side('+'), () => side('-'))
+}

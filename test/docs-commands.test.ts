@@ -1,0 +1,80 @@
+/** Tests how `npm run check:docs` follows a page and compares its output. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { type Followed, followPage, runInShell } from '../scripts/docs/follow-page.ts'
+import { readPage } from '../scripts/docs/markdown.ts'
+import { firstDifference, updated } from '../scripts/docs/shown-output.ts'
+import { stepsOf } from '../scripts/docs/steps.ts'
+
+describe('shown output', () => {
+  it.each([
+    ['3 trials in 1 min 2 s\n', '1 trial in 900 ms\n'],
+    ['report  runs/t5AAAAAAAAAA/report.html', 'report runs/t5Bb1234567x/report.html'],
+    ['…\nb\n…\nb\nc', 'a\nb\nb\nx\nb\nc'],
+    ['a\n…', 'a'],
+    ['billing-1 is killed …', 'billing-2 is killed before it writes'],
+  ])('%j fits %j', (shown, real) => expect(firstDifference(shown, real)).toBeUndefined())
+
+  it.each([
+    ['1 valid', '1 invalid'],
+    ['(src/main.ts:26)', '(src/main.ts:27)'],
+    ['acks=1', 'acks=0'],
+    ['KAFKA-17754', 'KAFKA-14359'],
+    ['a', 'a\nb'],
+    ['b', 'a\nb'],
+    ['…\na\nc\n…', 'a\nb\nc'],
+    ['…\nb\n…\na\n…', 'a\nb'],
+    ['billing-1 is killed …', 'billing-1 is paused'],
+    ['a', ''],
+  ])('%j does not fit %j', (shown, real) => expect(firstDifference(shown, real)).toBeDefined())
+
+  it('is updated to the same excerpt, with long lines cut', () => {
+    const real = `head\nFAIL lost record 7\n  a new step\n  repro t5${'x'.repeat(500)}\n  why ${'12 s or so '.repeat(20)}\n  page at b\ntail\n`
+    const text = updated('…\nFAIL lost order 1\n  page at a\n…\n', real)
+    const firstWords = text.split('\n').map(line => line.trim().split(' ')[0])
+    expect(firstWords).toEqual(['…', 'FAIL', 'a', 'repro', 'why', 'page', '…', ''])
+    expect(text).not.toMatch(/.{121}/)
+    expect(firstDifference(text, real)).toBeUndefined()
+  })
+})
+
+describe('following a page', () => {
+  const home = mkdtempSync(join(tmpdir(), 'kafka-trial-page-'))
+  afterAll(() => rmSync(home, { recursive: true, force: true }))
+  const block = (head: string, code: string): string => `\`\`\`${head}\n${code}\n\`\`\`\n`
+  const follow = (page: string): Followed =>
+    followPage(page, mkdtempSync(join(home, 'try-')), (command, folder) => runInShell(command, folder, process.env))
+  const pageShowing = (output: string): string =>
+    block('sh', 'mkdir in && cd in  # a comment') +
+    block('js file=a.js', 'one\ntwo') +
+    block('sh', 'head -n 1 ../in/a.js') +
+    block('text', output === 'two\none' ? 'one' : 'something else') +
+    block('diff file=a.js', '-one\n two\n+one') +
+    block('sh exit=3', 'cat a.js >&2; exit 3') +
+    block('text', output)
+
+  it('runs commands, writes and edits files, and finds nothing wrong in a true page', () => {
+    expect(follow(pageShowing('two\none'))).toEqual({ problems: [], page: pageShowing('two\none') })
+  })
+
+  it('reports each wrong output, and puts it right', () => {
+    const { problems, page } = follow(pageShowing('one\ntwo'))
+    expect(problems).toHaveLength(2)
+    expect(page).toBe(pageShowing('two\none'))
+  })
+
+  it('ends at a wrong exit code, an edit that does not apply, or a block that it cannot check', () => {
+    expect(follow(block('sh', 'false\nfalse')).problems).toHaveLength(1)
+    expect(() => follow(block('diff file=a.js', '-one\n+two'))).toThrow('one')
+    expect(() => follow(block('bash', 'true'))).toThrow('unchecked')
+  })
+
+  it('finds the two commands of a clone in a README of at most 120 lines', () => {
+    const readme = readPage('README.md')
+    const commands = stepsOf(readme).flatMap(step => ('command' in step ? step.command : []))
+    expect(commands.join(' && ')).toContain('npm ci && npm start && npm ci && npm test')
+    expect(readme.trimEnd().split('\n').length).toBeLessThanOrEqual(120)
+  })
+})
