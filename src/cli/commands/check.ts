@@ -82,7 +82,7 @@ export function defineCheck(command: Command): void {
       .option('--time <DURATION>', 'stop after this time with a partial result, such as 10s')
       .option('--report <FILE>', 'write an HTML page of the findings')
       .addOption(new Option('--format <FORMAT>', 'format of the history; default: detected').choices(READ_FORMATS))
-      .option('--independent', 'values are tuples [key, value], each key is judged separately; default: detected')
+      .option('--independent', 'values are tuples [key, value], each key is checked separately; default: detected')
       .option('--no-independent', 'treat [a, b] as one value')
       .option('--any-times', 'allow times that go back, and use the order of the lines')
       .option(

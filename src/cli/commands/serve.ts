@@ -40,8 +40,8 @@ export function defineServe(command: Command): void {
       'none',
     )
     .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')
-    .option('--seed <SEED>', 'what faults are drawn from; default: random')
-    .option('--beyond-budget', 'let drawn faults exceed what the configuration survives')
+    .option('--seed <SEED>', 'seed of the random faults; default: random')
+    .option('--beyond-budget', 'let random faults exceed what the configuration survives')
     .option('--strict', 'fail for what the configuration allows, too, such as records lost with acks=1')
     .addOption(clusterBugOption())
     .option('--out <DIR>', 'where the report goes', DEFAULT_OUT)

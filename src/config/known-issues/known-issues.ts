@@ -50,7 +50,7 @@ const issues = [
       'After an OUT_OF_ORDER_SEQUENCE_NUMBER, the Java client raises its epoch and renumbers its batches, although ' +
       'an older batch may already be in the log. The broker then cannot detect the duplicate.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-14034',
-    test: 'test/client/producer-retries.test.ts',
+    plans: ['known-renumbered-after-fencing'],
   },
   {
     id: 'producer-state-behind-log-start',
@@ -538,6 +538,7 @@ const issues = [
       'the archiving is lost with the leader and the record is delivered again.',
     link: 'https://cwiki.apache.org/confluence/display/KAFKA/KIP-932%3A+Queues+for+Kafka',
     methods: ['SharePartition#acknowledge', 'KafkaApis#processShareFetchResponse'],
+    plans: ['known-given-up-yet-accepted'],
   },
   {
     id: 'verified-before-replication',
@@ -744,7 +745,7 @@ const issues = [
     symptom: 'A static KIP-848 consumer stops with `UNRELEASED_INSTANCE_ID`.',
     mechanism:
       'A static KIP-848 member joins again under its member id, such as after a lost response. The coordinator ' +
-      'answers UNRELEASED_INSTANCE_ID, although the member itself has the instance id, and the consumer stops.',
+      'returns UNRELEASED_INSTANCE_ID, although the member itself has the instance id, and the consumer stops.',
     notes:
       'It also rejoins after a lost heartbeat that leaves, or `FENCED_MEMBER_EPOCH`. A new consumer can join when ' +
       'the session has expired. The trace shows this, but no checker reports it.',
