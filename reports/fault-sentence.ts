@@ -4,7 +4,7 @@ import { matchVariants } from './page/variants.ts'
 import type { ReportModel, StorySection } from './report-model.ts'
 
 type Remaining = StorySection['remaining'][number]
-type Need = 'needed' | 'not needed' | 'not tested'
+export type Need = 'needed' | 'not needed' | 'not tested'
 
 /** @param injected number of faults that fired */
 export function faultSentence(
@@ -22,6 +22,16 @@ export function faultSentence(
   const runs = matchVariants(faults, whatIf).ofElements
   const needs = faults.map((fault, index) => needOf(fault, runs[index]))
   return `${faults.length === 1 ? 'One fault' : `${faults.length} faults`}: ${texts}. ${needSentence(needs)}`
+}
+
+/** The faults of a report, each with what runs without it showed. Empty: it has none, or is too old to list them. */
+export function faultList({ story, whatIf, firedFaults = [] }: ReportModel): { text: string; need: Need }[] {
+  const faults: readonly Remaining[] =
+    story.remaining.length > 0
+      ? story.remaining.filter(({ kind }) => kind === 'fault' || kind === 'choice')
+      : firedFaults.map(text => ({ text, kind: 'fault', without: 'not tested' }))
+  const runs = matchVariants(faults, whatIf).ofElements
+  return faults.map((fault, index) => ({ text: fault.text, need: needOf(fault, runs[index]) }))
 }
 
 /** The report with its runs without one element, which show what the failure needs. */

@@ -5,12 +5,14 @@ import { tableRows } from './page-text.ts'
 
 export function environmentHtml(model: ReportModel): string {
   const { reproduce, environment, marks, guarantees, checkers } = model
+  const ids = Object.entries(model.hostLabels?.hosts ?? {}).map(([id, { label }]) => `${label} is ${id}`)
   return `<section id="environment" class="block"><h2>Environment</h2>
 <details><summary>Servers, topics, configuration, digests</summary>
 <table class="plain"><tbody>
 ${tableRows([
   ['workload, seed', `${model.workload}, ${model.seed}`],
   ...environment,
+  ...(ids.length === 0 ? [] : [['hosts in plans and JSON', ids.join(', ')] as const]),
   ['build', reproduce.build],
   ['event digest', reproduce.eventDigest],
   ['history digest', reproduce.historyDigest],

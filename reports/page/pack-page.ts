@@ -1,6 +1,7 @@
 /** Packs what the script of the page needs, as `packed.ts` describes it. */
 import { gzipSync } from 'node:zlib'
 import { codeOf } from '../../src/base/plain-text.ts'
+import { type HostLabels, labelled } from '../host-labels.ts'
 import { BODIES_PER_LINE, pack } from './packed.ts'
 import { eventCauses } from './event-causes.ts'
 import type { PageContents, PageData } from './page-data.ts'
@@ -16,7 +17,7 @@ const MAX_BODIES = 20_000
 
 const NOTHING = { messageWeights: [], causes: [], carriers: [] }
 
-export function packPage(page: PageData, bodyOf: BodyOf): PackedRun {
+export function packPage(page: PageData, bodyOf: BodyOf, labels?: HostLabels): PackedRun {
   if (page.timeline === null) return { data: packed({ ...page, ...NOTHING }), bodies: '' }
   const { timeline, story } = page
   // Events weigh 0 to 2, and events of the story 3. `weighMessages` gives the messages that led to an event its weight.
@@ -35,7 +36,7 @@ export function packPage(page: PageData, bodyOf: BodyOf): PackedRun {
     ...eventCauses(run.timeline),
   }
   return {
-    data: packed(contents),
+    data: packed(labelled(contents, labels)),
     bodies: packedBodies(length, index => (weights[index]! >= least ? bodyOf(row[index]!) : '')),
   }
 }

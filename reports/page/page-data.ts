@@ -4,6 +4,7 @@
  */
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from '../story/story.ts'
+import type { CodeExcerpts } from './code-frame.ts'
 
 export interface PageData {
   readonly title: string
@@ -19,6 +20,43 @@ export interface PageData {
   readonly story: readonly StoryStep[]
   readonly operations: readonly PageOperation[]
   readonly whatIf: WhatIf | null
+  /** Absent for workloads that ship, and in older pages. */
+  readonly user?: UserPart
+  /** Absent in older pages, which fold nothing. */
+  readonly involved?: InvolvedParts
+}
+
+export interface InvolvedParts {
+  readonly replicas: boolean
+  readonly quorum: boolean
+}
+
+export interface UserPart {
+  readonly code: CodeExcerpts
+  readonly log: Output
+  readonly rows: Output
+  /** Partition -> offset -> id of the record that the trial has fed; null: several records had that offset. */
+  readonly ids: { readonly [partition: string]: RecordIds }
+}
+
+export type RecordIds = { readonly [offset: number]: number | null }
+
+export interface Output {
+  /** By time. */
+  readonly lines: readonly OutputLine[]
+  readonly omitted: number
+}
+
+export interface OutputLine {
+  readonly time: number
+  readonly host: string
+  readonly contents: string
+  /** It carries the id of the record that the finding is about. */
+  readonly isOfRecord: boolean
+  /** Why a statement had no effect; empty: it had one. */
+  readonly failure: string
+  /** When its transaction ended. */
+  readonly endedAt: number
 }
 
 /**

@@ -44,6 +44,7 @@ const FRAME = `
 main { padding: 0 16px 60px; max-width: 1760px; margin: auto; }
 .screen { display: grid; grid-template-columns: 360px minmax(0, 1fr); gap: 20px; padding-top: 14px; align-items: start; }
 aside { position: sticky; top: 54px; max-height: calc(100vh - 60px); overflow: auto; padding-right: 4px; }
+.screen.of-user { grid-template-columns: clamp(360px, 30%, 520px) minmax(0, 1fr); }
 #app { scroll-margin-top: 52px; }
 .block { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 4px 16px 14px;
   margin-top: 18px; scroll-margin-top: 50px; }
@@ -61,8 +62,25 @@ a.step:hover { background: var(--card); }
 .step time { color: var(--dim); font-size: 11px; padding-top: 2px; white-space: nowrap; }
 .step .source { color: var(--dim); font-size: 11px; }
 .step.here { border-color: var(--bad); background: var(--bad-bg); }
+.step .frame { grid-column: 2 / -1; font-size: 11px; }
+.frame { display: block; padding: 3px 0; background: var(--card); border: 1px solid var(--line); border-radius: 5px; }
+.frame:empty { display: none; }
+.frame > span { display: flex; padding-right: 6px; white-space: pre-wrap; overflow-wrap: anywhere; }
+.frame > span::before { content: attr(data-line); flex: none; min-width: 4ch; margin-right: 1.5ch; text-align: right;
+  color: var(--dim); }
+.frame > span > span { padding-left: 6ch; text-indent: -6ch; }
+.frame .marked { background: var(--warn-bg); box-shadow: inset 3px 0 var(--warn); }
+.frame .word { color: var(--accent); }
+.frame .text { color: var(--ok); }
+@media screen and (min-width: 1021px) {
+  .screen:has(.code) .step .frame { padding: 0; overflow: hidden; }
+  .screen:has(.code) .step .frame > :not(.marked) { display: none; }
+  .screen:has(.code) .step .marked { padding-block: 2px; background: none; box-shadow: none; }
+}
+ul.faults { margin: 0 0 8px; padding-left: 18px; overflow-wrap: anywhere; }
+ul.faults li { margin-bottom: 3px; }
 .row { display: flex; gap: 6px; flex-wrap: wrap; margin-bottom: 8px; }
-.repro #command { max-height: 96px; overflow: auto; }
+.repro #command { max-height: 48px; overflow: auto; }
 `
 
 const TABLES = `
@@ -77,6 +95,7 @@ const TABLES = `
 .pill { border-radius: 10px; padding: 0 8px; font-size: 12px; white-space: nowrap; }
 .pill.ok { background: var(--ok-bg); color: var(--ok); }
 .pill.bad { background: var(--bad-bg); color: var(--bad); }
+.pill.warn { background: var(--warn-bg); color: var(--warn); }
 .pill.none { background: var(--line); }
 .diff td:first-child { padding-left: 8px; }
 .diff tr.bad.key td { background: var(--bad-bg); }
@@ -90,7 +109,7 @@ const TABLES = `
 
 const OTHER_MEDIA = `
 @media (max-width: 1020px) {
-  .screen { grid-template-columns: minmax(0, 1fr); }
+  .screen, .screen.of-user { grid-template-columns: minmax(0, 1fr); }
   aside { position: static; max-height: none; }
   .cols { grid-template-columns: minmax(0, 1fr); gap: 12px; }
 }

@@ -5,9 +5,9 @@ import { shownTime } from './shown-time.ts'
 /** Names such as `orders-0` and `broker-1`. */
 const NAME = /(?<![&#\w-])[A-Za-z_][\w.]*-\d+\b/g
 
-/** Escaped text in which names stay on one line. */
+/** Escaped text in which names stay on one line, and words between backticks are code. */
 export function sentence(text: string): string {
-  return escapeHtml(text).replace(NAME, '<span class="nb">$&</span>')
+  return escapeHtml(text).replace(NAME, '<span class="nb">$&</span>').replace(/(?<!\S)`([^`]+)`(?=[.,:;]?(?:\s|$))/g, '<code>$1</code>')
 }
 
 /** The script of the page moves to the moment when such a link is clicked. */

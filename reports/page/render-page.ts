@@ -9,6 +9,7 @@
  * - `[data-copy]` is a button that copies the text of the element with that id. `#theme` changes light and dark.
  * - `.js` and `.js-only` are shown when the root element has the class `scripted`.
  */
+import { withLabels } from '../host-labels.ts'
 import { escapeHtml } from '../html/escape.ts'
 import type { ReportModel } from '../report-model.ts'
 import type { ClientScript } from './client-script.ts'
@@ -32,7 +33,8 @@ export interface PageParts extends ClientScript {
   readonly run: PackedRun | null
 }
 
-export function renderPage({ model, run, script, style }: PageParts): string {
+export function renderPage({ model: withIds, run, script, style }: PageParts): string {
+  const model = withLabels(withIds)
   const { whatBroke, whatHappened, whyImpossible, whichFaults } = model.verdict
   return framePage({
     title: whatBroke,
@@ -46,7 +48,7 @@ export function renderPage({ model, run, script, style }: PageParts): string {
 function bodyHtml(model: ReportModel, run: PackedRun | null): string {
   return `${headerHtml(model, run !== null)}
 <main>
-<div class="screen">
+<div class="screen${model.code === undefined ? '' : ' of-user'}">
 <aside>
 ${verdictHtml(model)}
 ${reproduceHtml(model)}

@@ -3,26 +3,56 @@
  * faults it takes.
  */
 import { findAnomaly } from '../../checkers/anomalies.ts'
+import { count } from '../../src/base/words.ts'
+import { faultList, type Need } from '../fault-sentence.ts'
 import { escapeHtml, link } from '../html/escape.ts'
 import type { ReportModel, ReportStep } from '../report-model.ts'
+import { type CodeExcerpts, frameOf, placeOf } from './code-frame.ts'
 import { sentence } from './page-text.ts'
 import { shownTime } from './shown-time.ts'
 
 type VerdictSection = ReportModel['verdict']
 
-export function verdictHtml({ verdict }: ReportModel): string {
-  const { whatBroke, whatHappened, whyImpossible, whichFaults, howFound } = verdict
+export function verdictHtml(model: ReportModel): string {
+  const { verdict, code = {} } = model
+  const { whatBroke, whatHappened, whyImpossible, howFound } = verdict
   const found = howFound === undefined ? '' : `\n<p class="faults"><b>How it was found:</b> ${sentence(howFound)}</p>`
   const steps =
     whatHappened.length === 0
       ? ''
-      : `<h2>What happened</h2>\n<ol class="story">\n${storyItems(whatHappened).join('\n')}\n</ol>`
+      : `<h2>What happened</h2>\n<ol class="story">\n${storyItems(whatHappened, code).join('\n')}\n</ol>`
   const whyTitle = isAllowed(verdict) ? 'What shows it' : 'Why that is wrong'
   return `<h1>${sentence(whatBroke)}</h1>${clusterNoteHtml(verdict)}
 <p class="promise">${promiseHtml(verdict)}</p>
 ${steps}
 ${whyImpossible === '' ? '' : `<p class="why"><b>${whyTitle}:</b> ${sentence(whyImpossible)}</p>`}
-<p class="faults"><b>Faults it takes:</b> ${sentence(whichFaults)}</p>${found}`
+${faultsHtml(model)}${found}`
+}
+
+/** A plan that was not shrunk may have dozens. */
+const MAX_FAULTS = 6
+const PILLS: Readonly<Record<Need, string>> = {
+  needed: ' <span class="pill warn" title="Without it this failure does not occur, as tested">needed</span>',
+  'not needed': ' <span class="pill none" title="Without it the run still fails, as tested">not needed</span>',
+  'not tested': '',
+}
+
+function faultsHtml(model: ReportModel): string {
+  const faults = faultList(model)
+  if (faults.length === 0) return `<p class="faults"><b>Faults:</b> ${sentence(model.verdict.whichFaults)}</p>`
+  const needed = faults.filter(({ need }) => need === 'needed')
+  const shown = faults.length <= MAX_FAULTS ? faults : [...new Set([...needed, ...faults])].slice(0, MAX_FAULTS)
+  const list = (some: typeof faults): string =>
+    `<ul class="faults">${some.map(({ text, need }) => `<li>${sentence(text)}${PILLS[need]}</li>`).join('\n')}</ul>`
+  const rest = faults.filter(fault => !shown.includes(fault))
+  const note =
+    model.story.remaining.length === 0
+      ? ' (the plan was not shrunk)'
+      : faults.every(({ need }) => need === 'not tested')
+        ? ' (not tested one by one)'
+        : ''
+  const more = rest.length === 0 ? '' : `\n<details><summary>${rest.length} more</summary>${list(rest)}</details>`
+  return `<h2>${count(faults.length, 'fault')}${note}</h2>\n${list(shown)}${more}`
 }
 
 export function clusterNoteHtml({
@@ -59,14 +89,26 @@ function promiseHtml({ badge, anomaly, excuse, promise, isClientBug }: VerdictSe
   return 'Kafka documents no guarantee about this.'
 }
 
-function storyItems(steps: readonly ReportStep[]): string[] {
+function storyItems(steps: readonly ReportStep[], code: CodeExcerpts): string[] {
   return steps.map((step, index) => {
     const source = step.source === undefined ? '' : ` <code class="source">${escapeHtml(step.source)}</code>`
     const text = `<span class="n">${index + 1}</span><span class="x">${sentence(step.text)}${source}</span>`
+    const frame = step.source === undefined ? '' : frameHtml(step.source, code)
     return step.time === undefined
-      ? `<li><span class="step">${text}</span></li>`
-      : `<li><a class="step" href="#t=${step.time}">${text}<time>${shownTime(step.time)}</time></a></li>`
+      ? `<li><span class="step">${text}${frame}</span></li>`
+      : `<li><a class="step" href="#t=${step.time}">${text}<time>${shownTime(step.time)}</time>${frame}</a></li>`
   })
+}
+
+function frameHtml(source: string, code: CodeExcerpts): string {
+  const { file, line } = placeOf(source)
+  const lines = frameOf(code, file, [line], 1).map(({ number, isMarked, pieces }) => {
+    const text = pieces.map(([piece, kind]) =>
+      kind === '' ? escapeHtml(piece) : `<span class="${kind}">${escapeHtml(piece)}</span>`,
+    )
+    return `<span${isMarked ? ' class="marked"' : ''} data-line="${number}"><span>${text.join('')}</span></span>`
+  })
+  return lines.length === 0 ? '' : `<code class="frame">${lines.join('')}</code>`
 }
 
 /** What the page says about its certainty, and what else was seen. */

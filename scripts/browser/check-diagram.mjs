@@ -206,7 +206,7 @@ async function checkScrolledLogs({ page }) {
     await eventually(page, isOther, 'other offsets', before)
     const [first] = (await shown()).match(/\d+/)
     const column = await page.$eval('.logs th[scope=col]', ({ textContent }) => textContent)
-    assert.equal(column, first, 'the table begins with the offset that is told')
+    assert.equal(column, `offset ${first}`, 'the table begins with the offset that is told')
     await page.click(`.scroll button${opposite}`)
   }
 }

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import type { GroupTimeline, Timeline } from '../../../src/trace/timeline/timeline.ts'
 import { type Track, valueAt } from '../../../src/trace/timeline/track.ts'
-import type { ExplorerState } from './explorer-state.ts'
+import { type ExplorerState, QUORUM } from './explorer-state.ts'
 import { hostStatus } from './host-status.ts'
 
 const MAX_LINES = 8
@@ -16,11 +16,11 @@ interface Line {
 }
 
 /** Lines below a title; nothing when there are none. */
-function Lines({ title, lines, children }: { title: string; lines: readonly Line[]; children?: ComponentChildren }) {
+function Lines({ title, lines, children }: { title?: string; lines: readonly Line[]; children?: ComponentChildren }) {
   if (lines.length === 0 && children === undefined) return null
   return (
     <section>
-      <h3>{title}</h3>
+      {title !== undefined && <h3>{title}</h3>}
       {children}
       {lines.slice(0, MAX_LINES).map(({ name, text, isWrong, level }) => (
         <p key={name}>
@@ -33,11 +33,12 @@ function Lines({ title, lines, children }: { title: string; lines: readonly Line
   )
 }
 
-export function Cluster({ state: { run, cursor } }: { state: ExplorerState }) {
+export function Cluster({ state }: { state: ExplorerState }) {
+  const { run, cursor } = state
   const { timeline } = run
+  const isOpen = state.unfolded.has(QUORUM)
   return (
     <div class="cluster">
-      <Lines title="Metadata quorum" lines={quorumLines(timeline, cursor)} />
       {Object.entries(timeline.groups).map(([id, group]) => (
         <Group key={id} id={id} group={group} time={cursor} />
       ))}
@@ -56,6 +57,10 @@ export function Cluster({ state: { run, cursor } }: { state: ExplorerState }) {
           return ahead === 0 ? [] : [{ name, text, isWrong: true }]
         })}
       />
+      <button class="head fold" aria-expanded={isOpen} onClick={() => state.toggle(QUORUM)}>
+        Metadata quorum
+      </button>
+      {isOpen && <Lines lines={quorumLines(timeline, cursor)} />}
     </div>
   )
 }

@@ -2,6 +2,10 @@
 import { hostsOfStory, orderPartitions, type Run } from './run.ts'
 import { TimeView } from './time-view.ts'
 
+/** Keys of `unfolded` that no partition has. */
+export const REPLICAS = 'all replicas'
+export const QUORUM = 'the quorum'
+
 export class ExplorerState extends TimeView {
   readonly run: Run
   /** Only messages of this partition and this API are shown; an empty text sets no limit. */
@@ -13,7 +17,7 @@ export class ExplorerState extends TimeView {
   /** Index of the event whose causes are listed; -1: none. */
   explained = -1
   isMessageOpen = false
-  /** Names of the partitions with open logs, and of the lists of partitions that are open. */
+  /** Names of the partitions with open logs, and of the lists and panels that are open. */
   unfolded: ReadonlySet<string>
   /**
    * The first offset in view after the reader has scrolled the logs of a partition. Void once the cursor has moved on.
@@ -27,7 +31,8 @@ export class ExplorerState extends TimeView {
     super(run)
     this.run = run
     this.partitions = orderPartitions(run)
-    this.unfolded = new Set(this.partitions.own.slice(0, 1))
+    const { replicas = true, quorum = true } = run.data.involved ?? {}
+    this.unfolded = new Set([...this.partitions.own.slice(0, 1), ...(replicas ? [REPLICAS] : []), ...(quorum ? [QUORUM] : [])])
     const parts = hostsOfStory(run)
     this.hidden = new Set(run.timeline.hosts.flatMap(({ name }) => (parts.has(name) ? [] : [name])))
   }

@@ -4,10 +4,11 @@ import type { MessageBodies } from './bodies.ts'
 import { Cluster } from './cluster.tsx'
 import { Controls } from './controls.tsx'
 import { Diagram } from './diagram/diagram.tsx'
-import type { ExplorerState } from './explorer-state.ts'
+import { type ExplorerState, REPLICAS } from './explorer-state.ts'
 import { Filters } from './diagram/filters.tsx'
 import { Moment } from './moment.tsx'
 import { Partition } from './partition.tsx'
+import { UserPanels } from './user-panels.tsx'
 
 interface Props {
   readonly state: ExplorerState
@@ -16,6 +17,7 @@ interface Props {
 }
 
 export function Explorer({ state, bodies, showKeys }: Props) {
+  const { user } = state.run.data
   return (
     <div class="explorer">
       <Controls view={state} showKeys={showKeys}>
@@ -23,6 +25,7 @@ export function Explorer({ state, bodies, showKeys }: Props) {
       </Controls>
       <Diagram state={state} />
       <Moment state={state} bodies={bodies} />
+      {user !== undefined && <UserPanels state={state} user={user} />}
       <ClusterState state={state} />
     </div>
   )
@@ -50,6 +53,11 @@ class ClusterState extends Component<{ readonly state: ExplorerState }> {
           <PartitionList state={state} names={own.slice(0, MAX_AT_ONCE)} />
           <Folded state={state} names={own.slice(MAX_AT_ONCE)} title="more partitions" />
           <Folded state={state} names={internal} title="internal partitions" />
+          {state.run.data.involved?.replicas === false && (
+            <button class="head fold" aria-expanded={state.unfolded.has(REPLICAS)} onClick={() => state.toggle(REPLICAS)}>
+              Replicas and ISRs
+            </button>
+          )}
         </div>
         <Cluster state={state} />
       </div>
@@ -76,7 +84,7 @@ function Folded({ state, names, title }: ListProps & { title: string }) {
   const isOpen = state.unfolded.has(title)
   return (
     <>
-      <button class="head dim" aria-expanded={isOpen} onClick={() => state.toggle(title)}>
+      <button class="head fold" aria-expanded={isOpen} onClick={() => state.toggle(title)}>
         {names.length} {title}
       </button>
       {isOpen && <PartitionList state={state} names={names} />}

@@ -72,8 +72,9 @@ function Happenings({ run, time, here }: { run: Run; time: number; here: readonl
     <>
       {told.map(({ text }) => line('', text, true))}
       {here.slice(0, MAX_SHOWN).map(event => {
-        const { host, text } = run.timeline.events[event]!
-        return line(host, text, run.eventWeights[event]! >= 3)
+        const { host, text, kind } = run.timeline.events[event]!
+        // The text of a fault names its hosts.
+        return line(kind.startsWith('fault') ? 'fault' : host, text, run.eventWeights[event]! >= 3)
       })}
       {here.length > MAX_SHOWN && <p class="dim">and {here.length - MAX_SHOWN} more</p>}
     </>

@@ -1,7 +1,7 @@
 /** A partition at the cursor: its registration in one line, and on demand the logs of its replicas. */
 import type { PartitionTimeline } from '../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../src/trace/timeline/track.ts'
-import type { ExplorerState } from './explorer-state.ts'
+import { type ExplorerState, REPLICAS } from './explorer-state.ts'
 import { hostStatus } from './host-status.ts'
 import { changedOffset, logBounds, type LogCell, type LogTable, logTable } from './replica-logs.ts'
 
@@ -17,6 +17,7 @@ export function Partition({ state, name }: Props) {
   const now = valueAt(partition.registration, time)
   if (now == null) return null
   const before = valueAt(partition.registration, time - 1) ?? now
+  const hasReplicas = state.unfolded.has(REPLICAS)
   const mark = (a: unknown, b: unknown): string => (String(a) === String(b) ? '' : 'new')
   return (
     <div class="partition">
@@ -25,9 +26,9 @@ export function Partition({ state, name }: Props) {
         <span class={mark([now.leader, now.epoch], [before.leader, before.epoch])}>
           {now.leader === null ? 'no leader' : `leader ${now.leader}`}, epoch {now.epoch}
         </span>
-        <span class={mark(now.isr, before.isr)}>ISR {now.isr.join(', ') || 'empty'}</span>
-        {now.elr.length > 0 && <span class={mark(now.elr, before.elr)}>ELR {now.elr.join(', ')}</span>}
-        <span>committed to {logBounds(partition, time).committed}</span>
+        {hasReplicas && <span class={mark(now.isr, before.isr)}>ISR {now.isr.join(', ') || 'empty'}</span>}
+        {hasReplicas && now.elr.length > 0 && <span class={mark(now.elr, before.elr)}>ELR {now.elr.join(', ')}</span>}
+        <span>high watermark {logBounds(partition, time).committed}</span>
       </button>
       {isShown && <Logs state={state} name={name} partition={partition} />}
     </div>
@@ -62,9 +63,10 @@ function Logs({ state, name, partition }: Props & { partition: PartitionTimeline
   const room = Math.max(2, Math.floor(width / (isNarrow ? 62 : 82)))
   const { start, end } = logBounds(partition, time)
   const { scrolled } = state
+  const { user } = state.run.data
   const wanted = scrolled?.partition === name && scrolled.time === time ? scrolled.from : undefined
   const from = Math.max(start, Math.min(wanted ?? startOf(state, name, partition, room), end - room))
-  const table = logTable(partition, time, from, Math.min(end, from + room))
+  const table = logTable(partition, time, from, Math.min(end, from + room), user && (user.ids[name] ?? {}))
   const { to, problems } = table
   const scroll = (first: number): void => state.change({ scrolled: { partition: name, time, from: first } })
   return (
@@ -98,7 +100,15 @@ function Logs({ state, name, partition }: Props & { partition: PartitionTimeline
 
 function LogRows({ state, name, table, width }: Props & { table: LogTable; width: number }) {
   const cellWidth = Math.min(MAX_CELL, Math.floor(width / Math.max(1, table.to - table.from)) - 6)
-  const { timeline } = state.run
+  const { timeline, data } = state.run
+  const focus = data.focus?.partition === name ? data.focus.offset : null
+  // What is wrong with a replica is never folded away.
+  const isWhole = state.unfolded.has(REPLICAS) || table.problems.length > 0 || !table.rows.some(row => row.isLeader)
+  const rows = table.rows.filter(({ isLeader }) => isWhole || isLeader)
+  const groups = Object.entries(timeline.groups).flatMap(([id, { committed }]) => {
+    const offset = valueAt(committed[name] ?? [], state.cursor)?.offset
+    return offset === undefined || data.user === undefined ? [] : [{ id, offset }]
+  })
   const levelOf = (host: string): string =>
     hostStatus(
       timeline,
@@ -112,14 +122,14 @@ function LogRows({ state, name, table, width }: Props & { table: LogTable; width
         <tr>
           <td />
           {table.rows[0]?.cells.map(({ offset }) => (
-            <th scope="col" key={offset} style={{ width: `${cellWidth}px` }}>
-              {offset}
+            <th scope="col" class={offset === focus ? 'focus' : ''} key={offset} style={{ width: `${cellWidth}px` }}>
+              {offset === table.from ? `offset ${offset}` : offset}
             </th>
           ))}
         </tr>
       </thead>
       <tbody>
-        {table.rows.map(({ host, isLeader, isInSync, cells, highWatermark }) => (
+        {rows.map(({ host, isLeader, isInSync, cells, highWatermark }) => (
           <tr key={host} class={levelOf(host) === 'bad' ? 'off' : ''}>
             <th scope="row">
               <i class={`dot ${levelOf(host)}`} />
@@ -129,6 +139,15 @@ function LogRows({ state, name, table, width }: Props & { table: LogTable; width
               <Cell key={cell.offset} cell={cell} isLastCommitted={cell.offset === highWatermark - 1} />
             ))}
             <td class="mark">HW {highWatermark}</td>
+          </tr>
+        ))}
+        {groups.map(({ id, offset }) => (
+          <tr key={id} class="group">
+            <th scope="row">group {id}</th>
+            {rows[0]?.cells.map(cell => (
+              <td key={cell.offset} class={cell.offset < offset ? 'passed' : ''} />
+            ))}
+            <td class="mark">committed {offset}</td>
           </tr>
         ))}
       </tbody>

@@ -2,7 +2,9 @@
 import { isSameBatch } from '../../../src/trace/timeline/same-batch.ts'
 import type { BatchCell, PartitionTimeline } from '../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../src/trace/timeline/track.ts'
+import type { RecordIds } from '../page-data.ts'
 import { shownTime } from '../shown-time.ts'
+import { idIn, withoutPayload } from './record-names.ts'
 import { indexOf, type ReplicaIndex } from './replica-index.ts'
 
 export interface LogCell {
@@ -69,15 +71,15 @@ export function changedOffset(partition: PartitionTimeline, time: number): numbe
   return null
 }
 
-/** @param from first offset shown. @param to the offset after the last one */
-export function logTable(partition: PartitionTimeline, time: number, from: number, to: number): LogTable {
+/** @param from first offset shown. @param to the offset after the last one. @param ids only for a user's code */
+export function logTable(partition: PartitionTimeline, time: number, from: number, to: number, ids?: RecordIds): LogTable {
   const index = indexOf(partition)
   const registered = valueAt(partition.registration, time) ?? NOT_REGISTERED
   const { committed } = logBounds(partition, time)
   const shown = [...index.replicas].filter(
     ([host, replica]) => registered.replicas.includes(host) || replica.end(time) > 0,
   )
-  const context = { partition, registered, committed, time, replicas: index.replicas }
+  const context = { partition, registered, committed, time, ids, replicas: index.replicas }
   const rows = shown.map(([host, replica]): LogRow => {
     const cells: LogCell[] = []
     for (let offset = from; offset < to; offset++) cells.push(cellAt(context, host, replica, offset))
@@ -98,6 +100,7 @@ interface Context {
   readonly registered: Registered
   readonly committed: number
   readonly time: number
+  readonly ids: RecordIds | undefined
   readonly replicas: ReadonlyMap<string, ReplicaIndex>
 }
 
@@ -105,7 +108,8 @@ function cellAt(context: Context, host: string, replica: ReplicaIndex, offset: n
   const { partition, time } = context
   const batch = replica.held(offset, time)
   if (batch === undefined) return emptyCell(context, host, replica, offset)
-  const text = contentOf(partition, batch, offset)
+  const text = nameOf(context, batch, offset)
+  const whole = context.ids === undefined ? text : contentOf(partition, batch, offset)
   const producer =
     batch.producerId < 0
       ? ''
@@ -117,16 +121,17 @@ function cellAt(context: Context, host: string, replica: ReplicaIndex, offset: n
     text,
     epoch: batch.leaderEpoch,
     isNew: batch.from === time,
-    title: `${text}\noffset ${offset}, epoch ${batch.leaderEpoch}${producer}, appended ${shownTime(batch.from)}`,
+    title: `${whole}\noffset ${offset}, epoch ${batch.leaderEpoch}${producer}, appended ${shownTime(batch.from)}`,
   }
 }
 
 function emptyCell(
-  { partition, committed, registered, time, replicas }: Context,
+  context: Context,
   host: string,
   replica: ReplicaIndex,
   offset: number,
 ): LogCell {
+  const { committed, registered, time, replicas } = context
   const left = replica.left(offset, time)
   const isExpected = offset >= (valueAt(replica.replica.logStart, time) ?? 0)
   // A replica that copies the log after another has compacted it gets it with the gaps.
@@ -136,7 +141,7 @@ function emptyCell(
   return {
     offset,
     kind: isMissing ? 'missing' : 'empty',
-    text: left === undefined || wasCleaned ? '' : contentOf(partition, left, offset),
+    text: left === undefined || wasCleaned ? '' : nameOf(context, left, offset),
     epoch: null,
     isNew: left?.gone.time === time,
     title: left === undefined ? '' : `${left.gone.how} ${shownTime(left.gone.time)}`,
@@ -145,6 +150,13 @@ function emptyCell(
 
 const isCompacted = (replica: ReplicaIndex, offset: number, time: number): boolean =>
   replica.left(offset, time)?.gone.how === 'compacted'
+
+function nameOf({ partition, ids }: Context, batch: BatchCell, offset: number): string {
+  const text = contentOf(partition, batch, offset)
+  if (ids === undefined) return withoutPayload(text)
+  // A record that was truncated is not the one that readers found at its offset.
+  return String((text === partition.records[offset] ? ids[offset] : null) ?? idIn(text))
+}
 
 function contentOf({ contents, records }: PartitionTimeline, batch: BatchCell, offset: number): string {
   if (batch.marker !== null) return batch.marker

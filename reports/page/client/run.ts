@@ -62,12 +62,14 @@ function longestFlight({ messages }: Timeline): number {
 }
 
 /**
- * Hosts that have a part in the story. In a small cluster these are at least all hosts but the clients of the harness.
+ * Hosts that have a part in the story. If replicas have one, and the cluster is small, these are at least all hosts
+ * but the clients of the harness.
  */
 export function hostsOfStory({ data, timeline, eventWeights }: Run): ReadonlySet<string> {
   const all = timeline.hosts.map(({ name }) => name)
   const replicas = timeline.partitions[data.focus?.partition ?? '']?.replicas ?? {}
-  const parts = new Set(all.length <= SMALL ? all.filter(name => !isHarness(name)) : Object.keys(replicas))
+  const ofCluster = all.length <= SMALL ? all.filter(name => !isHarness(name)) : Object.keys(replicas)
+  const parts = new Set(data.involved?.replicas === false ? [] : ofCluster)
   for (const name of all) if (data.story.some(({ text }) => hasName(text, name))) parts.add(name)
   timeline.events.forEach(({ host }, event) => {
     if (eventWeights[event]! >= 3) parts.add(host)

@@ -2,7 +2,6 @@
 import type { ClientObservation } from '../../env/observations/client.ts'
 import { errorName } from '../../protocol/errors.ts'
 import type { Names } from './event-words.ts'
-import { commitLabel } from './groups.ts'
 import { type Described, label, offsets, placeOf, places, shown, unlisted, type WordsFor } from './phrases.ts'
 
 type Of<K extends ClientObservation['kind']> = Extract<ClientObservation, { readonly kind: K }>
@@ -49,18 +48,20 @@ export const CLIENT_WORDS: WordsFor<ClientObservation> = {
     text:
       `commits ${offsets.map(one => `offset ${one.offset} of ${placeOf(one)}`).join(', ') || 'nothing'} for group ` +
       shown(groupId),
-    label: commitLabel(offsets),
+    label: 'commit succeeds',
     about: [groupId, ...offsets.map(placeOf)],
   }),
   // `call-ended` says the same, with the line of the user's code.
   'client-call-failed': ({ call, error }) => unlisted(() => `fails to ${call}: ${shown(error)}`),
   'client-polled': ({ partitions, isFetched = false }) => {
     const records = partitions.map(one => `${offsets(one.firstOffset, one.lastOffset)} of ${placeOf(one)}`).join(', ')
+    const [only, other] = partitions
+    const short = only === undefined || other !== undefined ? 'records' : offsets(only.firstOffset, only.lastOffset)
     return {
       kind: 'polled',
       weight: 1,
       text: isFetched ? `reads ${records}` : `gets ${records} from poll()`,
-      label: isFetched ? label(`reads ${records}`, 'reads records') : label(`polls ${records}`, 'polls records'),
+      label: isFetched ? label(`reads ${records}`, `reads ${short}`) : label(`polls ${records}`, `polls ${short}`),
       about: partitions.map(placeOf),
     }
   },

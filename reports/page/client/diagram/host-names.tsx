@@ -37,5 +37,6 @@ function leads({ run, cursor }: ExplorerState, host: string, isNarrow: boolean):
     !name.startsWith('__') && valueAt(registration, cursor)?.leader === host ? [name] : [],
   )
   if (led.length === 0) return ''
-  return led.length === 1 && !isNarrow ? `leads ${led[0]}` : `leads ${led.length}`
+  if (isNarrow) return 'leader'
+  return led.length === 1 ? `leads ${led[0]}` : `leads ${led.length} partitions`
 }

@@ -120,7 +120,11 @@ function placeTexts(state: ExplorerState, layout: Layout, { lanes, lines, marks 
 }
 
 function eventWishes({ run, cursor }: ExplorerState, { textWidth }: Layout, marks: readonly EventMark[]): Wish[] {
-  return marks.map(({ event, x, y, weight }) => {
+  const kindOf = ({ event }: EventMark): string => run.timeline.events[event]!.kind
+  const stops = marks.filter(mark => kindOf(mark) === 'stopped')
+  // `crashes` says what the fault `crash` would say again.
+  const named = marks.filter(mark => kindOf(mark) !== 'fault' || !stops.some(({ x, y }) => x === mark.x && y === mark.y))
+  return named.map(({ event, x, y, weight }) => {
     const { label: text, time } = run.timeline.events[event]!
     const isNow = time === cursor
     const isInStory = weight >= 3

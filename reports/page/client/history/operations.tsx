@@ -85,7 +85,7 @@ function Search({ query, change, count }: QueryProps & { count: string }) {
         type="search"
         id="find"
         aria-label="Search operations"
-        placeholder="search: client-1 send !poll"
+        placeholder="search: send orders-0 !ok"
         value={query.search}
         onInput={event => change({ search: event.currentTarget.value })}
       />
