@@ -12,7 +12,18 @@ import { checksOf } from './browser/checks.mjs'
 import { LABELS } from './browser/check-looks.mjs'
 import { checkSpeed } from './browser/check-speed.mjs'
 import { ControlList } from './browser/control-list.mjs'
-import { DRAWN, failureOf, KINDS, LONG, MILLION, OTHERS, pageOf, SHRUNK, TIMED } from './browser/make-pages.mjs'
+import {
+  DRAWN,
+  failureOf,
+  KINDS,
+  LONG,
+  MILLION,
+  OTHERS,
+  pageOf,
+  SERVICE,
+  SHRUNK,
+  TIMED,
+} from './browser/make-pages.mjs'
 import { runCheck } from './browser/run-checks.mjs'
 import { findChromium, findFirefox, loadTools, startBrowser } from './browser/tools.mjs'
 
@@ -58,6 +69,7 @@ const work = [
   { browser: 'Chromium', recipe: SHRUNK, checks: checksOf('run') },
   { browser: 'Firefox', recipe: SHRUNK, checks: checksOf('run') },
   { browser: 'Chromium', recipe: LONG, checks: checksOf('long') },
+  { browser: 'Chromium', recipe: SERVICE, checks: checksOf('service') },
   ...KINDS.map(recipe => ({ browser: 'Chromium', recipe, checks: checksOf(recipe.kind) })),
   ...OTHERS.map(recipe => ({ browser: 'Chromium', recipe, checks: checksOf('looks') })),
   ...DRAWN.map(recipe => ({ browser: 'Chromium', recipe, checks: checksOf('drawing') })),

@@ -7,7 +7,9 @@ const NAME = /(?<![&#\w-])[A-Za-z_][\w.]*-\d+\b/g
 
 /** Escaped text in which names stay on one line, and words between backticks are code. */
 export function sentence(text: string): string {
-  return escapeHtml(text).replace(NAME, '<span class="nb">$&</span>').replace(/(?<!\S)`([^`]+)`(?=[.,:;]?(?:\s|$))/g, '<code>$1</code>')
+  return escapeHtml(text)
+    .replace(NAME, '<span class="nb">$&</span>')
+    .replace(/(?<!\S)`([^`]+)`(?=[.,:;]?(?:\s|$))/g, '<code>$1</code>')
 }
 
 /** The script of the page moves to the moment when such a link is clicked. */

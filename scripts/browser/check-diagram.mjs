@@ -167,7 +167,7 @@ async function checkPanels({ page }) {
   await goToEnd(page)
   const sizeOf = () => page.$eval('.partitions', panel => panel.textContent.length)
   const heads = await page.$$('.partitions [aria-expanded]')
-  // The last one lists the internal partitions.
+  // The last one lists the internal partitions, or shows the replicas.
   for (const button of new Set([...heads.slice(0, 2), heads.at(-1)])) {
     const before = await sizeOf()
     await button.click()
@@ -176,6 +176,12 @@ async function checkPanels({ page }) {
     await button.click()
   }
   assert.ok(await hasRecords(page), 'a log of a replica has records')
+  assert.doesNotMatch(await page.$eval('.logs', logs => logs.textContent), /v\d+\|/, 'cells have no raw payloads')
+  const cluster = () => page.$eval('.cluster', panel => panel.textContent)
+  const before = await cluster()
+  await page.click('.cluster .fold')
+  await settle(page)
+  assert.notEqual(await cluster(), before, 'a click opens or closes the quorum')
 }
 
 /** Opens partitions, also those in lists that are closed at first, until one shows a record in its logs. */

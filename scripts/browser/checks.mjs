@@ -7,6 +7,9 @@ import { LINKS } from './check-links.mjs'
 import { ACCESS, LABELS, SILENCE } from './check-looks.mjs'
 import { MOVING } from './check-moving.mjs'
 import { NARROW, PAGE } from './check-page.mjs'
+import '../run-typescript.mjs'
+
+const { USER_CODE } = await import('./check-user-code.ts')
 
 const EVERY = [
   ...MOVING,
@@ -22,10 +25,11 @@ const EVERY = [
   ...ACCESS,
 ]
 
-/** @param purpose a kind of page (`run`, `history`, `campaign`), `long`, `looks` or `drawing` */
+/** @param purpose a kind of page (`run`, `history`, `campaign`), `long`, `service`, `looks` or `drawing` */
 export function checksOf(purpose) {
   if (purpose === 'drawing') return LABELS
   if (purpose === 'looks') return [PANELS, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
+  if (purpose === 'service') return [USER_CODE, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
   if (purpose === 'long') return [LOGS, ...LABELS]
   return EVERY.filter(({ kinds = ['run'] }) => kinds.includes(purpose))
 }

@@ -4,6 +4,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import '../run-typescript.mjs'
+
+const { BILLING_PLAN, makeBillingProject } = await import('./billing-project.ts')
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const MAIN = join(ROOT, 'dist/src/cli/main.js')
@@ -24,6 +27,13 @@ const OWN = {
     ...'--faults crash --fault-rate high --seed browser-b --seeds 4 --no-shrink'.split(' '),
   ],
   campaign: 'campaign.html',
+}
+
+/** A real service that loses a record. */
+export const SERVICE = {
+  name: 'a service',
+  args: ['replay', BILLING_PLAN, '--what-if', '1'],
+  project: makeBillingProject,
 }
 
 /** Pages with other panels: transactions, groups, a user's own workload, a run without a failure. */
@@ -103,7 +113,7 @@ export function pageOf(recipe, folder) {
 }
 
 async function makePage(recipe, out) {
-  const { args, long, history, campaign, campaignOf } = recipe
+  const { args, long, history, campaign, campaignOf, project } = recipe
   if (campaignOf !== undefined)
     return join(dirname(dirname(await pageOf(campaignOf, dirname(out)))), campaignOf.campaign)
   if (history !== undefined) {
@@ -117,7 +127,8 @@ async function makePage(recipe, out) {
     await trial(['replay', `${out}.trial.json`, '--out', out])
   } else if (!isMade) {
     const reporters = campaign === undefined ? [] : ['--reporter', `html=${join(out, campaign)}`]
-    await trial([...args, '--out', out, ...reporters])
+    const config = project === undefined ? [] : ['--config', project(`${out}-project`)]
+    await trial([...args, '--out', out, ...reporters, ...config])
   }
   const run = join(out, readFileSync(join(out, 'latest'), 'utf8').trim())
   // A page that is kept from before gets the script and the style of this build.

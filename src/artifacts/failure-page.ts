@@ -38,7 +38,9 @@ export function failurePage(run: TracedRun, whatIf?: WhatIf): string {
     operations: withCalls(pageOperations(history, finding === undefined ? [] : [finding]), trace),
     whatIf: whatIf ?? null,
     involved: involvedParts(timeline, story, isOfUser),
-    ...(userCode && { user: { code: model.code ?? {}, ids: idsByOffset(history), ...userOutput(timeline, trace, near) } }),
+    ...(userCode && {
+      user: { code: model.code ?? {}, ids: idsByOffset(history), ...userOutput(timeline, trace, near) },
+    }),
   }
   const bodyOf = (row: number): string => {
     const event = trace.at(row)

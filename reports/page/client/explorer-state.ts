@@ -32,7 +32,11 @@ export class ExplorerState extends TimeView {
     this.run = run
     this.partitions = orderPartitions(run)
     const { replicas = true, quorum = true } = run.data.involved ?? {}
-    this.unfolded = new Set([...this.partitions.own.slice(0, 1), ...(replicas ? [REPLICAS] : []), ...(quorum ? [QUORUM] : [])])
+    this.unfolded = new Set([
+      ...this.partitions.own.slice(0, 1),
+      ...(replicas ? [REPLICAS] : []),
+      ...(quorum ? [QUORUM] : []),
+    ])
     const parts = hostsOfStory(run)
     this.hidden = new Set(run.timeline.hosts.flatMap(({ name }) => (parts.has(name) ? [] : [name])))
   }

@@ -54,7 +54,11 @@ class ClusterState extends Component<{ readonly state: ExplorerState }> {
           <Folded state={state} names={own.slice(MAX_AT_ONCE)} title="more partitions" />
           <Folded state={state} names={internal} title="internal partitions" />
           {state.run.data.involved?.replicas === false && (
-            <button class="head fold" aria-expanded={state.unfolded.has(REPLICAS)} onClick={() => state.toggle(REPLICAS)}>
+            <button
+              class="head fold"
+              aria-expanded={state.unfolded.has(REPLICAS)}
+              onClick={() => state.toggle(REPLICAS)}
+            >
               Replicas and ISRs
             </button>
           )}

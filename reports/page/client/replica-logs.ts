@@ -72,7 +72,13 @@ export function changedOffset(partition: PartitionTimeline, time: number): numbe
 }
 
 /** @param from first offset shown. @param to the offset after the last one. @param ids only for a user's code */
-export function logTable(partition: PartitionTimeline, time: number, from: number, to: number, ids?: RecordIds): LogTable {
+export function logTable(
+  partition: PartitionTimeline,
+  time: number,
+  from: number,
+  to: number,
+  ids?: RecordIds,
+): LogTable {
   const index = indexOf(partition)
   const registered = valueAt(partition.registration, time) ?? NOT_REGISTERED
   const { committed } = logBounds(partition, time)
@@ -125,12 +131,7 @@ function cellAt(context: Context, host: string, replica: ReplicaIndex, offset: n
   }
 }
 
-function emptyCell(
-  context: Context,
-  host: string,
-  replica: ReplicaIndex,
-  offset: number,
-): LogCell {
+function emptyCell(context: Context, host: string, replica: ReplicaIndex, offset: number): LogCell {
   const { committed, registered, time, replicas } = context
   const left = replica.left(offset, time)
   const isExpected = offset >= (valueAt(replica.replica.logStart, time) ?? 0)

@@ -23,5 +23,7 @@ export function sourcesAt({ data, timeline: { events }, eventTimes }: Run, time:
   const last =
     before.findLast(event => event.source !== null && event.host === host) ??
     before.findLast(event => event.source !== null)
-  return last === undefined ? { host: '', time, sources } : { host: last.host, time: last.time, sources: [last.source!] }
+  return last === undefined
+    ? { host: '', time, sources }
+    : { host: last.host, time: last.time, sources: [last.source!] }
 }

@@ -123,7 +123,9 @@ function eventWishes({ run, cursor }: ExplorerState, { textWidth }: Layout, mark
   const kindOf = ({ event }: EventMark): string => run.timeline.events[event]!.kind
   const stops = marks.filter(mark => kindOf(mark) === 'stopped')
   // `crashes` says what the fault `crash` would say again.
-  const named = marks.filter(mark => kindOf(mark) !== 'fault' || !stops.some(({ x, y }) => x === mark.x && y === mark.y))
+  const named = marks.filter(
+    mark => kindOf(mark) !== 'fault' || !stops.some(({ x, y }) => x === mark.x && y === mark.y),
+  )
   return named.map(({ event, x, y, weight }) => {
     const { label: text, time } = run.timeline.events[event]!
     const isNow = time === cursor
