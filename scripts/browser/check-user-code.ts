@@ -67,8 +67,8 @@ export const USER_CODE = {
   name: 'names, code, rows, log, and what is folded',
   async run({ page }: { readonly page: Page }): Promise<void> {
     await checkNames(page)
-    await checkFolds(page)
     await checkCursor(page)
+    await checkFolds(page)
   },
   broken: `addEventListener('click', event => event.stopImmediatePropagation(), true)`,
 }

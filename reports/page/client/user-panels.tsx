@@ -68,7 +68,9 @@ class OutputList extends Component<{ readonly title: string; readonly output: Ou
   /** Scrolls only the list: `scrollIntoView` would move the page, too. */
   override componentDidUpdate(): void {
     const list = this.#list.current!
-    list.scrollTop = list.querySelector<HTMLElement>('.cursor')!.offsetTop - list.clientHeight * 0.6
+    const top = list.querySelector<HTMLElement>('.cursor')!.offsetTop - list.clientHeight * 0.7
+    // No line is cut at the top.
+    list.scrollTop = [...list.querySelectorAll('li')].find(({ offsetTop }) => offsetTop >= top)!.offsetTop
   }
 
   render() {
