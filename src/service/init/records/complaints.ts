@@ -151,3 +151,20 @@ export function ofClassValidator(
     return ofItems.length > 0 ? [ofRules(pathOf(path, 0), ofItems), ...inner] : [own, ...inner]
   })
 }
+
+/** Of Prisma, Sequelize, and checks that a service has written itself. */
+const MISSING = /Argument `(\w+)` is missing|notNull Violation: \w+\.(\w+)|missing required \w+:? [`'"]?(\w+)/gi
+const WRONG = [
+  /[Aa]rgument `(\w+)`.*?Expected (?:ISO-8601 )?(\w+)/g,
+  /Validation (?<type>\w+) on (?<name>\w+) failed/g,
+  /[`'"]?(\w+)[`'"]? (?:must|should) be (?:an? )?(?:valid |positive |non-empty )*(\w+)/g,
+]
+
+/** Fields that a message of an error names. */
+export const namedInText = (message: string): readonly { name: string; type?: string; isMissing?: true }[] => [
+  ...[...message.matchAll(MISSING)].map(([, ...names]) => ({ name: names.find(Boolean)!, isMissing: true as const })),
+  ...WRONG.flatMap(pattern => [...message.matchAll(pattern)]).map(({ 1: name, 2: type, groups }) => ({
+    name: groups?.['name'] ?? name!,
+    type: groups?.['type'] ?? type!,
+  })),
+]

@@ -58,21 +58,29 @@ class Instrumenter {
     if (isInFunction) this.watch(node, parent)
     const wrappers = this.wrappers.get(node) ?? []
     for (const [before] of wrappers) this.insertions.push([node.start, before])
-    if (isInFunction && node.type === 'BlockStatement') this.enter(node, parent)
+    const end = isInFunction && node.type === 'BlockStatement' ? this.enter(node, parent) : ''
     const children = Object.values(node)
       .flat()
       .filter((child): child is Node => typeof child?.type === 'string')
     for (const child of children.sort((a, b) => a.start - b.start))
       this.visit(child, node, isInFunction || FUNCTIONS.test(node.type))
-    for (const [, behind] of wrappers.toReversed()) this.insertions.push([node.end, behind])
+    if (end !== '') this.insertions.push([node.end - 1, end])
+for (const [, behind] of wrappers.toReversed()) this.insertions.push([node.end, behind])
   }
 
   /** `node` becomes the first argument of a method of the watcher, which returns it. */
   private wrap(node: Node | null | undefined, method: string, ...more: readonly (string | number)[]): void {
     if (!node || /^(?:SpreadElement|Super|PrivateIdentifier|MetaProperty)$/.test(node.type)) return
     const [open, close] = node.type === 'SequenceExpression' ? ['(', ')'] : ['', '']
-    const wrapper = [` ${WATCHER}.${method}(${open}`, `${[close, ...more].join(',')})`] as const
-    this.wrappers.set(node, [...(this.wrappers.get(node) ?? []), wrapper])
+    this.surround(node, ` ${WATCHER}.${method}(${open}`, `${[close, ...more].join(',')})`)
+  }
+
+  private surround(node: Node, before: string, behind: string): void {
+    this.wrappers.set(node, [...(this.wrappers.get(node) ?? []), [before, behind]])
+  }
+
+  private ran(position: number): string {
+    return `${WATCHER}.ran(${this.base + position})`
   }
 
   private watch(node: Node, parent: Node): void {
@@ -86,23 +94,32 @@ class Instrumenter {
         return this.call(node)
       case 'VariableDeclarator':
         return node['id'].type === 'ObjectPattern' ? this.wrap(node['init'], 'read', ...keysOf(node['id'])) : undefined
-      case 'ForOfStatement':
+      case 'SwitchCase':
+ return this.surround(node['consequent'][0], `${this.ran(node.start)};`, '')
+case 'IfStatement':
+ // What follows an early return.
+ return /^(?:BlockStatement|SwitchCase)$/.test(parent.type) ? this.surround(node, '', `;${this.ran(node.end)};`) : undefined
+case 'ForOfStatement':
         return this.wrap(node['right'], 'used', '"array"')
       case 'SwitchStatement':
         return this.among(node['discriminant'], `[${node['cases'].flatMap(({ test }: Node) => this.pure(test) ?? [])}]`)
     }
   }
 
-  private enter(block: Node, parent: Node): void {
+  /** @returns what belongs at the end of the block */
+private enter(block: Node, parent: Node): string {
     // Directives and `super()` must come first.
-    if (block['body'][0]?.directive || /^\s*super\b/m.test(this.textOf(block))) return
+    if (block['body'][0]?.directive || /\bsuper\s*\(/.test(this.textOf(block))) return ''
     const calls = [`ran(${this.base + block.start})`]
     if (parent.type === 'CatchClause')
       calls.push(`caught(${parent['param']?.type === 'Identifier' ? parent['param'].name : ''})`)
     if (parent.type.startsWith('Function') && parent['params'][0]?.name !== 'this')
       for (const [index, given] of (parent['params'] as Node[]).entries())
         if (given.type === 'ObjectPattern') calls.push(`read(arguments[${index}],${keysOf(given)})`)
-    this.insertions.push([block.start + 1, calls.map(call => `${WATCHER}.${call};`).join('')])
+    // Frameworks catch what a handler throws, and pass little of it on.
+const isBody = FUNCTIONS.test(parent.type) && !block['body'].some(({ type }: Node) => type === 'FunctionDeclaration')
+this.insertions.push([block.start + 1, calls.map(call => `${WATCHER}.${call};`).join('') + (isBody ? 'try{' : '')])
+return isBody ? `}catch($trialError){${WATCHER}.caught($trialError);throw $trialError}` : ''
   }
 
   private member(node: Node, parent: Node): void {

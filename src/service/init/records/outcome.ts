@@ -20,8 +20,8 @@ export interface Outcome {
   /** See `StatementReader`. */
   readonly neededRows: readonly Change[]
   readonly missedRows: readonly (readonly Change[])[]
-  /** How many places in the service's code ran before anything failed. */
-  readonly coverage: number
+  /** The places in the service's code that ran before anything failed, and its statements that succeeded. */
+  readonly coverage: ReadonlySet<number | string>
   /** Those that carry the id. */
   readonly sideEffects: readonly Trace[]
   /** From the return of the handler until the first of them. */
@@ -64,7 +64,7 @@ export function rankOf(topic: string, outcome: Outcome): number {
   const regular = regularPlaces(topic, outcome)
   const countAt = (place: string): number => sideEffects.filter(one => one.place === place).length
   const hasFailed = sideEffects.some(({ place, text }) => !regular.includes(place) || FAILED_VALUE.test(text))
-  if (!hasEffect(topic, outcome)) return regular.length + Number(writes > 0 && !hasFailed && error === undefined)
+  if (!hasEffect(topic, outcome)) return regular.length + (hasFailed ? 0 : Number(writes > 0 && error === undefined))
   // An id that a place gets twice would look like repeated work.
   const places = regular.reduce((sum, place) => sum + (countAt(place) === 1 ? 4 : 1), 0)
   return 1000 + places - (hasFailed ? 9 : 0) - (error === undefined ? 0 : 9)

@@ -215,7 +215,9 @@ export class Probe implements ServiceProbe {
     for (const statement of statements) reader?.take(statement)
     const refused = statements.find(({ error }) => error !== undefined)?.error?.get('M')
     const caught = watcher.errors.length > 0 ? textOf(watcher.errors[0]) : undefined
-    const logged = this.watch.log.slice(from.log).find(line => LOGGED_ERROR.test(line.slice(0, 120)))
+    const log = this.watch.log.slice(from.log)
+const logged = log.find(line => LOGGED_ERROR.test(line.slice(0, 120)))
+if (caught === undefined && logged !== undefined) watcher.complained(log.join('\n'))
     const written = statements.filter(({ sql, rows }) => rows > 0 && writtenTable(sql) !== undefined)
     const { previous } = this
     return {
@@ -226,7 +228,10 @@ export class Probe implements ServiceProbe {
       ideas: watcher.ideas,
       neededRows: reader?.needed ?? [],
       missedRows: reader?.missed ?? [],
-      coverage: watcher.coverage.size + statements.filter(({ error }) => error === undefined).slice(0, 20).length,
+      coverage: new Set([
+ ...watcher.coverage,
+ ...statements.flatMap(({ sql, error }) => (error === undefined ? sql.replace(/['\d][^]*/, '') : [])),
+]),
       sideEffects: this.sideEffectsOf(running),
       delayMs,
       writes: written.length + this.allSent().length - from.sent,

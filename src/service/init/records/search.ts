@@ -98,6 +98,7 @@ export class Search {
 
   private *attempt(shape: Shape): Steps<Tried> {
     this.experiments++
+ this.tried.add(keyOf([...shape]))
     const outcome = yield { shape, patienceMs: this.patienceMs }
     for (const path of outcome.reads) this.wanted.add(path)
     this.best ??= { shape, outcome }
@@ -146,53 +147,63 @@ export class Search {
     return before !== undefined && isLeaf(field) && typeof leafValue(field, 1) === typeof leafValue(before, 1)
   }
 
+  /** Follows every idea that leads to code which has not run yet, since a first step is often no better than none. */
   private *improved(first: Tried): Steps<Tried> {
     let best = (this.best = first)
+    const covered = new Set(first.outcome.coverage)
+    const open = [{ from: first, chosen: [] as readonly Path[], ideas: [...this.ideasOf(first)] }]
+    const guessed = new Set<Tried>()
     while (this.experiments < this.limit) {
       if (this.works(best)) this.limit = Math.min(this.limit, this.experiments + MAX_IMPROVEMENTS)
-      const idea = this.nextIdea(best)
-      if (idea === undefined) break
-      const other = yield* this.repaired(changed(best.shape, idea), idea)
-      if (this.score(other) <= this.score(best)) continue
-      best = this.best = other
-      // What did not help before may help now that the record gets further.
-      if (!this.works(best)) this.tried.clear()
+      if (open.length === 0 && !guessed.has(best) && !(this.works(best) && best.outcome.error === undefined)) {
+        guessed.add(best)
+        open.push({ from: best, chosen: [], ideas: [...this.guessesOf(best)] })
+      }
+      if (open.length === 0) break
+      const { from, chosen, ideas } = open.at(-1)!
+      const idea = ideas.shift()
+      if (idea === undefined) open.pop()
+      if (idea === undefined || chosen.includes(idea[0]![0]) || !idea.every(one => this.mayChange(one))) continue
+      const shape = changed(from.shape, idea)
+      if (this.tried.has(keyOf([...shape]))) continue
+      const other = yield* this.repaired(shape, idea)
+      const isNew = [...other.outcome.coverage].some(place => !covered.has(place))
+      for (const place of other.outcome.coverage) covered.add(place)
+      const isBetter = this.score(other) > this.score(best)
+      if (isBetter) best = this.best = other
+      if (isBetter || (isNew && (!this.works(best) || other.outcome.error === undefined)))
+        open.push({ from: other, chosen: [...chosen, idea[0]![0]], ideas: [...this.ideasOf(other)] })
     }
     return best
   }
 
-  private nextIdea(best: Tried): readonly Change[] | undefined {
-    for (const changes of this.ideasOf(best)) {
-      const key = changes.map(keyOf).join()
-      const isNew = changes.some(([path, field]) => !isSame(best.shape.get(path), field))
-      if (this.tried.has(key) || !isNew || !changes.every(change => this.mayChange(change))) continue
-      this.tried.add(key)
-      return changes
-    }
-    return undefined
-  }
-
-  /** The most promising first. */
-  private *ideasOf(best: Tried): Iterable<readonly Change[]> {
-    const { shape, outcome } = best
+  /** What the service has suggested, the most promising first. */
+  private *ideasOf(tried: Tried): Iterable<readonly Change[]> {
+    const { shape, outcome } = tried
     const { hints, ideas = [] } = this.options
-    yield* outcome.missedRows
-    yield* ideas
-    for (const { field, ...demand } of outcome.ideas)
-      for (const one of field === undefined ? meeting(demand, shape.get(demand.path), hints).slice(0, 2) : [field])
-        yield [[demand.path, one]]
+    yield* outcome.missedRows.filter(row => row.length > 0)
+    if (outcome.error === undefined) yield* ideas
+    // The latest comparison is the one that has stopped the record.
+    for (const path of new Set(outcome.ideas.map(idea => idea.path).toReversed()))
+      for (const { field, ...demand } of outcome.ideas.filter(idea => idea.path === path))
+        for (const one of field === undefined ? meeting(demand, shape.get(path), hints).slice(0, 2) : [field])
+          yield [[path, one]]
     const fields = [...shape].filter(([path]) => outcome.reads.has(path) || isBelow(path, 'rows')).toReversed()
     for (const [path, field] of fields)
       if (field.is === 'constant' && typeof field.value === 'boolean') yield [[path, constant(!field.value)]]
-    if (this.works(best) && outcome.error === undefined && this.rank(best) > 1000) return
-    for (const [path] of fields) if (!isBelow(path, 'rows')) yield [[path, ABSENT]]
+    if (this.works(tried)) return
+    for (const [path] of fields.filter(([one]) => !isBelow(one, 'rows')).slice(0, 2)) yield [[path, ABSENT]]
+  }
+
+  /** For when nothing says what is wrong. */
+  private *guessesOf({ shape, outcome }: Tried): Iterable<readonly Change[]> {
     if (!outcome.isParsed) yield [['value', text(ID)]]
-    const all = [...shape].filter(([path]) => isBelow(path, 'value') && fieldsOf(shape, path).length === 0)
-    const leaves = (
-      all.some(([path]) => outcome.reads.has(path)) ? all.filter(([path]) => outcome.reads.has(path)) : all
-    )
-      .map(([path]) => ({ path, forms: otherForms(path, hints) }))
-      .toReversed()
+    const read = [...outcome.reads].filter(path => shape.has(path) && !isBelow(path, 'rows')).toReversed()
+    for (const path of read) yield [[path, ABSENT]]
+    const paths = read.length > 0 ? read : [...shape.keys()].filter(path => isBelow(path, 'value'))
+    const leaves = paths
+      .filter(path => fieldsOf(shape, path).length === 0)
+      .map(path => ({ path, forms: otherForms(path, this.options.hints) }))
     for (let index = 0; leaves.some(({ forms }) => index < forms.length); index++)
       for (const { path, forms } of leaves) if (index < forms.length) yield [[path, forms[index]!]]
   }
@@ -200,7 +211,7 @@ export class Search {
   /** @returns undefined if no variant of the shape works for record after record */
   private *finished(best: Tried): Steps<Tried | undefined> {
     const isAsGood = (other: Tried): boolean =>
-      this.rank(other) >= this.rank(best) && other.outcome.coverage >= best.outcome.coverage * 0.9
+      this.rank(other) >= this.rank(best) && other.outcome.coverage.size >= best.outcome.coverage.size * 0.9
     let short = best
     for (const path of this.spareFields(best)) {
       if (!short.shape.has(path)) continue
@@ -279,11 +290,11 @@ export class Search {
 
   private score(tried: Tried): number {
     const rows = this.works(tried) ? fieldsOf(tried.shape, 'rows').length : 0
-    return this.rank(tried) * 10_000 + tried.outcome.coverage - rows * ROW_COST
+    return this.rank(tried) * 10_000 + tried.outcome.coverage.size - rows * ROW_COST
   }
 }
 
-const keyOf = (change: Change): string => JSON.stringify(change)
+const keyOf = (changes: Change | readonly Change[]): string => JSON.stringify(changes)
 
 const without = (shape: Shape, paths: readonly Path[]): Shape =>
   new Map([...shape].filter(([path]) => !paths.some(gone => path === gone || isBelow(path, gone))))

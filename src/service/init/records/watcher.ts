@@ -4,9 +4,9 @@
  * value.
  */
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
-import { complaintsIn, type Foreign, requiredBy } from './complaints.ts'
+import { complaintsIn, type Foreign, namedInText, requiredBy } from './complaints.ts'
 import { type Demand, isConstant } from './demands.ts'
-import { constant, type Field, ID, isLeaf, type Path, pathOf, type Shape, text, valueAt } from './shape.ts'
+import { constant, type Field, ID, isLeaf, nameOf, type Path, pathOf, type Shape, text, valueAt } from './shape.ts'
 
 /** A demand or a content that may lead further, or not. */
 export type Idea = Demand & { readonly field?: Field }
@@ -21,7 +21,7 @@ export class Watcher {
   /** Fields that the service's own code has asked for, also missing ones. */
   readonly reads = new Set<Path>()
   /** Places in the code that ran before anything failed. */
-  readonly coverage = new Set<number>()
+  readonly coverage = new Set<number | string>()
   readonly errors: unknown[] = []
   isParsed = false
   /** What a validator was given last. */
@@ -87,7 +87,7 @@ export class Watcher {
     return this.watched(parse(), path)
   }
 
-  ran(place: number): void {
+  ran(place: number | string): void {
     if (this.errors.length === 0) this.coverage.add(place)
   }
 
@@ -97,7 +97,7 @@ export class Watcher {
       for (const name of names) {
         if (name === 'length' && isObject && !Array.isArray(value)) this.ideas.push({ path, type: 'array' })
         if (Object.hasOwn(Object(value), name) ? this.shape.has(pathOf(path, name)) : name in Object(value)) {
-          if (this.shape.has(pathOf(path, name))) this.reads.add(pathOf(path, name))
+          if (this.shape.has(pathOf(path, name))) this.asked(path, name)
         } else if (!NO_FIELDS.test(name) && (value as Foreign)[name] === undefined) this.asked(path, name)
       }
     }
@@ -175,8 +175,25 @@ export class Watcher {
   }
 
   caught(error: unknown = 'an error that the service ignores'): void {
+    if (this.errors.includes(error) || this.id === 0) return
     this.errors.push(error)
-    this.demands.push(...(attempt(() => complaintsIn(error, this.base)) ?? []))
+    const complaints = attempt(() => complaintsIn(error, this.base)) ?? []
+    this.demands.push(...complaints)
+    if (complaints.length === 0) this.complained(attempt(() => String((error as Error).message ?? error)) ?? '')
+  }
+
+  /** Reads a message or a log. An ORM names its own fields there, which most records call the same. */
+  complained(message: string): void {
+    for (const { name, type, isMissing } of namedInText(message)) {
+      const held = [...this.shape.keys()].filter(path => path.startsWith('value') && nameOf(path) === name)
+      const shown = new RegExp(`\\b${name}: "([^"]*)"`).exec(message)?.[1]
+      const objects = this.objects.map(([path]) => path).filter(path => path.startsWith('value'))
+      const paths = isMissing ? objects.map(path => pathOf(path, name)) : shown ? this.pathsOf(shown) : held
+      this.demands.push(...paths.map(path => ({ path, type })))
+    }
+    const quoted = [...this.leaves].filter(([value]) => this.isMarked(value) && message.includes(value as string))
+    const type = /uuid|e-?mail|date|url|number|integer/i.exec(message.replace(/\S*\d{7}\S*/g, ''))?.[0]
+    if (quoted.length === 1 && type !== undefined) this.ideas.push(...quoted[0]![1].map(path => ({ path, type })))
   }
 
   catching(handler: Foreign): unknown {
@@ -205,7 +222,9 @@ export class Watcher {
   }
 
   private asked(path: Path, name: string): void {
-    if (!this.methods.has(pathOf(path, name))) this.reads.add(pathOf(path, name))
+    if (this.methods.has(pathOf(path, name))) return
+this.reads.add(pathOf(path, name))
+this.ran(name)
   }
 
   /** Other strings and numbers may equal that of a field by chance. */
