@@ -25,7 +25,7 @@ export const TRIAL_FEEDS = optionalKey<TrialFeeds>('service-feeds')
 export class TrialFeeds {
   readonly seeds: Seeds | undefined
   private readonly ids: ReadonlySet<number>
-  private readonly schemas: TopicSchemas
+  readonly schemas: TopicSchemas
   private readonly store: SchemaStore
   private readonly responses: Responses
   private readonly isRegistry: (host: string, port: number) => boolean

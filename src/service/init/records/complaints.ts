@@ -40,7 +40,12 @@ function ofZod(issue: Foreign, base: Path): readonly Demand[] {
   const distance = (demands: readonly Demand[]): number =>
     demands.length + 100 * demands.filter(({ options }) => options?.length === 1).length
   if (branches.length > 0) return branches.toSorted((a, b) => distance(a) - distance(b))[0]!
-  const { validation, expected, format = validation, prefix = validation?.startsWith } = issue
+  const {
+    validation,
+    expected,
+    format = validation,
+    prefix = typeof validation === 'object' ? validation.startsWith : undefined,
+  } = issue
   const listed = typeof expected === 'string' ? [...expected.matchAll(/'([^']*)'/g)].map(([, word]) => word) : []
   const source = prefix === undefined ? /^\/(.*)\/\w*$/.exec(issue.pattern)?.[1] : `^${prefix}`
   const type = [format === 'date' ? 'day' : format, expected].find(one => typeof one === 'string' && isKnownType(one))

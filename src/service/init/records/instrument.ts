@@ -65,7 +65,7 @@ class Instrumenter {
     for (const child of children.sort((a, b) => a.start - b.start))
       this.visit(child, node, isInFunction || FUNCTIONS.test(node.type))
     if (end !== '') this.insertions.push([node.end - 1, end])
-for (const [, behind] of wrappers.toReversed()) this.insertions.push([node.end, behind])
+    for (const [, behind] of wrappers.toReversed()) this.insertions.push([node.end, behind])
   }
 
   /** `node` becomes the first argument of a method of the watcher, which returns it. */
@@ -95,11 +95,13 @@ for (const [, behind] of wrappers.toReversed()) this.insertions.push([node.end, 
       case 'VariableDeclarator':
         return node['id'].type === 'ObjectPattern' ? this.wrap(node['init'], 'read', ...keysOf(node['id'])) : undefined
       case 'SwitchCase':
- return this.surround(node['consequent'][0], `${this.ran(node.start)};`, '')
-case 'IfStatement':
- // What follows an early return.
- return /^(?:BlockStatement|SwitchCase)$/.test(parent.type) ? this.surround(node, '', `;${this.ran(node.end)};`) : undefined
-case 'ForOfStatement':
+        return this.surround(node['consequent'][0], `${this.ran(node.start)};`, '')
+      case 'IfStatement':
+        // What follows an early return.
+        return /^(?:BlockStatement|SwitchCase)$/.test(parent.type)
+          ? this.surround(node, '', `;${this.ran(node.end)};`)
+          : undefined
+      case 'ForOfStatement':
         return this.wrap(node['right'], 'used', '"array"')
       case 'SwitchStatement':
         return this.among(node['discriminant'], `[${node['cases'].flatMap(({ test }: Node) => this.pure(test) ?? [])}]`)
@@ -107,7 +109,7 @@ case 'ForOfStatement':
   }
 
   /** @returns what belongs at the end of the block */
-private enter(block: Node, parent: Node): string {
+  private enter(block: Node, parent: Node): string {
     // Directives and `super()` must come first.
     if (block['body'][0]?.directive || /\bsuper\s*\(/.test(this.textOf(block))) return ''
     const calls = [`ran(${this.base + block.start})`]
@@ -117,9 +119,10 @@ private enter(block: Node, parent: Node): string {
       for (const [index, given] of (parent['params'] as Node[]).entries())
         if (given.type === 'ObjectPattern') calls.push(`read(arguments[${index}],${keysOf(given)})`)
     // Frameworks catch what a handler throws, and pass little of it on.
-const isBody = FUNCTIONS.test(parent.type) && !block['body'].some(({ type }: Node) => type === 'FunctionDeclaration')
-this.insertions.push([block.start + 1, calls.map(call => `${WATCHER}.${call};`).join('') + (isBody ? 'try{' : '')])
-return isBody ? `}catch($trialError){${WATCHER}.caught($trialError);throw $trialError}` : ''
+    const isBody =
+      FUNCTIONS.test(parent.type) && !block['body'].some(({ type }: Node) => type === 'FunctionDeclaration')
+    this.insertions.push([block.start + 1, calls.map(call => `${WATCHER}.${call};`).join('') + (isBody ? 'try{' : '')])
+    return isBody ? `}catch($trialError){${WATCHER}.caught($trialError);throw $trialError}` : ''
   }
 
   private member(node: Node, parent: Node): void {

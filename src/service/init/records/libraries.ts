@@ -26,8 +26,11 @@ interface Handler {
 }
 
 const REWRITES: readonly (readonly [RegExp, (source: string) => string])[] = [
-// Zod 3 does not say which pattern a string has missed.
-[/\/zod\w*\/(?:lib|v3|dist\/\w+\/v3)\/(?:types\.c?js|index\.mjs)$/, source => source.replace('validation: "regex",', '$& pattern: String(check.regex),')],
+  // Zod 3 does not say which pattern a string has missed.
+  [
+    /\/zod\w*\/(?:lib|v3|dist\/\w+\/v3)\/(?:types\.c?js|index\.mjs)$/,
+    source => source.replace('validation: "regex",', '$& pattern: String(check.regex),'),
+  ],
   [/\/kafkajs\/src\/index\.js$/, source => `${source}\n;${LIBRARIES}.kafkajs(module.exports)`],
   [
     /\/@platformatic\/kafka\/dist\/clients\/consumer\/messages-stream\.js$/,

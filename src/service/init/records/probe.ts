@@ -5,6 +5,7 @@
 import type { Task } from '../../../base/task.ts'
 import { msToUs } from '../../../base/time.ts'
 import { POSTGRES_DATABASE } from '../../databases/postgres-host.ts'
+import { TRIAL_FEEDS } from '../../feeds/trial-feeds.ts'
 import type { EndedStatement, ProbedProcess, ServiceProbe } from '../../probe.ts'
 import { FIRST_ID, idsIn, type Trace, TRACES } from '../../traces.ts'
 import { SERVICE_WATCH } from '../../watch.ts'
@@ -121,9 +122,16 @@ export class Probe implements ServiceProbe {
   private *experiment({ topic }: SearchOptions, experiment: Experiment): Task<Running> {
     const running = (this.running = this.prepared(experiment))
     const { id, watcher } = running
-    const record = this.recordOf(topic, experiment.shape, id)
+    const data = valueAt(experiment.shape, 'value', id) ?? {}
     const { parse } = JSON
-    const fed = record.value.toString()
+    const fed = bytesOf(data).toString()
+    let record: ProbedRecord
+    try {
+      const encoded = TRIAL_FEEDS.in(this.process.outside)?.schemas.encode(topic, 'value', data)
+      record = recordOf(topic, experiment.shape, id, Buffer.from(encoded ?? bytesOf(data)))
+    } catch (error) {
+      return Object.assign(running, { fatal: `its schema refuses the record: ${textOf(error)}` })
+    }
     JSON.parse = (source, reviver) => watcher.parsed(source, () => parse(source, reviver), fed)
     running.cleanups.push(() => void (JSON.parse = parse))
     setGlobal(WATCHER, watcher)
@@ -178,20 +186,6 @@ export class Probe implements ServiceProbe {
     }
   }
 
-  private recordOf(topic: string, shape: Shape, id: number): ProbedRecord {
-    const bytes = (data: unknown): Buffer => Buffer.from(typeof data === 'object' ? JSON.stringify(data) : String(data))
-    const [key, value] = [valueAt(shape, 'key', id), valueAt(shape, 'value', id) ?? {}]
-    const headers = fieldsOf(shape, 'headers').map(([name, path]) => [name, bytes(valueAt(shape, path, id))] as const)
-    return {
-      topic,
-      offset: id - FIRST_PROBED_ID,
-      timestamp: NOW,
-      key: key === undefined ? null : bytes(key),
-      value: bytes(value),
-      headers: Object.fromEntries(headers),
-    }
-  }
-
   /** Gives the outcome to the search, and takes its next experiment. */
   private conclude(running: Running): void {
     const outcome = this.outcomeOf(running)
@@ -216,8 +210,8 @@ export class Probe implements ServiceProbe {
     const refused = statements.find(({ error }) => error !== undefined)?.error?.get('M')
     const caught = watcher.errors.length > 0 ? textOf(watcher.errors[0]) : undefined
     const log = this.watch.log.slice(from.log)
-const logged = log.find(line => LOGGED_ERROR.test(line.slice(0, 120)))
-if (caught === undefined && logged !== undefined) watcher.complained(log.join('\n'))
+    const logged = log.find(line => LOGGED_ERROR.test(line.slice(0, 120)))
+    if (caught === undefined && logged !== undefined) watcher.complained(log.join('\n'))
     const written = statements.filter(({ sql, rows }) => rows > 0 && writtenTable(sql) !== undefined)
     const { previous } = this
     return {
@@ -229,9 +223,9 @@ if (caught === undefined && logged !== undefined) watcher.complained(log.join('\
       neededRows: reader?.needed ?? [],
       missedRows: reader?.missed ?? [],
       coverage: new Set([
- ...watcher.coverage,
- ...statements.flatMap(({ sql, error }) => (error === undefined ? sql.replace(/['\d][^]*/, '') : [])),
-]),
+        ...watcher.coverage,
+        ...statements.flatMap(({ sql, error }) => (error === undefined ? sql.replace(/['\d][^]*/, '') : [])),
+      ]),
       sideEffects: this.sideEffectsOf(running),
       delayMs,
       writes: written.length + this.allSent().length - from.sent,
@@ -272,6 +266,21 @@ if (caught === undefined && logged !== undefined) watcher.complained(log.join('\
 
   private *until(limitMs: number, condition: () => boolean): Task<void> {
     for (let ms = 0; ms < limitMs && !condition(); ms += STEP_MS) yield* this.process.env.sleep(msToUs(STEP_MS)).wait()
+  }
+}
+
+const bytesOf = (data: unknown): Buffer => Buffer.from(typeof data === 'object' ? JSON.stringify(data) : String(data))
+
+function recordOf(topic: string, shape: Shape, id: number, value: Buffer): ProbedRecord {
+  const key = valueAt(shape, 'key', id)
+  const headers = fieldsOf(shape, 'headers').map(([name, path]) => [name, bytesOf(valueAt(shape, path, id))] as const)
+  return {
+    topic,
+    offset: id - FIRST_PROBED_ID,
+    timestamp: NOW,
+    key: key === undefined ? null : bytesOf(key),
+    value,
+    headers: Object.fromEntries(headers),
   }
 }
 

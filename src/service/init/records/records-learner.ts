@@ -6,6 +6,7 @@ import type { Project } from '../project.ts'
 import { FeedCode } from './feed-code.ts'
 import { type Hints, hintsOf } from './hints.ts'
 import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
+import { type Encoding, encodingsOf } from './schemas.ts'
 import { type Change, constant, ID, pathOf, shownPath, text } from './shape.ts'
 
 const MAX_PROBES = 4
@@ -25,14 +26,16 @@ interface Source {
 export const recordsLearner = (source: Source): Learner => new RecordsLearner(source)
 
 class RecordsLearner implements Learner {
+  private readonly source: Source
   private readonly hints: Hints
   private readonly takesRequests: boolean
-  private readonly learned = new Map<string, Learned>()
+  private readonly learned = new Map<string, Learned & { readonly schema: string | undefined }>()
   /** By topic, the surroundings in which it was probed last. */
   private readonly probed = new Map<string, string>()
   private probes = 0
 
   constructor({ project, files }: Source) {
+    this.source = { project, files }
     this.hints = hintsOf(project)
     this.takesRequests = files.some(file => project.text(file)?.includes('MessagePattern'))
   }
@@ -40,20 +43,13 @@ class RecordsLearner implements Learner {
   async propose(draft: Draft, _observed: Observed, run: Run): Promise<Proposal | undefined> {
     const topics = draft.feeds.map(({ topic }) => topic).filter(topic => this.isOpen(topic, draft))
     if (topics.length === 0 || ++this.probes > MAX_PROBES) return undefined
-    const { hints } = this
-    const ideas = this.takesRequests ? [REQUEST] : []
-    const probe = new Probe(
-      topics.map(topic => ({ topic, hints, ideas })),
-      hints,
-    )
-    const writes = this.takesRequests ? [...new Set([...draft.writes, 'replies'])] : draft.writes
-    try {
-      await run({ ...draft, writes }, { given: SERVICE_PROBE.given(probe), settleMs: MAX_PROBE_MS, restarts: true })
-    } finally {
-      probe.close()
+    const encodings = new Map(topics.map(topic => [topic, encodingsOf(this.source.project, this.source.files, topic)]))
+    // JSON first; then the schemas of the project, for topics whose handler does not get along with that.
+    for (let round = -1, left = topics; left.length > 0;) {
+      await this.probe(draft, new Map(left.map(topic => [topic, encodings.get(topic)![round]])), run)
+      round++
+      left = left.filter(topic => this.needsBytes(topic) && round < encodings.get(topic)!.length)
     }
-    for (const [topic, learned] of probe.learned)
-      if (learned.hasEffect || this.learned.get(topic)?.hasEffect !== true) this.learned.set(topic, learned)
     const next = this.applied(draft)
     for (const topic of topics) this.probed.set(topic, surroundingsOf(next))
     const isSame = JSON.stringify(next) === JSON.stringify(draft)
@@ -71,6 +67,46 @@ class RecordsLearner implements Learner {
     return { assumes, lacks: topics.filter(topic => !works(topic)).flatMap(topic => this.lacking(topic)) }
   }
 
+  private async probe(draft: Draft, topics: ReadonlyMap<string, Encoding | undefined>, run: Run): Promise<void> {
+    const { hints, takesRequests } = this
+    const ideas = takesRequests ? [REQUEST] : []
+    const probe = new Probe(
+      [...topics].map(([topic, encoding]) => ({ topic, hints, ideas, fixed: encoding?.fixed })),
+      hints,
+    )
+    // The run's own records are withheld from the handlers. A tombstone with an id fits every schema.
+    const feeds = draft.feeds.map(({ topic }) => {
+      const { schema } = topics.get(topic) ?? {}
+      return { topic, fields: schema === undefined ? {} : { schema, key: 'id => String(id)', value: '() => null' } }
+    })
+    const writes = takesRequests ? [...new Set([...draft.writes, 'replies'])] : draft.writes
+    const { seed: _, ...fields } = draft.fields
+    try {
+      await run(
+        { ...draft, feeds, writes, fields },
+        { given: SERVICE_PROBE.given(probe), settleMs: MAX_PROBE_MS, restarts: true },
+      )
+    } finally {
+      probe.close()
+    }
+    for (const [topic, learned] of probe.learned) {
+      const known = this.learned.get(topic)
+      const schema = topics.get(topic)?.schema
+      const isFurther = schema === undefined || learned.outcome.coverage.size > (known?.outcome.coverage.size ?? 0)
+      if (learned.hasEffect || (known?.hasEffect !== true && isFurther)) this.learned.set(topic, { ...learned, schema })
+    }
+  }
+
+  private needsBytes(topic: string): boolean {
+    const learned = this.learned.get(topic)
+
+    return (
+      learned === undefined ||
+      !learned.hasEffect ||
+      (learned.schema === undefined && learned.outcome.error !== undefined)
+    )
+  }
+
   /** Another learner may have removed what stood in the way, such as a missing table. */
   private isOpen(topic: string, draft: Draft): boolean {
     const learned = this.learned.get(topic)
@@ -83,7 +119,8 @@ class RecordsLearner implements Learner {
     const feeds = draft.feeds.map(feed => {
       const learned = this.learned.get(feed.topic)
       if (learned === undefined) return feed
-      const fields = new FeedCode(learned.shape).fields(learned.rows)
+      const { schema, shape, rows } = learned
+      const fields = { ...(schema && { schema }), ...new FeedCode(shape).fields(rows) }
       return { ...feed, fields: learned.hasEffect ? fields : { ...fields, checked: 'false' } }
     })
     const written = all.flatMap(({ outcome }) =>

@@ -98,7 +98,7 @@ export class Search {
 
   private *attempt(shape: Shape): Steps<Tried> {
     this.experiments++
- this.tried.add(keyOf([...shape]))
+    this.tried.add(keyOf([...shape]))
     const outcome = yield { shape, patienceMs: this.patienceMs }
     for (const path of outcome.reads) this.wanted.add(path)
     this.best ??= { shape, outcome }
@@ -133,12 +133,17 @@ export class Search {
       .filter(path => !shape.has(path) && !demanded.some(([other]) => other === path || isBelow(path, other)))
       .map((path): Change => [path, guess(path, hints)])
     const repairs = [...missing.filter(isNew), ...demanded, ...outcome.neededRows.filter(isNew)]
-    // A list needs an item, or the code for its items does not run.
+    // A list needs an item, or the code for its items does not run. An object needs a field, or its copies are not
+    // recognised.
     const next = changed(shape, repairs)
-    const items = [...next].flatMap(([path, { is }]) =>
-      is === 'list' && !next.has(pathOf(path, 0)) ? [[pathOf(path, 0), guess(pathOf(path, 0), hints)] as const] : [],
-    )
-    return [...repairs, ...items.filter(isNew)]
+    const fillings = [...next].flatMap(([path, { is }]): readonly Change[] => {
+      if (!path.startsWith('value') || [...next.keys()].some(other => isBelow(other, path))) return []
+      if (is === 'list') return [[pathOf(path, 0), guess(pathOf(path, 0), hints)]]
+      return is === 'object' || is === 'json'
+        ? [[pathOf(path, 'id'), text(`${path === 'value' ? 'id' : nameOf(path)}-${ID}`)]]
+        : []
+    })
+    return [...repairs, ...fillings.filter(isNew)]
   }
 
   private mayChange([path, field]: Change): boolean {

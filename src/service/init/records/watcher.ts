@@ -223,8 +223,8 @@ export class Watcher {
 
   private asked(path: Path, name: string): void {
     if (this.methods.has(pathOf(path, name))) return
-this.reads.add(pathOf(path, name))
-this.ran(name)
+    this.reads.add(pathOf(path, name))
+    this.ran(name)
   }
 
   /** Other strings and numbers may equal that of a field by chance. */
