@@ -1,4 +1,5 @@
 /** A PostgreSQL with the tables of one workload. Each trial begins with the same content. */
+import { MAX_TRANSACTIONS } from './process-pool.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import type { Outside, PostgresProcess } from './process.ts'
 import { Processes, type ProcessesState, standingStill } from './processes.ts'
@@ -8,8 +9,8 @@ import { Statements } from './statements.ts'
 import { CREATED_MS } from './data-directory.ts'
 import { EXTENSIONS } from '../../definition.ts'
 
-/** How many transactions can be open at once. */
-export const MAX_TRANSACTIONS = 6
+/** One more for statements outside of transactions, and one for the harness. */
+const PROCESSES = MAX_TRANSACTIONS + 2
 
 type Started = Promise<{ readonly processes: Processes; readonly empty: ProcessesState }>
 
@@ -21,7 +22,7 @@ function startOnce(pglite: PglitePackage, wanted: readonly string[]): Started {
   const extensions = EXTENSIONS.filter(name => wanted.includes(name))
   const known =
     started.get(extensions.join()) ??
-    Processes.start(pglite, MAX_TRANSACTIONS + 1, extensions).then(processes => ({
+    Processes.start(pglite, PROCESSES, extensions).then(processes => ({
       processes,
       empty: processes.take(),
     }))
@@ -68,6 +69,8 @@ export class PostgresDatabase {
   readonly statements: Statements
   /** Wall clock of the server when it ran the latest statement, for queries of the harness. */
   nowMs = CREATED_MS
+  /** A commit without `synchronous_commit` is younger than the next flush of the log. */
+  hasUnsyncedCommit = false
   private migrated: ProcessesState
   /** Rows that migrations insert may have random keys, which must differ. */
   private readonly whileMigrating = standingStill()
@@ -118,6 +121,7 @@ export class PostgresDatabase {
   /** Goes back to the content after the migrations. */
   reset(): void {
     this.nowMs = CREATED_MS
+    this.hasUnsyncedCommit = false
     this.statements.clear()
     this.processes.restore(this.migrated)
   }

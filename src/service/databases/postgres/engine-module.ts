@@ -48,6 +48,10 @@ export interface EngineModule {
   addFunction(code: (at: number, length: number) => number, signature: string): number
   stackSave(): number
   stackRestore(pointer: number): void
+  stringToUTF8OnStack(text: string): number
+  UTF8ToString(at: number): string
+  _GetConfigOption(name: number, mayBeMissing: number, isRestricted: number): number
+  _SetConfigOption(name: number, value: number, context: number, source: number): void
   _PostgresMainLoopOnce(): void
   /** Handles an error of a statement. */
   _PostgresMainLongJmp(): void

@@ -5,6 +5,7 @@
 import { invariant } from '../../../base/assert.ts'
 import type { EngineImports, EngineModule, EngineOptions, FileSystem, ImportedFunction } from './engine-module.ts'
 import { archivesOf } from './extensions.ts'
+import type { Range } from './memory-copies.ts'
 import type { Pglite, PglitePackage } from './pglite-package.ts'
 import { type Instance, type Memory, type Program, webAssembly } from './web-assembly.ts'
 
@@ -14,7 +15,7 @@ export interface Outside {
   clock(): number
   /** A random byte. */
   byte(): number
-  /** The process sleeps for so many milliseconds. */
+  /** The process sleeps for so many milliseconds, where it cannot be suspended. */
   sleep(ms: number): void
   /** The process asks for a signal after `ms`, which replaces an earlier request; 0: no signal. */
   alarm(ms: number): void
@@ -41,11 +42,11 @@ export interface BootOptions {
 
 export class PostgresProcess {
   outside: Outside
-  /** What happens when the process waits for another one. */
-  onWait: () => void = () => {}
+  /** What happens when the process waits for another one, or sleeps for `ms`. */
+  onWait: (ms?: number) => void = () => {}
   memory!: Memory
-  /** As clients and `pg_locks` see it. */
-  id = 0
+  /** Addresses of its process id: that of `pg_backend_pid()`, and those of `pg_locks` and `pg_stat_activity`. */
+  idAddresses: readonly number[] = []
   /** Address of the latch with which other processes wake this one. */
   latch = 0
   private exports!: Instance['exports']
@@ -100,7 +101,6 @@ export class PostgresProcess {
     process.onClock = undefined
     process.module = process.pglite.Module
     process.takeSocket()
-    process.id = process.read(process.addressOf('MyProcPid'))
     process.latch = process.read(process.addressOf('MyLatch'))
     return process
   }
@@ -118,6 +118,30 @@ export class PostgresProcess {
   get memoryEnd(): number {
     const pointer = (this.exports['emscripten_get_sbrk_ptr'] as () => number)()
     return this.read(pointer)
+  }
+
+  /** The part of the stack that no statement needs before it begins. */
+  get freeStack(): Range {
+    const start = this.addressOf('__heap_base') - STACK_SIZE
+    return [start, this.module.stackSave() - start]
+  }
+
+  /** The value of a setting, in its base unit. Works in any state of a transaction. */
+  setting(name: string): string {
+    const { module } = this
+    return this.withTexts([name], at => module.UTF8ToString(module._GetConfigOption(at, 1, 0)))
+  }
+
+  /** Sets a setting of our own, whose name has a dot. */
+  setCustom(name: string, value: string): void {
+    this.withTexts([name, value], (...at) => this.module._SetConfigOption(at[0]!, at[1]!, PGC_USERSET, PGC_S_SESSION))
+  }
+
+  private withTexts<T>(texts: readonly string[], use: (...addresses: number[]) => T): T {
+    const stack = this.module.stackSave()
+    const result = use(...texts.map(text => this.module.stringToUTF8OnStack(text)))
+    this.module.stackRestore(stack)
+    return result
   }
 
   read(address: number): number {
@@ -145,9 +169,10 @@ export class PostgresProcess {
   /** The process takes signals only if it has the id that Emscripten gives to all. */
   private signal(deliver: () => void): void {
     const own = this.addressOf('MyProcPid')
+    const id = this.read(own)
     this.write(own, COMMON_ID)
     deliver()
-    this.write(own, this.id)
+    this.write(own, id)
   }
 
   /** Ends the statement with an error, while it waits. */
@@ -187,7 +212,8 @@ export class PostgresProcess {
    */
   handleAtOnce(messages: Uint8Array): Uint8Array {
     let waits = 0
-    this.onWait = () => {
+    this.onWait = ms => {
+      if (ms !== undefined) return this.outside.sleep(ms)
       invariant(++waits <= MAX_WAITS, 'PostgreSQL waits, although its statement is cancelled')
       this.cancel()
     }
@@ -234,8 +260,7 @@ export class PostgresProcess {
     })
     // See `withWaitHook`. Afterwards the process looks at its latch again.
     replace(env, '__syscall_poll', (_events: number, _count: number, ms: number) => {
-      if (ms < 0) this.onWait()
-      else this.outside.sleep(ms)
+      if (ms !== 0) this.onWait(ms < 0 ? undefined : ms)
       return 0
     })
     replace(wasi, 'clock_time_get', (_clock: number, _precision: bigint, at: number) => {
@@ -264,6 +289,9 @@ export class PostgresProcess {
   }
 }
 
+const STACK_SIZE = 8 * 1024 * 1024
+const PGC_USERSET = 6
+const PGC_S_SESSION = 13
 const COMMON_ID = 42
 const SIGUSR1 = 10
 const HANDLER_SIZE = 20

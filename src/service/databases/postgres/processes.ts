@@ -12,6 +12,7 @@ import { carry, MemoryCopy, others, type Range } from './memory-copies.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import { queryMessage } from './protocol.ts'
 import { type BootOptions, type Outside, PostgresProcess } from './process.ts'
+import { SIGNAL_FUNCTIONS } from './session-signals.ts'
 import { signalHandlersOf, withWaitHook } from './wait-hook.ts'
 import { webAssembly } from './web-assembly.ts'
 
@@ -26,12 +27,15 @@ const SETTINGS = [
 /** For functions in PL/pgSQL, and for text search. */
 const LIBRARIES = ['plpgsql', 'dict_snowball']
 
-const FIRST_ID = 100
+/** A number that memory holds for no other reason, so that its copies can be found. */
+const FIRST_ID = 0x3a5c_7100
 
 /** First numbers of the two areas of shared memory. */
 const SEGMENT = 679_834_894
 const CONTROL = 0x9a50_3d32
 const CONTROL_SIZE = 8_192
+/** In TransamVariablesData, behind nextOid and oidCount. */
+const NEXT_XID_OFFSET = 8
 
 /** A clock that is frozen, and random bytes that are the same each time. */
 export const standingStill = (): Outside => {
@@ -90,7 +94,9 @@ export class Processes {
     processes.add(first, extensions)
     processes.shared = findShared(first)
     processes.files = new FileImages(first.files, DATA_DIRECTORY)
+    first.handle(queryMessage(SIGNAL_FUNCTIONS))
     while (processes.all.length < count) await processes.startNext(common, readings)
+    processes.findIds()
     return processes
   }
 
@@ -130,6 +136,22 @@ export class Processes {
     process.write(process.addressOf('MyProcPid'), FIRST_ID + this.all.length)
   }
 
+  private findIds(): void {
+    const [start, length] = this.shared[0]!
+    const numbers = new Uint32Array(this.current.memory.buffer, start, length >>> 2)
+    for (const [index, process] of this.all.entries()) {
+      const found = [process.addressOf('MyProcPid')]
+      for (let at = -1; (at = numbers.indexOf(FIRST_ID + index, at + 1)) >= 0;) found.push(start + 4 * at)
+      process.idAddresses = found
+    }
+  }
+
+  /** Gives the process the id of the session that it serves, or with `undefined` its own. */
+  rename(process: PostgresProcess, id = FIRST_ID + this.all.indexOf(process)): void {
+    this.use(process)
+    for (const address of process.idAddresses) process.write(address, id)
+  }
+
   private isUnregistered(process: PostgresProcess): boolean {
     return process.read(process.addressOf('MyProc')) === 0
   }
@@ -160,7 +182,8 @@ export class Processes {
 
   takeOwn(process: PostgresProcess, copy: MemoryCopy = new MemoryCopy()): OwnState {
     const end = process.memoryEnd
-    return { memory: copy.take(process.memory, others(this.shared, end)), end, streams: takeStreams(process.files) }
+    const own = others([process.freeStack, ...this.shared], end)
+    return { memory: copy.take(process.memory, own), end, streams: takeStreams(process.files) }
   }
 
   placeOwn(process: PostgresProcess, { memory, end, streams }: OwnState): void {
@@ -168,6 +191,12 @@ export class Processes {
     new Uint8Array(process.memory.buffer).fill(0, end, Math.max(end, process.memoryEnd))
     memory.restore(process.memory)
     restoreStreams(process.files, streams)
+  }
+
+  /** The next transaction that writes gets it. */
+  get nextTransactionId(): number {
+    const { current } = this
+    return current.read(current.read(current.addressOf('TransamVariables')) + NEXT_XID_OFFSET)
   }
 
   /** Whether another process has woken this one, which waits. */

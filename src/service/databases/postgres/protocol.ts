@@ -44,7 +44,11 @@ export function errorMessage(severity: 'ERROR' | 'FATAL', code: string, text: st
   return message('E', `S${severity}`, `V${severity}`, `C${code}`, `M${text}`, Uint8Array.of(0))
 }
 
-/** Fields of an error, by their letter: `C` is the code, `M` the text. */
+/** What PostgreSQL has completed, such as `INSERT 0 1`. */
+export const commandTags = (messages: readonly Message[]): string[] =>
+  messages.flatMap(({ type, bytes }) => (type === 'C' ? [textsOf(bytes, 5)[0]!] : []))
+
+/** Fields of an error or a notice, by their letter: `C` is the code, `M` the text. */
 export function errorFields({ bytes }: Message): ReadonlyMap<string, string> {
   return new Map(textsOf(bytes, 5).map(field => [field.slice(0, 1), field.slice(1)]))
 }

@@ -1,50 +1,67 @@
 /**
  * The database as a process of the simulation, on port 5432 of its machine. What was committed outlives the process.
- * All else ends with it: sessions, open transactions and locks.
+ * All else ends with it: sessions, open transactions, locks and the rows of unlogged tables.
  */
 import type { Task } from '../../../base/task.ts'
+import { msToUs } from '../../../base/time.ts'
 import { TrialError } from '../../../base/trial-error.ts'
 import type { Env, Timer } from '../../../env/env.ts'
+import { Catalog } from './catalog.ts'
 import type { PostgresDatabase } from './database.ts'
 import type { PostgresProcess } from './process.ts'
-import { errorFields, message, queryMessage, splitMessages, textsOf } from './protocol.ts'
+import { ProcessPool } from './process-pool.ts'
+import { commandTags, errorFields, errorMessage, type Message, message, splitMessages, textsOf } from './protocol.ts'
 import { ServerOutside } from './server-outside.ts'
 import { Session } from './session.ts'
+import { maySignal, SESSIONS_SETTING, signalIn } from './session-signals.ts'
+import { type Fatal, SessionTimeout } from './session-timeout.ts'
 import type { Signal, Statements } from './statements.ts'
 import type { Unit } from './units.ts'
 
 export const POSTGRES_PORT = 5432
 
-/** Statements outside of a transaction that only read. */
+/** Statements outside of a transaction that only read, unless they call a function. */
 const ONLY_READS =
   /^\s*(?:select|show|set|reset|begin|start|rollback|abort|listen|unlisten|discard|explain|values|table)\b/i
 const COMMITS = /^\s*(?:commit|end)\b/i
+const NEVER_WAITS = /^\s*(?:begin|start transaction|rollback)[\w\s]*;?\s*$/i
+const SLEEPS = /pg_sleep/i
+const UNSYNCED = /synchronous_commit\W+(?:to\W+)?(?:off|false|no|0)\b/i
 /** From when a commit is durable until the client is told. */
 const TELL_US = { least: 50, range: 500 }
 /** tcp_keepalives_idle, as operators set it: the locks of a client without power are free soon. */
 const IDLE_US = 10_000_000
-const LONGEST_WAIT_US = 30_000_000
+/** Three times wal_writer_delay: so long a commit without `synchronous_commit` may be lost. */
+const UNSYNCED_US = 600_000
 const LOG = 'postgres/wal'
-const NOTIFIES = /notify/i
 /** What the database answers to a statement that has changed rows. */
 const HAS_CHANGED = /^(?:INSERT 0|UPDATE|DELETE|MERGE|COPY) [1-9]/
+const TERMINATED: Fatal = { code: '57P01', text: 'terminating connection due to administrator command' }
 
 interface Running {
   readonly session: Session
   readonly unit: Unit
   readonly isCommit: boolean
+  /** How many units of the server ran before it. */
+  readonly missing: number
+  /** It has got a transaction id, as writes need one. */
+  hasWritten: boolean
+  readonly isUnsynced: boolean
+  sleep?: Timer
 }
 
 export class PostgresServer {
   private readonly env: Env
   private readonly changed: () => void
   private readonly database: PostgresDatabase
-  private readonly sessions = new Set<Session>()
+  private readonly sessions = new Map<Session, SessionTimeout>()
   private readonly outsides: ReadonlyMap<PostgresProcess, ServerOutside>
+  private readonly pool: ProcessPool
+  private readonly catalog: Catalog
   /** The unit that each process runs. */
   private readonly running = new Map<PostgresProcess, Running>()
   private readonly greeting: Uint8Array
-  private watch: Timer | undefined = undefined
+  private flush: Timer | undefined = undefined
   private opened = 0
   private told = 0
 
@@ -53,22 +70,26 @@ export class PostgresServer {
     this.env = env
     this.changed = changed
     this.database = database
-    const { statements, forClients } = database
+    const { statements, forClients, processes } = database
     this.outsides = new Map(
       forClients.map((process, index) => [process, new ServerOutside(env, index, () => this.signal(process, 'alarm'))]),
     )
+    this.pool = new ProcessPool(env, processes, forClients, (process, messages) => this.run(process, messages))
     if (!isFirst) {
       statements.endWaiting(process => this.outsides.get(process)!)
       for (const process of forClients) {
         // The alarm for which it had asked has ended with the server, and it would ask for no other.
         statements.alarmLater(process)
-        this.clean(process)
+        this.pool.clean(process)
       }
     }
+    this.catalog = new Catalog(database)
+    if (!isFirst && env.incarnation > 0) this.recover()
     this.greeting = forClients[0]!.greet()
     env.network.listen(POSTGRES_PORT, connection => {
       connection.keepAlive?.(IDLE_US)
-      this.sessions.add(new Session(++this.opened, this, connection))
+      const session = new Session(++this.opened, this, this.catalog, connection)
+      this.sessions.set(session, new SessionTimeout(env, error => this.terminate(session, error)))
     })
   }
 
@@ -76,7 +97,18 @@ export class PostgresServer {
     return this.database.statements
   }
 
-  /** Lets a client in. Its number stands for a process id, with which it can cancel statements. */
+  private recover(): void {
+    if (this.database.hasUnsyncedCommit)
+      throw new TrialError(
+        'config',
+        'PostgreSQL crashed right after a commit with synchronous_commit = off: a real server may lose that commit, ' +
+          'and a trial cannot take it back',
+        'set synchronous_commit = on, at least for rows whose Kafka offsets are committed',
+      )
+    this.catalog.emptyUnloggedTables()
+  }
+
+  /** Lets a client in. Its number is its process id. */
   greet(session: Session): void {
     const id = Buffer.alloc(8)
     id.writeInt32BE(session.id)
@@ -91,37 +123,29 @@ export class PostgresServer {
 
   /** Begins all work for which there is a process. */
   work(): void {
-    for (const session of this.sessions) {
-      if (!session.hasWork) continue
-      if (!this.provide(session)) {
-        this.watch ??= this.env.timer(LONGEST_WAIT_US, () => this.refuseStandstill())
-        continue
-      }
-      session.isBusy = true
+    for (const [session, timeout] of this.sessions) {
+      if (!session.hasWork || timeout.expireIfDue() || !this.pool.provide(session)) continue
       const unit = session.next()
       if (this.isCommit(session, unit)) this.env.spawn('commit', this.commit(session, unit))
       else this.begin(session, unit)
     }
   }
 
-  /** Sessions that keep their process permanently, as with LISTEN, can leave none for the others. */
-  private refuseStandstill(): void {
-    this.watch = undefined
-    const sessions = [...this.sessions]
-    const keepers = sessions.filter(one => one.isBound && !one.isBusy && !one.isInTransaction)
-    const { length } = this.database.forClients
-    if (keepers.length < length || !sessions.some(one => one.hasWork && one.process === undefined)) return
-    throw new TrialError(
-      'config',
-      `${length} sessions keep PostgreSQL for themselves, and no other can work`,
-      'LISTEN, advisory locks and temporary tables need a session of their own; use fewer of them, or fewer workers',
-    )
-  }
-
   /** A client asks for the end of a statement of another session. */
   cancel(id: number): void {
-    const session = [...this.sessions].find(one => one.id === id)
-    if (session?.process !== undefined) this.signal(session.process, 'cancel')
+    const process = this.sessionOf(id)?.process
+    if (process !== undefined) this.signal(process, 'cancel')
+  }
+
+  private sessionOf(id: number): Session | undefined {
+    return [...this.sessions.keys()].find(one => one.id === id)
+  }
+
+  private terminate(session: Session | undefined, { code, text }: Fatal): void {
+    if (session === undefined) return
+    session.send(errorMessage('FATAL', code, text))
+    session.close()
+    this.cancel(session.id)
   }
 
   private isCommit({ status, hasEffects }: Session, { statements }: Unit): boolean {
@@ -142,64 +166,114 @@ export class PostgresServer {
 
   private begin(session: Session, unit: Unit, isCommit = false): void {
     const process = session.process!
-    const mayWait = [...this.sessions].some(
-      other =>
-        other !== session && (other.isInTransaction || other.isBound || this.statements.isWaiting(other.process)),
-    )
-    this.running.set(process, { session, unit, isCommit })
-    const bytes = Buffer.concat([...session.missing, unit.bytes])
-    this.settle(process, this.statements.begin(process, bytes, this.outsides.get(process)!, mayWait))
+    const timeout = this.sessions.get(session)!
+    if (timeout.expireIfDue()) {
+      session.isBusy = false
+      return this.end(session)
+    }
+    if (!session.isInTransaction) timeout.beginsTransaction()
+    const sql = [...unit.statements, this.catalog.routines].join(';')
+    if (maySignal(sql)) process.setCustom(SESSIONS_SETTING, [...this.sessions.keys()].map(({ id }) => id).join())
+    const missing = session.takeMissing()
+    const isUnsynced = isCommit && (UNSYNCED.test(sql) || process.setting('synchronous_commit') === 'off')
+    this.running.set(process, { session, unit, isCommit, missing: missing.length, hasWritten: false, isUnsynced })
+    const takesNoLock = missing.length === 0 && NEVER_WAITS.test(unit.statements.join(';'))
+    const mayWait = SLEEPS.test(sql) || (!takesNoLock && this.othersHaveLocks(session))
+    const bytes = Buffer.concat([...missing, unit.bytes])
+    this.advance(process, outside => this.statements.begin(process, bytes, outside, mayWait))
   }
 
-  /** `answer` undefined: the unit waits for a lock. */
-  private settle(process: PostgresProcess, answers: Uint8Array | undefined): void {
-    if (answers !== undefined) {
-      const { session, unit, isCommit } = this.running.get(process)!
-      const answer = withoutUnits(answers, session.missing.length)
-      session.missing = []
-      this.running.delete(process)
-      session.note(unit, answer)
-      this.observe(session, unit, answer)
-      if (isCommit && !session.isInTransaction && hasCommitted(answer))
-        this.env.observe({ kind: 'database-commit', phase: 'durable', client: session.connection.peer })
-      const outside = this.outsides.get(process)!
-      this.database.nowMs = outside.latest
-      const slept = outside.takeSleep()
-      const delay = slept + TELL_US.least + (this.env.draw('postgres-tell', ++this.told) % TELL_US.range)
-      this.env.timer(delay, () => this.finish(session, unit, answer))
-    }
+  private othersHaveLocks(session: Session): boolean {
+    return [...this.sessions.keys()].some(
+      other => other !== session && (other.mayHaveLocks || this.statements.isWaiting(other.process)),
+    )
+  }
+
+  /** Lets a process work on its unit until it ends or waits, and then those that it has woken. */
+  private advance(process: PostgresProcess, step: (outside: ServerOutside) => Uint8Array | undefined): void {
+    const running = this.running.get(process)!
+    const { processes } = this.database
+    running.sleep?.cancel()
+    const before = processes.nextTransactionId
+    const answers = step(this.outsides.get(process)!)
+    running.hasWritten ||= processes.nextTransactionId !== before
+    if (answers === undefined) this.suspend(process, running)
+    else this.settle(process, running, withoutUnits(answers, running.missing))
     this.wakeNext()
+  }
+
+  private suspend(process: PostgresProcess, running: Running): void {
+    this.sessions.get(running.session)!.arm(process, 'waiting')
+    const ms = this.statements.sleepsMs(process)
+    // If it woke up a microsecond early by its own clock, it would sleep for the whole time again.
+    if (ms !== undefined) running.sleep = this.env.timer(msToUs(ms + 1), () => this.resume(process))
+  }
+
+  private settle(process: PostgresProcess, running: Running, answer: Uint8Array): void {
+    const { session, unit, isCommit, hasWritten } = running
+    const { messages } = splitMessages(answer)
+    const wasIdle = !session.isInTransaction
+    this.running.delete(process)
+    if (session.hasLent) refuseLostSequence(messages)
+    session.note(unit, answer)
+    this.sessions.get(session)!.arm(process, session.isInTransaction ? 'idle in transaction' : 'idle')
+    this.observe(session, unit, messages)
+    const isDurable = (isCommit || (wasIdle && hasWritten)) && !session.isInTransaction && hasCommitted(messages)
+    if (isDurable) {
+      this.env.observe({ kind: 'database-commit', phase: 'durable', client: session.connection.peer })
+      if (running.isUnsynced || process.setting('synchronous_commit') === 'off') this.flushLater()
+    }
+    const outside = this.outsides.get(process)!
+    this.database.nowMs = outside.latest
+    const delay = outside.takeSleep() + TELL_US.least + (this.env.draw('postgres-tell', ++this.told) % TELL_US.range)
+    const hasChanged = (isDurable && !isCommit) || commandTags(messages).some(tag => HAS_CHANGED.test(tag))
+    this.env.timer(delay, () => this.finish(session, messages, hasChanged))
+  }
+
+  private flushLater(): void {
+    this.database.hasUnsyncedCommit = true
+    this.flush?.cancel()
+    this.flush = this.env.timer(UNSYNCED_US, () => void (this.database.hasUnsyncedCommit = false))
   }
 
   /** Continues a statement that waited for a lock, if the lock has become free. */
   private wakeNext(): void {
     const process = this.database.forClients.find(one => this.statements.isWoken(one))
-    if (process !== undefined) this.settle(process, this.statements.resume(process, this.outsides.get(process)!))
+    if (process !== undefined) this.resume(process)
   }
 
-  private finish(session: Session, unit: Unit, answer: Uint8Array): void {
+  private resume(process: PostgresProcess, signal?: Signal): void {
+    this.advance(process, outside => this.statements.resume(process, outside, signal))
+  }
+
+  private finish(session: Session, messages: readonly Message[], hasChanged: boolean): void {
+    for (const { kind, id } of messages.flatMap(one => signalIn(one) ?? [])) {
+      if (kind === 'cancel') this.cancel(id)
+      else this.terminate(this.sessionOf(id), TERMINATED)
+    }
     session.isBusy = false
     // The client knows already that it may send rows.
-    const { messages } = splitMessages(answer)
-    session.send(Buffer.concat(messages.flatMap(one => (one.type === 'G' ? [] : [one.bytes]))))
-    if (messages.some(one => one.type === 'C' && HAS_CHANGED.test(textsOf(one.bytes, 5)[0]!))) this.changed()
+    const sent = messages.filter(one => one.type !== 'G' && signalIn(one) === undefined)
+    session.send(Buffer.concat(sent.map(({ bytes }) => bytes)))
+    if (hasChanged) this.changed()
     if (session.isClosed) this.end(session)
     else if (session.isLeaving) session.close()
-    // A session that listens may have missed something while it was busy.
-    const mayNotify = session.isListening || unit.statements.some(sql => !ONLY_READS.test(sql) || NOTIFIES.test(sql))
-    if (!session.isInTransaction && mayNotify) this.notifyListeners()
+    // Any statement may have notified, and a session that listens may have missed something while it was busy.
+    if (!session.isInTransaction) this.notifyListeners()
     this.work()
   }
 
   private signal(process: PostgresProcess, signal: Signal): void {
-    if (this.statements.isWaiting(process))
-      this.settle(process, this.statements.resume(process, this.outsides.get(process)!, signal))
+    const session = this.running.get(process)?.session
+    if (signal === 'alarm' && session !== undefined && this.sessions.get(session)!.expireIfDue())
+      return this.statements.alarmLater(process)
+    if (this.statements.isWaiting(process)) this.resume(process, signal)
     else if (signal === 'alarm') this.statements.alarmLater(process)
   }
 
   /** Sends what others have notified. PostgreSQL knows which sessions listen. */
   private notifyListeners(): void {
-    for (const session of this.sessions) {
+    for (const session of this.sessions.keys()) {
       const { process } = session
       if (!session.isListening || session.isBusy || session.isInTransaction || process === undefined) continue
       this.statements.tell(process)
@@ -208,44 +282,21 @@ export class PostgresServer {
     }
   }
 
-  /** Gives the session a process: a free one, or that of a session which needs none now. */
-  private provide(session: Session): boolean {
-    if (session.process !== undefined) return true
-    const { forClients } = this.database
-    const taken = new Map([...this.sessions].map(one => [one.process, one]))
-    const process = forClients.find(one => !taken.has(one)) ?? forClients.find(one => taken.get(one)!.canLend)
-    if (process === undefined) return false
-    const lender = taken.get(process)
-    if (lender !== undefined) {
-      lender.process = undefined
-      this.clean(process)
-    }
-    session.process = process
-    session.missing = session.restored()
-    return true
-  }
-
   private end(session: Session): void {
+    this.sessions.get(session)?.cancel()
     if (!this.sessions.delete(session)) return
-    if (session.process !== undefined) this.clean(session.process)
+    this.pool.release(session)
     this.wakeNext()
     this.work()
   }
 
-  /** Ends the transaction, and forgets all that a session has set. */
-  private clean(process: PostgresProcess): void {
-    // After an error, PostgreSQL ignores everything up to a Sync.
-    this.run(process, message('S'))
-    for (const sql of ['rollback', 'discard all']) this.run(process, queryMessage(sql))
-  }
-
   private run(process: PostgresProcess, messages: Uint8Array): Uint8Array {
-    return this.statements.begin(process, messages, this.outsides.get(process)!, false)!
+    return this.statements.runOwn(process, messages, this.outsides.get(process)!)
   }
 
-  private observe({ connection }: Session, { statements }: Unit, answer: Uint8Array): void {
+  private observe({ connection }: Session, { statements }: Unit, messages: readonly Message[]): void {
     if (!this.env.isTraced) return
-    const results = splitMessages(answer).messages.flatMap(one =>
+    const results = messages.flatMap(one =>
       one.type === 'C' ? [textsOf(one.bytes, 5)[0]!] : one.type === 'E' ? [errorFields(one).get('M') ?? 'error'] : [],
     )
     for (const [index, sql] of statements.entries())
@@ -254,10 +305,19 @@ export class PostgresServer {
 }
 
 /** A COMMIT after an error is answered with ROLLBACK. */
-const hasCommitted = (answer: Uint8Array): boolean =>
-  !splitMessages(answer).messages.some(
-    ({ type, bytes }) => type === 'E' || (type === 'C' && textsOf(bytes, 5)[0] === 'ROLLBACK'),
+const hasCommitted = (messages: readonly Message[]): boolean =>
+  !messages.some(({ type }) => type === 'E') && !commandTags(messages).includes('ROLLBACK')
+
+/** The error would be ours, not the service's. */
+function refuseLostSequence(messages: readonly Message[]): void {
+  const errors = messages.filter(({ type }) => type === 'E').map(errorFields)
+  if (!errors.some(fields => fields.get('C') === '55000' && /^(?:curr|last)val/.test(fields.get('M') ?? ''))) return
+  throw new TrialError(
+    'config',
+    'a session asked for currval or lastval of an earlier transaction, which a trial forgets when many are open',
+    'ask in the same transaction, or use INSERT ... RETURNING',
   )
+}
 
 /** Drops the responses to the first units. */
 function withoutUnits(answers: Uint8Array, count: number): Uint8Array {

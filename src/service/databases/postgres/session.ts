@@ -1,9 +1,22 @@
 /** One connection of a client, and the state that PostgreSQL keeps for it. */
 import { type Chunk, chunkFrame, type Connection } from '../../../env/network.ts'
+import type { Catalog } from './catalog.ts'
 import type { PostgresProcess } from './process.ts'
-import { type Message, message, queryMessage, splitMessages, textsOf } from './protocol.ts'
+import { commandTags, type Message, message, queryMessage, splitMessages, textsOf } from './protocol.ts'
+import type { PostgresRow } from './rows.ts'
 import type { PostgresServer } from './server.ts'
-import { bindsSession, setStatement, settingsIn, settingsOfOptions } from './session-state.ts'
+import {
+  BOUND_QUERY,
+  customSettingsIn,
+  defaultStatement,
+  mayBind,
+  maySet,
+  PREPARED_QUERY,
+  setStatement,
+  type Setting,
+  settingsOfOptions,
+  settingsQuery,
+} from './session-state.ts'
 import { type Preparation, type Unit, UnitReader } from './units.ts'
 
 /** Codes in the place of a protocol version. */
@@ -16,7 +29,9 @@ const NO_SETTINGS: ReadonlySet<string> = new Set(['user', 'database', 'replicati
 
 /** Type of the response to a Parse message. */
 const PARSED = '1'
-const LISTENS = /(?:^|;)\s*listen\b/i
+const BEGINS = /(?:^|[;/\n])\s*(?:begin|start)\b/i
+/** Statements that take no lock. */
+const WITHOUT_LOCKS = /^(?:BEGIN|START TRANSACTION|SET|SHOW)$/
 /** What PostgreSQL answers to statements that leave nothing to commit. */
 const WITHOUT_EFFECT = /^(?:BEGIN|START TRANSACTION|SET|SHOW|(?:SELECT|UPDATE|DELETE|INSERT 0) 0)$/
 
@@ -26,32 +41,44 @@ export class Session {
   /** It can be lent to another session between two transactions. */
   process: PostgresProcess | undefined = undefined
   /** What its process must run before the next unit, to know settings and prepared statements. */
-  missing: readonly Uint8Array[] = []
+  private missing: readonly Uint8Array[] = []
+  /** Statements that bring back its defaults after a RESET. */
+  private defaultsDue: string[] = []
   /** `I`: no transaction is open. */
   status = 'I'
   /** The open transaction has found or changed something. That of a worker that polls an empty table has not. */
   hasEffects = false
+  /** The open transaction has done more than begin. */
+  private hasLocks = false
+  /** Command tags of the open transaction. */
+  private tags: string[] = []
   /** The client has sent no Sync after its latest messages, so their transaction is open too. */
   private lacksSync = false
   /** A unit of work has begun, and its response is not sent yet. */
   isBusy = false
   isClosed = false
-  /** It must keep its process. */
-  isBound = false
   isListening = false
+  /** It has lost what cannot be restored: the values of `currval`. */
+  hasLent = false
+  /** It must keep its process, for what exists only there; `maybe`: PostgreSQL has not been asked yet. */
+  private bound: 'yes' | 'no' | 'maybe' = 'no'
+  /** The running unit may open a transaction. */
+  private isOpening = false
   private readonly server: PostgresServer
+  private readonly catalog: Catalog
   private readonly reader = new UnitReader(bytes => this.send(bytes))
   private readonly units: Unit[] = []
   private first: Uint8Array = new Uint8Array()
   private hasStarted = false
-  /** Statements that set what is not the default. */
-  private readonly settings: string[] = []
-  /** Those of the open transaction, which it may take back. */
-  private newSettings: string[] = []
+  private defaults: readonly Setting[] = []
+  /** What another process needs to be like its own; undefined: PostgreSQL must be asked. */
+  private settings: readonly Setting[] | undefined = []
+  private readonly customSettings = new Set<string>()
   /** Parse messages of the statements with a name, which live as long as the session. */
   private readonly prepared = new Map<string, Message>()
 
-  constructor(id: number, server: PostgresServer, connection: Connection) {
+  constructor(id: number, server: PostgresServer, catalog: Catalog, connection: Connection) {
+    this.catalog = catalog
     this.id = id
     this.server = server
     this.connection = connection
@@ -74,6 +101,8 @@ export class Session {
   }
 
   next(): Unit {
+    this.isBusy = true
+    this.isOpening = this.wantsToKeepProcess
     return this.units.shift()!
   }
 
@@ -81,15 +110,44 @@ export class Session {
     return this.status !== 'I' || this.lacksSync
   }
 
-  /** No transaction and no other state depends on the process. */
-  get canLend(): boolean {
-    return !this.isBusy && !this.isBound && !this.isInTransaction
+  /** A transaction or other state depends on the process. */
+  get keepsProcess(): boolean {
+    return this.isInTransaction || this.isOpening || this.bound !== 'no'
   }
 
-  /** Units that make a process like the one that the session had. */
-  restored(): readonly Uint8Array[] {
+  /** Its next unit may open a transaction, or bind the session. */
+  get wantsToKeepProcess(): boolean {
+    return this.units[0]!.statements.some(sql => BEGINS.test(sql) || mayBind(sql))
+  }
+
+  /** Others may have to wait for it. */
+  get mayHaveLocks(): boolean {
+    return this.hasLocks || this.lacksSync || this.bound !== 'no'
+  }
+
+  /** Makes a process like the one that the session had. */
+  takes(process: PostgresProcess): void {
+    this.process = process
     const prepared = [...this.prepared.values()].map(({ bytes }) => Buffer.concat([bytes, message('S')]))
-    return [...this.settings.map(queryMessage), ...prepared]
+    this.missing = [...this.settings!.map(one => queryMessage(setStatement(one))), ...prepared]
+  }
+
+  /** Learns from its idle process what statements may have changed. */
+  readState(query: (sql: string) => readonly PostgresRow[]): void {
+    if (this.bound === 'maybe') this.bound = query(BOUND_QUERY)[0]!['bound'] === true ? 'yes' : 'no'
+    this.isListening &&= this.bound === 'yes'
+    if (this.bound === 'yes' || this.settings !== undefined) return
+    for (const sql of this.defaultsDue.splice(0)) query(sql)
+    this.settings = query(settingsQuery(this.customSettings)).map(({ name, value }) => [String(name), String(value)])
+    const names = query(PREPARED_QUERY).map(({ name }) => name)
+    for (const name of this.prepared.keys()) if (!names.includes(name)) this.prepared.delete(name)
+  }
+
+  /** Takes the units that must run before the next one. */
+  takeMissing(): readonly Uint8Array[] {
+    const missing = [...this.missing, ...this.defaultsDue.splice(0).map(queryMessage)]
+    this.missing = []
+    return missing
   }
 
   send(bytes: Uint8Array): void {
@@ -110,18 +168,24 @@ export class Session {
     const ready = messages.findLast(({ type }) => type === 'Z')
     this.lacksSync = ready === undefined
     if (ready !== undefined) this.status = String.fromCharCode(ready.bytes[5]!)
-    const completed = messages.filter(({ type }) => type === 'C').map(({ bytes }) => textsOf(bytes, 5)[0]!)
-    this.hasEffects = this.isInTransaction && (this.hasEffects || completed.some(tag => !WITHOUT_EFFECT.test(tag)))
+    const completed = commandTags(messages)
+    const { isInTransaction, tags } = this
+    this.isOpening = false
+    this.hasEffects = isInTransaction && (this.hasEffects || completed.some(tag => !WITHOUT_EFFECT.test(tag)))
+    this.hasLocks = isInTransaction && (this.hasLocks || prepares.length > 0 || !isWithoutLocks(statements, completed))
     this.notePrepared(prepares, messages.filter(({ type }) => type === PARSED).length)
-    for (const sql of statements) {
-      if (bindsSession(sql)) this.isBound = true
-      if (LISTENS.test(sql)) this.isListening = true
+    this.isListening ||= completed.includes('LISTEN')
+    const sql = [...statements, this.catalog.routines].join(';')
+    if (this.bound === 'yes' || mayBind(sql)) this.bound = 'maybe'
+    if (maySet(sql)) {
+      this.settings = undefined
+      for (const name of customSettingsIn(sql)) this.customSettings.add(name)
     }
-    if (!messages.some(({ type }) => type === 'E')) this.newSettings.push(...statements.flatMap(settingsIn))
-    if (this.isInTransaction) return
-    const end = messages.findLast(({ type }) => type === 'C')
-    if (end === undefined || textsOf(end.bytes, 5)[0] !== 'ROLLBACK') this.settings.push(...this.newSettings)
-    this.newSettings = []
+    tags.push(...completed)
+    if (isInTransaction) return
+    if (tags.some(tag => tag === 'RESET' || tag === 'DISCARD ALL'))
+      this.defaultsDue = this.defaults.map(defaultStatement)
+    this.catalog.update(tags.splice(0))
   }
 
   /** `parsed`: how many Parse messages have succeeded. */
@@ -164,13 +228,20 @@ export class Session {
     }
     this.hasStarted = true
     const texts = textsOf(request, 8)
+    const asked: Setting[] = []
+    let user = ''
     for (let at = 0; texts[at]; at += 2) {
-      const name = texts[at]!
-      if (name === 'options') this.settings.push(...settingsOfOptions(texts[at + 1]!))
-      if (NO_SETTINGS.has(name) || name.startsWith('_pq_')) continue
-      this.settings.push(setStatement(name, texts[at + 1]!))
+      const [name, value] = [texts[at]!, texts[at + 1]!]
+      if (name === 'user') user = value
+      if (name === 'options') asked.push(...settingsOfOptions(value))
+      if (!NO_SETTINGS.has(name) && !name.startsWith('_pq_')) asked.push([name, value])
     }
+    this.settings = this.defaults = this.catalog.defaultsOf(user, asked)
+    for (const [name] of this.defaults) if (name.includes('.')) this.customSettings.add(name)
     this.server.greet(this)
     return true
   }
 }
+
+const isWithoutLocks = (statements: readonly string[], tags: readonly string[]): boolean =>
+  tags.length >= statements.length && tags.every(tag => WITHOUT_LOCKS.test(tag))

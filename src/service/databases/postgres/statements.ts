@@ -1,10 +1,10 @@
 /**
  * Runs the statements of several processes, of which some wait for others.
  *
- * A statement that must wait for a lock keeps its place in PostgreSQL's queue, but the code that waits cannot be kept.
- * When another process wakes it, the statement runs again from the state in which it began, with the same responses
- * from outside, up to the point where it waited. There the present state is put in place, and PostgreSQL goes on with
- * it.
+ * A statement that sleeps, or must wait for a lock, keeps its locks and its place in PostgreSQL's queue, but the code
+ * that waits cannot be kept. When it is woken, the statement runs again from the state in which it began, with the same
+ * responses from outside, up to the point where it waited. There the present state is put in place, and PostgreSQL goes
+ * on with it.
  */
 import { defined, invariant } from '../../../base/assert.ts'
 import { MemoryCopy } from './memory-copies.ts'
@@ -26,6 +26,8 @@ interface Statement {
   readonly messages: Uint8Array
   readonly own: OwnState
   readonly phases: Phase[]
+  /** For how long it sleeps now; undefined: it waits for another process. */
+  sleepsMs?: number | undefined
 }
 
 /** Ends the code of a statement that must wait. */
@@ -45,7 +47,8 @@ export class Statements {
   }
 
   /**
-   * Runs messages of a client. `mayWait`: other processes may have locks. Without it, a statement that must wait fails.
+   * Runs messages of a client. `mayWait`: other processes may have locks, or the statement may sleep. That costs a copy
+   * of the memory; without it, a statement that must wait fails.
    * @returns the response; undefined: the statement waits
    */
   begin(process: PostgresProcess, messages: Uint8Array, outside: Outside, mayWait: boolean): Uint8Array | undefined {
@@ -57,6 +60,22 @@ export class Statements {
     if (!mayWait) return process.handleAtOnce(messages)
     const own = processes.takeOwn(process, this.copy())
     return this.run(process, { messages, own, phases: [this.phase()] }, outside)
+  }
+
+  /**
+   * Runs messages of the server itself. A pending alarm stays pending: if it ended an idle session, PostgreSQL would
+   * exit, and with it all processes.
+   */
+  runOwn(process: PostgresProcess, messages: Uint8Array, outside: Outside): Uint8Array {
+    this.processes.use(process)
+    process.outside = outside
+    if (this.told.delete(process)) process.signalMessage()
+    return process.handleAtOnce(messages)
+  }
+
+  /** For how long a waiting process sleeps; undefined: it waits for another one. */
+  sleepsMs(process: PostgresProcess): number | undefined {
+    return this.waiting.get(process)?.sleepsMs
   }
 
   isWaiting(process: PostgresProcess | undefined): boolean {
@@ -115,10 +134,11 @@ export class Statements {
     process.outside = {
       clock: () => answer(() => outside.clock()),
       byte: () => answer(() => outside.byte()),
-      sleep: ms => void (current === phases.length - 1 && outside.sleep(ms)),
+      sleep() {},
       alarm: ms => void (current === phases.length - 1 && outside.alarm(ms)),
     }
-    process.onWait = () => {
+    process.onWait = ms => {
+      statement.sleepsMs = ms
       if (current === phases.length - 1) throw new Suspended()
       invariant(given === phases[current]!.answers.length, 'a statement that ran again waited too early')
       const { shared, signal } = phases[++current]!

@@ -51,15 +51,18 @@ describe('a session', LONG, () => {
     expect(lines).toEqual(['unlocks', 'locked'])
   })
 
-  it('gets an error for a lock that nothing announced, and the database goes on', async () => {
+  it('waits for a lock that a function has taken', async () => {
     const { lines } = await runWithDatabase(
       database,
       `const [a, b] = [await pool.connect(), await pool.connect()]
       await a.query('select hidden_lock()')
-      await b.query('select hidden_lock()').catch(error => print(error.code))
-      print((await b.query('select 1 as one')).rows)`,
+      const second = b.query('select hidden_lock()').then(() => print('locked'))
+      await sleep(100)
+      print('unlocks')
+      await a.query('select pg_advisory_unlock_all()')
+      await second`,
     )
-    expect(lines).toEqual(['57014', '[{"one":1}]'])
+    expect(lines).toEqual(['unlocks', 'locked'])
   })
 
   it('keeps its settings, and runs nothing twice', async () => {
@@ -169,6 +172,6 @@ it('frees the locks of a client whose machine lost its power', async () => {
 
 it('says so when sessions that listen leave no process for others', async () => {
   const listen = `for (let left = 6; left > 0; left--) await (await pool.connect()).query('listen jobs')
-    await pool.query('select 1')`
-  await expect(runWithDatabase(database, listen, { seconds: 60 })).rejects.toThrow('6 sessions keep PostgreSQL')
+    await (await pool.connect()).query('begin')`
+  await expect(runWithDatabase(database, listen, { seconds: 120 })).rejects.toMatchObject({ code: 'config' })
 })

@@ -1,44 +1,43 @@
-/** What statements leave behind in their session. */
+/** After which statements PostgreSQL is asked what they have left in their session. */
 import { expect, it } from 'vitest'
 import {
-  bindsSession,
-  settingsIn,
+  customSettingsIn,
+  mayBind,
+  maySet,
   settingsOfOptions,
 } from '../../../../src/service/databases/postgres/session-state.ts'
 
 it.each([
   'select pg_advisory_lock(1)',
   'select pg_try_advisory_lock_shared(1, 2)',
-  'listen jobs',
   'select 1; LISTEN jobs',
-  "prepare p as select 'x'",
-  'create temp table t (id int)',
+  "/* orm */ prepare p as select 'x'",
   'create local temporary view v as select 1',
   'select 1 into temp t',
   'declare c cursor with hold for select 1',
-])('binds the session: %s', sql => expect(bindsSession(sql)).toBe(true))
+])('may bind the session: %s', sql => expect(mayBind(sql)).toBe(true))
+
+it.each(['select pg_advisory_xact_lock(1)', "update jobs set state = 'prepare'"])('does not bind it: %s', sql =>
+  expect(mayBind(sql)).toBe(false),
+)
 
 it.each([
-  'select pg_advisory_xact_lock(1)',
-  "update jobs set state = 'prepare'",
-  "insert into notes values ('it''s; listen')",
-  'select listen, temporary from prepare',
-])('does not bind the session: %s', sql => expect(bindsSession(sql)).toBe(false))
+  ['-- orm\nset search_path to app', true],
+  ['do $$ begin set a.b to c; end $$', true],
+  ['discard all', true],
+  ['update t set a = 1', false],
+  ['set local role x', false],
+])('%s may change settings: %s', (sql, expected) => expect(maySet(sql)).toBe(expected))
 
-it('finds only the parts that set something', () => {
-  const sql = `set search_path to app; insert into notes values ('; set a to b'); do $$ begin; set b to c; end $$;
-    select set_config('app.tenant', '1', false); set local role x -- ; set c to d`
-  expect(settingsIn(sql).map(one => one.trim())).toEqual([
-    'set search_path to app',
-    "select set_config('app.tenant', '1', false)",
-  ])
-  expect(settingsIn("update t set a = ';set b to c'")).toEqual([])
+it('finds the names of custom settings', () => {
+  const sql = `set session "app"."user" to 1; select set_config('app.tenant', '1', false); set search_path to app`
+  expect(customSettingsIn(sql)).toEqual(['app.user', 'app.tenant'])
 })
 
 it('reads settings from the options of a connection', () => {
   expect(settingsOfOptions(String.raw`-c search_path=app,public --statement-timeout=5s -cx.y=it's\ me -e`)).toEqual([
-    "select set_config('search_path', 'app,public', false)",
-    "select set_config('statement_timeout', '5s', false)",
-    "select set_config('x.y', 'it''s me', false)",
+    ['search_path', 'app,public'],
+    ['statement_timeout', '5s'],
+    ['x.y', "it's me"],
   ])
 })

@@ -1,0 +1,65 @@
+/** What the server must know of the schema: roles, their settings, and what functions may do unseen. */
+import type { PostgresDatabase } from './database.ts'
+import type { Setting } from './session-state.ts'
+
+/**
+ * Migrations run as the superuser, also those that the service's user runs in reality and whose tables it would own.
+ * So a role counts only if the schema says what it may do with tables.
+ */
+const RESTRICTED_ROLES = `
+  select rolname from pg_roles r where not rolsuper and rolcanlogin and (
+    exists (select from pg_auth_members where member = r.oid) or
+    exists (select from pg_shdepend where refobjid = r.oid and classid in ('pg_class'::regclass, 'pg_policy'::regclass)))`
+const ROLE_SETTINGS = `
+  select case when setrole = 0 then '' else pg_get_userbyid(setrole) end as role, unnest(setconfig) as setting
+  from pg_db_role_setting order by setrole <> 0, setdatabase <> 0`
+/** 16384 is the first id of an object that is not built in. */
+const ROUTINES = `
+  select pg_get_functiondef(oid) as source from pg_proc
+  where oid >= 16384 and prokind in ('f', 'p') and probin is null and pronamespace <> 'pg_catalog'::regnamespace`
+const UNLOGGED = `select oid::regclass::text as name from pg_class where relkind = 'r' and relpersistence = 'u'`
+
+export class Catalog {
+  /** The source of all functions and procedures: any statement may call one, also through a trigger. */
+  routines = ''
+  private restricted: readonly unknown[] = []
+  private settings: readonly { readonly role: string; readonly setting: Setting }[] = []
+  private readonly database: PostgresDatabase
+
+  constructor(database: PostgresDatabase) {
+    this.database = database
+    this.read()
+  }
+
+  /** Call when a transaction with these command tags has ended. */
+  update(tags: readonly string[]): void {
+    if (tags.some(tag => /FUNCTION|PROCEDURE|ROLE|DATABASE|GRANT|POLICY|^DO$/.test(tag))) this.read()
+  }
+
+  /** What a session of this user begins with. `asked`: by the client. */
+  defaultsOf(user: string, asked: readonly Setting[]): Setting[] {
+    const ofRole = this.settings.flatMap(({ role, setting }) => (role === '' || role === user ? [setting] : []))
+    const authorization: Setting[] = this.restricted.includes(user) ? [['session_authorization', user]] : []
+    return [...new Map([...ofRole, ...asked]), ...authorization]
+  }
+
+  /** As the recovery after a crash does. */
+  emptyUnloggedTables(): void {
+    const names = this.database.query(UNLOGGED).map(({ name }) => name)
+    if (names.length === 0) return
+    this.database.execute(`set local session_replication_role = replica; truncate ${names.join()} restart identity`)
+  }
+
+  private read(): void {
+    const { database } = this
+    this.routines = database
+      .query(ROUTINES)
+      .map(({ source }) => source)
+      .join('\n')
+    this.restricted = database.query(RESTRICTED_ROLES).map(({ rolname }) => rolname)
+    this.settings = database.query(ROLE_SETTINGS).map(({ role, setting }) => {
+      const [name = '', ...value] = String(setting).split('=')
+      return { role: String(role), setting: [name, value.join('=')] }
+    })
+  }
+}
