@@ -25,7 +25,7 @@ describe('Markdown files', () => {
   })
 
   it('are there when the source names them', () => {
-    const folders = ['src', 'checkers', 'workloads', 'reports', 'bench', 'scripts', ':!*engine.mjs']
+    const folders = ['src', 'checkers', 'workloads', 'reports', 'bench', 'scripts', '.ci', ':!*engine.mjs']
     const pattern = String.raw`(^|[ (.]/?)docs/[a-z/-]+\.md`
     const { stdout, status } = spawnSync('git', ['grep', '-ohE', pattern, '--', ...folders], { cwd: ROOT })
     // A copy of the sources without git has no list of files.
