@@ -70,7 +70,9 @@ export async function createTrialRunner(
       ? {}
       : {
           select: (result: TrialResult) =>
-            firstBad(result) ?? result.findings.find(({ anomaly }) => witnesses.includes(anomaly)),
+            firstBad(result) ??
+            // A known issue of Kafka shows nothing about the configuration.
+            result.findings.find(({ anomaly, status }) => status !== 'known' && witnesses.includes(anomaly)),
         }),
   }
   return job =>

@@ -58,7 +58,7 @@ export class Output {
   private readonly quiet: boolean
   private readonly showsProgress: boolean
   /** Each progress line replaces the previous line. With `--progress counter`, all lines remain, as in a log file. */
-  private readonly terminal: boolean
+  readonly replacesProgress: boolean
   /** When the last progress line was printed, in ms. */
   private lastLine = 0
   private progressShown = false
@@ -70,7 +70,7 @@ export class Output {
     this.columns = process.stdout.isTTY === true && !isCi ? process.stdout.columns || 80 : undefined
     this.quiet = options.quiet === true
     this.showsProgress = !this.quiet && options.progress !== 'none'
-    this.terminal = process.stderr.isTTY === true && options.progress !== 'counter'
+    this.replacesProgress = process.stderr.isTTY === true && options.progress !== 'counter'
     this.colour =
       wanted === 'always' ||
       (wanted !== 'never' &&
@@ -117,7 +117,7 @@ export class Output {
   progress(text: string, force = false): void {
     if (!this.showsProgress) return
     const now = Date.now()
-    if (this.terminal) {
+    if (this.replacesProgress) {
       if (!force && now - this.lastLine < 100) return
       this.lastLine = now
       process.stderr.write(`\r\u001b[2K${text.slice(0, (process.stderr.columns || 80) - 1)}`)
