@@ -8,6 +8,7 @@ import { dynamicCodeOf } from './builtins/dynamic-code.ts'
 import { globalsOf } from './builtins/globals.ts'
 import { threadStreamOf } from './builtins/log-thread.ts'
 import { lazy, partsOf } from './builtins/parts.ts'
+import { refuseAddOn } from './builtins/refuse.ts'
 import { scopeOf } from './builtins/scope.ts'
 import { Incarnation } from './incarnation.ts'
 import { ModuleLoader } from './modules/module-loader.ts'
@@ -34,7 +35,7 @@ export function startService(surroundings: Surroundings, options: StartOptions):
   const globals = globalsOf(incarnation, parts)
   const scope = scopeOf(incarnation, globals, (id, from) => loader.import(id, from))
   const names = ['global', 'globalThis', 'Function', ...Object.keys(globals)]
-  sources ??= new ModuleSources(names, resolver.packages)
+  sources ??= new ModuleSources(names, resolver)
   sources.rewriterOf = surroundings.rewriterOf
   const loader: ModuleLoader = new ModuleLoader({
     sources,
@@ -43,6 +44,8 @@ export function startService(surroundings: Surroundings, options: StartOptions):
     importerAt: file => dynamicCodeOf(scope).importerAt(file),
     builtin,
     addOn: sqlite.addOn,
+    refuse: what => refuseAddOn(incarnation, what),
+    cwd: parts.process.cwd,
     standIns: options.standIns ?? new Map(),
     replaced: new Map([['thread-stream', lazy(() => threadStreamOf(parts.output))]]),
   })

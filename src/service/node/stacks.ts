@@ -3,20 +3,23 @@
  * process and on all versions of Node: without the code of the harness, and without lines of Node itself.
  */
 import { fileURLToPath } from 'node:url'
+import type { CodeMap } from './modules/code-map.ts'
 
 const MAX_CALLS = 12
+/** Deep enough for modules that load one another. */
+const MAX_LOADING_CALLS = 100
 
 /** Files of services. */
-const files = new Set<string>()
+const files = new Map<string, CodeMap | undefined>()
 
 /** Code in this file stands in stacks. */
-export const showInStacks = (file: string): void => void files.add(file)
+export const showInStacks = (file: string, map?: CodeMap): void => void files.set(file, map)
 
 /** The calls that lead to `to`, the nearest first. */
-function callsOf(to: Function): readonly NodeJS.CallSite[] {
+function callsOf(to: Function, limit = MAX_CALLS): readonly NodeJS.CallSite[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   const holder: { stack?: readonly NodeJS.CallSite[] } = {}
-  Object.assign(Error, { prepareStackTrace: (_: Error, calls: unknown) => calls, stackTraceLimit: MAX_CALLS })
+  Object.assign(Error, { prepareStackTrace: (_: Error, calls: unknown) => calls, stackTraceLimit: limit })
   try {
     Error.captureStackTrace(holder, to)
     return holder.stack!
@@ -31,6 +34,31 @@ export const callingFile = (): string | undefined =>
     .map(call => call.getFileName() ?? '')
     .find(file => files.has(file))
 
+/** The calls in files of services, the nearest first. */
+export const serviceCalls = (): readonly { readonly file: string; readonly catches: () => boolean }[] =>
+  callsOf(serviceCalls, MAX_LOADING_CALLS).flatMap(call => {
+    const file = call.getFileName() ?? ''
+    const map = files.get(file)
+    return map === undefined || call.isAsync() ? [] : [{ file, catches: () => map.catchesAt(call.getPosition()) }]
+  })
+
+/** The call with its place in the source, if the code that runs was made from it. */
+export function inSource(call: NodeJS.CallSite): NodeJS.CallSite {
+  const place = files.get(call.getFileName() ?? '')?.placeOf(call.getPosition())
+  if (place === undefined) return call
+  const own: Partial<NodeJS.CallSite> = {
+    getLineNumber: () => place.line,
+    getColumnNumber: () => place.column,
+    toString: () => String(call).replace(/:\d+:\d+(?=\)?$)/, `:${place.line}:${place.column}`),
+  }
+  return new Proxy(call, {
+    get(_, name) {
+      const value: unknown = Reflect.get(Object.hasOwn(own, name) ? own : call, name)
+      return typeof value === 'function' ? (value.bind(call) as unknown) : value
+    },
+  })
+}
+
 /** Whether code of a service has called this function itself, and not the harness on its behalf. */
 export function isCalledByService(called: Function): boolean {
   const call = callsOf(called).find(one => one.isEval() || Boolean(one.getFileName()))
@@ -42,7 +70,8 @@ type Prepare = (error: Error, frames: readonly NodeJS.CallSite[]) => unknown
 /** @param isInService whether code of a service reads the stack */
 export function prepareStacks(isInService: () => boolean): void {
   const before = Error.prepareStackTrace as Prepare | undefined
-  const prepare: Prepare = (error, frames) => {
+  const prepare: Prepare = (error, calls) => {
+    const frames = calls.map(inSource)
     if (isInService()) return [titleOf(error), ...frames.flatMap(shownFrame)].join('\n    at ')
     return before === undefined ? [titleOf(error), ...frames.map(String)].join('\n    at ') : before(error, frames)
   }

@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs'
 import { decodeLeniently } from '../../base/file-text.ts'
 import { isUserPath } from '../../../workloads/user/scripts/user-place.ts'
 import type { CodeLine } from '../runtime.ts'
+import { inSource } from './stacks.ts'
 
 /** Deep enough for a call through libraries. */
 const DEEPEST = 100
@@ -39,7 +40,7 @@ export function lineOnStack(): CodeLine | undefined {
   Error.stackTraceLimit = stackTraceLimit
   for (const site of sites) {
     const path = site.getFileName()
-    if (path != null && isUserPath(path)) return { path, line: site.getLineNumber() ?? 0 }
+    if (path != null && isUserPath(path)) return { path, line: inSource(site).getLineNumber() ?? 0 }
   }
   return undefined
 }

@@ -4,8 +4,7 @@
  */
 import { resolve } from 'node:path'
 import { Script } from 'node:vm'
-import { convertScript, IMPORT, needsConversion } from '../modules/module-convert.ts'
-import { withSyntax } from '../modules/module-syntax.ts'
+import { convertScript, globalsDeclaredIn, IMPORT, needsConversion } from '../modules/module-convert.ts'
 import { FUNCTION_KINDS } from '../pristine.ts'
 import { callingFile } from '../stacks.ts'
 import { runningProcess } from '../thread.ts'
@@ -122,7 +121,7 @@ function cached<T>(read: (code: string) => T, otherwise: (code: string) => T): (
 }
 
 const convertText = cached(
-  code => convertScript(FILE, code),
+  code => convertScript(FILE, code).text,
   code => code,
 )
 
@@ -130,20 +129,7 @@ const converted = <T>(code: T): T | string =>
   typeof code === 'string' && needsConversion(code) ? convertText(code) : code
 
 const parseDeclared = cached(
-  code => {
-    let names: readonly string[] = []
-    withSyntax(
-      FILE,
-      code,
-      program => {
-        const bindings = Object.entries(program.scope.bindings)
-        names = bindings.filter(([, { kind }]) => kind === 'var' || kind === 'hoisted').map(([name]) => name)
-        program.stop()
-      },
-      { isScript: true },
-    )
-    return names
-  },
+  code => globalsDeclaredIn(FILE, code),
   () => [],
 )
 

@@ -28,3 +28,13 @@ export function refuse(incarnation: Incarnation, what: string, instead = 'give a
   incarnation.surroundings.wrote(sentence)
   throw new RefusedError(sentence)
 }
+
+/** A service that catches this error goes on without the work of the add-on, so the trial must know of it. */
+export function refuseAddOn(incarnation: Incarnation, what: string): never {
+  try {
+    refuse(incarnation, what, 'give a stub for its package')
+  } catch (error) {
+    if (error instanceof RefusedError) incarnation.surroundings.refused?.(error.message)
+    throw error
+  }
+}

@@ -1,13 +1,22 @@
 /**
- * Converts an ES module into the body of a generator function, since Node can load each ES module only once. The text
- * keeps its lines, and mostly its columns: imported names become properties of the modules that they come from, so they
- * stay live in cycles, too. TypeScript loses its types first.
+ * Converts an ES module into the body of a function, since Node can load each ES module only once: into a generator
+ * that `module-graph.ts` links, or into CommonJS as `tsc` does. The text keeps its lines. Imported names become
+ * properties of the modules that they come from, so they stay live in cycles, too. (The module runner transform of oxc
+ * awaits each import, so `require` could not load its result.)
  */
-import { rewriteDecorators } from './module-decorators.ts'
-import { Edits, nameOf, type Node, type Path, type Visit, withSyntax } from './module-syntax.ts'
+import { declaredNames, hoistedNames, walkScopes } from './module-scopes.ts'
+import { Edits, isFunction, nameOf, type Node, type NodeOf, parse, type Shifts } from './module-syntax.ts'
 
-export interface Converted {
+export interface Edited {
+  /** Comes before the text, on its first line. */
+  readonly prologue: string
   readonly text: string
+  readonly shifts: Shifts
+}
+
+export interface Converted extends Edited {
+  /** The text is CommonJS, which finds `CompiledModule` under the name `COMPILED`. */
+  readonly isCompiled: boolean
   /** Modules that the module imports, in order. */
   readonly requests: readonly string[]
   /** Names that it imports from each of them. */
@@ -26,263 +35,262 @@ export interface Converted {
 export const IMPORT = '$trialImport'
 export const META = '$trialMeta'
 export const EXPORT = '$trialExport'
+export const COMPILED = '$trialCompiled'
 export const moduleName = (index: number): string => `$trialModule${index}`
 const DEFAULT = '$trialDefault'
 
-/** Fields without a value exist only in types, where TypeScript assigns fields instead of defining them. */
-const removeBareFields: Visit = program =>
-  program.traverse({
-    ClassProperty(path) {
-      if (path.node['value'] === null) path.remove()
-    },
-  })
-
-/** @param definesFields `useDefineForClassFields` of tsconfig.json */
-export function withoutTypes(file: string, source: string, definesFields: boolean): string {
-  const edits = new Edits()
-  let prologue = ''
-  const visit: Visit = program => {
-    prologue = rewriteDecorators(program, source, edits)
-    program.stop()
-  }
-  // Addresses of mail contain the character, too.
-  if (/(?:^|[\s(])@\w/.test(source)) withSyntax(file, source, visit, { isTyped: true })
-  const text = prologue + edits.applied(source)
-  const fix = definesFields ? () => undefined : removeBareFields
-  return withSyntax(file, text, fix, { isTyped: true, converts: true })
-}
-
-const importsAndMeta = (edits: Edits): Readonly<Record<string, Visit>> => ({
-  Import: ({ node }) => edits.replace(node.start, node.end, IMPORT),
-  MetaProperty({ node }) {
-    if ((node['meta'] as Node)['name'] === 'import') edits.replace(node.start, node.end, META)
-  },
-  Identifier(path) {
-    const { node, parent, scope } = path
-    if (node['name'] !== 'eval' || !path.isReferencedIdentifier() || scope.getBinding('eval') !== undefined) return
-    const [code] = parent.type === 'CallExpression' && parent['callee'] === node ? (parent['arguments'] as Node[]) : []
-    if (code === undefined || code.type === 'SpreadElement')
-      return edits.replace(node.start, node.end, `${parent['shorthand'] === true ? 'eval:' : ''}${IMPORT}.eval`)
-    // A direct call must stay one, because its code sees the variables around it.
-    edits.insert(code.start, `${IMPORT}.code((`)
-    edits.insert(code.end, '))')
-  },
-})
+const MAY_IMPORT = /\bimport\s*(?:\(|\/[*/])/
+const MAY_EVAL = /(?<![.$'"`-])\beval\s*(?:[(),;?}\]]|$)/m
 
 /** Whether a script may contain `import()`, or `eval`, whose code may. */
-export const needsConversion = (source: string): boolean =>
-  /\bimport\s*(?:\(|\/[*/])|(?<![.$'"`-])\beval\s*(?:[(),;?}\]]|$)/m.test(source)
+export const needsConversion = (source: string): boolean => MAY_IMPORT.test(source) || MAY_EVAL.test(source)
 
-/** CommonJS can only contain `import()` and `eval`. */
-export function convertScript(file: string, source: string): string {
-  const edits = new Edits()
-  const visit: Visit = path => {
-    path.traverse(importsAndMeta(edits))
-    path.stop()
-  }
-  withSyntax(file, source, visit, { isScript: true })
-  return edits.applied(source)
+export function convertScript(file: string, source: string): Edited {
+  const edits = new Edits(source)
+  const parsed = parse(file, source, { lang: 'js', sourceType: 'commonjs' })
+  for (const { start } of parsed.module.dynamicImports) edits.replace(start, start + 'import'.length, IMPORT)
+  // Only this needs the tree, which takes most of the time.
+  if (MAY_EVAL.test(source))
+    walkScopes(parsed.program, new Set(['eval']), { reference: (node, above) => convertEval(edits, node, above) })
+  return { prologue: '', ...edits.applied() }
 }
 
-export function convertModule(file: string, source: string): Converted {
-  const module = new Conversion(source)
-  withSyntax(file, source, path => module.convert(path), {})
-  return module.converted()
+/** What a script adds to the global object. */
+export function globalsDeclaredIn(file: string, source: string): string[] {
+  const { program } = parse(file, source, { lang: 'js', sourceType: 'commonjs' })
+  const functions = program.body.filter(isFunction).flatMap(declaredNames)
+  return [...new Set([...hoistedNames(program), ...functions])]
 }
+
+function convertEval(edits: Edits, node: Node, above: readonly Node[]): void {
+  const parent = above.at(-1)!
+  if (Reflect.get(parent, 'id') === node) return
+  const [code] = parent.type === 'CallExpression' && parent.callee === node ? parent.arguments : []
+  if (code === undefined || code.type === 'SpreadElement')
+    return edits.replace(node.start, node.end, `${isShorthand(parent) ? 'eval:' : ''}${IMPORT}.eval`)
+  // A direct call must stay one, because its code sees the variables around it.
+  edits.insert(code.start, `${IMPORT}.code((`)
+  edits.insert(code.end, '))')
+}
+
+/** @param compiles into CommonJS, unless the module has `import.meta`, or `await` outside of functions */
+export const convertModule = (file: string, source: string, compiles = false): Converted =>
+  new Conversion(file, source, compiles).converted()
 
 const property = (name: string): string => (/^[A-Za-z_$][\w$]*$/.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`)
 
+const isShorthand = (node: Node): boolean => node.type === 'Property' && node.shorthand
+
+/** `name` is undefined for `import * as`. */
+interface Imported {
+  readonly index: number
+  readonly name: string | undefined
+}
+
 class Conversion {
   private readonly source: string
-  private readonly edits = new Edits()
+  private readonly edits: Edits
   private readonly requests: string[] = []
   private readonly names: Set<string>[] = []
   private readonly stars: number[] = []
   /** Exported name -> expression. */
   private readonly exported = new Map<string, string>()
-  /** Imported names, as they are called here. `name` is undefined for `import * as`. */
-  private readonly imported = new Map<string, { readonly index: number; readonly name: string | undefined }>()
-  private readonly changing: string[] = []
+  /** By their local names. */
+  private readonly imported = new Map<string, Imported>()
+  /** Names that functions assign. The module itself assigns before others see the value. */
+  private readonly assigned = new Set<string>()
   private readonly passed: Record<string, readonly [number, string]> = {}
+  private readonly isCompiled: boolean
   private prologue = ''
   private isAsync = false
 
-  constructor(source: string) {
+  constructor(file: string, source: string, compiles: boolean) {
     this.source = source
-  }
-
-  convert(program: Path): void {
-    const body = program.node['body'] as readonly Node[]
-    for (const node of body) if (node.type === 'ImportDeclaration') this.importFrom(node)
-    const { edits } = this
-    // Edits at one place are applied in the order in which they are made: the inner expression ends first.
-    program.traverse({
-      ...importsAndMeta(edits),
-      ForOfStatement: path => {
-        if (path.node['await'] === true && path.getFunctionParent() === null) this.isAsync = true
-      },
-    })
-    if (!this.isAsync)
-      program.traverse({
-        AwaitExpression(path) {
-          const { start, end } = path.node
-          if (path.getFunctionParent() !== null) return
-          edits.replace(start, start + 'await'.length, `${beginsStatement(path.parentPath, start) ? ';' : ''}(yield`)
-          edits.insert(end, ')')
-        },
-      })
-    for (const node of body) this.exportFrom(node)
-    for (const [name, { index, name: there }] of this.imported)
-      for (const reference of program.scope.getBinding(name)?.referencePaths ?? [])
-        this.refer(reference, this.of(index, there))
-    for (const [name, expression] of this.exported) {
-      const assigned = program.scope.getBinding(expression)?.constantViolations ?? []
-      // The module itself assigns before others see the value.
-      if (assigned.some(path => path.getFunctionParent() !== null)) this.changing.push(name)
+    this.edits = new Edits(source)
+    const { program } = parse(file, source, { lang: 'js', sourceType: 'module' })
+    for (const node of program.body) {
+      const index = 'source' in node && node.source ? this.request(node.source) : undefined
+      if (node.type === 'ImportDeclaration') for (const one of node.specifiers) this.noteImport(one, index!)
     }
-    program.stop()
+    const references: (() => void)[] = []
+    const found = new SpecialSyntax(this.edits, this.assigned)
+    walkScopes(program, new Set([...this.imported.keys(), 'eval']), {
+      enter: (node, above) => found.note(node, above),
+      reference: (node, above) =>
+        node.name === 'eval' ? convertEval(this.edits, node, above) : references.push(this.referring(node, above)),
+    })
+    this.isAsync = found.hasForAwait
+    this.isCompiled = compiles && !found.needsModule
+    found.convert(this.isCompiled)
+    for (const refer of references) refer()
+    for (const node of program.body) this.convertStatement(node)
   }
 
   converted(): Converted {
-    const getters = [...this.exported].map(([name, expression]) => `${JSON.stringify(name)}:()=>${expression}`)
-    const text = this.edits.applied(this.source).replace(/^#!/, '//')
+    const { exported, isCompiled, requests, passed, stars, isAsync } = this
+    const getters = [...exported].map(([name, expression]) => `${JSON.stringify(name)}:()=>${expression}`).join(',')
     // Modules in CommonJS give their exports when they have run.
-    const modules = this.requests.map((_, index) => moduleName(index))
-    const begin = modules.length === 0 ? 'yield' : `[${modules.join(',')}]=yield`
+    const modules = requests.map((_, index) => moduleName(index))
+    const begin = isCompiled ? '' : modules.length === 0 ? 'yield;' : `[${modules.join(',')}]=yield;`
     return {
-      text: `"use strict";${EXPORT}({${getters.join(',')}});${this.prologue}${begin};${text}`,
-      requests: this.requests,
+      ...this.edits.applied(),
+      prologue: `"use strict";${isCompiled ? `${COMPILED}.export` : EXPORT}({${getters}});${this.prologue}${begin}`,
       names: this.names.map(names => [...names]),
-      changing: this.changing,
-      passed: this.passed,
-      stars: this.stars,
-      isAsync: this.isAsync,
+      changing: [...exported].filter(([, expression]) => this.assigned.has(expression)).map(([name]) => name),
+      isCompiled,
+      requests,
+      passed,
+      stars,
+      isAsync,
     }
   }
 
-  private request({ source }: Node): number {
-    const name = nameOf(source)
-    const known = this.requests.indexOf(name)
+  private request(source: Node): number {
+    const known = this.requests.indexOf(nameOf(source))
     if (known >= 0) return known
     this.names.push(new Set())
-    return this.requests.push(name) - 1
+    return this.requests.push(nameOf(source)) - 1
+  }
+
+  private noteImport(specifier: NodeOf<'ImportDeclaration'>['specifiers'][number], index: number): void {
+    const { type, local } = specifier
+    const name = type === 'ImportSpecifier' ? nameOf(specifier.imported) : 'default'
+    if (type !== 'ImportNamespaceSpecifier') this.names[index]!.add(name)
+    this.imported.set(local.name, { index, name: type === 'ImportNamespaceSpecifier' ? undefined : name })
   }
 
   /** The expression for a name of another module. */
-  private of(index: number, name: string | undefined): string {
-    if (name === undefined) return moduleName(index)
+  private of({ index, name }: Imported): string {
+    const module = moduleName(index)
+    if (name === undefined) return this.isCompiled ? `${module}Whole` : module
     this.names[index]!.add(name)
-    return `${moduleName(index)}${property(name)}`
+    return `${module}${this.isCompiled && name === 'default' ? 'Default' : ''}${property(name)}`
   }
 
-  private blank({ start, end }: Node): void {
-    this.edits.replace(start, start + 1, ';')
-    this.edits.blank(this.source, start + 1, end)
-  }
-
-  private importFrom(node: Node): void {
-    const index = this.request(node)
-    for (const specifier of node['specifiers'] as readonly Node[]) {
-      const isWhole = specifier.type === 'ImportNamespaceSpecifier'
-      const name = specifier.type === 'ImportSpecifier' ? nameOf(specifier['imported']) : 'default'
-      if (!isWhole) this.names[index]!.add(name)
-      this.imported.set(nameOf(specifier['local']), { index, name: isWhole ? undefined : name })
-    }
-    this.blank(node)
-  }
-
-  private exportFrom(node: Node): void {
-    if (node.type === 'ExportAllDeclaration') {
-      this.stars.push(this.request(node))
-      this.blank(node)
-    } else if (node.type === 'ExportDefaultDeclaration') this.exportDefault(node)
+  private convertStatement(node: Node): void {
+    if (node.type === 'ImportDeclaration') this.load(node)
+    else if (node.type === 'ExportDefaultDeclaration') this.exportDefault(node)
     else if (node.type === 'ExportNamedDeclaration') this.exportNames(node)
+    else if (node.type === 'ExportAllDeclaration') {
+      const index = this.request(node.source)
+      if (node.exported === null) this.stars.push(index)
+      else this.exported.set(nameOf(node.exported), this.of({ index, name: undefined }))
+      this.load(node)
+    }
   }
 
-  private exportNames(node: Node): void {
-    const declaration = node['declaration'] as Node | null | undefined
+  /** CommonJS loads a module where its name stands, so that code before it runs first. */
+  private load(node: NodeOf<'ImportDeclaration' | 'ExportNamedDeclaration' | 'ExportAllDeclaration'>): void {
+    if (!this.isCompiled || node.source === null) return this.edits.replace(node.start, node.end, ';')
+    const module = moduleName(this.request(node.source))
+    const isAll = node.type === 'ExportAllDeclaration'
+    const isWhole = isAll ? node.exported : node.specifiers.some(({ type }) => type === 'ImportNamespaceSpecifier')
+    const statements = [
+      `;var ${module}=${COMPILED}.require(${JSON.stringify(node.source.value)})`,
+      `,${module}Default=${COMPILED}.withDefault(${module})`,
+      isWhole ? `,${module}Whole=${COMPILED}.whole(${module});` : ';',
+      isAll && !isWhole ? `${COMPILED}.exportAll(${module});` : '',
+    ]
+    this.edits.replace(node.start, node.end, statements.join(''))
+  }
+
+  private exportNames(node: NodeOf<'ExportNamedDeclaration'>): void {
+    const { declaration, source, specifiers } = node
     if (declaration) {
       for (const name of declaredNames(declaration)) this.exported.set(name, name)
-      this.edits.blank(this.source, node.start, declaration.start)
-      return
+      return this.edits.replace(node.start, declaration.start, '')
     }
-    const index = node['source'] ? this.request(node) : undefined
-    for (const specifier of node['specifiers'] as readonly Node[]) {
-      const local = specifier.type === 'ExportNamespaceSpecifier' ? undefined : nameOf(specifier['local'])
-      const from = index === undefined ? this.imported.get(local!) : { index, name: local }
-      const name = nameOf(specifier['exported'])
-      this.exported.set(name, from === undefined ? local! : this.of(from.index, from.name))
+    for (const specifier of specifiers) {
+      const [local, name] = [nameOf(specifier.local), nameOf(specifier.exported)]
+      const from = source === null ? this.imported.get(local) : { index: this.request(source), name: local }
+      this.exported.set(name, from === undefined ? local : this.of(from))
       if (from?.name !== undefined) this.passed[name] = [from.index, from.name]
     }
-    this.blank(node)
+    this.load(node)
   }
 
-  private exportDefault(node: Node): void {
+  private exportDefault({ declaration, start, end }: NodeOf<'ExportDefaultDeclaration'>): void {
     const { edits, source } = this
-    const declaration = node['declaration'] as Node
-    const { id, type } = declaration
-    const isDeclared = type === 'FunctionDeclaration' || type === 'ClassDeclaration'
-    this.exported.set('default', isDeclared && id ? nameOf(id) : DEFAULT)
-    if (isDeclared && id) return edits.blank(source, node.start, declaration.start)
+    const { type } = declaration
+    const id = type === 'FunctionDeclaration' || type === 'ClassDeclaration' ? declaration.id : null
+    this.exported.set('default', id?.name ?? DEFAULT)
+    if (id) return edits.replace(start, declaration.start, '')
     if (type === 'FunctionDeclaration') {
       // It is hoisted, so it must stay a declaration.
-      edits.blank(source, node.start, declaration.start)
+      edits.replace(start, declaration.start, '')
       const [head] = /^(?:async\s+)?function\s*\*?/.exec(source.slice(declaration.start))!
       edits.insert(declaration.start + head.length, ` ${DEFAULT}`)
       this.prologue += `Object.defineProperty(${DEFAULT},"name",{value:"default"});`
       return
     }
     // A property gives functions and classes the name "default", as `export default` does.
-    const [keywords] = /^export(?:\s|\/\*.*?\*\/)*default/s.exec(source.slice(node.start))!
-    edits.replace(node.start, node.start + keywords.length, `const ${DEFAULT}={default:`)
-    edits.insert(source[node.end - 1] === ';' ? node.end - 1 : node.end, '}.default;')
+    edits.replace(start, declaration.start, `const ${DEFAULT}={default:`)
+    edits.insert(source[end - 1] === ';' ? end - 1 : end, '}.default;')
   }
 
-  private refer({ node, parent, parentPath }: Path, expression: string): void {
-    const { edits } = this
-    if (parent.type === 'ExportSpecifier') return
-    if (parent.type === 'ObjectProperty' && parent['shorthand'] === true)
-      return edits.insert(node.end, `: ${expression}`)
+  /** The expression depends on the kind of the module, which is known after the walk. */
+  private referring(node: NodeOf<'Identifier'>, above: readonly Node[]): () => void {
+    const parent = above.at(-1)!
     const isCalled =
-      (parent.type === 'CallExpression' || parent.type === 'OptionalCallExpression') && parent['callee'] === node
-    const isTag = parent.type === 'TaggedTemplateExpression' && parent['tag'] === node
-    if (!isCalled && !isTag) return edits.replace(node.start, node.end, expression)
-    // The function must not get the module as `this`.
-    edits.replace(node.start, node.end, `${beginsStatement(parentPath, node.start) ? ';' : ''}(0, ${expression})`)
+      (parent.type === 'CallExpression' && parent.callee === node) ||
+      (parent.type === 'TaggedTemplateExpression' && parent.tag === node)
+    const guard = isCalled ? guardOf(node, above) : ''
+    return () => {
+      const expression = this.of(this.imported.get(node.name)!)
+      const key = isShorthand(parent) ? `${node.name}: ` : ''
+      // The function must not get the module as `this`.
+      this.edits.replace(node.start, node.end, isCalled ? `${guard}(0, ${expression})` : key + expression)
+    }
   }
 }
 
-/** Without a semicolon, a parenthesis would continue the statement before. */
-function beginsStatement(path: Path, start: number): boolean {
-  let statement = path
-  while (!statement.node.type.endsWith('Statement') && statement.node.start === start) statement = statement.parentPath
-  return (
-    statement.node.type === 'ExpressionStatement' &&
-    statement.node.start === start &&
-    (statement.listKey === 'body' || statement.listKey === 'consequent')
-  )
+/** `import()`, `import.meta`, and `await` outside of functions. */
+class SpecialSyntax {
+  hasForAwait = false
+  private hasMeta = false
+  private readonly awaits: (readonly [Node, string])[] = []
+  private readonly imports: Node[] = []
+  private readonly edits: Edits
+  private readonly assigned: Set<string>
+
+  constructor(edits: Edits, assigned: Set<string>) {
+    this.edits = edits
+    this.assigned = assigned
+  }
+
+  get needsModule(): boolean {
+    return this.hasMeta || this.hasForAwait || this.awaits.length > 0
+  }
+
+  note(node: Node, above: readonly Node[]): void {
+    if (node.type === 'ImportExpression') this.imports.push(node)
+    else if (node.type === 'MetaProperty' && node.meta.name === 'import') {
+      this.hasMeta = true
+      this.edits.replace(node.start, node.end, META)
+    } else if (node.type === 'AwaitExpression') {
+      if (!above.some(isFunction)) this.awaits.push([node, guardOf(node, above)])
+    } else if (node.type === 'ForOfStatement' && node.await && !above.some(isFunction)) this.hasForAwait = true
+    else if (node.type === 'AssignmentExpression' || node.type === 'UpdateExpression') {
+      const names = declaredNames(node.type === 'UpdateExpression' ? node.argument : node.left)
+      if (names.length > 0 && above.some(isDeferred)) for (const name of names) this.assigned.add(name)
+    }
+  }
+
+  convert(isCompiled: boolean): void {
+    const { edits } = this
+    for (const { start } of this.imports)
+      edits.replace(start, start + 'import'.length, isCompiled ? `${COMPILED}.import` : IMPORT)
+    for (const [{ start, end }, guard] of this.hasForAwait ? [] : this.awaits) {
+      edits.replace(start, start + 'await'.length, `${guard}(yield(`)
+      edits.insert(end, '))')
+    }
+  }
 }
 
-/** Names that a declaration makes, those in patterns too. */
-function declaredNames(node: Node | null): string[] {
-  if (node === null) return []
-  const each = (nodes: unknown): string[] => (nodes as readonly (Node | null)[]).flatMap(declaredNames)
-  switch (node.type) {
-    case 'Identifier':
-      return [nameOf(node)]
-    case 'VariableDeclaration':
-      return each(node['declarations'])
-    case 'ObjectPattern':
-      return each(node['properties'])
-    case 'ArrayPattern':
-      return each(node['elements'])
-    case 'ObjectProperty':
-      return declaredNames(node['value'] as Node)
-    case 'AssignmentPattern':
-      return declaredNames(node['left'] as Node)
-    case 'RestElement':
-      return declaredNames(node['argument'] as Node)
-    default:
-      return declaredNames(node['id'] as Node)
-  }
+const isDeferred = (node: Node): boolean => isFunction(node) || node.type === 'PropertyDefinition'
+
+/** Without a semicolon, a parenthesis at the start of a statement would continue the statement before. */
+function guardOf({ start }: Node, above: readonly Node[]): string {
+  const index = above.findLastIndex(node => node.type === 'ExpressionStatement' && node.start === start)
+  return index > 0 && /^(?:Program|BlockStatement|StaticBlock|SwitchCase)$/.test(above[index - 1]!.type) ? ';' : ''
 }

@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url'
 import { addNames, emptyNamespace, ExportsAsNames, type Namespace } from './module-namespace.ts'
 import type { Kind } from './module-packages.ts'
 import type { ModuleCode } from './module-source.ts'
+import { orUndefined } from './typescript/compiled-module.ts'
 
 /** A module of CommonJS, of Node, or JSON: has its exports only when it has run. */
 export interface OtherModule {
@@ -42,10 +43,13 @@ export interface GraphOptions {
   readonly begin: (module: Located, common: EsModule['common']) => (...given: readonly unknown[]) => EsModule['body']
   readonly commonOf: (file: string) => { exports: unknown }
   readonly resolve: (id: string, from: string) => string
+  readonly isMain: (file: string) => boolean
 }
 
 export interface Located {
   readonly file: string
+  /** Query and fragment of its URL. Each makes an instance of its own. */
+  readonly suffix: string
   readonly code: ModuleCode
 }
 
@@ -60,7 +64,7 @@ function addressOf(file: string): string {
 export class ModuleGraph {
   private readonly options: GraphOptions
   private readonly modules = new Map<string, EsModule>()
-  private readonly others = new ExportsAsNames()
+  readonly others = new ExportsAsNames()
 
   constructor(options: GraphOptions) {
     this.options = options
@@ -77,8 +81,8 @@ export class ModuleGraph {
   }
 
   private link(located: Located, added: EsModule[]): EsModule {
-    const { file, code } = located
-    const known = this.modules.get(file)
+    const { file, suffix, code } = located
+    const known = this.modules.get(file + suffix)
     if (known !== undefined) return known
     const { locate, begin, commonOf } = this.options
     const common = code.isCommon ? commonOf(file) : undefined
@@ -97,30 +101,31 @@ export class ModuleGraph {
       pending: undefined,
       failure: undefined,
     }
-    this.modules.set(file, module)
+    this.modules.set(file + suffix, module)
     try {
       module.links = code.requests.map(id => {
         const found = locate(id, file, code.isCommon ? 'require' : 'import')
         return 'code' in found ? this.link(found, added) : found
       })
     } catch (error) {
-      this.modules.delete(file)
+      this.modules.delete(file + suffix)
       throw error
     }
     const exportNames = (getters: Readonly<Record<string, () => unknown>>): void => {
       for (const [name, get] of Object.entries(getters)) module.exported.set(name, get)
     }
     const imported = module.links.map(link => ('namespace' in link ? link.namespace : undefined))
-    module.body = begin(located, common)(exportNames, this.metaOf(file), ...imported)
+    module.body = begin(located, common)(exportNames, this.metaOf(located), ...imported)
     // Runs until the names are exported. Functions can be called from then on, which modules in a cycle do.
     void module.body.next()
     added.push(module)
     return module
   }
 
-  private metaOf(file: string): object {
+  private metaOf({ file, suffix }: Located): object {
     const resolve = (id: string): string => this.options.resolve(id, file)
-    return { __proto__: null, dirname: dirname(file), filename: file, resolve, url: addressOf(file) }
+    const main = this.options.isMain(file + suffix)
+    return { __proto__: null, dirname: dirname(file), filename: file, main, resolve, url: addressOf(file) + suffix }
   }
 
   /** Adds the names of `export * from`, where own names win. Modules in CommonJS have names when they have run. */
@@ -215,13 +220,7 @@ export class ModuleGraph {
  * CommonJS that is undefined.
  */
 export function exposeEarly({ namespace, exported, code }: EsModule): void {
-  const lenient = (get: () => unknown) => () => {
-    try {
-      return get()
-    } catch {
-      return undefined
-    }
-  }
+  const lenient = (get: () => unknown) => () => orUndefined(get)
   const getters = code.isCommon ? new Map([...exported].map(([name, get]) => [name, lenient(get)])) : exported
   addNames(namespace, getters, () => true)
 }

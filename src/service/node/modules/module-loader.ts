@@ -1,13 +1,16 @@
 /** Loads the modules of a service anew for one incarnation of its process, as `require` and `import` would. */
 import { readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { decodeLeniently } from '../../../base/file-text.ts'
 import { type EsModule, exposeEarly, isAssigned, type Located, ModuleGraph, type OtherModule } from './module-graph.ts'
 import { requiredNamespace } from './module-namespace.ts'
 import { codedError, type Kind } from './module-packages.ts'
-import { isBuiltin, type ModuleResolver } from './module-resolver.ts'
+import { isBuiltin, modulePaths, type ModuleResolver, TYPED } from './module-resolver.ts'
 import type { ModuleSources } from './module-source.ts'
+import { isStub, NativeAddOns } from './native-add-ons.ts'
+import { CompiledModule } from './typescript/compiled-module.ts'
+import { GLOB_PACKAGES, searchingSources } from './typescript/source-globs.ts'
 
 export interface CommonModule {
   exports: unknown
@@ -45,7 +48,17 @@ export interface LoaderOptions {
   readonly replaced?: ReadonlyMap<string, () => unknown>
   /** What replaces a native add-on that the file `from` asks for; undefined: `id` names none that is replaced. */
   readonly addOn?: (id: string, from: string) => (() => unknown) | undefined
+  /** A native add-on is used. @throws Error */
+  readonly refuse: (what: string) => never
+  /** `process.cwd` */
+  readonly cwd: () => string
 }
+
+/** Hooks that compile TypeScript when it is required. The loader does that itself. */
+const COMPILERS = /^(?:ts-node\/(?:register|esm)(?:\/.*)?|tsx(?:\/cjs|\/esm)?|@swc(?:-node)?\/register(?:\/.*)?|esbuild-register)$/
+/** It would show the lines of transformed code, since it finds no source map. */
+const STACK_MAPPER = /^source-map-support(?:\/register(?:\.js)?)?$/
+const IDLE_HOOK: OtherModule = { exports: () => ({ install() {} }) }
 
 export class ModuleLoader {
   /** `require.cache`. Modules that are removed from it load anew. */
@@ -55,14 +68,17 @@ export class ModuleLoader {
   resolveFilename: ((id: string, parent: object) => string) | undefined = undefined
   private readonly options: LoaderOptions
   private readonly graph: ModuleGraph
+  private readonly natives: NativeAddOns
   /** The file of the program. */
   private program = ''
   private main: CommonModule | undefined = undefined
 
   constructor(options: LoaderOptions) {
     this.options = options
+    this.natives = new NativeAddOns(options.resolver.packages, options.refuse)
     this.graph = new ModuleGraph({
-      locate: (id, from, kind) => this.locate(id, from, kind),
+      locate: (id, from, kind) => this.locate(id, from, kind, undefined, false),
+      isMain: file => file === this.program,
       commonOf: file => this.newCommon(file, this.main),
       resolve: (id, from) => this.resolveAddress(id, from),
       begin: ({ file, code }, common) => {
@@ -104,7 +120,8 @@ export class ModuleLoader {
     return this.requireOf(text.startsWith('file:') ? fileURLToPath(text) : text, undefined)
   }
 
-  private locate(id: string, from: string, kind: Kind, parent?: CommonModule): Located | OtherModule {
+  /** @param canCatch false for an `import` declaration */
+  private locate(id: string, from: string, kind: Kind, parent?: CommonModule, canCatch = true): Located | OtherModule {
     const { builtin, resolver, standIns } = this.options
     const standIn = standIns.get(id) ?? standIns.get(id.replace(/^node:/, ''))
     // A stub may load the module that it replaces.
@@ -117,15 +134,32 @@ export class ModuleLoader {
       const name = id.replace(/^node:/, '')
       return { exports: () => builtin(name) }
     }
+    const isPackage = !id.startsWith('.')
+    if (isPackage && (COMPILERS.test(id) || (STACK_MAPPER.test(id) && TYPED.test(this.program)))) return IDLE_HOOK
     const own = kind === 'require' ? this.resolveFilename?.(id, parent ?? { filename: from }) : undefined
-    return this.at(resolver.resolve(own ?? id, from, kind), parent)
+    const file = resolver.resolve(own ?? id, from, kind)
+    const suffix = kind === 'import' && /^(?:\.|\/|file:)/.test(id) ? (/[?#].*/s.exec(id)?.[0] ?? '') : ''
+    const located = this.at(file, parent, suffix)
+    if (!isPackage || file.endsWith('.node')) return located
+    if (GLOB_PACKAGES.has(id) && TYPED.test(this.program))
+      return { exports: () => searchingSources(this.exportsOf(located), this.program, this.options.cwd) }
+    if ('code' in located && !this.natives.isDeclared(file)) return located
+    if ('code' in located && kind === 'import') return this.withAddOn(located, from, canCatch)
+    return { exports: () => this.natives.load(file, from, canCatch, () => this.exportsOf(located)) }
   }
 
-  private at(file: string, parent: CommonModule | undefined): Located | OtherModule {
-    if (file.endsWith('.d.ts')) return { exports: () => ({}) }
-    if (!/\.(?:json|node)$/.test(file)) {
+  /** An ES module of a package with an add-on runs at once, since it cannot be replaced after it is linked. */
+  private withAddOn(located: Located, from: string, canCatch: boolean): Located | OtherModule {
+    const loaded = this.natives.load(located.file, from, canCatch, () => this.graph.load(located))
+    return isStub(loaded) ? { exports: () => loaded } : located
+  }
+
+  private at(file: string, parent: CommonModule | undefined, suffix = ''): Located | OtherModule {
+    if (/\.d\.[cm]?ts$/.test(file)) return { exports: () => ({}) }
+    if (file.endsWith('.node')) return { exports: () => this.natives.addOn(file) }
+    if (!file.endsWith('.json')) {
       const code = this.options.sources.compile(file)
-      if (code.kind === 'module') return { file, code }
+      if (code.kind === 'module') return { file, suffix, code }
     }
     return { exports: () => this.loadCommon(file, parent).exports }
   }
@@ -138,7 +172,6 @@ export class ModuleLoader {
     parent?.children.push(module)
     try {
       if (file.endsWith('.json')) module.exports = parseJson(file)
-      else if (file.endsWith('.node')) throw nativeAddOn(file)
       else this.runCommon(module)
       this.options.sources.schemas.speedUp(file, module.exports)
     } catch (error) {
@@ -152,8 +185,18 @@ export class ModuleLoader {
   private runCommon(module: CommonModule): void {
     const { sources, globals, importerAt } = this.options
     const compiled = sources.compile(module.filename)
-    const code = compiled.code(...globals, importerAt(module.filename)) as (...given: readonly unknown[]) => unknown
-    code.call(module.exports, ...this.variablesOf(module))
+    const variables = this.variablesOf(module)
+    const importer = importerAt(module.filename)
+    if (compiled.kind !== 'compiled')
+      return void (compiled.code(...globals, importer) as Function).call(module.exports, ...variables)
+    const own = new CompiledModule(module.exports as object, {
+      settings: compiled.settings,
+      namespaces: this.graph.others,
+      require: module.require,
+      import: id => this.import(id, module.filename),
+    })
+    ;(compiled.code(...globals, importer, ...variables) as Function).call(module.exports, own)
+    own.settle(name => compiled.changing.has(name))
   }
 
   private newCommon(file: string, parent: CommonModule | undefined): CommonModule {
@@ -202,7 +245,10 @@ export class ModuleLoader {
 
   private require(id: string, from: string, parent: CommonModule | undefined): unknown {
     if (typeof id !== 'string' || id === '') throw invalidName(id)
-    const located = this.located(id, from, parent)
+    return this.exportsOf(this.located(id, from, parent))
+  }
+
+  private exportsOf(located: Located | OtherModule): unknown {
     if (!('code' in located)) return located.exports()
     const module = this.graph.load(located)
     const { pending, common, namespace, file, code } = module
@@ -219,6 +265,7 @@ export class ModuleLoader {
     try {
       return this.locate(id, from, 'require', parent)
     } catch (error) {
+      this.natives.missed(id)
       throw withStack(error as NodeJS.ErrnoException, parent)
     }
   }
@@ -250,19 +297,6 @@ function withStack(error: NodeJS.ErrnoException & { readonly requireStack?: stri
   return error
 }
 
-const searched = new Map<string, readonly string[]>()
-
-/** `module.paths` */
-export function modulePaths(folder: string): string[] {
-  let paths = searched.get(folder)
-  if (paths === undefined) {
-    const parent = dirname(folder)
-    const own = basename(folder) === 'node_modules' ? [] : [join(folder, 'node_modules')]
-    searched.set(folder, (paths = parent === folder ? own : [...own, ...modulePaths(parent)]))
-  }
-  return [...paths]
-}
-
 function parseJson(file: string): unknown {
   try {
     return JSON.parse(decodeLeniently(readFileSync(file)))
@@ -279,7 +313,3 @@ const invalidName = (id: unknown): Error =>
         new TypeError(`The "id" argument must be of type string. Received ${id === null ? 'null' : typeof id}`),
         { code: 'ERR_INVALID_ARG_TYPE' },
       )
-
-function nativeAddOn(file: string): Error {
-  return new Error(`${file} is a native add-on, which the simulation cannot run: give a stub for its package`)
-}

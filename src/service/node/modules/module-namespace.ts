@@ -1,4 +1,5 @@
 /** What `import * as` gives: objects with the exported names of a module, which stay live. */
+import { isStub } from './native-add-ons.ts'
 
 export type Namespace = Record<string, unknown>
 export type Getters = ReadonlyMap<string, () => unknown>
@@ -21,15 +22,18 @@ export function addNames(namespace: Namespace, getters: Getters, isChanging: (na
   }
 }
 
-const hasNames = (value: unknown): value is Record<string, unknown> =>
+export const hasNames = (value: unknown): value is Record<string, unknown> =>
   (typeof value === 'object' && value !== null) || typeof value === 'function'
 
 /** Of modules in CommonJS: all that they export is the default, too. */
 export class ExportsAsNames {
+  /** Exports of TypeScript that is compiled to CommonJS. They keep their own default, as with its runners. */
+  readonly compiled = new WeakSet<object>()
   private readonly strict = new WeakMap<object, Namespace>()
   private readonly compatible = new WeakMap<object, object>()
 
   of(exported: unknown): Namespace {
+    if (hasNames(exported) && this.compiled.has(exported) && 'default' in exported) return exported
     return kept(this.strict, exported, namesOf)
   }
 
@@ -44,6 +48,7 @@ export class ExportsAsNames {
 
 function kept<T>(known: WeakMap<object, T>, exported: unknown, make: (exported: unknown) => T): T {
   if (!hasNames(exported)) return make(exported)
+  if (isStub(exported)) return exported as T
   let found = known.get(exported)
   if (found === undefined) known.set(exported, (found = make(exported)))
   return found

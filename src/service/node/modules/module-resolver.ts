@@ -1,35 +1,44 @@
 /**
- * Finds the file of a module by its name, as Node does for `import` and `require`, and as runners of TypeScript do for
- * its files. The result is the same on all versions of Node.
+ * Finds the file of a module by its name with oxc-resolver: as Node does for `import` and `require`, and as runners of
+ * TypeScript do for its files. The result is the same on all versions of Node.
  */
-import { realpathSync, statSync } from 'node:fs'
+import { existsSync, realpathSync, statSync } from 'node:fs'
 import { builtinModules, createRequire } from 'node:module'
-import { dirname, extname, isAbsolute, join, relative, resolve, sep } from 'node:path'
+import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import type * as Oxc from 'oxc-resolver'
 import { isInPackages } from '../../../base/native-path.ts'
-import { codedError, exportedFile, importedName, type Kind, type Package, Packages } from './module-packages.ts'
-import { settingsOf } from './module-settings.ts'
+import { codedError, type Kind, Packages } from './module-packages.ts'
+import { buildFoldersOf, settingsOf } from './typescript/settings.ts'
+import { HELPERS } from './typescript/transform.ts'
 
 export const TYPED = /\.[cm]?tsx?$/
+const RELATIVE = /^\.\.?(?:[/\\]|$)/
 const SCRIPTS = ['.js', '.json', '.node']
-const TYPED_SCRIPTS = ['.ts', '.tsx', ...SCRIPTS, '.jsx', '.mts', '.cts', '.mjs', '.cjs', '.d.ts']
-/** The sources that the name of a compiled file may mean. */
-const SOURCES: Readonly<Record<string, readonly string[]>> = {
-  '.js': ['.ts', '.tsx', '.d.ts'],
-  '.jsx': ['.tsx'],
-  '.mjs': ['.mts'],
-  '.cjs': ['.cts'],
+const FOR_TYPESCRIPT: Oxc.NapiResolveOptions = {
+  extensions: ['.ts', '.tsx', ...SCRIPTS, '.jsx', '.mts', '.cts', '.mjs', '.cjs'],
+  extensionAlias: {
+    '.js': ['.js', '.ts', '.tsx'],
+    '.jsx': ['.jsx', '.tsx'],
+    '.mjs': ['.mjs', '.mts'],
+    '.cjs': ['.cjs', '.cts'],
+  },
 }
 
+const require = createRequire(import.meta.url)
 const builtins: ReadonlySet<string> = new Set(builtinModules)
 export const isBuiltin = (id: string): boolean => builtins.has(id) || id.startsWith('node:')
 
-type FileKind = 'file' | 'folder' | undefined
+/** `loose`: endings may be missing, and a folder stands for its main file. `typed`: and sources stand for scripts. */
+type Manner = 'exact' | 'loose' | 'typed'
 
 export class ModuleResolver {
   readonly packages = new Packages()
   /** By the importing file, then by kind and name. */
   private readonly resolved = new Map<string, { readonly [kind in Kind]: Map<string, string> }>()
+  private readonly factories = new Map<string, Oxc.ResolverFactory>()
+  /** The others share what it has read. */
+  private first: Oxc.ResolverFactory | undefined = undefined
 
   /** @returns the path, without links. @throws Error as Node does */
   resolve(id: string, from: string, kind: Kind): string {
@@ -40,149 +49,142 @@ export class ModuleResolver {
     return path
   }
 
-  private resolveAnew(id: string, from: string, kind: Kind): string {
-    const found = this.find(id, from, kind)
-    if (found !== undefined) return realpathSync(found)
-    // Node's own search fails, too, and has its own words.
-    if (kind === 'require') return createRequire(from).resolve(id)
-    throw /^(?:\.|\/|file:)/.test(id)
-      ? this.notFound(pathOf(id, from, kind), id, from)
-      : codedError('ERR_MODULE_NOT_FOUND', `Cannot find package '${packageName(id)[0]}' imported from ${from}`)
+  /** The source of a module in TypeScript, or its declarations. */
+  readonly typesOf = (id: string, from: string): string | undefined => {
+    if (isBuiltin(id)) return undefined
+    const source = isInPackages(from) ? undefined : this.find(id, from, 'import')
+    if (source !== undefined && TYPED.test(source)) return source
+    const factory = this.factory('import', 'typed')
+    for (const name of [...this.mapped(id, from), id]) {
+      const { path } = factory.resolveDtsSync(from, name)
+      if (path !== undefined && TYPED.test(path)) return path
+    }
+    return undefined
   }
 
-  private notFound(path: string, id: string, from: string): Error {
-    const suggested = this.find(id, from, 'require')
-    const isFolder = kindOf(path) === 'folder'
-    const text = isFolder
-      ? `Directory import '${path}' is not supported resolving ES modules`
-      : `Cannot find module '${path}'`
-    return codedError(
-      isFolder ? 'ERR_UNSUPPORTED_DIR_IMPORT' : 'ERR_MODULE_NOT_FOUND',
-      `${text} imported from ${from}${suggested === undefined ? '' : `\nDid you mean to import ${JSON.stringify(shortName(suggested, id, from))}?`}`,
-    )
+  private resolveAnew(id: string, from: string, kind: Kind): string {
+    if (id.startsWith(HELPERS)) return require.resolve(id)
+    // Names in `import` are URLs, so they can have escapes and a query.
+    const isUrl = id.startsWith('file:') || (kind === 'import' && /^(?:\.\.?(?:\/|$)|\/)/.test(id))
+    const name = isUrl ? fileURLToPath(new URL(id, pathToFileURL(from))) : id
+    // What TypeScript imports from a package without code has no value.
+    const found = this.find(name, from, kind) ?? (TYPED.test(from) ? this.typesOf(name, from) : undefined)
+    if (found !== undefined) return found
+    // Node's own search has the words for a failure, and finds a file that was made after its folder was read.
+    if (kind === 'require') return createRequire(from).resolve(name)
+    if (isUrl && statSync(name, { throwIfNoEntry: false })?.isFile() === true) return realpathSync(name)
+    throw this.importError(name, id, from)
   }
 
   private find(id: string, from: string, kind: Kind): string | undefined {
-    const isTyped = TYPED.test(from)
-    const isLoose = kind === 'require' || isTyped
-    if (/^\.\.?(?:\/|$)|^file:/.test(id) || isAbsolute(id)) return this.fileAt(pathOf(id, from, kind), isLoose, isTyped)
-    if (id.startsWith('#')) {
-      const own = this.packages.of(from)
-      const name = importedName(own, id, kind, from)
-      return name.startsWith('./') ? this.fileAt(join(own!.folder, name), false, true) : this.find(name, from, kind)
+    const inManner = (manner: Manner, name = id): string | undefined =>
+      this.factory(kind, manner).sync(dirname(from), name).path
+    const isPath = RELATIVE.test(id) || isAbsolute(id)
+    if (!TYPED.test(from)) {
+      const found = inManner(kind === 'import' ? 'exact' : 'loose')
+      if (found !== undefined || (kind === 'import' && isPath)) return found
+      // After a hook such as that of ts-node, scripts can require sources.
+      const source = kind === 'require' ? inManner('typed') : undefined
+      if (source !== undefined && TYPED.test(source)) return source
+      return isPath ? undefined : this.unbuilt(id, from, kind)
     }
-    return (isTyped ? this.mappedBySettings(id, from) : undefined) ?? this.inPackages(id, from, kind)
+    if (isPath) return inManner('typed') ?? inManner('loose')
+    for (const path of this.mapped(id, from)) {
+      const found = inManner('typed', path)
+      if (found !== undefined) return found
+    }
+    return inManner('loose') ?? inManner('typed') ?? this.unbuilt(id, from, kind)
   }
 
-  /** `paths` and `baseUrl` of tsconfig.json. */
-  private mappedBySettings(id: string, from: string): string | undefined {
-    if (isInPackages(from)) return undefined
-    const { paths, baseUrl } = settingsOf(dirname(from))
-    const exact = paths.filter(([name]) => name === id)
-    const patterns = paths
-      .filter(([name]) => name.includes('*'))
-      .sort(([a], [b]) => b.indexOf('*') - a.indexOf('*'))
-      .filter(([name]) => id.startsWith(name.split('*')[0]!) && id.endsWith(name.split('*')[1]!))
-    for (const [name, places] of [...exact, ...patterns]) {
-      const [head, tail] = name.split('*')
-      const star = tail === undefined ? '' : id.slice(head!.length, id.length - tail.length)
-      for (const place of places) {
-        const found = this.fileAt(
-          place.replace('*', () => star),
-          true,
-          true,
-        )
-        if (found !== undefined) return found
-      }
-    }
-    return baseUrl === undefined ? undefined : this.fileAt(join(baseUrl, id), true, true)
+  private mapped(id: string, from: string): readonly string[] {
+    return RELATIVE.test(id) || isAbsolute(id) ? [] : settingsOf(from).pathsOf(id)
   }
 
-  private inPackages(id: string, from: string, kind: Kind): string | undefined {
-    const [name, rest] = packageName(id)
-    const own = this.packages.of(from)
-    if (own?.name === name && own.exports !== undefined) return this.exported(own, rest, kind, from)
-    for (let folder = dirname(from); ; folder = dirname(folder)) {
-      const place = join(folder, 'node_modules', name)
-      if (!folder.endsWith('node_modules') && kindOf(place) === 'folder') {
-        const one = this.packages.at(place)
-        if (one?.exports !== undefined && one.exports !== null) return this.exported(one, rest, kind, from)
-        const found = this.fileAt(join(place, rest), kind === 'require' || rest === '' || TYPED.test(from), false)
-        const source = found ?? this.unbuilt(place, rest === '' ? (one?.main ?? 'dist/index.js') : rest)
-        if (source !== undefined) return source
-        if (kind === 'import') throw this.notFound(join(place, rest), id, from)
-      }
-      if (folder === dirname(folder)) break
-    }
-    // Types of packages that contain no code: what is imported from there has no value.
-    const types = `@types/${name.replace('@', '').replace('/', '__')}`
-    return TYPED.test(from) && !name.startsWith('@types/') ? this.inPackages(types, from, kind) : undefined
+  private factory(kind: Kind, manner: Manner): Oxc.ResolverFactory {
+    const key = `${kind} ${manner}`
+    let factory = this.factories.get(key)
+    if (factory === undefined) this.factories.set(key, (factory = this.factoryWith(optionsOf(kind, manner))))
+    return factory
   }
 
-  private exported(one: Package, rest: string, kind: Kind, from: string): string | undefined {
-    const file = exportedFile(one, rest === '' ? '.' : `./${rest}`, kind, from)
-    return this.fileAt(file, false, true) ?? this.unbuilt(one.folder, relative(one.folder, file))
+  private factoryWith(options: Oxc.NapiResolveOptions): Oxc.ResolverFactory {
+    this.first ??= new (require('oxc-resolver') as typeof Oxc).ResolverFactory()
+    return this.first.cloneWithOptions(options)
   }
 
   /** A package of a workspace that is not built yet: the source of one of its files, `src/a.ts` for `dist/a.js`. */
-  private unbuilt(link: string, built: string): string | undefined {
+  private unbuilt(id: string, from: string, kind: Kind): string | undefined {
+    const link = id.startsWith('#') ? this.packages.of(from)?.folder : packageFolder(id, from)
+    if (link === undefined) return undefined
     const folder = realpathSync(link)
-    if (folder.split(sep).includes('node_modules')) return undefined
-    const { outDir = 'dist', rootDir = 'src' } = settingsOf(folder)
-    const path = relative(join(folder, outDir), join(folder, built))
-    if (path.startsWith('..')) return undefined
-    return this.fileAt(join(folder, rootDir, path), true, true) ?? this.fileAt(join(folder, path), true, true)
+    if (isInPackages(folder + sep)) return undefined
+    const { built, sources } = buildFoldersOf(join(folder, 'package.json'))
+    const alias = { [join(link, relative(folder, built))]: [...sources], [built]: [...sources] }
+    const factory = this.factoryWith({ ...optionsOf(kind, 'typed'), alias })
+    const { path } = factory.sync(dirname(from), id)
+    return path ?? (id === packageName(id) ? factory.sync(folder, join(built, 'index')).path : undefined)
   }
 
-  /** @param isLoose extensions may be missing, and a folder stands for its main file */
-  private fileAt(path: string, isLoose: boolean, isTyped: boolean): string | undefined {
-    if (kindOf(path) === 'file' && !path.endsWith('/')) return path
-    const extension = extname(path)
-    if (isTyped) {
-      const stem = path.slice(0, path.length - extension.length)
-      const source = SOURCES[extension]?.map(one => stem + one).find(one => kindOf(one) === 'file')
-      if (source !== undefined) return source
+  /** In the words of Node. @param name the path, if `id` is a URL */
+  private importError(name: string, id: string, from: string): Error {
+    const imported = `imported from ${from}`
+    if (id.startsWith('#')) {
+      const own = this.packages.of(from)
+      const place = own === undefined ? '' : ` in package ${join(own.folder, 'package.json')}`
+      const text = `Package import specifier "${id}" is not defined${place} ${imported}`
+      return Object.assign(codedError('ERR_PACKAGE_IMPORT_NOT_DEFINED', text), { name: 'TypeError' })
     }
-    if (!isLoose) return undefined
-    const extensions = isTyped ? TYPED_SCRIPTS : SCRIPTS
-    const at = (stem: string): string | undefined =>
-      extensions.map(one => stem + one).find(one => kindOf(one) === 'file')
-    const found = path.endsWith('/') ? undefined : at(path)
-    if (found !== undefined || kindOf(path) !== 'folder') return found
-    const { main } = this.packages.at(path) ?? {}
-    const named = main === undefined ? undefined : join(path, main)
-    return (
-      (named === undefined ? undefined : kindOf(named) === 'file' ? named : (at(named) ?? at(join(named, 'index')))) ??
-      at(join(path, 'index'))
-    )
+    const { error = '' } = this.factory('import', 'exact').sync(dirname(from), name)
+    const [, subpath, manifest] = /^"(.*)" is not exported .*\(see exports field in (.*)\)$/s.exec(error) ?? []
+    if (subpath !== undefined) {
+      const what = subpath === '.' ? 'No "exports" main defined' : `Package subpath '${subpath}' is not defined by "exports"`
+      return codedError('ERR_PACKAGE_PATH_NOT_EXPORTED', `${what} in ${manifest} ${imported}`)
+    }
+    const folder = isAbsolute(name) ? undefined : packageFolder(id, from)
+    if (!isAbsolute(name) && folder === undefined)
+      return codedError('ERR_MODULE_NOT_FOUND', `Cannot find package '${packageName(id)}' ${imported}`)
+    const path = folder === undefined ? name : join(folder, id.slice(packageName(id).length))
+    const suggested = this.factory('require', 'loose').sync(dirname(from), name).path
+    const hint = suggested === undefined ? '' : `\nDid you mean to import "${shortName(suggested, id, from)}"?`
+    return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true
+      ? codedError('ERR_UNSUPPORTED_DIR_IMPORT', `Directory import '${path}' is not supported resolving ES modules ${imported}${hint}`)
+      : codedError('ERR_MODULE_NOT_FOUND', `Cannot find module '${path}' ${imported}${hint}`)
   }
 }
 
-function kindOf(path: string): FileKind {
-  try {
-    const found = statSync(path, { throwIfNoEntry: false })
-    return found?.isFile() === true ? 'file' : found?.isDirectory() === true ? 'folder' : undefined
-  } catch {
-    return undefined
+/** Without the condition `node-addons`, as with `node --no-addons`. */
+const optionsOf = (kind: Kind, manner: Manner): Oxc.NapiResolveOptions => ({
+  conditionNames: ['node', 'module-sync', kind],
+  extensions: SCRIPTS,
+  fullySpecified: manner === 'exact',
+  nodePath: false,
+  ...(manner === 'typed' && FOR_TYPESCRIPT),
+})
+
+const searched = new Map<string, readonly string[]>()
+
+/** `module.paths` */
+export function modulePaths(folder: string): string[] {
+  let paths = searched.get(folder)
+  if (paths === undefined) {
+    const parent = dirname(folder)
+    const own = basename(folder) === 'node_modules' ? [] : [join(folder, 'node_modules')]
+    searched.set(folder, (paths = parent === folder ? own : [...own, ...modulePaths(parent)]))
   }
+  return [...paths]
 }
+
+/** `@scope/name/rest` -> `@scope/name` */
+const packageName = (id: string): string => /^(?:@[^/]+\/)?[^/]*/.exec(id)![0]
+
+const packageFolder = (id: string, from: string): string | undefined =>
+  modulePaths(dirname(from))
+    .map(modules => join(modules, packageName(id)))
+    .find(folder => existsSync(folder))
 
 /** As the file could be named in `import`. */
 function shortName(file: string, id: string, from: string): string {
   if (!id.startsWith('.')) return file.slice(Math.max(0, file.indexOf(id.split('/')[0]!)))
   const path = relative(dirname(from), file)
   return path.startsWith('../') ? path : `./${path}`
-}
-
-/** `@scope/name/rest` -> [`@scope/name`, `rest`] */
-function packageName(id: string): readonly [string, string] {
-  const [, name, rest = ''] = /^((?:@[^/]+\/)?[^/]+)\/?(.*)$/s.exec(id)!
-  return [name!, rest]
-}
-
-function pathOf(id: string, from: string, kind: Kind): string {
-  // Names in `import` are addresses, so they can have a query, which does not belong to the file.
-  if (kind === 'import' || id.startsWith('file:')) return fileURLToPath(new URL(id, pathToFileURL(from)))
-  const path = resolve(dirname(from), id)
-  return id.endsWith('/') || id === '.' || id === '..' ? `${path}/` : path
 }

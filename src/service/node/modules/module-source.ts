@@ -3,30 +3,31 @@
  * service's globals as parameters, so that each incarnation of the service can run it anew with globals of its own.
  */
 import { readFileSync } from 'node:fs'
-import { dirname } from 'node:path'
 import { Script } from 'node:vm'
 import { decodeLeniently } from '../../../base/file-text.ts'
+import type { RewriterOf } from '../../probe.ts'
+import { showInStacks } from '../stacks.ts'
+import { CodeMap } from './code-map.ts'
 import {
+  COMPILED,
   type Converted,
   convertModule,
   convertScript,
+  type Edited,
   EXPORT,
   IMPORT,
   META,
   moduleName,
   needsConversion,
-  withoutTypes,
 } from './module-convert.ts'
-import type { Packages } from './module-packages.ts'
-import { TYPED } from './module-resolver.ts'
+import { type ModuleResolver, TYPED } from './module-resolver.ts'
 import { KnownSchemas } from './module-schemas.ts'
-import { settingsOf } from './module-settings.ts'
-import { ModuleStore } from './module-store.ts'
-import type { RewriterOf } from '../../probe.ts'
-import { showInStacks } from '../stacks.ts'
+import { Declarations } from './typescript/declarations.ts'
+import { type Settings, settingsOf } from './typescript/settings.ts'
+import { lowered, type Transformed, withoutTypes } from './typescript/transform.ts'
 
 /** Variables of CommonJS. */
-const COMMON = ['exports', 'require', 'module', '__filename', '__dirname']
+const COMMON = 'exports,require,module,__filename,__dirname'
 
 /** Takes the globals of a service and `import()`; returns the function of the module. */
 type Outer = (...given: readonly unknown[]) => unknown
@@ -37,38 +38,50 @@ export interface CommonCode {
   readonly code: Outer
 }
 
-export interface ModuleCode extends Omit<Converted, 'text'> {
+/** TypeScript that `tsc` would compile to CommonJS. */
+export interface CompiledCode {
+  readonly kind: 'compiled'
+  readonly settings: Settings
+  /** Exported names whose values may change after the module has run. */
+  readonly changing: ReadonlySet<string>
+  /** Also takes the variables of CommonJS. Returns a function that takes a `CompiledModule`. */
+  readonly code: Outer
+}
+
+export interface ModuleCode extends Omit<Converted, keyof Edited> {
   readonly kind: 'module'
   readonly isTyped: boolean
   /**
-   * TypeScript outside of packages with `"type": "module"`: it would be compiled to CommonJS, so it sees the variables
-   * of CommonJS. They follow the other arguments of `code`.
+   * Other TypeScript outside of packages with `"type": "module"`. As with runners and bundlers it sees the variables
+   * of CommonJS, which follow the other arguments of `code`.
    */
   readonly isCommon: boolean
   /** Returns a generator function. It first exports names, and runs the module when it goes on. */
   readonly code: Outer
 }
 
+type Code = CommonCode | CompiledCode | ModuleCode
+
 /** In the words of V8, and of the parser that reads scripts with `import()` before it. */
-const LOOKS_LIKE_MODULE =
-  /import statement|'import\.meta'|Unexpected token 'export'|await is only valid|may appear only with 'sourceType/
+const LOOKS_LIKE_MODULE = /(?:import|export) statement|import\.meta|Unexpected token 'export'|await\W? is only/
 
 export class ModuleSources {
-  private readonly globals: readonly string[]
-  private readonly packages: Packages
-  private readonly compiled = new Map<string, CommonCode | ModuleCode>()
-  private readonly store = new ModuleStore()
   readonly schemas = new KnownSchemas()
   /** Of the present run. Rewritten modules are kept apart, so that no other run gets them. */
   rewriterOf: RewriterOf | undefined = undefined
+  private readonly globals: readonly string[]
+  private readonly resolver: ModuleResolver
+  private readonly declarations: Declarations
+  private readonly compiled = new Map<string, Code>()
 
   /** @param globals names of the globals */
-  constructor(globals: readonly string[], packages: Packages) {
+  constructor(globals: readonly string[], resolver: ModuleResolver) {
     this.globals = globals
-    this.packages = packages
+    this.resolver = resolver
+    this.declarations = new Declarations(resolver.typesOf)
   }
 
-  compile(file: string): CommonCode | ModuleCode {
+  compile(file: string): Code {
     const rewrite = this.rewriterOf?.(file)
     const key = rewrite === undefined ? file : `rewritten ${file}`
     let known = this.compiled.get(key)
@@ -76,61 +89,57 @@ export class ModuleSources {
     return known
   }
 
-  private compileAnew(file: string, rewrite = (source: string) => source): CommonCode | ModuleCode {
-    const source = rewrite(decodeLeniently(readFileSync(file)))
-    const type = this.packages.of(file)?.type
-    if (TYPED.test(file)) return this.compileTyped(file, source, !/\.mtsx?$/.test(file) && type !== 'module')
-    if (file.endsWith('.mjs') || (type === 'module' && !file.endsWith('.cjs'))) return this.compileModule(file, source)
+  private compileAnew(file: string, rewrite = (source: string) => source): Code {
+    const source = rewrite(decodeLeniently(readFileSync(file))).replace(/^#!/, '//')
+    const type = this.resolver.packages.of(file)?.type
+    const isModule = /\.m[jt]s$/.test(file) || (type === 'module' && !/\.c[jt]s$/.test(file))
+    if (TYPED.test(file)) return this.compileTyped(file, source, !isModule)
+    if (isModule) return this.compileModule(file, source)
     try {
       return this.compileScript(file, source)
     } catch (error) {
-      const isModule = type === undefined && error instanceof SyntaxError && LOOKS_LIKE_MODULE.test(error.message)
-      if (isModule && !file.endsWith('.cjs')) return this.compileModule(file, source)
+      const looksLikeModule = error instanceof SyntaxError && LOOKS_LIKE_MODULE.test(error.message)
+      if (looksLikeModule && type === undefined && !file.endsWith('.cjs')) return this.compileModule(file, source)
       throw error
     }
   }
 
   private compileScript(file: string, source: string): CommonCode {
-    const text = needsConversion(source)
-      ? this.store.keep(file, source, 'script', () => convertScript(file, source))
-      : source
-    // All on one line with the source, so that its lines keep their numbers.
-    const code = this.evaluate(file, [], `function(${COMMON.join(',')}){${text.replace(/^#!/, '//')}\n}`)
-    return { kind: 'commonjs', code }
+    const transformed = lowered(file, source, 'commonjs')
+    const text = transformed?.code ?? source
+    const edited = needsConversion(text) ? convertScript(file, text) : { prologue: '', text, shifts: [] }
+    return { kind: 'commonjs', code: this.evaluate(file, ['', `function(${COMMON})`], edited, transformed) }
   }
 
   private compileModule(file: string, source: string): ModuleCode {
-    return this.moduleOf(
-      file,
-      this.store.keep(file, source, 'module', () => convertModule(file, source)),
-      false,
-    )
+    const transformed = lowered(file, source, 'module')
+    return this.moduleOf(file, convertModule(file, transformed?.code ?? source), false, transformed)
   }
 
-  private compileTyped(file: string, source: string, isCommon: boolean): ModuleCode {
-    const { definesFields } = settingsOf(dirname(file))
-    const convert = (): Converted => convertModule(file, withoutTypes(file, source, definesFields))
-    const facts = `types ${definesFields} ${file.endsWith('x')}`
-    return this.moduleOf(file, this.store.keep(file, source, facts, convert), isCommon)
+  private compileTyped(file: string, source: string, isCommon: boolean): ModuleCode | CompiledCode {
+    const settings = settingsOf(file)
+    const transformed = withoutTypes({ file, source, settings, isCommon }, this.declarations)
+    const compiles = isCommon && (settings.compilesToCommonJs || file.endsWith('.cts'))
+    const converted = convertModule(file, transformed.code, compiles)
+    if (!converted.isCompiled) return this.moduleOf(file, converted, isCommon, transformed)
+    const code = this.evaluate(file, [COMMON, `function(${COMPILED})`], converted, transformed)
+    const changing = new Set([...converted.changing, ...Object.keys(converted.passed)])
+    return { kind: 'compiled', settings, changing, code }
   }
 
-  private moduleOf(file: string, converted: Converted, isCommon: boolean): ModuleCode {
-    const { text, ...facts } = converted
+  private moduleOf(file: string, converted: Converted, isCommon: boolean, transformed?: Transformed): ModuleCode {
+    const { text: _text, prologue: _prologue, shifts: _shifts, ...facts } = converted
     const given = [EXPORT, META, ...facts.requests.map((_, index) => moduleName(index))]
-    const module = `${facts.isAsync ? 'async ' : ''}function*(${given.join(',')}){${text}\n}`
-    return {
-      kind: 'module',
-      ...facts,
-      isTyped: TYPED.test(file),
-      isCommon,
-      code: this.evaluate(file, isCommon ? COMMON : [], module),
-    }
+    const head = `${facts.isAsync ? 'async ' : ''}function*(${given.join(',')})`
+    const code = this.evaluate(file, [isCommon ? COMMON : '', head], converted, transformed)
+    return { kind: 'module', ...facts, isTyped: TYPED.test(file), isCommon, code }
   }
 
-  private evaluate(file: string, more: readonly string[], module: string): Outer {
-    // A function of its own for the module, because it may declare names of globals.
-    const text = `(function(${[...this.globals, IMPORT, ...more].join(',')}){return (${module})})`
-    showInStacks(file)
-    return new Script(text, { filename: file }).runInThisContext() as Outer
+  /** @param heads more parameters of the outer function, and the head of the module's function */
+  private evaluate(file: string, heads: readonly [string, string], edited: Edited, transformed?: Transformed): Outer {
+    // A function of its own for the module, because it may declare names of globals. All on the first line.
+    const before = `(function(${this.globals.join(',')},${IMPORT},${heads[0]}){return (${heads[1]}{${edited.prologue}`
+    showInStacks(file, new CodeMap(file, before.length, edited.shifts, transformed))
+    return new Script(`${before}${edited.text}\n})})`, { filename: file }).runInThisContext() as Outer
   }
 }

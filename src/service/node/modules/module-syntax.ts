@@ -1,97 +1,94 @@
-/** Reads the syntax of modules with the Babel that jiti brings, and edits their text in place. */
+/** Parses modules with oxc, walks their trees, and edits their text in place. */
 import { createRequire } from 'node:module'
+import type * as Oxc from 'oxc-parser'
 
-/** The parts of Babel's syntax tree that matter here. */
-export interface Node {
-  readonly type: string
-  readonly start: number
-  readonly end: number
-  readonly [key: string]: unknown
+const require = createRequire(import.meta.url)
+let loaded: typeof Oxc | undefined
+/** Loaded with the first service, so that other commands do not pay for it. */
+const oxc = (): typeof Oxc => (loaded ??= require('oxc-parser') as typeof Oxc)
+
+export type Node = Oxc.Node
+export type NodeOf<T extends string> = Node & { readonly type: T }
+
+export function parse(file: string, source: string, options: Oxc.ParserOptions = {}): Oxc.ParseResult {
+  const result = oxc().parseSync(file, source, options)
+  throwFirst(result.errors, file, source)
+  return result
 }
 
-export interface Path {
-  readonly node: Node
-  readonly parent: Node
-  readonly parentPath: Path
-  readonly scope: {
-    readonly bindings: Readonly<Record<string, { readonly kind: string }>>
-    getBinding(
-      name: string,
-    ): { readonly referencePaths: readonly Path[]; readonly constantViolations: readonly Path[] } | undefined
+/** Whatever can be read: for questions about files that may never run. */
+export const parseLeniently = (file: string, source: string, options?: Oxc.ParserOptions): Oxc.Program =>
+  oxc().parseSync(file, source, options).program
+
+interface Diagnostic {
+  readonly severity: string
+  readonly message: string
+  readonly labels: readonly { readonly start: number }[]
+}
+
+export function throwFirst(diagnostics: readonly Diagnostic[], file: string, source: string): void {
+  const error = diagnostics.find(({ severity }) => severity === 'Error')
+  if (error === undefined) return
+  throw new SyntaxError(`${error.message} (${file}:${lineAt(source, error.labels[0]?.start ?? 0)})`)
+}
+
+export const lineAt = (source: string, offset: number): number => source.slice(0, offset).split('\n').length
+
+export function eachChild(node: Node, visit: (child: Node, key: string) => void): void {
+  for (const key of oxc().visitorKeys[node.type] ?? []) {
+    const value = Reflect.get(node, key) as Node | readonly (Node | null)[] | null | undefined
+    if (Array.isArray(value)) {
+      for (const child of value as readonly (Node | null)[]) if (child !== null) visit(child, key)
+    } else if (value) visit(value as Node, key)
   }
-  readonly listKey?: string
-  traverse(visitor: Readonly<Record<string, Visit>>): void
-  isReferencedIdentifier(): boolean
-  stop(): void
-  remove(): void
-  getFunctionParent(): Path | null
 }
 
-export type Visit = (path: Path) => void
+export const isFunction = ({ type }: Node): boolean =>
+  type === 'FunctionDeclaration' || type === 'FunctionExpression' || type === 'ArrowFunctionExpression'
 
-/** `name` of an identifier, `value` of a text. */
-export const nameOf = (node: unknown): string => String((node as Node)['name'] ?? (node as Node)['value'])
+/** `name` of an identifier, `value` of a literal. */
+export const nameOf = (node: Node): string => String(Reflect.get(node, 'name') ?? Reflect.get(node, 'value'))
 
-export interface SyntaxOptions {
-  readonly isScript?: boolean
-  readonly isTyped?: boolean
-  /** Removes types. Otherwise no text is made. */
-  readonly converts?: boolean
+/** Pairs of an offset in an edited text and the offset in the original, ascending. */
+export type Shifts = readonly number[]
+
+export function offsetBeforeEdits(shifts: Shifts, offset: number): number {
+  let index = 0
+  while (index < shifts.length && shifts[index]! <= offset) index += 2
+  const original = index === 0 ? offset : shifts[index - 1]! + offset - shifts[index - 2]!
+  // Inside of a text that is longer than what it replaces.
+  return Math.min(original, shifts[index + 1] ?? Infinity)
 }
 
-const NAME = 'kafka-trial'
-
-/** Shows the program to `visit`, and turns off the plugins that jiti adds, unless types are to be removed. */
-export function withSyntax(file: string, source: string, visit: Visit, options: SyntaxOptions): string {
-  const { createJiti } = createRequire(import.meta.url)('jiti') as typeof import('jiti')
-  const { isScript = false, isTyped = false, converts = false } = options
-  const isOff = (plugin: string): boolean =>
-    converts ? /^(?:transform-modules-commonjs|import-meta-)/.test(plugin) : plugin !== NAME
-  const text = createJiti(file, { fsCache: false }).transform({
-    source,
-    filename: file,
-    ts: isTyped,
-    jsx: isTyped && file.endsWith('x'),
-    retainLines: true,
-    babel: {
-      sourceType: isScript ? 'script' : 'module',
-      code: converts,
-      parserOpts: { allowReturnOutsideFunction: isScript },
-      plugins: [() => ({ name: NAME, visitor: { Program: { enter: visit } } })],
-      wrapPluginVisitorMethod: (plugin: string, _type: string, method: unknown) =>
-        isOff(plugin) ? () => undefined : method,
-    },
-  })
-  const [, failure] = /^exports\.__JITI_ERROR__ = (.*)$/s.exec(text) ?? []
-  if (failure === undefined) return text
-  const { line, message } = JSON.parse(failure) as { readonly line: number; readonly message: string }
-  throw new SyntaxError(`${message.trim()} (${file}:${line})`)
-}
-
-/** Places where text is replaced. */
+/** Replacements in a text. All lines keep their numbers. */
 export class Edits {
+  private readonly source: string
   private readonly edits: { readonly start: number; readonly end: number; readonly text: string }[] = []
 
+  constructor(source: string) {
+    this.source = source
+  }
+
+  /** A shorter text is padded, so that the columns of what follows stay, too. */
   replace(start: number, end: number, text: string): void {
-    this.edits.push({ start, end, text })
+    const blank = this.source.slice(start, end).replace(/[^\n]/g, ' ')
+    const covered = Math.min(text.length, blank.includes('\n') ? blank.indexOf('\n') : blank.length)
+    this.edits.push({ start, end, text: text + blank.slice(covered) })
   }
 
   insert(at: number, text: string): void {
     this.replace(at, at, text)
   }
 
-  /** Blank text keeps the lines and columns of what follows. */
-  blank(source: string, start: number, end: number): void {
-    this.replace(start, end, source.slice(start, end).replace(/[^\n]/g, ' '))
-  }
-
-  applied(source: string): string {
+  applied(): { readonly text: string; readonly shifts: Shifts } {
+    const shifts: number[] = []
     let [text, at] = ['', 0]
-    // The order of edits at one place is the order in which they were made.
+    // Insertions at one place stay in the order in which they were made.
     for (const edit of this.edits.toSorted((a, b) => a.start - b.start || a.end - b.end)) {
-      text += source.slice(at, edit.start) + edit.text
+      text += this.source.slice(at, edit.start) + edit.text
       at = edit.end
+      if (edit.text.length !== edit.end - edit.start) shifts.push(text.length, at)
     }
-    return text + source.slice(at)
+    return { text: text + this.source.slice(at), shifts }
   }
 }

@@ -8,6 +8,7 @@ import { afterAll } from 'vitest'
 import { ModuleLoader } from '../../../../src/service/node/modules/module-loader.ts'
 import { ModuleResolver } from '../../../../src/service/node/modules/module-resolver.ts'
 import { ModuleSources } from '../../../../src/service/node/modules/module-source.ts'
+import { prepareStacks } from '../../../../src/service/node/stacks.ts'
 
 type Files = Readonly<Record<string, string>>
 
@@ -28,12 +29,14 @@ export function project(files: Files): string {
   return folder
 }
 
+prepareStacks(() => false)
+
 const real = createRequire(import.meta.url)
 
 export class Host {
   readonly lines: string[] = []
   private readonly resolver = new ModuleResolver()
-  private readonly sources = new ModuleSources(['print'], this.resolver.packages)
+  private readonly sources = new ModuleSources(['print'], this.resolver)
 
   /** Runs the program as a new incarnation of a process. */
   async run(file: string, standIns: Files = {}): Promise<string[]> {
@@ -45,6 +48,10 @@ export class Host {
       globals: [(...values: readonly unknown[]) => lines.push(values.map(String).join(' '))],
       builtin: name => (name === 'module' ? { createRequire: loader.createRequire } : real(`node:${name}`)),
       standIns: new Map(Object.entries(standIns)),
+      refuse(what) {
+        throw new Error(`refused ${what}`)
+      },
+      cwd: () => dirname(file),
     })
     try {
       await loader.run(file)

@@ -1,0 +1,114 @@
+/** Makes JavaScript of TypeScript, and of syntax that Node 20 lacks: with oxc, or else with the project's compiler. */
+import { createRequire, type SourceMapPayload } from 'node:module'
+import type * as Oxc from 'oxc-transform'
+import { lineAt, throwFirst } from '../module-syntax.ts'
+import type { Declarations } from './declarations.ts'
+import type { Settings } from './settings.ts'
+import { prepare } from './whole-program.ts'
+
+export interface Transformed {
+  readonly code: string
+  readonly map: SourceMapPayload
+}
+
+/** Transformed code imports these, which come with this package. */
+export const HELPERS = '@oxc-project/runtime/helpers/'
+
+const require = createRequire(import.meta.url)
+
+function byOxc(file: string, source: string, options: Oxc.TransformOptions): Transformed & Oxc.TransformResult {
+  const { transformSync } = require('oxc-transform') as typeof Oxc
+  const result = transformSync(file, source, { target: 'es2024', sourcemap: true, ...options })
+  throwFirst(result.errors, file, source)
+  return result as Transformed & Oxc.TransformResult
+}
+
+/** At the start of a statement, so that comments seldom match. */
+const MAY_DISPOSE = /(?:^|[;{(])\s*(?:await\s+)?using\s+[\w$]+\s*(?:=|of\s)/m
+
+/** Lowers `using`. Undefined: the source can run as it is. */
+export function lowered(file: string, source: string, sourceType: 'module' | 'commonjs'): Transformed | undefined {
+  if (!source.includes('using ') || !MAY_DISPOSE.test(source)) return undefined
+  const { code, map, helpersUsed } = byOxc(file, source, { lang: 'js', sourceType })
+  return Object.keys(helpersUsed).length === 0 ? undefined : { code, map }
+}
+
+/** What `tsc` adds for `import x = require()` in an ES module. At the end, so that the source map stays right. */
+const OWN_REQUIRE = `
+import { createRequire as $trialRequire } from 'node:module'
+function require(id) { return $trialRequire(import.meta.url)(id) }`
+
+export interface TypedFile {
+  readonly file: string
+  readonly source: string
+  readonly settings: Settings
+  /** It sees the variables of CommonJS. */
+  readonly isCommon: boolean
+}
+
+/** The result is an ES module. */
+export function withoutTypes(typed: TypedFile, declarations: Declarations): Transformed {
+  const { file, source, settings, isCommon } = typed
+  const { text, decorator, decoratesParameters, importsByRequire } = prepare(file, source, settings, declarations)
+  const { definesFields, keepsImports, strictNullChecks, emitsMetadata, options } = settings
+  const legacy = settings.hasLegacyDecorators || decoratesParameters
+  if (decorator !== undefined && !legacy)
+    return byCompiler(typed, text, 'a standard decorator (no `experimentalDecorators` in tsconfig.json)', decorator.start)
+  const { code, map, errors } = byOxc(file, text, {
+    sourceType: 'module',
+    decorator: { legacy, emitDecoratorMetadata: legacy && emitsMetadata, strictNullChecks },
+    assumptions: { setPublicClassFields: !definesFields },
+    typescript: { onlyRemoveTypeImports: keepsImports, removeClassFieldsWithoutInitializer: !definesFields },
+    jsx: {
+      runtime: options.jsx?.startsWith('react-') === true ? 'automatic' : 'classic',
+      ...(options.jsxImportSource !== undefined && { importSource: options.jsxImportSource }),
+      ...(options.jsxFactory !== undefined && { pragma: options.jsxFactory }),
+      ...(options.jsxFragmentFactory !== undefined && { pragmaFrag: options.jsxFragmentFactory }),
+    },
+  })
+  const lack = errors.find(({ message }) => message.includes('not supported'))
+  if (lack !== undefined) return byCompiler(typed, text, 'a namespace that exports a variable', lack.labels[0]?.start ?? 0)
+  const needsRequire = importsByRequire && !isCommon && !/\b(?:const|let|var) require\b/.test(code)
+  return { code: needsRequire ? code + OWN_REQUIRE : code, map }
+}
+
+/** What is used of the package `typescript`, versions 5 and 6. */
+interface Compiler {
+  readonly ModuleKind: Readonly<Record<string, number>>
+  transpileModule?(source: string, options: object): { readonly outputText: string; readonly sourceMapText: string }
+}
+
+function compilerOf(file: string): Compiler | undefined {
+  for (const name of ['typescript', '@typescript/typescript6']) {
+    try {
+      const compiler = createRequire(file)(name) as Compiler & { readonly version: string }
+      if (compiler.transpileModule !== undefined && Number.parseInt(compiler.version) >= 5) return compiler
+    } catch {
+      // It is not installed.
+    }
+  }
+  return undefined
+}
+
+/** For what oxc cannot compile. */
+function byCompiler({ file, settings }: TypedFile, text: string, what: string, offset: number): Transformed {
+  const compiler = compilerOf(file)
+  if (compiler === undefined)
+    throw Object.assign(
+      new SyntaxError(
+        `${file}:${lineAt(text, offset)} has ${what}, which needs the compiler of TypeScript 5 or 6: ` +
+          'install it in the project, or name the built file as `entry`',
+      ),
+      { code: 'ERR_NOT_SIMULATED' },
+    )
+  const { experimentalDecorators, emitDecoratorMetadata, jsx, jsxImportSource, verbatimModuleSyntax } = settings.options
+  const compilerOptions = {
+    ...{ experimentalDecorators, emitDecoratorMetadata, jsx, jsxImportSource, verbatimModuleSyntax },
+    target: 'es2022',
+    module: compiler.ModuleKind['Preserve'] ?? compiler.ModuleKind['ESNext'],
+    useDefineForClassFields: settings.definesFields,
+    sourceMap: true,
+  }
+  const { outputText, sourceMapText } = compiler.transpileModule!(text, { fileName: file, compilerOptions })
+  return { code: outputText, map: JSON.parse(sourceMapText) as SourceMapPayload }
+}
