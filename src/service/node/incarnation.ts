@@ -8,6 +8,7 @@ import { inspect } from 'node:util'
 import type { Micros } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
 import { Handles } from './handles.ts'
+import { NO_CHAIN } from './pace.ts'
 import { noteDrained, noteRunning, type Runner } from './thread.ts'
 import type { Surroundings } from '../runtime.ts'
 
@@ -16,6 +17,9 @@ const IGNORED: ReadonlySet<string> = new Set(['SIGCHLD', 'SIGCONT', 'SIGURG', 'S
 
 /** Exit code of Node when nothing can end an `await` outside of functions. */
 const UNSETTLED_AWAIT = 13
+
+/** Such a resource needs no hook of the garbage collector. */
+const MANUAL = { requireManualDestroy: true }
 
 /** Ends the code that called `process.exit`, which never returns. */
 export class ExitSignal extends Error {
@@ -48,7 +52,7 @@ export class Incarnation implements Runner {
   /** `process.exitCode` */
   exitCode: number | undefined = undefined
   /** Of the code that runs now, see `enter`. */
-  polls = 0
+  chain = NO_CHAIN
   private draws = 0
 
   constructor(surroundings: Surroundings) {
@@ -74,7 +78,12 @@ export class Incarnation implements Runner {
 
   /** The function runs in the asynchronous context of now. */
   inContext<T extends (...args: never[]) => unknown>(code: T): T {
-    return this.keepsContext ? (AsyncResource.bind(code as () => unknown) as unknown as T) : code
+    if (!this.keepsContext) return code
+    // `AsyncResource.bind` also defines properties of its function, which takes several times as long.
+    const resource = new AsyncResource('bound-anonymous-fn', MANUAL)
+    return function (this: unknown, ...given: never[]) {
+      return resource.runInAsyncScope(code, this, ...given)
+    } as T
   }
 
   /** Ends code that still runs after the end of its process, and that wants to do something. */
@@ -84,11 +93,11 @@ export class Incarnation implements Runner {
 
   /**
    * Runs code of the service as a callback of the event loop.
-   * @param polls number of short timers that led to it, see `pace.ts`
+   * @param chain the short timers that led to it, see `pace.ts`
    */
-  enter(code: () => void, polls = 0): void {
+  enter(code: () => void, chain = NO_CHAIN): void {
     if (this.isOver) return
-    this.polls = polls
+    this.chain = chain
     noteRunning(this)
     this.surroundings.touched(noteDrained)
     try {
@@ -136,7 +145,7 @@ export class Incarnation implements Runner {
 
   /** A rejection that the service did not handle. */
   failRejected(reason: unknown, promise: Promise<unknown>): void {
-    if (this.signals.listenerCount('unhandledRejection') === 0) this.fail(reason, 'unhandledRejection')
+    if (this.signals.listenerCount('unhandledRejection') === 0) this.fail(asError(reason), 'unhandledRejection')
     else this.enter(() => void this.signals.emit('unhandledRejection', reason, promise))
   }
 
@@ -198,4 +207,14 @@ export class Incarnation implements Runner {
     if (!this.isStopping) this.surroundings.ended?.(reason)
     this.env.halt(this.isStopping ? 'shutdown' : reason)
   }
+}
+
+/** As Node reports a rejection with something else than an error. */
+function asError(reason: unknown): unknown {
+  if (typeof reason === 'object' && reason !== null && Object.hasOwn(reason, 'stack')) return reason
+  const message =
+    'This error originated either by throwing inside of an async function without a catch block, or by rejecting a ' +
+    'promise which was not handled with .catch(). The promise rejected with the reason ' +
+    `"${typeof reason === 'string' ? reason : inspect(reason)}".`
+  return Object.assign(new Error(message), { name: 'UnhandledPromiseRejection', code: 'ERR_UNHANDLED_REJECTION' })
 }

@@ -46,7 +46,7 @@ export const serviceCalls = (): readonly { readonly file: string; readonly catch
 export function inSource(call: NodeJS.CallSite): NodeJS.CallSite {
   const place = files.get(call.getFileName() ?? '')?.placeOf(call.getPosition())
   if (place === undefined) return call
-  const own: Partial<NodeJS.CallSite> = {
+  const own = {
     getLineNumber: () => place.line,
     getColumnNumber: () => place.column,
     toString: () => String(call).replace(/:\d+:\d+(?=\)?$)/, `:${place.line}:${place.column}`),

@@ -12,6 +12,7 @@ export interface Runner {
   /** Its global object. */
   readonly scope: Record<PropertyKey, unknown> | undefined
   readonly signals: { emit(event: string, ...given: readonly unknown[]): boolean }
+  enter(code: () => void): void
   fail(error: unknown): void
   failRejected(reason: unknown, promise: Promise<unknown>): void
 }
@@ -66,8 +67,14 @@ export function forgetProcesses(): void {
 
 /** Node reports rejections for the whole thread. Those of a service end that service only. */
 function catchRejections(): void {
+  const owners = new WeakMap<object, Runner>()
+  process.on('rejectionHandled', promise => {
+    const owner = owners.get(promise)
+    owner?.enter(() => void owner.signals.emit('rejectionHandled', promise))
+  })
   process.on('unhandledRejection', (reason, promise) => {
     if (running === undefined) throw reason
+    owners.set(promise, running)
     running.failRejected(reason, promise)
   })
 }

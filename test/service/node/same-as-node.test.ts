@@ -78,11 +78,75 @@ const CASES: Readonly<Record<string, string>> = {
     const response = await fetch('http://127.0.0.1:' + server.address().port, { dispatcher: undefined })
     see(await response.text())
     server.close()`,
+  'a short timer after a chain': `
+    for (let i = 0; i < 15; i++) await sleep(1)
+    setTimeout(see, 1, 'short'); setTimeout(see, 20, 'long')
+    await sleep(30)`,
+  'this of timers, their disposal, and a missing callback': `
+    setInterval(function () { see('once'); clearInterval(this) }, 2)
+    setImmediate(function () { see(this.hasRef !== undefined) })[Symbol.dispose]()
+    setTimeout(see, 1, 'disposed')[Symbol.dispose]()
+    try { setTimeout(undefined) } catch ({ code, message }) { see(code, message) }
+    await sleep(20)`,
+  'the iterator of an interval, and aborted sleeps': `
+    const timers = require('timers/promises'), control = new AbortController(), { signal } = control
+    const sleeping = timers.setTimeout(9000, 0, { signal }).catch(error => see(error.code, error.cause))
+    const ticks = timers.setInterval(5, 'tick', { signal })
+    await ticks.next(); await sleep(50)
+    see(await Promise.race([ticks.next().then(({ value }) => value), timers.setImmediate('late')]))
+    control.abort('why')
+    await sleeping
+    try { for await (const _ of ticks); } catch (error) { see(error.name, error.cause) }`,
+  'a peer that closes during fetch': `
+    for (const sent of ['', 'HTTP/1.1 200 OK\\r\\ncontent-length: 9\\r\\n\\r\\nab']) {
+      const [server, port] = await listening(require('net').createServer(c => c.once('data', () => c.end(sent))))
+      await fetch('http://127.0.0.1:' + port).then(response => response.text())
+        .catch(({ message, cause }) => see(message, cause.name, cause.code, cause.message))
+      server.close()
+    }`,
+  'a reset': `
+    const net = require('net')
+    const [server, port] = await listening(net.createServer(c => c.once('data', () => c.resetAndDestroy())))
+    const socket = net.connect(port, '127.0.0.1').on('error', ({ code }) => see(code)).resume()
+    socket.write('a')
+    await new Promise(done => socket.on('close', done))
+    server.close()`,
+  'back pressure': `
+    const net = require('net')
+    const [server, port] = await listening(net.createServer())
+    const socket = net.connect(port, '127.0.0.1'), [peer] = await once(server, 'connection')
+    let bytes = 0
+    socket.end(Buffer.alloc(32e6), () => see('written'))
+    await sleep(100)
+    see('reads')
+    await Promise.all([once(peer.on('data', ({ length }) => bytes += length), 'end'), once(socket.resume(), 'close')])
+    see(bytes)
+    server.close()`,
+  'timeouts for headers and for requests': `
+    const options = { headersTimeout: 40, requestTimeout: 400, connectionsCheckingInterval: 10 }
+    const [server, port] = await listening(require('http').createServer(options, () => {}))
+    await Promise.all(['POST / HTTP/1.1\\r\\nhost: a\\r\\ncontent-length: 9\\r\\n\\r\\nab', 'GET / HT'].map(async sent => {
+      const socket = require('net').connect(port, '127.0.0.1')
+      socket.write(sent)
+      see(sent.slice(0, 4), String(await once(socket, 'data')).slice(0, 12))
+      socket.destroy()
+    }))
+    server.close()`,
+  'a rejection with a text, and one that is handled late': `
+    Promise.reject('text')
+    const [error, origin] = await once(process, 'uncaughtException')
+    see(error.code, error.message, origin)
+    const late = Promise.reject(1)
+    await once(process, 'unhandledRejection')
+    setTimeout(() => late.catch(() => {}), 1)
+    see((await once(process, 'rejectionHandled'))[0] === late)
+    try { process.exitCode = 'x' } catch ({ code }) { see(code) }`,
 }
 
 const PROGRAM = `
 const { once } = require('node:events')
 const sleep = ms => new Promise(done => setTimeout(done, ms))
+const listening = async server => (await once(server.listen(0, '127.0.0.1'), 'listening'), [server, server.address().port])
 const run = async (name, code) => {
   const seen = []
   await code((...all) => seen.push(...all.map(String))).catch(error => seen.push(String(error)))

@@ -60,6 +60,10 @@ export function processOf(incarnation: Incarnation, parts: ProcessParts, options
       enumerable: true,
       get: () => incarnation.exitCode,
       set(code: number | string | undefined) {
+        if (code !== undefined && code !== null && (code === '' || !Number.isInteger(Number(code))))
+          throw Object.assign(new TypeError(`The "code" argument must be an integer. Received ${format(code)}`), {
+            code: typeof code === 'number' ? 'ERR_OUT_OF_RANGE' : 'ERR_INVALID_ARG_TYPE',
+          })
         incarnation.exitCode = code === undefined || code === null ? undefined : Number(code)
       },
     },

@@ -37,7 +37,10 @@ export class CodeMap {
       this.map ??= new SourceMap(this.transformed.map)
       const entry = this.map.findEntry(lines.length - 1, lines.at(-1)!.length)
       const isKnown = 'originalLine' in entry
-      this.places.set(position, { line: isKnown ? entry.originalLine + 1 : 1, column: isKnown ? entry.originalColumn + 1 : 1 })
+      this.places.set(position, {
+        line: isKnown ? entry.originalLine + 1 : 1,
+        column: isKnown ? entry.originalColumn + 1 : 1,
+      })
     }
     return this.places.get(position)
   }

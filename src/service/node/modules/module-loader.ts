@@ -55,7 +55,8 @@ export interface LoaderOptions {
 }
 
 /** Hooks that compile TypeScript when it is required. The loader does that itself. */
-const COMPILERS = /^(?:ts-node\/(?:register|esm)(?:\/.*)?|tsx(?:\/cjs|\/esm)?|@swc(?:-node)?\/register(?:\/.*)?|esbuild-register)$/
+const COMPILERS =
+  /^(?:ts-node\/(?:register|esm)(?:\/.*)?|tsx(?:\/cjs|\/esm)?|@swc(?:-node)?\/register(?:\/.*)?|esbuild-register)$/
 /** It would show the lines of transformed code, since it finds no source map. */
 const STACK_MAPPER = /^source-map-support(?:\/register(?:\.js)?)?$/
 const IDLE_HOOK: OtherModule = { exports: () => ({ install() {} }) }

@@ -137,7 +137,8 @@ export class ModuleResolver {
     const { error = '' } = this.factory('import', 'exact').sync(dirname(from), name)
     const [, subpath, manifest] = /^"(.*)" is not exported .*\(see exports field in (.*)\)$/s.exec(error) ?? []
     if (subpath !== undefined) {
-      const what = subpath === '.' ? 'No "exports" main defined' : `Package subpath '${subpath}' is not defined by "exports"`
+      const what =
+        subpath === '.' ? 'No "exports" main defined' : `Package subpath '${subpath}' is not defined by "exports"`
       return codedError('ERR_PACKAGE_PATH_NOT_EXPORTED', `${what} in ${manifest} ${imported}`)
     }
     const folder = isAbsolute(name) ? undefined : packageFolder(id, from)
@@ -147,7 +148,10 @@ export class ModuleResolver {
     const suggested = this.factory('require', 'loose').sync(dirname(from), name).path
     const hint = suggested === undefined ? '' : `\nDid you mean to import "${shortName(suggested, id, from)}"?`
     return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true
-      ? codedError('ERR_UNSUPPORTED_DIR_IMPORT', `Directory import '${path}' is not supported resolving ES modules ${imported}${hint}`)
+      ? codedError(
+          'ERR_UNSUPPORTED_DIR_IMPORT',
+          `Directory import '${path}' is not supported resolving ES modules ${imported}${hint}`,
+        )
       : codedError('ERR_MODULE_NOT_FOUND', `Cannot find module '${path}' ${imported}${hint}`)
   }
 }

@@ -75,7 +75,7 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
       await refuse('dual/none'); await refuse('me/closed/x'); await refuse('#none'); await refuse('nothing'); await refuse('./none.mjs'); await refuse('./lib')
       await refuse('old/sub'); print((await import('old')).default)
       await import('./common.cjs')`,
-    'common.cjs': `print(require('dual'), require('#own'), require('me'), require('me/deep/x'), require('#x/x'), require('old/sub'), require('./lib/x'), require('./folder'))
+    'common.cjs': `print(require('dual'), require('#own'), require('me'), require('me/deep/x'), require('#x/x'), require('old/sub'), require('./lib/x.cjs'), require('./folder'))
       for (const id of ['dual/none', '#none', 'nothing', './none'])
         try { require(id) } catch ({ code, message }) { print(code, message) }`,
     'self.cjs': `module.exports = 'self'`,
@@ -113,6 +113,26 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'two.mjs': `export const two = 2`,
     'throws.js': `print('throws'); throw new Error('x')`,
     'bad.json': `{`,
+  },
+  'one copy by the condition module-sync, and one for each query': {
+    'package.json': `{"imports":{"#dual":{"module-sync":"./sync.mjs","import":"./other.mjs","require":"./other.cjs"}}}`,
+    'main.mjs': `import { createRequire } from 'node:module'; import { state } from '#dual'
+      const [a, b, again] = [await import('./sync.mjs?a'), await import('./sync.mjs?b'), await import('./sync.mjs?a')]
+      print(createRequire(import.meta.url)('#dual').state === state, a === b, a === again, a.url)`,
+    'sync.mjs': `export const state = {}, { url } = import.meta`,
+    'other.mjs': `export const state = {}`,
+    'other.cjs': `exports.state = {}`,
+  },
+  'names that hide imported ones': {
+    'main.mjs': `import { a, b } from './ab.mjs'
+      function hoisted(x = a) { if (x) { var a = 'var' } return [x, a] }
+      try { throw 'caught' } catch (a) { print(a, b) }
+      for (const a of ['of']) print(a); for (let b = 0; b < 1; b++) print(b)
+      switch (a) { case 'a': const a = 'case'; print(a) }
+      a: { print(hoisted(), (function a() { return typeof a })(), class a { static b = typeof a }.b); break a }
+      print(JSON.stringify({ a, [b]: b, c: { a: 1 }.a }), (({ a = b }) => a)({}), await
+        a)`,
+    'ab.mjs': `export const a = 'a', b = 'b'`,
   },
   'a cycle in CommonJS': {
     'main.cjs': `exports.early = 1; const { seen } = require('./other.cjs'); print(seen)`,

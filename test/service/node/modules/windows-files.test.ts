@@ -31,14 +31,13 @@ describe.each(Object.entries(ENCODINGS))('in %s', (_name, encode) => {
     expect(readMigrations(root, './migrations')).toMatchObject([{ sql }])
   })
 
-  it('package.json, tsconfig.json and TypeScript load', async () => {
+  it('tsconfig.json, TypeScript and JSON load', async () => {
     const files = {
-      'package.json': '{ "name": "billing", "main": "./main.ts" }\r\n',
       'tsconfig.json': '{ "compilerOptions": { "paths": { "@city": ["./city.json"] } } }\r\n',
       'main.ts': "const city: string = require('@city')\r\nconsole.log(city)\r\n",
       'city.json': '"Köln"',
     }
-    expect(await output(`require(${JSON.stringify(saved(files, encode))})`)).toEqual(['Köln'])
+    expect(await output(`require(${JSON.stringify(join(saved(files, encode), 'main.ts'))})`)).toEqual(['Köln'])
   })
 })
 

@@ -85,6 +85,12 @@ function send(request: ClientRequest, body: Dispatch['body']): void {
       .pipe(request)
 }
 
+/** `node:http` calls it ECONNRESET when the peer closes too early. A real reset names a system call. */
+const asOfUndici = (error: NodeJS.ErrnoException): Error =>
+  error.code === 'ECONNRESET' && error.syscall === undefined
+    ? Object.assign(new Error('other side closed'), { name: 'SocketError', code: 'UND_ERR_SOCKET' })
+    : error
+
 function follow(request: ClientRequest, handler: Handler, timers: Timers): void {
   let isOver = false
   const fail = (error: Error): void => {
@@ -94,7 +100,7 @@ function follow(request: ClientRequest, handler: Handler, timers: Timers): void 
     handler.onError(error)
   }
   const expire = (code: string, message: string) => () => {
-    const error = Object.assign(new Error(message), { code })
+    const error = Object.assign(new Error(message), { name: message.replaceAll(' ', ''), code })
     request.destroy(error)
     fail(error)
   }
@@ -111,7 +117,7 @@ function follow(request: ClientRequest, handler: Handler, timers: Timers): void 
     if (socket.connecting) socket.once('connect', connected)
     else connected()
   })
-  request.on('error', fail)
+  request.on('error', error => fail(asOfUndici(error)))
   request.on('response', (response: IncomingMessage) => {
     limit.close()
     limit = timers.setTimeout(expire('UND_ERR_BODY_TIMEOUT', 'Body Timeout Error'), SILENT_MS)
@@ -122,7 +128,7 @@ function follow(request: ClientRequest, handler: Handler, timers: Timers): void 
       limit.refresh()
       if (!handler.onData(chunk)) response.pause()
     })
-    response.on('error', fail)
+    response.on('error', error => fail(asOfUndici(error)))
     response.on('end', () => {
       if (isOver) return
       isOver = true

@@ -9,6 +9,7 @@ import type { Incarnation } from '../../incarnation.ts'
 import { callable, oldStyle } from '../callable.ts'
 import { inOrderOfAccept, simulated } from '../net/server.ts'
 import type { Timers } from '../timers.ts'
+import { limitSlowRequests } from './slow-requests.ts'
 
 type Connect = (options: object) => Duplex
 
@@ -168,6 +169,10 @@ function serverOf(
         // It would run in real time, and keep the server of a dead process.
         clearInterval(internal(this, CHECKING) as NodeJS.Timeout | undefined)
         sortConnections(internal(this, CONNECTIONS) as object)
+      })
+      limitSlowRequests(this, incarnation.env, timers, socket => {
+        const connections = internal(this, CONNECTIONS) as { readonly active: List } | undefined
+        return connections?.active().some(parser => parser.socket === socket) === true
       })
     }
   }

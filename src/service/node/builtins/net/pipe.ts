@@ -11,6 +11,8 @@ import type { Address, ByteTap } from '../../../runtime.ts'
 
 export interface Pipe {
   readonly isOpen: boolean
+  /** Of the connection, if its other end may be a socket of a service. */
+  readonly id?: number
   write(bytes: Uint8Array): void
   /** Ends this direction. The peer may still send. */
   finish(): void
@@ -111,6 +113,10 @@ export class ChunkPipe implements Pipe {
 
   get isOpen(): boolean {
     return this.connection.isOpen
+  }
+
+  get id(): number {
+    return this.connection.id
   }
 
   write(bytes: Uint8Array): void {

@@ -129,6 +129,7 @@ export class ServiceSocket extends SimulatedSocket {
   }
 
   override resetAndDestroy(): this {
+    this._handle?.link.reset()
     return this.destroy()
   }
 }

@@ -9,6 +9,7 @@ import type { CloseReason, Connection } from '../../../../env/network.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import { errnoOf, systemError } from '../system-error.ts'
 import { addressOf, nameOf } from './addresses.ts'
+import { link, LinkEnd } from './link.ts'
 import { ChunkPipe, openPipe, type Pipe, type PipeEnd } from './pipe.ts'
 import { connectOutside } from './outside.ts'
 import type { Address } from '../../../runtime.ts'
@@ -33,6 +34,9 @@ const CODES = {
   'closed-by-peer': ['ECONNRESET', ''],
 } as const satisfies Record<CloseReason, readonly [string, string]>
 
+/** What one read of libuv returns at most. */
+const MAX_READ_BYTES = 2 ** 16
+
 /** Follows from what the peer did, in order. undefined: the peer has ended its direction. */
 type Arrived = Uint8Array | undefined
 
@@ -45,7 +49,10 @@ export class TcpHandle implements PipeEnd {
   owner: ActiveSocket | undefined = undefined
   local: Address
   peer: Address | undefined = undefined
+  readonly link = new LinkEnd()
   private readonly incarnation: Incarnation
+  /** Of the write that waits for room at the peer. */
+  private blocked: Done | undefined = undefined
   private pipe: Pipe | undefined = undefined
   private connecting: Request | undefined = undefined
   private release: (() => void) | undefined = undefined
@@ -68,6 +75,7 @@ export class TcpHandle implements PipeEnd {
     this.local = { host: this.incarnation.env.node, port }
     this.peer = { host: connection.peer, port: ephemeralPort(connection.id) }
     this.pipe = new ChunkPipe(connection, this)
+    link(this.incarnation, connection.id, this.link)
     this.ref()
   }
 
@@ -85,6 +93,7 @@ export class TcpHandle implements PipeEnd {
       target === undefined
         ? connectOutside(incarnation, { host: name, port }, this)
         : openPipe(incarnation, target, this)
+    if (this.pipe.id !== undefined) link(incarnation, this.pipe.id, this.link)
     return 0
   }
 
@@ -106,7 +115,9 @@ export class TcpHandle implements PipeEnd {
   }
 
   received(bytes: Uint8Array): void {
-    this.arrive(bytes)
+    if (this.link.peer === undefined) return this.arrive(bytes)
+    for (let at = 0; at < bytes.length; at += MAX_READ_BYTES) this.arrived.push(bytes.subarray(at, at + MAX_READ_BYTES))
+    this.deliver()
   }
 
   finished(): void {
@@ -117,7 +128,9 @@ export class TcpHandle implements PipeEnd {
   ended(reason: CloseReason): void {
     if (this.isClosed) return
     if (this.connecting !== undefined) return this.complete(errnoOf(CODES[reason][0]))
+    if (reason === 'closed-by-peer' && this.link.isReset) return this.ended('reset')
     if (reason === 'closed-by-peer') {
+      this.unblock(systemError('EPIPE', 'write'))
       if (!this.hasEnded) this.finished()
       return
     }
@@ -149,7 +162,14 @@ export class TcpHandle implements PipeEnd {
     this.bytesWritten += bytes.length
     if (this.pipe?.isOpen === true) this.pipe.write(bytes)
     else if (++this.writesAfterEnd > 1) return done(systemError('EPIPE', 'write'))
-    done()
+    if (this.link.sends(bytes.length, () => this.unblock())) done()
+    else this.blocked = done
+  }
+
+  private unblock(error?: Error): void {
+    const done = this.blocked
+    this.blocked = undefined
+    if (done !== undefined && !this.incarnation.isOver) this.incarnation.later(() => this.run(() => done(error)))
   }
 
   close(done?: () => void): void {
@@ -158,6 +178,7 @@ export class TcpHandle implements PipeEnd {
     this.isClosed = true
     this.connecting = undefined
     this.pipe?.close()
+    if (this.blocked !== undefined) this.unblock(systemError('ECANCELED', 'write'))
     if (done !== undefined) this.incarnation.later(done)
     this.unref()
   }
@@ -236,6 +257,7 @@ export class TcpHandle implements PipeEnd {
       return
     }
     this.bytesRead += bytes.length
+    this.link.reads(bytes.length)
     if (!owner.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))) this.reading = false
   }
 

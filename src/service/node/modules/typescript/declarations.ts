@@ -95,7 +95,10 @@ function namesOf(program: NodeOf<'Program'>): Names {
     if (node.type === 'ImportDeclaration') {
       for (const one of node.specifiers) {
         const name = one.type === 'ImportSpecifier' ? nameOf(one.imported) : 'default'
-        imported.set(one.local.name, { id: node.source.value, ...(one.type !== 'ImportNamespaceSpecifier' && { name }) })
+        imported.set(one.local.name, {
+          id: node.source.value,
+          ...(one.type !== 'ImportNamespaceSpecifier' && { name }),
+        })
       }
     } else if (node.type === 'ExportAllDeclaration') {
       if (node.exported === null) stars.push(node.source.value)

@@ -105,7 +105,9 @@ export class MetadataTypes {
       case 'TSTupleType':
         return common(value.elementTypes.map(reduce))
       case 'TSTypeLiteral':
-        return common(value.members.map(one => reduce('typeAnnotation' in one ? one.typeAnnotation?.typeAnnotation : null)))
+        return common(
+          value.members.map(one => reduce('typeAnnotation' in one ? one.typeAnnotation?.typeAnnotation : null)),
+        )
       default:
         return OBJECT
     }

@@ -40,7 +40,9 @@ export function searchingSources(exported: unknown, program: string, cwd: () => 
     has: (_, name) => name in exported,
     ownKeys: () => Object.keys(exported),
     getOwnPropertyDescriptor: (_, name) =>
-      Object.keys(exported).includes(name as string) ? { enumerable: true, configurable: true, get: () => {} } : undefined,
+      Object.keys(exported).includes(name as string)
+        ? { enumerable: true, configurable: true, get: () => {} }
+        : undefined,
     apply(_, self, [patterns, ...rest]: unknown[]) {
       const given = (rest[0] as { readonly cwd?: unknown } | undefined)?.cwd
       const folder = resolve(cwd(), typeof given === 'string' ? given : '')

@@ -53,7 +53,12 @@ export function withoutTypes(typed: TypedFile, declarations: Declarations): Tran
   const { definesFields, keepsImports, strictNullChecks, emitsMetadata, options } = settings
   const legacy = settings.hasLegacyDecorators || decoratesParameters
   if (decorator !== undefined && !legacy)
-    return byCompiler(typed, text, 'a standard decorator (no `experimentalDecorators` in tsconfig.json)', decorator.start)
+    return byCompiler(
+      typed,
+      text,
+      'a standard decorator (no `experimentalDecorators` in tsconfig.json)',
+      decorator.start,
+    )
   const { code, map, errors } = byOxc(file, text, {
     sourceType: 'module',
     decorator: { legacy, emitDecoratorMetadata: legacy && emitsMetadata, strictNullChecks },
@@ -67,7 +72,8 @@ export function withoutTypes(typed: TypedFile, declarations: Declarations): Tran
     },
   })
   const lack = errors.find(({ message }) => message.includes('not supported'))
-  if (lack !== undefined) return byCompiler(typed, text, 'a namespace that exports a variable', lack.labels[0]?.start ?? 0)
+  if (lack !== undefined)
+    return byCompiler(typed, text, 'a namespace that exports a variable', lack.labels[0]?.start ?? 0)
   const needsRequire = importsByRequire && !isCommon && !/\b(?:const|let|var) require\b/.test(code)
   return { code: needsRequire ? code + OWN_REQUIRE : code, map }
 }
@@ -103,7 +109,7 @@ function byCompiler({ file, settings }: TypedFile, text: string, what: string, o
     )
   const { experimentalDecorators, emitDecoratorMetadata, jsx, jsxImportSource, verbatimModuleSyntax } = settings.options
   const compilerOptions = {
-    ...{ experimentalDecorators, emitDecoratorMetadata, jsx, jsxImportSource, verbatimModuleSyntax },
+    experimentalDecorators, emitDecoratorMetadata, jsx, jsxImportSource, verbatimModuleSyntax,
     target: 'es2022',
     module: compiler.ModuleKind['Preserve'] ?? compiler.ModuleKind['ESNext'],
     useDefineForClassFields: settings.definesFields,

@@ -27,14 +27,18 @@ export function prepare(file: string, source: string, settings: Settings, declar
   const types = new MetadataTypes(declarations, settings.strictNullChecks)
   const imports = program.body.filter(node => node.type === 'ImportDeclaration')
   const enums = program.body.filter(node => node.type === 'TSEnumDeclaration' && node.declare)
-  const names = [...imports.flatMap(node => node.specifiers.map(one => one.local)), ...enums.map(one => Reflect.get(one, 'id') as Node)]
+  const names = [
+    ...imports.flatMap(node => node.specifiers.map(one => one.local)),
+    ...enums.map(one => Reflect.get(one, 'id') as Node),
+  ]
   let decorator: Node | undefined
   let decoratesParameters = false
   walkScopes(program, new Set(names.map(nameOf)), {
     reference: (node, above) => inlineEnum(edits, () => declarations.find(file, [node.name])?.nodes, node, above),
     enter(node, above) {
       if (node.type === 'Decorator' || node.type === 'AccessorProperty') decorator ??= node
-      if (node.type === 'Decorator') decoratesParameters ||= /Function/.test(above.at(-2)!.type) && !/^Class/.test(above.at(-1)!.type)
+      if (node.type === 'Decorator')
+        decoratesParameters ||= above.at(-2)!.type.includes('Function')
       if (node.type !== 'ClassDeclaration' || !settings.emitsMetadata) return
       for (const type of annotationsWithMetadata(node))
         edits.replace(type.start, type.end, types.reduce(type, { file, aliases: 0 }))
@@ -44,15 +48,17 @@ export function prepare(file: string, source: string, settings: Settings, declar
     for (const { specifiers, start, end, source: from } of imports)
       if (specifiers.length === 0 && source.slice(start, from.start).includes('{')) edits.replace(start, end, ';')
     for (const node of program.body)
-      if (node.type === 'ExportNamedDeclaration' && node.exportKind !== 'type') markTypes(edits, node, file, declarations)
+      if (node.type === 'ExportNamedDeclaration' && node.exportKind !== 'type')
+        markTypes(edits, node, file, declarations)
   }
   const importsByRequire = program.body.some(node => node.type === 'TSImportEqualsDeclaration')
   return { text: edits.applied().text, decorator, decoratesParameters, importsByRequire }
 }
 
-const isDecorated = (node: Node): boolean => ((Reflect.get(node, 'decorators') as unknown[] | undefined)?.length ?? 0) > 0
+const isDecorated = (node: Node): boolean =>
+  ((Reflect.get(node, 'decorators') as unknown[] | undefined)?.length ?? 0) > 0
 
-function annotationsWithMetadata(node: NodeOf<'ClassDeclaration'>): Node[] {
+function annotationsWithMetadata(node: NodeOf<'ClassDeclaration' | 'ClassExpression'>): Node[] {
   return node.body.body
     .flatMap(member => {
       if (member.type !== 'MethodDefinition') return isDecorated(member) ? [annotationOf(member)] : []
@@ -89,7 +95,12 @@ function inlineEnum(
   edits.replace(member.start, member.end, needsParentheses ? `(${text})` : text)
 }
 
-function markTypes(edits: Edits, node: NodeOf<'ExportNamedDeclaration'>, file: string, declarations: Declarations): void {
+function markTypes(
+  edits: Edits,
+  node: NodeOf<'ExportNamedDeclaration'>,
+  file: string,
+  declarations: Declarations,
+): void {
   for (const { exported, exportKind, start } of node.specifiers) {
     const nodes = exportKind === 'type' ? undefined : declarations.findExported(file, nameOf(exported))?.nodes
     if (nodes?.every(({ type }) => /^TS(?:Interface|TypeAlias)Declaration$/.test(type))) edits.insert(start, 'type ')
