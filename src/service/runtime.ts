@@ -107,6 +107,8 @@ export interface Surroundings {
   readonly rewriterOf?: RewriterOf | undefined
   /** A line that the service has written. */
   wrote(line: string): void
+  /** The service has called a native add-on, so it does not do what it really would. */
+  refused?(sentence: string): void
   /** The process has ended by itself, for this reason. */
   ended?(reason: string): void
 }

@@ -82,7 +82,7 @@ export class Incarnation implements Runner {
     // `AsyncResource.bind` also defines properties of its function, which takes several times as long.
     const resource = new AsyncResource('bound-anonymous-fn', MANUAL)
     return function (this: unknown, ...given: never[]) {
-      return resource.runInAsyncScope(code, this, ...given)
+      return resource.runInAsyncScope(code as () => unknown, this, ...given)
     } as T
   }
 

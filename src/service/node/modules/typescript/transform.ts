@@ -1,6 +1,7 @@
 /** Makes JavaScript of TypeScript, and of syntax that Node 20 lacks: with oxc, or else with the project's compiler. */
 import { createRequire, type SourceMapPayload } from 'node:module'
 import type * as Oxc from 'oxc-transform'
+import { META } from '../module-convert.ts'
 import { lineAt, throwFirst } from '../module-syntax.ts'
 import type { Declarations } from './declarations.ts'
 import type { Settings } from './settings.ts'
@@ -36,7 +37,7 @@ export function lowered(file: string, source: string, sourceType: 'module' | 'co
 /** What `tsc` adds for `import x = require()` in an ES module. At the end, so that the source map stays right. */
 const OWN_REQUIRE = `
 import { createRequire as $trialRequire } from 'node:module'
-function require(id) { return $trialRequire(import.meta.url)(id) }`
+function require(id) { return $trialRequire(${META}.url)(id) }`
 
 export interface TypedFile {
   readonly file: string
@@ -109,7 +110,11 @@ function byCompiler({ file, settings }: TypedFile, text: string, what: string, o
     )
   const { experimentalDecorators, emitDecoratorMetadata, jsx, jsxImportSource, verbatimModuleSyntax } = settings.options
   const compilerOptions = {
-    experimentalDecorators, emitDecoratorMetadata, jsx, jsxImportSource, verbatimModuleSyntax,
+    experimentalDecorators,
+    emitDecoratorMetadata,
+    jsx,
+    jsxImportSource,
+    verbatimModuleSyntax,
     target: 'es2022',
     module: compiler.ModuleKind['Preserve'] ?? compiler.ModuleKind['ESNext'],
     useDefineForClassFields: settings.definesFields,

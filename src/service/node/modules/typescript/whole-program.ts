@@ -37,8 +37,7 @@ export function prepare(file: string, source: string, settings: Settings, declar
     reference: (node, above) => inlineEnum(edits, () => declarations.find(file, [node.name])?.nodes, node, above),
     enter(node, above) {
       if (node.type === 'Decorator' || node.type === 'AccessorProperty') decorator ??= node
-      if (node.type === 'Decorator')
-        decoratesParameters ||= above.at(-2)!.type.includes('Function')
+      if (node.type === 'Decorator') decoratesParameters ||= above.at(-2)!.type.includes('Function')
       if (node.type !== 'ClassDeclaration' || !settings.emitsMetadata) return
       for (const type of annotationsWithMetadata(node))
         edits.replace(type.start, type.end, types.reduce(type, { file, aliases: 0 }))
