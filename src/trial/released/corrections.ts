@@ -48,6 +48,10 @@ const CORRECTIONS: Corrections = {
       rule: 'the time for recovery counts the timeouts that your own clients set',
     },
     {
+      concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
+      rule: "a service's timers, sockets and TypeScript behave as with Node and tsc; short sleeps are exact",
+    },
+    {
       anomaly: 'missed-truncation',
       concerns: ({ topics }) => topics.some(({ configs }) => Object.keys(configs).some(isRetention)),
       rule: 'the leader epoch of an offset that retention removed before the drain read it is not known',
