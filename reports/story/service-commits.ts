@@ -10,6 +10,8 @@ export interface ServiceCommit extends Fact<'service-commits'> {
   /** Committed for the partition of the record. */
   readonly offset: number
   readonly isConfirmed: boolean
+  /** The coordinator has stored the offset, whether or not the process learned of it. */
+  readonly isStored: boolean
   /** Undefined: there was no error. */
   readonly error: string | undefined
   /** Its transaction was not committed, as the process learned. */
@@ -54,19 +56,24 @@ export function commitAfter(
           ? answers.some(({ index, data }) => index > commit.index && offsetOf(data, record) >= offset)
           : error === undefined && end?.data.phase === 'commit'
       const isAborted = end !== undefined && end.data.phase !== 'commit'
-      return { ...commit, offset, isConfirmed, error, isAborted, mayCount: error === undefined && !isAborted }
+      const isStored = (timeline.groups[groupId]?.committed[record.partition] ?? []).some(
+        ([time, stored]) => time >= commit.event.time && stored?.offset === offset && stored.by === commit.event.host,
+      )
+      return { ...commit, offset, isConfirmed, isStored, error, isAborted, mayCount: error === undefined && !isAborted }
     })
   return commits.find(one => one.isConfirmed) ?? commits.find(one => one.mayCount) ?? commits[0]
 }
 
 /** @param place what it commits */
 export function commitText(
-  { data, isConfirmed, error, isAborted }: ServiceCommit,
+  { data, isConfirmed, isStored, error, isAborted }: ServiceCommit,
   place: string,
   record: string,
 ): string {
   if (isConfirmed) return `commits ${place}: ${record} counts as done`
   if (error !== undefined) return `asks to commit ${place}, but gets the error ${error}`
+  if (data.transactionalId === null && isStored)
+    return `commits ${place}, and gets no response: ${record} counts as done`
   if (data.transactionalId === null) return `asks to commit ${place}, and gets no response`
   return `asks to commit ${place} in a transaction, ${isAborted ? 'but it is aborted' : 'and never learns how it ends'}`
 }

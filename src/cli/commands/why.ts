@@ -1,13 +1,14 @@
 /** `trial why RUN`: the chain of events from the faults of a run to what broke. */
 import type { Command } from 'commander'
 import type { Finding } from '../../../checkers/contract.ts'
+import { type HostLabels, labelled } from '../../../reports/host-labels.ts'
 import { whatBroke } from '../../../reports/story/what-broke.ts'
 import type { TracedRun } from '../../artifacts/failure-report.ts'
 import { DEFAULT_OUT } from '../../artifacts/write-artifacts.ts'
 import { formatTime } from '../../base/time.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { chainTo } from '../../trace/timeline/chain.ts'
-import type { Timeline } from '../../trace/timeline/timeline.ts'
+import type { Timeline, TimelineEvent } from '../../trace/timeline/timeline.ts'
 import { takesRuns } from '../arrange-words.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
@@ -33,13 +34,13 @@ async function why(name: string, flags: WhyFlags, output: Output): Promise<ExitC
   const { run } = await rerun(name, flags, output)
   const finding = run.finding ?? run.result.findings[0]
   const ends = at === undefined ? endsOf(run, finding) : eventsNear(run.timeline, at)
-  if (at === undefined && finding !== undefined) output.line(finding.title)
+  if (at === undefined && finding !== undefined) output.line(labelled(finding.title, run.model.hostLabels))
   if (ends.length === 0) {
     output.line(finding === undefined ? 'nothing broke in this run' : 'no event of the run shows where it broke')
     output.note('--event TIME explains an event; `trial replay RUN --step` shows them')
     return ExitCode.Unknown
   }
-  for (const line of chainLines(run.timeline, ends)) output.line(line)
+  for (const line of chainLines(run.timeline, ends, run.model.hostLabels)) output.line(line)
   return ExitCode.Valid
 }
 
@@ -63,12 +64,13 @@ function eventsNear({ events, end }: Timeline, time: number): number[] {
 }
 
 /** One line for each link, with a number by which later links name it as their cause. */
-export function chainLines(timeline: Timeline, ends: readonly number[]): string[] {
-  const chain = chainTo(timeline, ends)
-  const width = Math.max(...chain.map(({ event }) => timeline.events[event]!.host.length))
+export function chainLines(timeline: Timeline, ends: readonly number[], labels?: HostLabels): string[] {
+  const chain = labelled(chainTo(timeline, ends), labels)
+  const shown = (event: number): TimelineEvent => labelled(timeline.events[event]!, labels)
+  const width = Math.max(...chain.map(({ event }) => shown(event).host.length))
   const numberOf = (event: number): number => chain.findIndex(link => link.event === event) + 1
   return chain.map(({ event, cause, also, missing }, place) => {
-    const { time, host, kind, text, source } = timeline.events[event]!
+    const { time, host, kind, text, source } = shown(event)
     const reason = missing === '' ? '' : `, which kept back: ${missing}`
     const causes = [...(cause === null ? [] : [cause]), ...also].sort((a, b) => numberOf(a) - numberOf(b))
     const numbers = causes.map(one => `${numberOf(one)}${one === cause ? reason : ''}`)

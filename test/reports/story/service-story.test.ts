@@ -45,7 +45,7 @@ describe('the story of a service', () => {
       .observe(1_200_000, 'client-3', { kind: 'process-stopped', how: 'crash', reason: 'killed' })
     expect(told(run, 'Record 1000017 of topic orders was never handled.')).toEqual([
       'client-3 (billing) reads record 1000017, at offset 4 of orders-0.',
-      'client-3 (billing) asks to commit offset 5 of orders-0, and gets no response. billing.js:20',
+      'client-3 (billing) commits offset 5 of orders-0, and gets no response: record 1000017 counts as done. billing.js:20',
       'client-3 (billing) is killed before it has written anything for record 1000017.',
       'billing never writes anything for record 1000017.',
     ])
@@ -115,7 +115,7 @@ describe('the story of a service', () => {
       'client-3 (billing) loses power before it has committed an offset after record 1000017, which will be read again.',
       'client-4 (billing) reads record 1000017 again, at offset 4 of orders-0.',
       'client-4 (billing) writes record 1000017 again: it is stored in bills-0 at offset 7. billing.js:12',
-      'client-4 (billing) asks to commit offset 5 of orders-0 automatically, and gets no response.',
+      'client-4 (billing) commits offset 5 of orders-0 automatically, and gets no response: record 1000017 counts as done.',
     ])
   })
 
