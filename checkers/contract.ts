@@ -130,9 +130,15 @@ export interface CheckResult {
   readonly orders?: readonly ExplainingOrder[]
   /** Only of services: where the ids of their records were found. */
   readonly sideEffects?: PlaceCounts
+  /** With the verdict `unknown`: its reason does not depend on faults, so further trials would show nothing. */
+  readonly isHopeless?: true
 }
 
 export interface PlaceCounts {
+  /** Feeds whose records were sent, but of which no side effect was demanded; absent: none. */
+  readonly unchecked?: readonly string[]
+  /** A `check` of the user has judged side effects, which need not carry ids. */
+  readonly hasOthers?: true
   /** Number of records that the services had to process. */
   readonly records: number
   readonly places: readonly {

@@ -121,6 +121,8 @@ export interface EndOfClient {
   /** Such as `exit code 1`. */
   readonly reason: string
   readonly time: Micros
+  /** `none`: no fault has been injected yet. */
+  readonly faults: 'none' | 'active' | 'healed'
   readonly outside: Outside
 }
 
@@ -168,7 +170,7 @@ export interface Workload {
   /** The workload's own check beside the checkers, run once after the trial. */
   check?(history: History, context: CheckContext, outside: ReadonlyOutside): CheckResult
   /**
-   * Only with `isAsync`. Called before `check` if a fault was injected; leaves what it finds in `outside`. Control runs
+   * Only with `isAsync`. Called before `check` if the trial has faults; leaves what it finds in `outside`. Control runs
    * reset what trials share, such as a database, so `check` must not read that.
    */
   compare?(trial: FinishedRun, runs: ControlRuns): Promise<void>
@@ -187,6 +189,8 @@ export interface Workload {
   readonly database?: string
   /** The clients run `async` code through the edge. */
   readonly isAsync?: boolean
+  /** Made by `defineService`: its plans have a typical cluster, unless the options ask for more. */
+  readonly isService?: boolean
   /** Absent for workloads that ship with Kafka Trial. */
   readonly userCode?: UserCode
   /** What the user gave to `defineWorkload`; absent for workloads that ship with Kafka Trial. */

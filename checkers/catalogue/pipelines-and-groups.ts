@@ -272,6 +272,26 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     falseAlarm: 'A service that leaves out records on purpose, or adds them up: give it a `check` of its own.',
   },
   {
+    id: 'skipped-by-new-group',
+    title: 'New group of a service skipped a record',
+    checker: 'defineService',
+    definition:
+      'A record was never handled, because the group of the service had no committed offset for its partition and ' +
+      'began to read behind it. This happens at a first deployment, to a new partition, and to a service that makes ' +
+      'up a group id at each start. Begin at the earliest offset: `fromBeginning: true` in kafkajs, ' +
+      "`fallbackMode: 'earliest'` in @platformatic/kafka.",
+    forbiddenBy: ['read-stays'],
+    promise: 'A service handles each record from its first start on.',
+    example: [
+      'no committed offset: begins at the end, offset 0',
+      'the process is killed before its first commit',
+      'send  ok, order 1000007 at offset 0',
+      'no committed offset: begins at the end, offset 1',
+    ],
+    falseAlarm:
+      "A service whose group has long had offsets, or that needs only new records: accept it with `allowed: ['skipped-by-new-group']`.",
+  },
+  {
     id: 'handled-twice',
     title: 'Service handled a record twice',
     checker: 'defineService',

@@ -69,12 +69,25 @@ export class CampaignRecord {
   }
 
   add(summary: TrialSummary): void {
-    const { seed, workload, nondeterminism, failure, clusterBug, isRepeated = false, ...trial } = summary
+    const {
+      seed,
+      workload,
+      nondeterminism,
+      failure,
+      clusterBug,
+      isRepeated = false,
+      reported,
+      isHopeless,
+      ...trial
+    } = summary
+    if (isHopeless === true)
+      this.hopeless ??= `stopped: ${workload} gets no record even without faults, so further trials would show nothing`
     this.shrinking.delete(summary.index)
     if (summary.verdict === 'unknown') this.printUnknown(summary)
     if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
     const record = { ...trial, seed, workload, ...(nondeterminism === undefined ? {} : { nondeterminism }) }
-    if (failure !== undefined) this.pendingReports.push(this.keepFailing(record, 'failure', failure, isRepeated))
+    if (failure !== undefined)
+      this.pendingReports.push(this.keepFailing(record, 'failure', failure, isRepeated, reported))
     else if (clusterBug === undefined) this.keep(record)
     else this.pendingReports.push(this.keepFailing(record, 'clusterBug', clusterBug, isRepeated))
     this.printProgress()
@@ -147,10 +160,13 @@ export class CampaignRecord {
     field: 'failure' | 'clusterBug',
     failed: Failure,
     isRepeated: boolean,
+    reported?: ReportedFailure,
   ): Promise<void> {
     // Later trials in which only the same monitor fails are not followed, and belong to this failure.
     const reason = reasonOf(trial.workload, failed.followed ?? failed.finding)
-    const found = isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial.workload)
+    if (reported !== undefined) for (const reporter of this.reporters) reporter.onFailure?.(reported)
+    const found =
+      reported ?? (isRepeated ? this.brief(failed, trial.workload) : await this.report(failed, trial.workload))
     this.keep({ ...trial, [field]: { ...found, reason, isRepeated } })
   }
 

@@ -1,5 +1,5 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
-import { addToTotals, type CampaignTotals, emptyTotals } from './campaign.ts'
+import { addToTotals, type CampaignTotals, emptyTotals, provesNothing } from './campaign.ts'
 import { ExitCode, strongest } from '../base/exit-code.ts'
 import type { CampaignOutcome, DistinctFailure, KnownIssueFinding, UnknownTrial } from './campaign-outcome.ts'
 import type { FoundFailure, TrialRecord } from './trial-record.ts'
@@ -70,8 +70,14 @@ export class CampaignTally {
     const { trials, nondeterminism } = this.totals
     return [
       ...(trials === 0 && !this.mayBeEmpty ? ['no trial ran'] : []),
+      ...this.idleServices.map(name => `no record had a side effect in any trial of ${name}, so nothing was checked`),
       ...(nondeterminism === 0 ? [] : [`${count(nondeterminism, 'trial')} gave other digests in a second run`]),
     ]
+  }
+
+  /** Services whose trials prove nothing, whatever `allowed` and `--unknown` accept. */
+  private get idleServices(): string[] {
+    return [...this.workloads].flatMap(([name, totals]) => (provesNothing(totals) ? [name] : []))
   }
 
   /**
@@ -87,7 +93,7 @@ export class CampaignTally {
       this.harnessError,
       invalid > unsteady ? ExitCode.Invalid : ExitCode.Valid,
       nondeterminism > 0 ? ExitCode.Determinism : ExitCode.Valid,
-      unknown > 0 && this.isUnknownFailing ? ExitCode.Unknown : ExitCode.Valid,
+      (unknown > 0 && this.isUnknownFailing) || this.idleServices.length > 0 ? ExitCode.Unknown : ExitCode.Valid,
       (trials === 0 && !this.mayBeEmpty) || isIncomplete ? ExitCode.NothingRun : ExitCode.Valid,
     )
   }

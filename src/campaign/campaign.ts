@@ -6,6 +6,7 @@
 import { availableParallelism } from 'node:os'
 import type { PlaceCounts, Verdict } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import type { ReportedFailure, ReportOptions } from '../artifacts/report-failure.ts'
 import { IS_COMPILED } from '../base/package-folder.ts'
 import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { GenerateOptions } from '../plan/generate-options.ts'
@@ -54,6 +55,8 @@ export interface WorkerOptions {
   readonly failOnClusterBug?: boolean
   /** With `follows`: monitors that are not among the checkers run as guides, and are followed at this pace. */
   readonly pace?: Pace
+  /** Lets workers write the reports of services. `startedAs`: `process.argv[1]` of the main thread. */
+  readonly reports?: Pick<ReportOptions, 'out' | 'write' | 'trace'> & { readonly startedAs: string }
 }
 
 export interface TrialSummary extends CampaignJob {
@@ -84,6 +87,10 @@ export interface TrialSummary extends CampaignJob {
   readonly failure?: Failure
   /** In the place of `failure`: only the simulated servers broke a rule. `verdict` is that of the user's code. */
   readonly clusterBug?: Failure
+  /** The failure as the worker has reported it; absent: the campaign makes the report. */
+  readonly reported?: ReportedFailure
+  /** As in `CheckResult`: the campaign stops. */
+  readonly isHopeless?: true
   /** Number of follow-ups that ran; absent: none. */
   readonly followUps?: number
   /** Anomalies that guides have found and that the configuration forbids; absent: none. */
@@ -195,6 +202,13 @@ export function addToTotals(totals: CampaignTotals, summary: Omit<TrialSummary, 
   if (summary.sideEffects !== undefined) totals.sideEffects = addPlaceCounts(totals.sideEffects, summary.sideEffects)
 }
 
+/** True if no trial of a service has failed, and no record has had a side effect in any. */
+export const provesNothing = ({ sideEffects, invalid }: CampaignTotals): boolean =>
+  sideEffects !== undefined &&
+  invalid === 0 &&
+  sideEffects.hasOthers !== true &&
+  sideEffects.places.every(({ reached }) => reached === 0)
+
 /** Default of `--jobs`, the number of worker threads: one for each processor. */
 export function defaultJobs(): number {
   return Math.max(1, availableParallelism())
@@ -246,5 +260,6 @@ function workerOptionsOf(options: CampaignOptions): WorkerOptions {
     ...(options.follows === true ? { follows: true } : {}),
     ...(options.failOnClusterBug === true ? { failOnClusterBug: true } : {}),
     ...(options.pace === undefined ? {} : { pace: options.pace }),
+    ...(options.reports === undefined ? {} : { reports: options.reports }),
   }
 }

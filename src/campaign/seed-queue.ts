@@ -10,6 +10,9 @@ import { jobOf } from './jobs.ts'
 
 /** When this many first trials are unknown for one reason, the setup is wrong: more trials would show nothing. */
 const MAX_UNKNOWN_AT_START = 10
+/** A failure that only a first deployment has ends no campaign before this many trials: it would hide worse ones. */
+const MIN_TRIALS_BEFORE_MINOR = 20
+const MINOR_ANOMALY = 'skipped-by-new-group'
 
 export class SeedQueue {
   /** Undefined in a random search. */
@@ -28,6 +31,8 @@ export class SeedQueue {
   private readonly waiting: (() => void)[] = []
   /** Indices of failing trials, also of those that are still being shrunk. */
   private readonly failing = new Set<number>()
+  /** Those of them with `MINOR_ANOMALY`. */
+  private readonly minor = new Set<number>()
   /** Reasons of the failures so far, as `reasonOf` gives them. Equal reasons mean equal failures. */
   private readonly reasons: Set<string>
   /** A user's workload has an error that would prevent the judgement of all further trials. */
@@ -71,8 +76,8 @@ export class SeedQueue {
 
   /** Counts a failing trial. @returns false when the campaign merges failures and already has an equal failure */
   isNewFailure(summary: TrialSummary): boolean {
-    const { index, workload, clusterBug, failure = clusterBug } = summary
-    if (clusterBug === undefined) this.failing.add(index)
+    const { workload, clusterBug, failure = clusterBug } = summary
+    if (clusterBug === undefined) this.fails(summary)
     // Shrinking takes long, and other workers need not wait for it.
     this.learnFrom(summary)
     if (this.options.mergesFailures !== true || failure === undefined) return true
@@ -83,10 +88,16 @@ export class SeedQueue {
   }
 
   end(summary: TrialSummary): void {
-    if (summary.failure !== undefined) this.failing.add(summary.index)
+    if (summary.failure !== undefined) this.fails(summary)
+    this.isHopeless ||= summary.isHopeless === true
     this.isMistaken ||= summary.mistake !== undefined
     this.countUnknown(summary)
     this.learnFrom(summary)
+  }
+
+  private fails({ index, failure }: TrialSummary): void {
+    this.failing.add(index)
+    if (failure?.finding.anomaly === MINOR_ANOMALY) this.minor.add(index)
   }
 
   private countUnknown({ verdict, reason = '' }: TrialSummary): void {
@@ -119,12 +130,13 @@ export class SeedQueue {
 
   private isExhausted(): boolean {
     const { signal, maxFailures } = this.options
+    const failures = this.failing.size - (this.taken < MIN_TRIALS_BEFORE_MINOR ? this.minor.size : 0)
     return (
       signal?.aborted === true ||
       this.isMistaken ||
       this.isHopeless ||
       this.isTimeUp() ||
-      (maxFailures > 0 && this.failing.size >= maxFailures)
+      (maxFailures > 0 && failures >= maxFailures)
     )
   }
 

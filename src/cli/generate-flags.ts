@@ -26,19 +26,22 @@ export interface GenerateFlags {
   readonly mend?: string[]
   readonly wire?: string
   readonly beyondBudget?: boolean
+  readonly exotic?: boolean
 }
 
 export function withGenerateFlags(command: Command): Command {
   return command
-    .option('--nodes <N>', 'number of brokers; default: random, 3 to 5')
-    .option('--faults <LIST>', `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none`, 'all')
+    .option('--nodes <N>', 'number of brokers; default: random, 3 to 5, and 3 for a service')
+    .option(
+      '--faults <LIST>',
+      `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none; default: all, and the typical ones for a service`,
+    )
     .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')
     .option('--sim-time <TIME>', 'length of the fault phase in virtual time, such as 10s; default: random, 3 to 9 s')
     .option('--ops <N>', 'client operations of each trial; default: random')
     .option(
       '--configuration <NAME>',
-      `configuration that is fixed instead of random: ${PROFILE_NAMES.join(', ')}`,
-      'any',
+      `configuration that is fixed instead of random: ${PROFILE_NAMES.join(', ')}; default: any, and safe for a service`,
     )
     .addOption(
       new ValueOption(
@@ -50,6 +53,7 @@ export function withGenerateFlags(command: Command): Command {
     .addOption(fixOption(`correct known issues of Kafka (see \`trial list fixes\`)`))
     .option('--wire <FORM>', 'objects or bytes: bytes encodes and decodes every message', 'objects')
     .option('--beyond-budget', 'let faults exceed what the configuration survives')
+    .option('--exotic', 'give services the random clusters, configurations and faults that test Kafka itself')
 }
 
 /** The flags hold the value as `mend`, its released name, under which campaign files store it. */
@@ -97,7 +101,11 @@ function families(text: string): readonly FaultFamily[] {
 }
 
 /** @throws TrialError('usage') */
-export function generateOptionsOf(flags: GenerateFlags, workload: string): GenerateOptions {
+export function generateOptionsOf(flags: GenerateFlags, workload: string, hasServices = false): GenerateOptions {
+  const chosen = families(flags.faults ?? 'all')
+  // Whoever asks for all faults, or for any configuration, gets more than a typical cluster has.
+  const asksForAll =
+    (flags.faults !== undefined && chosen.length === ALL_FAMILIES.length) || flags.configuration === 'any'
   return {
     ...DEFAULT_GENERATE_OPTIONS,
     workload,
@@ -105,13 +113,14 @@ export function generateOptionsOf(flags: GenerateFlags, workload: string): Gener
     operations: flags.ops === undefined ? 0 : wholeNumber('--ops', flags.ops, 1, 60_000),
     chaosMs:
       flags.simTime === undefined ? 0 : within('--sim-time', duration('--sim-time', flags.simTime), 100, 3_600_000),
-    families: families(flags.faults ?? 'all'),
+    families: chosen,
     faultRate: oneOf<FaultRate>('fault rate', flags.faultRate ?? 'normal', FAULT_RATES),
     defects: defectIds(flags.defect ?? []),
     mends: knownIssueIds(flags.mend ?? []),
     wire: oneOf('wire form', flags.wire ?? 'objects', ['objects', 'bytes'] as const),
     beyondBudget: flags.beyondBudget === true,
     brokers: flags.nodes === undefined ? 0 : wholeNumber('--nodes', flags.nodes, 1, 9),
+    ...(hasServices && (flags.exotic === true || asksForAll) ? { exotic: true } : {}),
   }
 }
 

@@ -53,6 +53,8 @@ export interface TransactedSend {
   readonly key: string | null
 }
 
+export type Deployment = 'running' | 'first'
+
 /** An operation of a client. `at` counts from when the topics exist. */
 export type PlanOperation = { readonly id: number; readonly at: Micros; readonly client: string } &
   /** `size`: length of the padding in the payload, in bytes; a tombstone has no payload. */
@@ -94,6 +96,13 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly elsewhere?: Period
         /** An empty topic that the application subscribes to beside its input. */
         readonly alsoSubscribes?: string
+        /**
+         * Only of a user's service. `running`: its groups have committed offsets, at the first record of each partition.
+         * `first`: its groups are new. Absent in older plans: they are new, and the trial does not wait for late work.
+         */
+        readonly deployment?: Deployment
+        /** The trial waits for late work even if each record has had a side effect. */
+        readonly waitsLong?: true
       }
     /** A transaction with several records. */
     | {
@@ -217,6 +226,8 @@ export interface WorkloadDraft {
   readonly services?: readonly string[]
   /** Host of the database of these services; absent: they have none. */
   readonly database?: string
+  /** Topics that these services are said to write. */
+  readonly written?: readonly string[]
   /** These services keep data in SQLite. */
   readonly hasSqlite?: boolean
   /** Codecs that all clients can read; absent: all of Kafka. */

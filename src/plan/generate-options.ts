@@ -131,6 +131,11 @@ export interface GenerateOptions {
   readonly beyondBudget: boolean
   /** Number of brokers; 0: drawn. */
   readonly brokers: number
+  /**
+   * True: services get the clusters, configurations and faults that test Kafka itself, instead of a typical cluster.
+   * @default false
+   */
+  readonly exotic?: boolean
 }
 
 export const ALL_FAMILIES = Object.keys(FAULT_FAMILIES) as readonly FaultFamily[]

@@ -9,15 +9,17 @@ import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../base/time.ts'
 import { BUGGIFY_SITES, type BuggifySite } from '../config/buggify.ts'
 import type { ServerConfig } from '../config/cluster.ts'
-import { generateScenarios, type AllScenarios } from './scenarios/generate-scenarios.ts'
+import { type AllScenarios, generateScenarios, NO_SCENARIOS } from './scenarios/generate-scenarios.ts'
 import { compression } from './scenarios/cluster/compression.ts'
-import { drawSchedule } from './scenarios/schedule.ts'
+import { drawSchedule, type Schedule } from './scenarios/schedule.ts'
 import { type DrawnPlan, withPrelude } from './scenarios/prelude.ts'
 import type { GenerateOptions } from './generate-options.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan, type PlanTiming } from './plan.ts'
 import { drawBasis, type PlanBasis, type WorkloadGenerator } from './plan-basis.ts'
 import { FEW_EMPTY_RECORDS, needsEmptyRecords, savingsOf } from './savings.ts'
 import { drawOne, rootOf } from './seed-random.ts'
+import { withDeployment } from './service/deployment.ts'
+import { drawTypicalFaults } from './service/typical-faults.ts'
 import { swarmWords } from './swarm.ts'
 
 /**
@@ -32,12 +34,11 @@ export function generatePlan(seed: string, options: GenerateOptions, workload: W
 export function drawPlan(seed: string, options: GenerateOptions, workload: WorkloadGenerator): DrawnPlan {
   const { rootKey, random } = rootOf(seed)
   const basis = drawBasis(seed, options, workload, random)
-  const { features, cluster, draft } = basis
-  const schedule = drawSchedule(basis, random)
-  const scenarios = generateScenarios(basis, schedule, clocksFail(schedule))
+  const { features, cluster, draft, isTypical } = basis
+  const { schedule, scenarios } = isTypical ? typicalFaultsOf(basis, random) : allFaultsOf(basis, random)
   /** Faults aimed at services have taken the place of the whole schedule. */
   const isReplaced = schedule.faults.length > 0 && !schedule.faults.some(fault => scenarios.faults.includes(fault))
-  const buggify = [...new Set([...drawBuggify(schedule.isAimed, random), ...scenarios.buggify])]
+  const buggify = isTypical ? [] : [...new Set([...drawBuggify(schedule.isAimed, random), ...scenarios.buggify])]
   const network = drawOne(fc.constantFrom('drawn' as const, 'drawn' as const, 'per-path' as const), random)
   const compressed = drawOne(compression(scenarios.clients, draft.topics, draft.codecs), random)
   const plan: Plan = {
@@ -68,7 +69,7 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
     wire: options.wire,
     beyondBudget: options.beyondBudget,
     swarm: [
-      ...swarmWords(features),
+      ...(isTypical ? ['typical cluster', `${features.brokers} brokers`] : swarmWords(features)),
       ...(features.jitter && network === 'per-path' ? ['latencies per path'] : []),
       ...(compressed.isOn ? ['compression'] : []),
       ...buggify.map(site => `forced ${site}`),
@@ -76,7 +77,28 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
       ...scenarios.words,
     ],
   }
-  return scenarios.preludes.reduce(withPrelude, { plan, schedule })
+  const deployed = workload.isService === true ? withDeployment(plan, basis) : plan
+  return scenarios.preludes.reduce(withPrelude, { plan: deployed, schedule })
+}
+
+interface DrawnFaults {
+  readonly schedule: Schedule
+  readonly scenarios: AllScenarios
+}
+
+function allFaultsOf(basis: PlanBasis, random: Random): DrawnFaults {
+  const schedule = drawSchedule(basis, random)
+  return { schedule, scenarios: generateScenarios(basis, schedule, clocksFail(schedule)) }
+}
+
+/** Only the bounds of the general schedule are used: a search draws its variations from them. */
+function typicalFaultsOf(basis: PlanBasis, random: Random): DrawnFaults {
+  const { faults, beside, longerUs } = drawTypicalFaults(basis, random)
+  const { clients, operations } = basis.draft
+  return {
+    schedule: { ...drawSchedule(basis, random), faults: beside, isAimed: false },
+    scenarios: { ...NO_SCENARIOS, faults, clients, operations, longerUs },
+  }
 }
 
 const clocksFail = ({ faults }: Pick<Plan, 'faults'>): boolean =>

@@ -11,10 +11,12 @@ import { checkDraft } from './draft-problems.ts'
 import { drawShares } from './scenarios/groups/shares.ts'
 import { type GenerateOptions, type PinnedConfig, PROFILES } from './generate-options.ts'
 import { drawOne, rootOf } from './seed-random.ts'
+import { allowsTypical, TYPICAL_SETTINGS, typicalFeatures } from './service/typical-cluster.ts'
 import { type Swarm, swarm } from './swarm.ts'
 
 export interface WorkloadGenerator {
   readonly name: string
+  readonly isService?: boolean
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
 }
 
@@ -25,6 +27,8 @@ export interface PlanBasis {
   readonly pinned: PinnedConfig
   /** What is drawn first: the size of the plan, and which features it has. */
   readonly features: Swarm
+  /** The plan of a service on a typical cluster (service/typical-cluster.ts). */
+  readonly isTypical: boolean
   readonly cluster: ClusterConfig
   /** Name of the workload. */
   readonly workload: string
@@ -45,14 +49,16 @@ export function drawBasis(
 ): PlanBasis {
   const pinned: PinnedConfig = PROFILES[options.profile]
   checkBrokerCount(options, pinned)
-  const features = drawOne(swarm(workload.name, options, pinned), random)
+  const isTypical = workload.isService === true && allowsTypical(options)
+  const features = drawOne(isTypical ? typicalFeatures(options) : swarm(workload.name, options, pinned), random)
   const replication = replicationOf(features, pinned)
   // The settings of share groups have a random stream of their own, so that the rest of a plan does not depend on them.
   const share = drawShares(rootOf(`${seed}/shares`).random, {
     brokers: features.brokers,
     scaled: ms => scaledMs(features, ms),
   })
-  const cluster = clusterOf(features, replication, share)
+  const scaled = clusterOf(features, replication, share)
+  const cluster = isTypical ? { ...scaled, server: { ...scaled.server, ...TYPICAL_SETTINGS, share: {} } } : scaled
   const shape: WorkloadShape = {
     brokers: brokersOf(cluster),
     replicationFactor: replication.factor,
@@ -68,7 +74,7 @@ export function drawBasis(
   const draft = drawOne(workload.draw(shape), random)
   checkDraft(workload.name, draft, shape.brokers.length)
   const coordinators = coordinatorsOf(draft, cluster.server)
-  return { seed, workload: workload.name, options, pinned, features, cluster, shape, draft, coordinators }
+  return { seed, workload: workload.name, options, pinned, features, isTypical, cluster, shape, draft, coordinators }
 }
 
 function checkBrokerCount({ brokers }: GenerateOptions, { replicationFactor = 1 }: PinnedConfig): void {

@@ -2,6 +2,7 @@
 
 import { type Micros, msToUs } from '../base/time.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
+import { pathBelow } from '../../workloads/user/scripts/user-place.ts'
 
 export const SERVICE_ACTIVITY = new OutsideKey('service-activity', () => new ServiceActivity())
 /** After an uptime of this length a process has recovered from its last failure. */
@@ -11,10 +12,14 @@ const GIVEN_UP_US = msToUs(5_000)
 /** Lines of a stack or of a printed object, which follow the line that says what happened; not JSON or `[Nest]`. */
 const CONTINUES = /^(?:\s|[{}[\]](?![\w"])|$)/
 const LONGEST_LINE = 300
+/** A line of a stack, also inside the JSON of a logger. */
+const FRAME = /\bat (?:[^()\n]*? \()?(?:async )?(?:file:\/\/)?((?:[A-Z]:)?[/\\][^():\n]+):(\d+):\d+/g
 
 interface Process {
   readonly program: string
   latestLine: string | undefined
+  /** The latest line that came with a stack, and the first place of the user's code in that stack. */
+  latestError: { readonly line: string; readonly place: string } | undefined
   /** How often it has ended by itself. */
   ends: number
   /** Why it ended the last time, and what it had logged last. */
@@ -38,6 +43,7 @@ export class ServiceActivity {
   private readonly processes = new Map<string, Process>()
   /** Programs that did not run when the services had to stop, because each of their processes had failed. */
   private failed: readonly string[] | undefined = undefined
+  private readonly failedStarts = new Map<string, number>()
 
   starts(host: string, program: string, time: Micros): void {
     this.processes.set(host, {
@@ -47,15 +53,20 @@ export class ServiceActivity {
       ...this.processes.get(host),
       program,
       latestLine: undefined,
+      latestError: undefined,
       startedAt: time,
       isDown: false,
     })
   }
 
-  writes(host: string, text: string): void {
+  /** @param root files are named relative to this folder */
+  writes(host: string, text: string, root = ''): void {
     const process = this.processes.get(host)
     const line = text.split('\n').find(one => !CONTINUES.test(one))
-    if (process !== undefined && line !== undefined) process.latestLine = line.trim().slice(0, LONGEST_LINE)
+    if (process === undefined) return
+    if (line !== undefined) process.latestLine = line.trim().slice(0, LONGEST_LINE)
+    const place = placeIn(text, root)
+    if (place !== undefined) process.latestError = { line: process.latestLine ?? '', place }
   }
 
   ends(host: string, { reason, time, isMissed }: EndOfProcess): void {
@@ -65,8 +76,18 @@ export class ServiceActivity {
     process.isDown = true
     process.failedAt = isMissed && reason !== 'exit code 0' ? time : undefined
     // An uncaught error is a part of the reason.
-    const [what, error = process.latestLine ?? 'it logged nothing'] = reason.split(/, (.*)/s)
-    process.end = `${what}: ${error}`
+    const [what, uncaught] = reason.split(/, (.*)/s)
+    const { latestLine = 'it logged nothing', latestError } = process
+    const isLocated = latestError?.line === latestLine
+    const earlier = latestError === undefined || uncaught !== undefined ? '' : `; before that: ${located(latestError)}`
+    process.end = `${what}: ${uncaught ?? latestLine}${isLocated ? ` (${latestError.place})` : earlier}`
+  }
+
+  /** Counts a start that has failed although no fault was active. @returns their number on this machine */
+  failsToStart(host: string): number {
+    const count = (this.failedStarts.get(host) ?? 0) + 1
+    this.failedStarts.set(host, count)
+    return count
   }
 
   /** True while a program that has failed is started again, or has not run for long since. */
@@ -104,11 +125,21 @@ export class ServiceActivity {
   }
 }
 
-function wordsOf({ program, latestLine, ends, end, isDown }: Process): string {
+function placeIn(text: string, root: string): string | undefined {
+  if (!text.includes(' at ')) return undefined
+  const frame = [...text.matchAll(FRAME)].find(([, path]) => path!.startsWith(root) && !path!.includes('node_modules'))
+  return frame === undefined ? undefined : `${pathBelow(root, frame[1]!)}:${frame[2]}`
+}
+
+const located = ({ line, place }: NonNullable<Process['latestError']>): string => `${line} (${place})`
+
+function wordsOf({ program, latestLine, latestError, ends, end, isDown }: Process): string {
   if (end !== undefined) {
     const since = isDown || latestLine === undefined ? '' : `; started again, it logged last: ${latestLine}`
     return `${program} ended ${ends === 1 ? '' : `${ends} times, at last `}with ${end}${since}`
   }
+  if (latestError !== undefined && latestError.line === latestLine)
+    return `${program} ran, and logged last: ${located(latestError)}`
   return latestLine === undefined
     ? `${program} ran, and logged nothing`
     : `${program} ran, and logged last: ${latestLine}`

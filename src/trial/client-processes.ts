@@ -54,6 +54,7 @@ export class ClientProcesses implements Observer {
   private readonly replaced = new Set<string>()
   private world: World | undefined = undefined
   private startedAt: Micros = 0
+  private hadFault = false
 
   /**
    * `stop` completes when the clients must finish; `outside` is the state that their scripts keep outside the
@@ -88,20 +89,23 @@ export class ClientProcesses implements Observer {
   }
 
   wants(kind: ObservationKind): boolean {
-    return kind === 'process-stopped'
+    return kind === 'process-stopped' || kind === 'fault'
   }
 
   /** True for a process that ended with an error of its own, if its client has started again since. */
   readonly cameBack = (host: string, incarnation: number): boolean => this.replaced.has(`${host}/${incarnation}`)
 
   observe(event: Observation, node: string, incarnation: number): void {
+    if (event.kind === 'fault') return void (this.hadFault = true)
     if (!this.busy.delete(node) && node !== this.workload.database) return
     this.history.abandon(node, 'the client process died')
     // After a crash, the nemesis restarts the client (`startClient`).
     if (event.kind !== 'process-stopped' || event.how !== 'halt' || this.workload.isAsync !== true) return
     const { restartsAfter } = this.workload
     if (restartsAfter === undefined) return this.restartScript(node, incarnation)
-    if (restartsAfter({ host: node, reason: event.reason, time: this.world!.simulation.now, outside: this.outside }))
+    const { outside, hadFault, stop } = this
+    const faults = hadFault ? (stop.isSettled ? 'healed' : 'active') : 'none'
+    if (restartsAfter({ host: node, reason: event.reason, time: this.world!.simulation.now, faults, outside }))
       this.restartService(node, incarnation)
   }
 

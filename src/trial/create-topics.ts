@@ -1,11 +1,15 @@
 /** Creates the topics of a plan from a client machine of its own, before clients and faults start. */
-import { Future } from '../base/task.ts'
+import { Future, type Task } from '../base/task.ts'
 import { US_PER_MS } from '../base/time.ts'
 import { Admin } from '../client/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../config/client.ts'
+import type { Env } from '../env/env.ts'
 import type { Plan } from '../plan/plan.ts'
 import { SETUP_HOST } from '../backend/reserved-hosts.ts'
 import type { World } from '../backend/simulated/world.ts'
+
+/** Longer than a delayed message with metadata is on its way. */
+const METADATA_US = 3_500 * US_PER_MS
 
 /** @returns a future that completes when every topic exists */
 export function createTopics(world: World, plan: Plan, bootstrapServers: readonly string[]): Future<void> {
@@ -39,7 +43,15 @@ export function createTopics(world: World, plan: Plan, bootstrapServers: readonl
       if (results.every(result => result.ok || result.error === 'TOPIC_ALREADY_EXISTS')) break
       yield* env.sleep(50 * US_PER_MS).wait()
     }
+    if (plan.timing.warmsUp === true) yield* warmUp(env, admin, plan)
     ready.complete()
   })
   return ready
+}
+
+/** Creates the offsets topic, and waits until each broker has the topics in its metadata and replicates them. */
+function* warmUp(env: Env, admin: Admin, { cluster }: Plan): Task<void> {
+  yield* admin.groups.listOffsets('setup')
+  // A follower adds a partition only after its current fetch.
+  yield* env.sleep(METADATA_US + cluster.server.replicaFetchWaitMaxMs * US_PER_MS).wait()
 }

@@ -76,7 +76,8 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
     const trial = new RunningTrial(plan, workload, options)
     const recovery = await finishAsync(runSteps(trial))
     const hadFaults = (trial.nemesis?.fired.length ?? 0) > 0 || trial.simulation.choicesFired.length > 0
-    if (workload.compare !== undefined && hadFaults && trial.checkers.names.size > 0) {
+    // A plan with faults may end before late work, also if none of them fires.
+    if (workload.compare !== undefined && (hadFaults || plan.faults.length > 0) && trial.checkers.names.size > 0) {
       const runs = controlRuns(plan, workload, (other, given) =>
         runControl(other, workload, given, { ...options, observers: [] }),
       )

@@ -94,10 +94,7 @@ export class GatewayConnection {
       for (const frame of early) this.send(frame)
       this.options.socket?.opened?.()
     }
-    connection.onFrame = frame => {
-      tap.response(frame)
-      this.respond(frame)
-    }
+    connection.onFrame = frame => this.respond(tap.response(frame))
     connection.onClose = reason => {
       this.isClosed = true
       tap.closed()

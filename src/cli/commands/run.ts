@@ -174,6 +174,12 @@ async function runTrials(request: RunRequest, record: CampaignRecord, signal: Ab
     maxFailures,
     mergesFailures: true,
     follows: true,
+    reports: {
+      out: request.out,
+      write: request.writesReports,
+      trace: request.keepsTraces,
+      startedAs: process.argv[1] ?? '',
+    },
     failOnClusterBug: request.flags.failOnClusterBug === true,
     search,
     corpus,

@@ -2,6 +2,8 @@
 import { pathHere, withCommandName } from '../../artifacts/shell-command.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { plannedJobs, planOfJob } from '../../campaign/jobs.ts'
+import { ALL_FAMILIES } from '../../plan/generate-options.ts'
+import { allowsTypical } from '../../plan/service/typical-cluster.ts'
 import { releaseOfBuild } from '../../trial/released/releases.ts'
 import { BLOCK_TRIALS } from '../../campaign/search/blocks.ts'
 import { packageVersion } from '../command-context.ts'
@@ -10,7 +12,6 @@ import type { Output } from '../output.ts'
 import { isShardWithoutBlock } from '../../campaign/campaign-request.ts'
 import type { RunRequest } from './run-request.ts'
 import { count, timeSpan } from '../../base/words.ts'
-import { ALL_FAMILIES } from '../../plan/generate-options.ts'
 
 const MAX_LISTED = 1_000
 
@@ -76,10 +77,14 @@ export function printHeader(request: RunRequest, output: Output): void {
     output.note(
       withCommandName(`only the workloads of ${pathHere(configFile!)}; \`trial run all\` adds those that ship`),
     )
+  const typical = allowsTypical(generate) ? workloads.filter(({ isService }) => isService === true) : []
+  const areAllTypical = typical.length === workloads.length
+  const all = areAllTypical ? 'typical' : 'all'
   output.note(
     [
-      `faults ${families.length === ALL_FAMILIES.length ? 'all' : families.join(',') || 'none'} at ${faultRate} rate`,
-      `configuration ${profile}`,
+      ...(typical.length === 0 ? [] : ['typical cluster for services (more with --exotic)']),
+      `faults ${families.length === ALL_FAMILIES.length ? all : families.join(',') || 'none'} at ${faultRate} rate`,
+      `configuration ${areAllTypical ? 'safe' : profile}`,
       `defects ${defects.join(',') || 'none'}`,
       `fixes ${fixes.join(',') || 'none'}`,
       `wire ${wire}`,

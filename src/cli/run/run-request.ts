@@ -98,7 +98,11 @@ function requestOf(
     configFile: loaded.file,
     workloads,
     isOwn,
-    generate: generateOptionsOf(flags, workloads[0]!.name),
+    generate: generateOptionsOf(
+      flags,
+      workloads[0]!.name,
+      workloads.some(({ isService }) => isService === true),
+    ),
     trials,
     timeMs: flags.time === undefined ? 0 : duration('--time', flags.time),
     maxFailures: maxFailuresOf(flags),

@@ -14,6 +14,18 @@ export interface AllScenarios extends Required<Omit<ScenarioParts, 'others' | 'd
   readonly preludes: readonly Prelude[]
 }
 
+export const NO_SCENARIOS: Omit<AllScenarios, 'faults' | 'clients' | 'operations'> = {
+  server: {},
+  words: [],
+  addedTopics: [],
+  addedClients: [],
+  buggify: [],
+  preludes: [],
+  settleMs: 0,
+  longerUs: 0,
+  tearsWrites: false,
+}
+
 export function generateScenarios(basis: PlanBasis, schedule: Schedule, clocksFail: boolean): AllScenarios {
   const earlier = new Map<string, ScenarioParts>()
   const fixed = { ...surroundingsOf(basis, clocksFail), basis, schedule, earlier }

@@ -37,17 +37,19 @@ export interface ServiceBounds extends Place {
   readonly database: string | undefined
   /** They keep data in SQLite. */
   readonly hasSqlite?: boolean
+  /** False: they write to no topic, so no fault waits for that. */
+  readonly writesRecords?: boolean
   /** Faults drawn so far. */
   readonly others: readonly Fault[]
 }
 
 /** A fault without its id. `since` of its trigger is an index of the chain. */
 type Step = Omit<Fault, 'id'>
-type Chain = readonly Step[]
+export type Chain = readonly Step[]
 
-const SENDER: Target = { role: 'subject', pick: 0 }
+export const SENDER: Target = { role: 'subject', pick: 0 }
 /** Of a request its receiver; of a commit in the database the service that has asked for it. */
-const RECEIVER: Target = { role: 'other-end', pick: 0 }
+export const RECEIVER: Target = { role: 'other-end', pick: 0 }
 const LONGEST_CHAIN = 3
 /** Percentage of the plans that keep only a few of the other faults, and the largest number of these. */
 const FOCUSED = 75
@@ -56,22 +58,11 @@ const MAX_OTHERS = 3
 const OUTLASTING = 12
 
 export function drawServices(bounds: ServiceBounds, random: Random): ScenarioParts {
-  const { services, database, families, firstId, others } = bounds
+  const { services, families, firstId, others } = bounds
   if (services.length === 0) return {}
   const { chains, isFocused, from, count } = drawOne(
     fc.record({
-      chains: fc.oneof(
-        { weight: 3, arbitrary: fc.tuple(stopBetweenSteps(bounds)) },
-        { weight: 1, arbitrary: fc.tuple(rebalanceInHandler(bounds), stopBetweenSteps(bounds)) },
-        { weight: 2, arbitrary: fc.tuple(disturbedStep(bounds), stopBetweenSteps(bounds)) },
-        ...(bounds.hasSqlite ? [{ weight: 8, arbitrary: fc.tuple(atSqliteCommits()) }] : []),
-        ...(database === undefined
-          ? []
-          : [
-              { weight: 4, arbitrary: fc.tuple(atCommits(bounds, database)) },
-              { weight: 2, arbitrary: fc.tuple(atCommits(bounds, database), stopBetweenSteps(bounds)) },
-            ]),
-      ),
+      chains: aimedChains(bounds),
       isFocused: fc.integer({ min: 0, max: 99 }).map(n => n < FOCUSED),
       from: fc.nat(Math.max(0, others.length - 1)),
       count: fc.nat(MAX_OTHERS),
@@ -81,15 +72,8 @@ export function drawServices(bounds: ServiceBounds, random: Random): ScenarioPar
   const isAllowed = ({ action }: Step): boolean => families.some(family => FAULT_FAMILIES[family].includes(action.kind))
   const outlasting = drawOne(pauseBeyondSession(bounds), random).filter(step => isAllowed(step) && !bounds.isChaosFixed)
   // Another fault might end the process that is paused.
-  const faults = (outlasting.length > 0 ? [outlasting] : chains)
-    .filter(chain => chain.every(isAllowed))
-    .reduce<Fault[]>((all, chain) => {
-      const first = firstId + all.length
-      return [
-        ...all,
-        ...chain.map((step, index): Fault => ({ id: first + index, ...step, when: later(step.when, first) })),
-      ]
-    }, [])
+  const allowed = (outlasting.length > 0 ? [outlasting] : chains).filter(chain => chain.every(isAllowed))
+  const faults = numberChains(allowed, firstId)
   if (faults.length === 0) return {}
   return {
     faults,
@@ -99,6 +83,32 @@ export function drawServices(bounds: ServiceBounds, random: Random): ScenarioPar
   }
 }
 
+export function aimedChains(bounds: ServiceBounds): Arbitrary<readonly Chain[]> {
+  const { database } = bounds
+  return fc.oneof(
+    { weight: 3, arbitrary: fc.tuple(stopBetweenSteps(bounds)) },
+    { weight: 1, arbitrary: fc.tuple(rebalanceInHandler(bounds), stopBetweenSteps(bounds)) },
+    { weight: 2, arbitrary: fc.tuple(disturbedStep(bounds), stopBetweenSteps(bounds)) },
+    ...(bounds.hasSqlite ? [{ weight: 8, arbitrary: fc.tuple(atSqliteCommits()) }] : []),
+    ...(database === undefined
+      ? []
+      : [
+          { weight: 4, arbitrary: fc.tuple(atCommits(bounds, database)) },
+          { weight: 2, arbitrary: fc.tuple(atCommits(bounds, database), stopBetweenSteps(bounds)) },
+        ]),
+  )
+}
+
+export function numberChains(chains: readonly Chain[], firstId: number): readonly Fault[] {
+  return chains.reduce<Fault[]>((all, chain) => {
+    const first = firstId + all.length
+    return [
+      ...all,
+      ...chain.map((step, index): Fault => ({ id: first + index, ...step, when: later(step.when, first) })),
+    ]
+  }, [])
+}
+
 /** `since` as the id of a fault, if the trigger has one. */
 function later(when: Fault['when'], first: number): Fault['when'] {
   return 'at' in when || when.since === undefined ? when : { ...when, since: first + when.since }
@@ -106,9 +116,8 @@ function later(when: Fault['when'], first: number): Fault['when'] {
 
 /** A service stops between two of its steps. More faults may follow. */
 function stopBetweenSteps(bounds: ServiceBounds): Arbitrary<Chain> {
-  const { services } = bounds
   const first = fc.record({
-    on: writeOrCommit(services),
+    on: writeOrCommit(bounds),
     nth: fc.oneof(fc.integer({ min: 1, max: 3 }), fc.integer({ min: 1, max: 8 })),
     after: eventDelay,
     action: fc.oneof(
@@ -117,10 +126,7 @@ function stopBetweenSteps(bounds: ServiceBounds): Arbitrary<Chain> {
     ),
   })
   const next = fc.record({
-    on: fc.oneof(
-      { weight: 4, arbitrary: writeOrCommit(services) },
-      { weight: 1, arbitrary: sent(JoinGroup, SyncGroup) },
-    ),
+    on: fc.oneof({ weight: 4, arbitrary: writeOrCommit(bounds) }, { weight: 1, arbitrary: sent(JoinGroup, SyncGroup) }),
     // After an earlier fault the first steps matter most.
     nth: fc.constantFrom(1, 1, 2, 3),
     after: eventDelay,
@@ -142,7 +148,7 @@ function disturbedStep(bounds: ServiceBounds): Arbitrary<Chain> {
   return fc
     .record({
       on: fc.oneof(
-        { weight: 4, arbitrary: writeOrCommit(bounds.services) },
+        { weight: 4, arbitrary: writeOrCommit(bounds) },
         { weight: 1, arbitrary: sent(JoinGroup, SyncGroup) },
       ),
       nth: fc.integer({ min: 1, max: 12 }),
@@ -158,7 +164,8 @@ function sent(...apiKeys: readonly ApiKey[]): Arbitrary<TriggerEvent> {
 }
 
 /** Reference producers also send Produce requests, but only services commit offsets. */
-function writeOrCommit(services: readonly string[]): Arbitrary<TriggerEvent> {
+export function writeOrCommit({ services, writesRecords }: ServiceBounds): Arbitrary<TriggerEvent> {
+  if (writesRecords === false) return sent(OffsetCommit)
   const writes = services.map((host): TriggerEvent => ({ kind: 'request-sent', apiKey: Produce, host }))
   return fc.oneof(
     { weight: 6, arbitrary: sent(OffsetCommit) },
@@ -191,13 +198,15 @@ function lengthOf({ chaosUs }: ServiceBounds): Arbitrary<Micros> {
 }
 
 /** A service has written something: a record, or to its database. `writer` is the service at that moment. */
-function wrote({ services, database }: ServiceBounds): Arbitrary<{ on: TriggerEvent; writer: Target }> {
+function wrote({ services, database, writesRecords }: ServiceBounds): Arbitrary<{ on: TriggerEvent; writer: Target }> {
   const records = fc.constantFrom(...services).map(host => ({
     on: { kind: 'request-sent', apiKey: Produce, host } as const,
     writer: SENDER,
   }))
-  if (database === undefined) return records
+  if (database === undefined)
+    return writesRecords === false ? sent(OffsetCommit).map(on => ({ on, writer: SENDER })) : records
   const rows = fc.constant({ on: { kind: 'database-commit', phase: 'durable' } as const, writer: RECEIVER })
+  if (writesRecords === false) return rows
   return fc.oneof({ weight: 3, arbitrary: rows }, { weight: 1, arbitrary: records })
 }
 
@@ -205,7 +214,7 @@ function wrote({ services, database }: ServiceBounds): Arbitrary<{ on: TriggerEv
  * After a write a service is paused until the group has given its partitions to another one. Then it goes on with
  * the records that it has fetched. Most chains are empty.
  */
-function pauseBeyondSession(bounds: ServiceBounds): Arbitrary<Chain> {
+export function pauseBeyondSession(bounds: ServiceBounds): Arbitrary<Chain> {
   const pause = fc
     .record({
       write: wrote(bounds),
@@ -224,7 +233,7 @@ function pauseBeyondSession(bounds: ServiceBounds): Arbitrary<Chain> {
 }
 
 /** While a service waits for the response to a write, another instance restarts, so that the group is rebalanced. */
-function rebalanceInHandler({ services, chaosUs, database }: ServiceBounds): Arbitrary<Chain> {
+function rebalanceInHandler({ services, chaosUs, database, writesRecords }: ServiceBounds): Arbitrary<Chain> {
   return fc
     .record({
       slow: fc.nat(services.length - 1),
@@ -238,7 +247,7 @@ function rebalanceInHandler({ services, chaosUs, database }: ServiceBounds): Arb
       const host = services[slow]!
       const other = services[(slow + 1) % services.length]!
       const held: Step =
-        database !== undefined && isOfDatabase
+        database !== undefined && (isOfDatabase || writesRecords === false)
           ? {
               when: { on: { kind: 'database-commit', phase: 'durable' }, nth, after: 0 },
               action: clog({ host: database }, { host }, heldUs),

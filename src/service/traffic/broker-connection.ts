@@ -98,8 +98,9 @@ export class BrokerConnection implements Subscriber {
       if (results.every(({ errorCode }) => errorCode === 0)) traffic.retries.stored(keyless)
       for (const { written, errorCode, baseOffset } of results) {
         const log = traffic.names.partition(written)
-        if (errorCode === 0 && log !== undefined && written.records !== null)
-          traffic.records.stored(keyOf(log), baseOffset, written.records)
+        if (errorCode !== 0 || log === undefined || written.records === null) continue
+        const ids = traffic.records.stored(keyOf(log), baseOffset, written.records)
+        traffic.lateWork?.left(`topic ${keyOf(log).replace(/-\d+$/, '')}`, ids)
       }
       this.waitsSince = --this.writing === 0 ? undefined : traffic.now()
     })
@@ -109,6 +110,7 @@ export class BrokerConnection implements Subscriber {
     const fetch = { offsets: (this.offsets = this.sessions.offsetsOf(this.broker, request)) }
     this.fetching.add(fetch)
     this.traffic.fetches(this.program, fetch.offsets)
+    for (const [log, offset] of fetch.offsets) this.traffic.groups?.fetches(this.env, keyOf(log), offset)
     onResponse(({ errorCode, sessionId, fetched }) => {
       this.fetching.delete(fetch)
       if (errorCode !== 0) return
@@ -132,7 +134,9 @@ export class BrokerConnection implements Subscriber {
       if (data.records === null || data.records.length === 0) continue
       this.sees(data.abortedTransactions, data.records)
       const log = this.traffic.names.partition(named)
-      if (log !== undefined) this.traffic.records.fetched(keyOf(log), offsets.get(log) ?? 0, data.records)
+      if (log === undefined) continue
+      const ids = this.traffic.records.fetched(keyOf(log), offsets.get(log) ?? 0, data.records)
+      this.traffic.lateWork?.fetched(ids)
     }
   }
 

@@ -25,15 +25,24 @@ export class SeenRecords {
   private readonly fetches: Places = new Map()
   private readonly writes: Places = new Map()
 
-  /** @param from the fetched offset: clients drop the earlier records of its batch */
-  fetched(key: string, from: number, records: Uint8Array): void {
-    for (const record of dataIn(records)) if (record.offset >= from) add(this.fetches, record, key, record.offset)
+  /**
+   * @param from the fetched offset: clients drop the earlier records of its batch
+   * @returns the ids in the records
+   */
+  fetched(key: string, from: number, records: Uint8Array): readonly number[] {
+    return dataIn(records).flatMap(record =>
+      record.offset >= from ? add(this.fetches, record, key, record.offset) : [],
+    )
   }
 
-  /** @param baseOffset from the broker's response */
-  stored(key: string, baseOffset: number, records: Uint8Array): void {
-    for (const record of dataIn(records))
-      add(this.writes, record, key, baseOffset + record.offset - baseOffsetOf(records, 0))
+  /**
+   * @param baseOffset from the broker's response
+   * @returns the ids in the records
+   */
+  stored(key: string, baseOffset: number, records: Uint8Array): readonly number[] {
+    return dataIn(records).flatMap(record =>
+      add(this.writes, record, key, baseOffset + record.offset - baseOffsetOf(records, 0)),
+    )
   }
 
   /** The breach by which a service got this id more often than the final log has it, or the log has it twice. */
@@ -70,10 +79,12 @@ function placesIn(log: FinishedTrial['log'], id: number): readonly RecordPlace[]
   )
 }
 
-function add(places: Places, { key, value, headers }: LogRecord, partition: string, offset: number): void {
+function add(places: Places, { key, value, headers }: LogRecord, partition: string, offset: number): readonly number[] {
   const texts = [key, value, ...headers.map(header => header.value)].map(bytes => (bytes ? decodeUtf8(bytes) : ''))
   const place = { key: partition, offset }
-  for (const id of idsIn(texts.join(' '))) places.set(id, (places.get(id) ?? new Map()).set(nameOf(place), place))
+  const ids = [...idsIn(texts.join(' '))]
+  for (const id of ids) places.set(id, (places.get(id) ?? new Map()).set(nameOf(place), place))
+  return ids
 }
 
 /** A response may end with a part of a batch, and a damaged disk may have changed one. */

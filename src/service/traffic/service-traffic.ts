@@ -6,6 +6,7 @@
  * a silence must be: a handler that still works on a record has not committed it yet.
  */
 import { partitionName } from '../../base/partition-name.ts'
+import type { Deployment } from '../../config/workload.ts'
 import type { Env } from '../../env/env.ts'
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { FetchOffsets } from '../../wire/tap/fetch-sessions.ts'
@@ -16,14 +17,14 @@ import { CLIENT_SETTINGS, ClientSettings } from '../../../workloads/user/scripts
 import { BrokerConnection } from './broker-connection.ts'
 import type { Sight } from './client-libraries.ts'
 import { Blockages, type UnreadPartition } from './client-stalls.ts'
+import { GroupOffsets } from './group-offsets.ts'
 import { KeylessRetries } from './keyless-retries.ts'
+import { LATE_WORK_MS, LateWork, type LateWorkOptions, LONG_QUIET_US, QUIET_US } from './late-work.ts'
 import { SeenRecords } from './seen-records.ts'
 import { noteSettings } from './wire-settings.ts'
 import { optionalKey, type Outside, OutsideKey } from '../../../workloads/outside.ts'
 
-/** Longer than clients wait between two attempts. */
-const QUIET_US = msToUs(8_000)
-/** The same while something that was read is not committed: its handler may wait for a timeout of 30 s. */
+/** As `QUIET_US`, while something that was read is not committed: its handler may wait for a timeout of 30 s. */
 const UNCOMMITTED_QUIET_US = msToUs(32_000)
 /** Brokers answer a request within the 30 s that clients allow by default. */
 const SILENT_US = msToUs(35_000)
@@ -32,8 +33,12 @@ const OWN_WORK_US = msToUs(45_000)
 
 /** Whether the services get `LONG_QUIET_US` for work that comes late. */
 export const WAITS_LONG = new OutsideKey('service-waits-long', () => false)
-/** Longer than the period of a job that runs every minute. */
-const LONG_QUIET_US = msToUs(65_000)
+
+/** What the plan and the definition say about the services. */
+export interface Expectations extends LateWorkOptions {
+  /** Undefined in older plans, which run as they did: with new groups, and without a wait for late work. */
+  readonly deployment: Deployment | undefined
+}
 
 /** Undefined when no service has started. */
 export const TRAFFIC = optionalKey<ServiceTraffic>('service-traffic')
@@ -58,19 +63,26 @@ export class ServiceTraffic {
   readonly blockages = new Blockages()
   readonly records = new SeenRecords()
   readonly settings: ClientSettings
+  readonly deployment: Deployment | undefined
+  readonly groups: GroupOffsets | undefined
+  readonly lateWork: LateWork | undefined
+  /** Late work still came when the time of the trial was over. */
+  wasCutShort = false
   readonly retries = new KeylessRetries(program => this.saw(program, 'retry to another partition'))
   private readonly connections = new Set<BrokerConnection>()
   /** By program and log, the largest offset from which it has fetched. */
   private readonly reached = new Map<string, Map<string, number>>()
   /** By program and log, the smallest offset from which it has fetched. */
   private readonly firstFetched = new Map<string, Map<string, number>>()
-  /** Until when late work is awaited, counted from the moment at which the services seemed done. */
+  /** Only in older plans: until when late work is awaited, counted from the moment at which the services seemed done. */
   private lateWorkUntil: Micros | undefined = undefined
-  private waitsLong = false
+  private readonly waitsLong: boolean
   /** Logs to which services have sent records. */
   private readonly written = new Set<string>()
   /** The services were told to stop, because they had nothing left to do. */
   private hasFinished = false
+  /** Late work is no longer awaited. */
+  private isOver = false
   /** What no consumer has read. Undefined: the services still run. */
   neverRead: readonly UnreadPartition[] | undefined = undefined
   /** A group was in a rebalance when the services had to stop. */
@@ -80,7 +92,7 @@ export class ServiceTraffic {
   /** By group and log. */
   private readonly committed = new Map<string, Map<string, number>>()
 
-  constructor(ends: () => Iterable<LogEnd>, now: () => Micros, settings: ClientSettings) {
+  constructor(ends: () => Iterable<LogEnd>, now: () => Micros, settings: ClientSettings, expected: Expectations) {
     this.settings = settings
     this.ends = ends
     this.now = now
@@ -100,14 +112,19 @@ export class ServiceTraffic {
       idOf: name => find(ids, name),
       isRecreated: () => false,
     })
+    const { deployment } = expected
+    this.deployment = deployment
+    this.waitsLong = expected.waitsLong
+    this.groups = deployment === undefined ? undefined : new GroupOffsets(deployment, id => find(topics, id))
+    this.lateWork = deployment === undefined ? undefined : new LateWork(now, expected)
   }
 
   /** The traffic that all services of a trial share. It outlives their processes in `outside`. */
-  static of(outside: Outside, ends: () => Iterable<LogEnd>, now: () => Micros): ServiceTraffic {
+  static of(outside: Outside, ends: () => Iterable<LogEnd>, now: () => Micros, expected: Expectations): ServiceTraffic {
     const known = TRAFFIC.in(outside)
     if (known !== undefined) return known
-    const traffic = new ServiceTraffic(ends, now, CLIENT_SETTINGS.of(outside))
-    traffic.waitsLong = WAITS_LONG.in(outside)
+    const waitsLong = expected.waitsLong || WAITS_LONG.in(outside)
+    const traffic = new ServiceTraffic(ends, now, CLIENT_SETTINGS.of(outside), { ...expected, waitsLong })
     TRAFFIC.set(outside, traffic)
     return traffic
   }
@@ -116,7 +133,8 @@ export class ServiceTraffic {
   follow(program: string, env: Env, broker: string): ConnectionTap {
     const connection = new BrokerConnection(this, program, env, broker)
     this.connections.add(connection)
-    return new ConnectionTap().subscribe(undefined, noteSettings(this.settings, env), connection)
+    const offsets = this.groups?.follow(env) ?? {}
+    return new ConnectionTap().subscribe(undefined, noteSettings(this.settings, env), connection, offsets)
   }
 
   closed(connection: BrokerConnection): void {
@@ -184,7 +202,9 @@ export class ServiceTraffic {
    */
   isDone(topics: ReadonlySet<string>, settleUs: Micros, isRecovering: boolean): boolean {
     // Before the settling time is over, so that a service that never gets ready still ends in order.
-    this.deadline ??= this.now() + 0.8 * settleUs
+    const lateUs = this.lateWork === undefined ? 0 : msToUs(LATE_WORK_MS)
+    this.deadline ??= this.now() + 0.8 * (settleUs > lateUs ? settleUs - lateUs : settleUs)
+    if (this.isOver) return true
     if (!this.hasFinished && this.now() >= this.deadline + this.settings.waitedUs) {
       this.wasRebalancing ||= this.isRebalancing
       this.concludes(topics)
@@ -192,6 +212,11 @@ export class ServiceTraffic {
     }
     this.hasFinished ||=
       !isRecovering && this.isQuiet && !this.isRebalancing && this.unread(topics, this.positions).length === 0
+    if (this.hasFinished && this.lateWork !== undefined) {
+      const hasStopped = this.lateWork.isOver(this.latestWork)
+      this.wasCutShort = !hasStopped && this.now() >= this.deadline + this.settings.waitedUs + lateUs
+      return (this.isOver = hasStopped || this.wasCutShort)
+    }
     if (!this.hasFinished || !this.waitsLong) return this.hasFinished
     this.lateWorkUntil ??= Math.min(this.now() + LONG_QUIET_US, this.deadline + this.settings.waitedUs)
     return this.now() >= this.lateWorkUntil

@@ -9,6 +9,10 @@ import { FIRST_ID, idsIn, type Trace } from '../traces.ts'
 
 const OWN_CHECK = 'If that is right for your service, write a `check` of your own.'
 const MAX_NAMED = 4
+export const NEW_GROUP = 'skipped-by-new-group'
+const NEW_GROUP_ADVICE =
+  "Begin at the earliest offset (kafkajs: `fromBeginning: true`; @platformatic/kafka: `fallbackMode: 'earliest'`). " +
+  `If the group of your service has long had offsets, accept this with \`allowed: ['${NEW_GROUP}']\`.`
 
 /** A record of the reference producers, as the final drain found it. */
 interface FedRecord {
@@ -26,6 +30,12 @@ export interface LeftTraces {
   readonly traces: readonly Trace[]
   /** Topics that the reference producers fill. */
   readonly fed: ReadonlySet<string>
+  /** Those of them whose records need no side effect. */
+  readonly unchecked?: ReadonlySet<string>
+  /** For each `topic-partition` the largest offset at which a group without a committed offset has begun to read. */
+  readonly resets?: ReadonlyMap<string, number>
+  /** Ids of records that have no side effect only because the trial has not waited for it. */
+  readonly late?: ReadonlySet<number>
   /** No record of the fed topics expires. */
   readonly isKept: boolean
   /** For each `topic-partition` the first offset that a service has asked for; see `ServiceTraffic.beginnings`. */
@@ -77,12 +87,13 @@ function owedRecords({
   fed,
   beginnings,
   stuckAt,
+  unchecked,
 }: LeftTraces): readonly (readonly [number, FedRecord])[] {
   const acknowledged = acknowledgedIds(history)
   const skipped = idsBefore(beginnings, log)
-  return [...fedRecords(log, fed)].filter(([id, { partition, offset }]) => {
+  return [...fedRecords(log, fed)].filter(([id, { topic, partition, offset }]) => {
     const isWaiting = stuckAt !== undefined && offset >= (stuckAt.get(partition) ?? 0)
-    return acknowledged.has(id) && !skipped.has(id) && !isWaiting
+    return acknowledged.has(id) && !skipped.has(id) && !isWaiting && unchecked?.has(topic) !== true
   })
 }
 
@@ -93,27 +104,31 @@ export function processedRecords(left: LeftTraces): readonly ProcessedRecord[] {
 }
 
 export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
-  const { log, history, traces, fed, isKept, undeclared, missed } = left
+  const { log, history, traces, fed, isKept, undeclared, missed, resets, late } = left
   const records = fedRecords(log, fed)
   const acknowledged = acknowledgedIds(history)
   const sent = sentIds(history)
   const places = tracesById(traces, sent)
   const handled = [...records.keys()].filter(id => places.has(id)).length
   const where = [...new Set(traces.map(({ place }) => place))]
+  const skipped: UserFinding[] = []
   for (const [id, record] of owedRecords(left)) {
     const { topic, name, value } = record
     const lacking = missed?.get(id)
-    if (lacking !== undefined) yield lostResult(id, record, [...(places.get(id)?.keys() ?? [])], lacking)
-    if (places.has(id)) continue
-    yield {
-      anomaly: 'never-handled',
-      title: `Record ${id} of topic ${topic} was never handled: nothing that the service left carries its id.`,
-      because:
-        `Kafka acknowledged it, in ${name}. ${handled} of ${records.size} records had a side effect ` +
-        `(${listed(where)}), but this one had none. ${undeclaredNote(undeclared)}${OWN_CHECK}`,
-      evidence: { id, record: name, ...namedRecord(record), value },
-      records: [namedRecord(record)],
-    }
+    if (lacking === undefined && (places.has(id) || late?.has(id) === true)) continue
+    const beganAt = resets?.get(record.partition) ?? 0
+    if (record.offset < beganAt) skipped.push(skippedByNewGroup(id, record, beganAt))
+    else if (lacking !== undefined) yield lostResult(id, record, [...(places.get(id)?.keys() ?? [])], lacking)
+    else
+      yield {
+        anomaly: 'never-handled',
+        title: `Record ${id} of topic ${topic} was never handled: nothing that the service left carries its id.`,
+        because:
+          `Kafka acknowledged it, in ${name}. ${handled} of ${records.size} records had a side effect ` +
+          `(${listed(where)}), but this one had none. ${undeclaredNote(undeclared)}${OWN_CHECK}`,
+        evidence: { id, record: name, ...namedRecord(record), value },
+        records: [namedRecord(record)],
+      }
   }
   for (const [id, found] of places) {
     const record = records.get(id)
@@ -136,6 +151,31 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
       }
     }
     if (isKept && record === undefined && !acknowledged.has(id)) yield handledWithoutRecord(id, [...found.keys()])
+  }
+  // Last, because the first finding names the failure of the trial.
+  yield* skipped
+}
+
+/** For a trial in which the services owe nothing, because their new groups have begun behind all records. */
+export function* findSkipped({ log, history, fed, unchecked, resets }: LeftTraces): Iterable<UserFinding> {
+  const acknowledged = acknowledgedIds(history)
+  for (const [id, record] of fedRecords(log, fed)) {
+    const beganAt = resets?.get(record.partition) ?? 0
+    if (acknowledged.has(id) && record.offset < beganAt && unchecked?.has(record.topic) !== true)
+      yield skippedByNewGroup(id, record, beganAt)
+  }
+}
+
+function skippedByNewGroup(id: number, record: FedRecord, beganAt: number): UserFinding {
+  const { topic, partition, name, value } = record
+  return {
+    anomaly: NEW_GROUP,
+    title: `Record ${id} of topic ${topic} was skipped: the group was new, and began to read behind it.`,
+    because:
+      `It is ${name}. The group had no committed offset for ${partition}, so the service began at offset ` +
+      `${beganAt}. ${NEW_GROUP_ADVICE}`,
+    evidence: { id, record: name, ...namedRecord(record), value, beganAt },
+    records: [namedRecord(record)],
   }
 }
 

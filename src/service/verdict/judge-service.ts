@@ -1,5 +1,5 @@
 /** Judges a finished trial of services: by the user's check, or by the default check. */
-import type { CheckContext, CheckResult } from '../../../checkers/contract.ts'
+import type { CheckContext, CheckResult, PlaceCounts } from '../../../checkers/contract.ts'
 import type { History } from '../../history/operation.ts'
 import {
   judgeByUser,
@@ -8,11 +8,12 @@ import {
   type UserFinding,
 } from '../../../workloads/user/scripts/finished-trial.ts'
 import { ClientBugs } from '../traffic/client-libraries.ts'
-import { findUnhandled, processedRecords, undeclaredNote } from './default-check.ts'
+import { findSkipped, findUnhandled, NEW_GROUP, processedRecords } from './default-check.ts'
 import type { ServiceDefinition } from '../definition.ts'
 import { isStuck, leftTraces } from './left-traces.ts'
 import { COMPARISON } from './lost-results.ts'
 import { countPlaces } from './required-places.ts'
+import { whyUnknown } from './unknown-reasons.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import { type ServiceTraffic, TRAFFIC } from '../traffic/service-traffic.ts'
 import { TRACES } from '../traces.ts'
@@ -26,7 +27,7 @@ export function judgeService(
   outside: ReadonlyOutside,
   { entries, databases }: Pick<Observed, 'entries'> & { readonly databases: ServiceDatabases },
 ): CheckResult {
-  const { name, requires = ['read-stays'], allowed = [] } = definition
+  const { name, requires = ['read-stays'] } = definition
   const undecided = (reason: string): CheckResult => {
     return { checker: name, verdict: 'unknown', findings: [], counts: {}, reason }
   }
@@ -34,22 +35,32 @@ export function judgeService(
   const traffic = TRAFFIC.in(outside)
   const activity = SERVICE_ACTIVITY.in(outside)
   const { lastWords } = activity
-  if (traffic === undefined || traffic.reads === 0)
-    return undecided(`no service ever got a record: ${beganLate(traffic)}${lastWords}`)
+  if (traffic === undefined) return undecided(`no service ever got a record: ${lastWords}`)
   const left = leftTraces(definition, history, outside, traffic)
-  const { required, missed } = COMPARISON.in(outside)
-  const sideEffects = countPlaces(
-    processedRecords({ ...left, traces: TRACES.in(outside) }),
-    required,
-    (definition.writes ?? []).map(topic => `topic ${topic.name}`),
-  )
-  if (definition.check === undefined && left.traces.length === 0) {
-    const note = undeclaredNote(left.undeclared)
-    const reason = `the services left nothing that carries the id of a record. ${note}At the end, ${lastWords}`
-    return { ...undecided(reason), sideEffects }
+  const comparison = COMPARISON.in(outside)
+  const { required, missed, late = new Set<number>() } = comparison
+  const isDefault = definition.check === undefined
+  const owed = processedRecords({ ...left, traces: TRACES.in(outside) })
+  const unchecked = [...(left.unchecked ?? [])]
+  const sideEffects: PlaceCounts = {
+    ...countPlaces(
+      owed,
+      required,
+      (definition.writes ?? []).map(topic => `topic ${topic.name}`),
+    ),
+    ...(isDefault && unchecked.length > 0 ? { unchecked } : {}),
+    ...(!isDefault && TRACES.in(outside).length > 0 ? { hasOthers: true } : {}),
   }
   const stalls = [...withoutProgress(traffic, activity)]
-  const check = definition.check ?? (() => findUnhandled({ ...left, missed }))
+  const skipped = owed.length === 0 && stalls.length === 0 ? [...findSkipped(left)] : []
+  const unknown =
+    skipped.length > 0
+      ? undefined
+      : whyUnknown({ traffic, activity, left, comparison, owed: owed.length, isDefaultCheck: isDefault })
+  if (unknown !== undefined) return { ...undecided(unknown.reason), ...unknown, sideEffects }
+  const check =
+    skipped.length > 0 ? () => skipped : (definition.check ?? (() => findUnhandled({ ...left, missed, late })))
+  const allowed = allowedBy(definition)
   const tooEarly = stalls.length === 0 ? undefined : traffic.settings.whyTooEarly
   const { result } = judgeByUser(
     {
@@ -74,6 +85,10 @@ export function judgeService(
   return { ...result, verdict: result.verdict === 'invalid' ? 'invalid' : 'unknown', reason, sideEffects }
 }
 
+/** Whoever accepts lost records also accepts those that a new group skips. */
+export const allowedBy = ({ allowed = [] }: ServiceDefinition): readonly string[] =>
+  allowed.includes('never-handled') ? [...allowed, NEW_GROUP] : allowed
+
 /** Only for findings of the default check. */
 const idOf = ({ evidence }: UserFinding): number | undefined => (evidence as { readonly id?: number } | undefined)?.id
 
@@ -82,7 +97,7 @@ function breachesById({ records }: ServiceTraffic): NonNullable<Judging['breache
   return (found, breaches, log) => {
     const id = idOf(found)
     if (id === undefined || breaches.length === 0) return undefined
-    const isLack = found.anomaly === 'never-handled'
+    const isLack = found.anomaly === 'never-handled' || found.anomaly === NEW_GROUP
     return [isLack ? records.causeOfLack(id, breaches, log) : records.causeOfSurplus(id, breaches, log)]
   }
 }
@@ -124,9 +139,3 @@ function* withoutProgress(traffic: ServiceTraffic, activity: ServiceActivity): I
     evidence: { neverRead },
   }
 }
-
-/** Many clients begin at the end of a topic by default. Ends with a blank. */
-const beganLate = (traffic: ServiceTraffic | undefined): string =>
-  [...(traffic?.beginnings.values() ?? [])].some(offset => offset > 0)
-    ? 'they began to read at the end of the topics, after all records (kafkajs: set `fromBeginning: true`); '
-    : ''

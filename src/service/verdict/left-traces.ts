@@ -23,6 +23,8 @@ export function leftTraces(
     history,
     traces: finalTraces(TRACES.in(outside), traffic.readTopics, sentIds(history)),
     fed: new Set(feeds.map(({ name }) => name)),
+    unchecked: new Set(feeds.flatMap(({ name, checked }) => (checked === false ? [name] : []))),
+    ...(traffic.groups === undefined ? {} : { resets: traffic.groups.resets }),
     isKept: !feeds.some(({ configs = {} }) => Object.keys(configs).some(config => REMOVES.test(config))),
     beginnings: traffic.beginnings,
     undeclared: [...traffic.writtenTopics].filter(topic => !declared.has(topic)),

@@ -17,13 +17,17 @@ export interface Comparison {
   readonly required: readonly RequiredPlace[]
   /** By the id of a record, the required places that it has not reached. */
   readonly missed: ReadonlyMap<number, readonly string[]>
+  /** Ids of records without any side effect that get one if the trial waits longer. */
+  readonly late?: ReadonlySet<number>
+  /** What the services do without faults. Absent: the trial has no faults, or did not need to know. */
+  readonly withoutFaults?: 'get no record' | 'have no side effect' | 'work'
 }
 
 export const COMPARISON = new OutsideKey<Comparison>('service-comparison', () => ({ required: [], missed: new Map() }))
 
 export class LostResults {
   private readonly definition: ServiceDefinition
-  private baseline: readonly ProcessedRecord[] | undefined = undefined
+  private baseline: { readonly records: readonly ProcessedRecord[]; readonly reads: number } | undefined = undefined
 
   constructor(definition: ServiceDefinition) {
     this.definition = definition
@@ -31,11 +35,16 @@ export class LostResults {
 
   /** Leaves the result in `COMPARISON` of the trial. */
   async compare(trial: FinishedRun, runs: ControlRuns): Promise<void> {
-    const records = this.recordsOf(trial)
-    if (records.length === 0) return
+    const traffic = TRAFFIC.in(trial.outside)
+    if (!trial.isDrained || traffic === undefined) return
+    const isOwnCheck = this.definition.check !== undefined
+    if (isOwnCheck && traffic.reads > 0) return
+    const { records: baseline, reads } = (this.baseline ??= await this.runBaseline(runs))
+    const calmly = reads === 0 ? 'get no record' : baseline.length === 0 ? 'have no side effect' : 'work'
+    const owed = this.owedBy(trial)
+    const records = owed.filter(hasSideEffect)
     let calm: readonly ProcessedRecord[] | undefined
     const withoutFaults = async () => (calm ??= this.recordsOf(await runs.withoutFaults()))
-    const baseline = (this.baseline ??= this.recordsOf(await runs.baseline(this.baselineRecords)))
     // The baseline may have shown nothing of a feed, for example of one that has few records.
     const isUnseen = ({ topic }: ProcessedRecord): boolean => !baseline.some(record => record.topic === topic)
     const required = requiredPlaces([
@@ -51,12 +60,22 @@ export class LostResults {
       const filtered = missedBy(await withoutFaults())
       missed = narrowed(missed, (id, place) => filtered.get(id)?.includes(place) !== true)
     }
-    if (missed.size > 0) {
+    let late = new Set<number>()
+    const { lateWork } = traffic
+    if (
+      lateWork === undefined ? missed.size > 0 : lateWork.wasShort && (missed.size > 0 || records.length < owed.length)
+    ) {
       // The relay of an outbox, or a worker that waits for a lease to expire, may only be late.
       const later = missedBy(this.recordsOf(await runs.again(WAITS_LONG.given(true))))
       missed = narrowed(missed, (id, place) => later.get(id)?.includes(place) !== false)
+      late = new Set(owed.flatMap(({ id, places }) => (places.size === 0 && later.get(id)?.length === 0 ? [id] : [])))
     }
-    COMPARISON.set(trial.outside, { required, missed })
+    COMPARISON.set(trial.outside, { required, missed, late, withoutFaults: calmly })
+  }
+
+  private async runBaseline(runs: ControlRuns): Promise<NonNullable<LostResults['baseline']>> {
+    const run = await runs.baseline(this.baselineRecords)
+    return { records: this.recordsOf(run), reads: TRAFFIC.in(run.outside)?.reads ?? 0 }
   }
 
   private get baselineRecords(): number {
@@ -66,6 +85,10 @@ export class LostResults {
 
   /** Without records that have no side effect at all: that is a finding of its own. */
   private recordsOf(run: FinishedRun): readonly ProcessedRecord[] {
+    return this.owedBy(run).filter(hasSideEffect)
+  }
+
+  private owedBy(run: FinishedRun): readonly ProcessedRecord[] {
     const traffic = TRAFFIC.in(run.outside)
     if (!run.isDrained || traffic === undefined) return []
     // Each program may begin at the end of a topic, and then owes its places nothing for earlier records.
@@ -73,9 +96,11 @@ export class LostResults {
       ...leftTraces(this.definition, run.history, run.outside, traffic),
       beginnings: traffic.latestBeginnings,
     }
-    return processedRecords(left).filter(({ places }) => places.size > 0)
+    return processedRecords(left)
   }
 }
+
+const hasSideEffect = ({ places }: ProcessedRecord): boolean => places.size > 0
 
 function narrowed(missed: Comparison['missed'], stays: (id: number, place: string) => boolean): Comparison['missed'] {
   const kept = [...missed].map(([id, places]) => [id, places.filter(place => stays(id, place))] as const)

@@ -28,7 +28,7 @@ import { RepeatedUpdates } from '../feeds/repeated-updates.ts'
 import { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { hasRegistry } from '../registry/addresses.ts'
 import { drainServices } from './drain-services.ts'
-import { judgeService } from '../verdict/judge-service.ts'
+import { allowedBy, judgeService } from '../verdict/judge-service.ts'
 import { LostResults } from '../verdict/lost-results.ts'
 import { POSTGRES_DATABASE, POSTGRES_HOST, POSTGRES_SEEDS, PostgresHost } from '../databases/postgres-host.ts'
 import { HostNames, type Program, programsOf, startOptions } from '../programs.ts'
@@ -36,7 +36,8 @@ import { runService } from './run-service.ts'
 import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
 import { SqliteStart } from '../databases/sqlite-start.ts'
 import { FIRST_ID } from '../traces.ts'
-import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { LATE_WORK_MS } from '../traffic/late-work.ts'
+import { restartsAfter } from './supervisor.ts'
 import type { ServiceRuntime } from '../runtime.ts'
 import { inProcessNode } from '../node/in-process-node.ts'
 import type { ServiceDatabases } from '../../../workloads/user/scripts/finished-trial.ts'
@@ -106,18 +107,16 @@ export function defineService(definition: ServiceDefinition): Workload {
       return drainServices(context, payload, definition, surroundings)
     },
     checkers: ['kafka-log'],
-    allowed: definition.allowed ?? [],
+    allowed: allowedBy(definition),
     isAsync: true,
+    isService: true,
     userCode: { folder, hosts: hostLabelsOf(programs), firstId: FIRST_ID },
     ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
-    restartsAfter({ host, reason, time, outside }) {
-      const { restart = 'always' } = programs.find(({ hosts }) => hosts.includes(host))?.definition ?? {}
-      SERVICE_ACTIVITY.of(outside).ends(host, { reason, time, isMissed: restart !== 'never' })
-      return restart === 'always' || (restart === 'on-failure' && reason !== 'exit code 0')
+    restartsAfter: end => restartsAfter(programs, end),
+    async compare(trial, runs) {
+      if (definition.check === undefined) await repeatedUpdates.compare(trial, runs)
+      await lostResults.compare(trial, runs)
     },
-    ...(definition.check === undefined
-      ? { compare: (trial, runs) => repeatedUpdates.compare(trial, runs).then(() => lostResults.compare(trial, runs)) }
-      : {}),
     check: (history, context, outside) =>
       POSTGRES_SEEDS.in(outside)?.wasLate === true
         ? { checker: name, verdict: 'unknown', findings: [], counts: {}, reason: SEEDED_LATE }
@@ -172,6 +171,12 @@ function runProgram(
     feeders: feederHosts(FEEDERS),
     standIns: new Map(Object.entries(definition.standIns ?? {}).map(([id, path]) => [id, resolve(folder, path)])),
     sqlite,
+    expected: {
+      deployment: run.deployment,
+      // What a user's check expects is not known.
+      waitsLong: run.deployment !== undefined && (run.waitsLong === true || definition.check !== undefined),
+      expectsRecords: writtenTopics(definition).length > 0,
+    },
     reads: new Set(definition.feeds.map(topic => topic.name)),
   })
 }
@@ -184,6 +189,15 @@ export function writtenTopics({ feeds, writes = [] }: ServiceDefinition): readon
 /** Plans may have segments of a few hundred bytes. A leader would refuse a larger batch of a service for ever. */
 function withUsualSegments(topic: UserTopic): UserTopic {
   return { ...topic, configs: { 'segment.bytes': '1048576', ...topic.configs } }
+}
+
+/** A trial in which only unchecked feeds get records would prove nothing, so every third send goes to a checked one. */
+function withCheckedFeed(sends: readonly OperationDraft[], { feeds }: ServiceDefinition): readonly OperationDraft[] {
+  const checked = feeds.flatMap(({ name, checked: isChecked }, size) =>
+    isChecked === false ? [] : [{ topic: name, size }],
+  )
+  if (checked.length === 0 || checked.length === feeds.length) return sends
+  return sends.map((send, index) => (index % 3 === 0 ? { ...send, ...checked[(index / 3) % checked.length] } : send))
 }
 
 function draw(
@@ -206,12 +220,13 @@ function draw(
       ...starts.map(({ client }) => consumerSpec(shape, client)),
       ...database.map(({ client }) => client),
     ],
-    operations: inTimeOrder([...database.map(({ start }) => start), ...starts, ...sends]),
+    operations: inTimeOrder([...database.map(({ start }) => start), ...starts, ...withCheckedFeed(sends, definition)]),
     server: OUTSIDE_CLIENT_SETTINGS,
     services: starts.map(({ client }) => client),
+    written: (definition.writes ?? []).map(({ name }) => name),
     ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
     ...(definition.sqlite === undefined ? {} : { hasSqlite: true }),
     // A rebalance may wait for one dead member to join, and then for another to assign the partitions.
-    settleMs: 200_000,
+    settleMs: 200_000 + LATE_WORK_MS,
   }))
 }

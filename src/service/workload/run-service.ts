@@ -13,11 +13,12 @@ import type { HostNames, StartOptions } from '../programs.ts'
 import { SERVICE_PROBE } from '../probe.ts'
 import { routeOf } from '../routes.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
-import { ServiceTraffic } from '../traffic/service-traffic.ts'
+import { type Expectations, ServiceTraffic } from '../traffic/service-traffic.ts'
+import { POSTGRES_PORT } from '../databases/postgres/server.ts'
 import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
 import type { SqliteStart } from '../databases/sqlite-start.ts'
-import { traceOfCall, TRACES } from '../traces.ts'
-import type { ServiceRuntime } from '../runtime.ts'
+import { idsIn, traceOfCall, TRACES } from '../traces.ts'
+import type { ServiceRuntime, Surroundings } from '../runtime.ts'
 
 const GRACE_MS = 10_000
 const LOOK_EVERY_MS = 500
@@ -34,11 +35,12 @@ export interface ServiceProgram extends StartOptions {
   /** Topics that the trial fills. */
   readonly reads: ReadonlySet<string>
   readonly sqlite: SqliteStart | undefined
+  readonly expected: Expectations
 }
 
 export function* runService(runtime: ServiceRuntime, context: ClientContext, program: ServiceProgram): Task<void> {
   const { env, edge, spec, stop, settleUs, outside, logEnds, isBusy } = context
-  const traffic = ServiceTraffic.of(outside, logEnds, () => env.now())
+  const traffic = ServiceTraffic.of(outside, logEnds, () => env.now(), program.expected)
   const activity = SERVICE_ACTIVITY.of(outside)
   activity.starts(env.node, program.name, env.now())
   const observed = observeService(runtime, context, program.root)
@@ -56,30 +58,13 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
         port === BROKER_PORT && brokers.includes(host)
           ? observed.follow(host, traffic.follow(program.name, env, host))
           : undefined,
-      followBytes: address => observed.followBytes(address),
-      followSqlite({ path, storage }) {
-        const { name, folder } = program
-        const opened = (file: string): void =>
-          SQLITE_DATABASES.of(outside).add({
-            program: name,
-            host: env.node,
-            file: pathBelow(folder, file),
-            path: file,
-            storage,
-          })
-        if (path !== undefined) opened(path)
-        const runs = observed.followSqlite()
-        return {
-          attached: opened,
-          ...(runs && { runs }),
-          wrote(phase) {
-            traffic.works()
-            env.observe({ kind: 'database-commit', phase, client: env.node })
-          },
-        }
+      followBytes(address) {
+        const tap = observed.followBytes(address)
+        return address.port === POSTGRES_PORT ? (traffic.lateWork?.followStatements(tap) ?? tap) : tap
       },
+      followSqlite: sqliteFollower(context, program, traffic, observed),
       wrote: line => {
-        activity.writes(env.node, line)
+        activity.writes(env.node, line, program.root)
         if (showsAbortMarker(line)) traffic.failsAtAbortMarker(program.name)
         if (showsTimeout(line) && traffic.isJoining(env)) traffic.saw(program.name, 'join timed out')
         observed.wrote(line)
@@ -87,7 +72,11 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
       called(call) {
         traffic.works()
         observed.called(call)
-        if (!READS.has(call.method.toUpperCase())) TRACES.of(outside).push(traceOfCall(call))
+        if (!READS.has(call.method.toUpperCase())) {
+          const trace = traceOfCall(call)
+          TRACES.of(outside).push(trace)
+          traffic.lateWork?.left(trace.place, idsIn(trace.text))
+        }
         return undefined
       },
     },
@@ -102,4 +91,33 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   process.stop('SIGTERM')
   yield* env.sleep(msToUs(GRACE_MS)).wait()
   env.halt('shutdown')
+}
+
+function sqliteFollower(
+  { env, outside }: ClientContext,
+  program: ServiceProgram,
+  traffic: ServiceTraffic,
+  observed: ReturnType<typeof observeService>,
+): NonNullable<Surroundings['followSqlite']> {
+  return ({ path, storage }) => {
+    const { name, folder } = program
+    const opened = (file: string): void =>
+      SQLITE_DATABASES.of(outside).add({
+        program: name,
+        host: env.node,
+        file: pathBelow(folder, file),
+        path: file,
+        storage,
+      })
+    if (path !== undefined) opened(path)
+    const runs = observed.followSqlite()
+    return {
+      attached: opened,
+      ...(runs && { runs }),
+      wrote(phase) {
+        traffic.works()
+        env.observe({ kind: 'database-commit', phase, client: env.node })
+      },
+    }
+  }
 }

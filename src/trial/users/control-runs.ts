@@ -1,6 +1,6 @@
 /** The plans of control runs: runs without a verdict, with which a workload compares a trial (`Workload.compare`). */
 import type { ControlRuns, FinishedRun, Workload } from '../../../workloads/contract.ts'
-import { DEFAULT_SERVER_CONFIG } from '../../config/cluster.ts'
+import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -35,9 +35,18 @@ export function baselinePlan(workload: Workload, operations: number): Plan {
   return withoutFaults(generatePlan('baseline', { ...DEFAULT_GENERATE_OPTIONS, ...fixed, families: [] }, workload))
 }
 
+/** A typical cluster has few idle events already. */
+const paceOf = ({ metadataMaxIdleIntervalMs }: ServerConfig): Partial<ServerConfig> =>
+  metadataMaxIdleIntervalMs > FEW_EMPTY_RECORDS.metadataMaxIdleIntervalMs
+    ? {}
+    : { ...KAFKAS_PACE, ...FEW_EMPTY_RECORDS }
+
 const withoutFaults = (plan: Plan): Plan => ({
   ...plan,
-  cluster: { ...plan.cluster, server: { ...plan.cluster.server, ...KAFKAS_PACE, ...FEW_EMPTY_RECORDS } },
+  cluster: { ...plan.cluster, server: { ...plan.cluster.server, ...paceOf(plan.cluster.server) } },
+  operations: plan.operations.map(operation =>
+    operation.f === 'run' && operation.deployment !== undefined ? { ...operation, waitsLong: true } : operation,
+  ),
   interleaving: { ...plan.interleaving, kind: 'off' },
   faults: [],
   buggify: [],

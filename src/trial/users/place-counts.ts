@@ -8,7 +8,10 @@ export const placeCountsOf = (results: readonly CheckResult[]): PlaceCounts | un
 
 export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts): PlaceCounts {
   const all = [...(sum?.places ?? []), ...more.places]
+  const unchecked = [...new Set([...(sum?.unchecked ?? []), ...(more.unchecked ?? [])])]
   return {
+    ...(unchecked.length === 0 ? {} : { unchecked }),
+    ...((sum?.hasOthers ?? more.hasOthers) === true ? { hasOthers: true } : {}),
     records: (sum?.records ?? 0) + more.records,
     places: [...new Set(all.map(({ place }) => place))].sort().map(place => {
       const same = all.filter(one => one.place === place)
@@ -19,9 +22,10 @@ export function addPlaceCounts(sum: PlaceCounts | undefined, more: PlaceCounts):
 }
 
 /** A line for each place: `table bills: 20 of 30 records, required`. */
-export function placeLines({ records, places }: PlaceCounts): readonly string[] {
-  return places.map(({ place, reached, isRequired }) => {
+export function placeLines({ records, places, unchecked = [] }: PlaceCounts): readonly string[] {
+  const lines = places.map(({ place, reached, isRequired }) => {
     const remark = isRequired ? ', required' : reached === 0 ? ', so nothing was checked there' : ''
     return `${place}: ${reached} of ${count(records, 'record')}${remark}`
   })
+  return [...lines, ...unchecked.map(feed => `feed ${feed}: sent, but not checked`)]
 }

@@ -19,6 +19,8 @@ export interface Exchange<Name extends keyof Messages = keyof Messages> {
   /** False for Produce with acks=0: then no listener is called. */
   readonly expectsResponse: boolean
   readonly onResponse: (listener: (response: Messages[Name]['response']) => void) => void
+  /** Replaces the response before any listener or the client gets it. Only for an API as it is on the wire. */
+  readonly amendResponse: (amend: (response: Messages[Name]['response']) => Messages[Name]['response']) => void
   /** The connection has ended without a response: the outcome is unknown. */
   readonly onLost: (listener: () => void) => void
 }
@@ -49,6 +51,7 @@ interface Pending {
   readonly correlationId: number
   readonly onResponse: ((response: object) => void)[]
   readonly onLost: (() => void)[]
+  amend?: (response: object) => object
 }
 
 export class ConnectionTap {
@@ -71,7 +74,9 @@ export class ConnectionTap {
       let decoded: object | undefined
       const onResponse = (listener: (response: object) => void) =>
         pending.onResponse.push(response => listener((decoded ??= decode(response))))
-      return { apiKey, request, expectsResponse, onResponse, onLost: (lost: () => void) => pending.onLost.push(lost) }
+      const amendResponse = (amend: (response: object) => object) => (pending.amend = amend)
+      const onLost = (lost: () => void) => pending.onLost.push(lost)
+      return { apiKey, request, expectsResponse, onResponse, amendResponse, onLost }
     }
     const plain = exchangeOf(body)
     const calls: [method: string, exchange: object][] = [
@@ -89,9 +94,14 @@ export class ConnectionTap {
     for (const { subscriber, context } of this.subscriptions) subscriber.sent?.(context)
   }
 
-  response({ correlationId, body }: Frame): void {
-    const at = this.pending.findIndex(pending => pending.correlationId === correlationId)
-    if (at !== -1) for (const listener of this.pending.splice(at, 1)[0]!.onResponse) listener(body)
+  /** @returns the response for the client */
+  response(frame: Frame): Frame {
+    const at = this.pending.findIndex(pending => pending.correlationId === frame.correlationId)
+    if (at === -1) return frame
+    const { onResponse, amend } = this.pending.splice(at, 1)[0]!
+    const amended = amend === undefined ? frame : { ...frame, body: amend(frame.body) }
+    for (const listener of onResponse) listener(amended.body)
+    return amended
   }
 
   closed(): void {

@@ -12,7 +12,7 @@ it('have segments that hold a batch, also where the plan has tiny ones', () => {
     writes: [{ name: 'copies' }, { name: 'small', configs: { 'segment.bytes': '900' } }],
   })
   const plans = Array.from({ length: 40 }, (_, index) =>
-    generatePlan(`topics-${index}`, DEFAULT_GENERATE_OPTIONS, service),
+    generatePlan(`topics-${index}`, { ...DEFAULT_GENERATE_OPTIONS, exotic: true }, service),
   )
   expect(plans.some(({ cluster }) => cluster.server.logSegmentBytes < 1_000)).toBe(true)
   for (const { topics } of plans)

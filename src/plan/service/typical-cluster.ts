@@ -1,0 +1,94 @@
+/**
+ * The cluster that a service gets by default: three brokers and a controller with a safe configuration. Plans that
+ * test Kafka itself shorten all its intervals, so that most of their events are idle traffic between servers. Here
+ * only failures are detected faster than in production, so that a failover fits into the fault phase.
+ */
+import fc, { type Arbitrary } from 'fast-check'
+import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
+import { FAULT_FAMILIES, type FaultFamily, type FaultKind } from '../../nemesis/fault.ts'
+import { ALL_FAMILIES, type GenerateOptions } from '../generate-options.ts'
+import type { Swarm } from '../swarm.ts'
+
+/** Families of which a typical plan has all that matters to a client. */
+const TYPICAL_FAMILIES: readonly FaultFamily[] = ['partition', 'network', 'crash']
+/** What the search that learns may add to a typical plan. */
+const TYPICAL_KINDS: readonly FaultKind[] = ['partition', 'clog', 'break', 'half-open', 'crash', 'pause', 'restart']
+
+/** False if the options ask for something that only the plans that test Kafka itself have. */
+export function allowsTypical({ exotic, profile, families, defects, beyondBudget }: GenerateOptions): boolean {
+  const isUnrestricted = ALL_FAMILIES.every(family => families.includes(family))
+  return (
+    exotic !== true &&
+    (profile === 'any' || profile === 'safe') &&
+    (isUnrestricted || families.every(family => TYPICAL_FAMILIES.includes(family))) &&
+    defects.length === 0 &&
+    !beyondBudget
+  )
+}
+
+export function typicalFeatures({ brokers, chaosMs, families }: GenerateOptions): Arbitrary<Swarm> {
+  const isNetworkFaulty = families.includes('network') ? fc.constantFrom(true, false, false) : fc.constant(false)
+  const kinds = families.flatMap(family => FAULT_FAMILIES[family]).filter(kind => TYPICAL_KINDS.includes(kind))
+  return fc
+    .record({
+      chaosMs: chaosMs > 0 ? fc.constant(chaosMs) : fc.integer({ min: 4_000, max: 9_000 }),
+      delays: isNetworkFaulty,
+      breaks: isNetworkFaulty,
+    })
+    .map(drawn => ({
+      ...drawn,
+      closeUp: false,
+      combined: false,
+      controllers: 1,
+      brokers: brokers > 0 ? brokers : 3,
+      racks: false,
+      kinds,
+      machineCrashes: true,
+      jitter: true,
+      interleaving: 'off',
+      tinySegments: false,
+      shortRetention: false,
+      slowFsync: false,
+      permanent: false,
+      skewed: false,
+      minIsr: 2,
+      factor: 3,
+      unclean: false,
+      elr: true,
+      scale: 300,
+      imbalanceCheckMs: 100_000,
+    }))
+}
+
+const AS_IN_KAFKA = [
+  'replicaSocketTimeoutMs',
+  'logRetentionCheckIntervalMs',
+  'logFlushOffsetCheckpointIntervalMs',
+  'logFlushStartOffsetCheckpointIntervalMs',
+  'logSegmentDeleteDelayMs',
+  'logSegmentBytes',
+  'producerIdBlockSize',
+  'offsetsTopicSegmentBytes',
+  'offsetCommitTimeoutMs',
+  'transactionStateLogSegmentBytes',
+  'transactionAbortTimedOutTransactionCleanupIntervalMs',
+] as const satisfies readonly (keyof ServerConfig)[]
+
+export const TYPICAL_SETTINGS: Partial<ServerConfig> = {
+  ...Object.fromEntries(AS_IN_KAFKA.map(name => [name, DEFAULT_SERVER_CONFIG[name]])),
+  // A fetch returns as soon as there is a record, so long waits delay only a partition that has just got a new leader.
+  quorumFetchMaxWaitMs: 5_000,
+  quorumFetchTimeoutMs: 8_000,
+  quorumRequestTimeoutMs: 8_000,
+  replicaFetchWaitMaxMs: 2_000,
+  replicaLagTimeMaxMs: 10_000,
+  replicaHighWatermarkCheckpointIntervalMs: 30_000,
+  // Not 0: campaigns see by these records that a trial does not hang.
+  metadataMaxIdleIntervalMs: 20_000,
+  brokerHeartbeatIntervalMs: 1_000,
+  groupConsumerSessionTimeoutMs: 10_000,
+  groupConsumerHeartbeatIntervalMs: 2_000,
+  // Groups are not known when the plan is generated. With one partition a fault still finds their coordinator.
+  offsetsTopicNumPartitions: 1,
+  transactionStateLogNumPartitions: 1,
+}

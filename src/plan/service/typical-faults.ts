@@ -1,0 +1,180 @@
+/**
+ * The faults of a typical plan. Each plan has a chain of faults that is aimed at the work of a service
+ * (scenarios/services.ts). Many also have what a client sees of a cluster in operation: a broker restarts or fails, a
+ * leader or the coordinator moves, connections are cut or fall silent. These wait for a request of the service too,
+ * because a fault that meets an idle service tests nothing.
+ */
+import fc, { type Arbitrary, type Random } from 'fast-check'
+import { type Micros, msToUs } from '../../base/time.ts'
+import { micros } from '../../nemesis/draw-action.ts'
+import { pick } from '../../nemesis/draw-fields.ts'
+import { definitionOf, type Fault, type FaultAction } from '../../nemesis/fault.ts'
+import type { Target } from '../../nemesis/target.ts'
+import type { TriggerEvent } from '../../nemesis/trigger.ts'
+import { ApiKey } from '../../protocol/api-keys.ts'
+import type { FaultRate } from '../generate-options.ts'
+import type { PlanBasis } from '../plan-basis.ts'
+import {
+  aimedChains,
+  type Chain,
+  numberChains,
+  pauseBeyondSession,
+  RECEIVER,
+  SENDER,
+  type ServiceBounds,
+  writeOrCommit,
+} from '../scenarios/services.ts'
+import { drawOne } from '../seed-random.ts'
+
+/** Numbers of aimed chains, and of faults beside them. */
+const COUNTS: { readonly [R in FaultRate]: { readonly aimed: number; readonly beside: readonly number[] } } = {
+  low: { aimed: 1, beside: [0] },
+  normal: { aimed: 1, beside: [0, 1, 1, 2] },
+  high: { aimed: 2, beside: [2, 3, 4] },
+}
+/**
+ * A group waits 30 s for a member that was killed. In a phase that is so much longer, faults also hit the records that
+ * are delivered again, and a service that starts slowly.
+ */
+const BEYOND_SESSION_US = msToUs(36_000)
+/** `--faults` may allow none of the chains. */
+const MAX_DRAWS = 20
+
+export interface TypicalFaults {
+  readonly faults: readonly Fault[]
+  /** Those that are not part of an aimed chain. */
+  readonly beside: readonly Fault[]
+  /** Additional length of the fault phase. */
+  readonly longerUs: Micros
+}
+
+export function drawTypicalFaults({ options, shape, draft }: PlanBasis, random: Random): TypicalFaults {
+  const fed = new Set(draft.operations.flatMap(operation => (operation.f === 'send' ? [operation.topic] : [])))
+  const bounds: ServiceBounds = {
+    families: options.families,
+    chaosUs: shape.chaosUs,
+    isChaosFixed: options.chaosMs > 0,
+    services: draft.services ?? [],
+    database: draft.database,
+    hasSqlite: draft.hasSqlite ?? false,
+    writesRecords: (draft.written ?? []).length > 0,
+    others: [],
+    firstId: 0,
+    room: 0,
+  }
+  const isAllowed = (chain: Chain): boolean =>
+    chain.every(({ action }) => options.families.includes(definitionOf(action.kind).family))
+  const allowed = (chains: Arbitrary<readonly Chain[]>): readonly Chain[] => {
+    for (let draws = 0; draws < MAX_DRAWS; draws++) {
+      const drawn = drawOne(chains, random)
+      if (drawn.every(isAllowed)) return drawn
+    }
+    return []
+  }
+  if (options.families.length === 0) return { faults: [], beside: [], longerUs: 0 }
+
+  // Another fault might end the process that is paused.
+  const paused = drawOne(pauseBeyondSession(bounds), random)
+  const [pause] = paused
+  if (pause?.action.kind === 'pause' && isAllowed(paused) && !bounds.isChaosFixed)
+    return { faults: numberChains([paused], 0), beside: [], longerUs: pause.action.durationUs }
+
+  const counts = COUNTS[options.faultRate]
+  const aimed = Array.from({ length: counts.aimed }, () => allowed(chainsAtWork(bounds, draft.written ?? []))).flat()
+  const count = Math.max(drawOne(fc.constantFrom(...counts.beside), random), aimed.length === 0 ? 1 : 0)
+  const beside = Array.from({ length: count }, () => allowed(fc.tuple(operationalFault(bounds, [...fed])))).flat()
+  const faults = numberChains([...aimed, ...beside], 0).map(fault => drawOne(withPowerLoss(fault, bounds), random))
+  const isLong = drawOne(fc.boolean(), random) && !bounds.isChaosFixed
+  return { faults, beside: faults.slice(aimed.flat().length), longerUs: isLong ? BEYOND_SESSION_US : 0 }
+}
+
+function chainsAtWork(bounds: ServiceBounds, written: readonly string[]): Arbitrary<readonly Chain[]> {
+  const { database } = bounds
+  const stores: Arbitrary<Target>[] = [
+    ...(database === undefined ? [] : [fc.constant({ host: database })]),
+    ...written.map(topic => pick.map((choice): Target => ({ role: 'leader', topic, partition: 0, pick: choice }))),
+  ]
+  return fc.oneof(
+    { weight: 8, arbitrary: aimedChains(bounds) },
+    ...(stores.length === 0 ? [] : [{ weight: 3, arbitrary: fc.tuple(killedBehindSlowWrite(fc.oneof(...stores))) }]),
+    ...(database === undefined ? [] : [{ weight: 2, arbitrary: fc.tuple(databaseOutage(database)) }]),
+    { weight: 1, arbitrary: fc.tuple(killedAtAnyTime(bounds)) },
+  )
+}
+
+const COMMIT: TriggerEvent = { kind: 'request-sent', apiKey: ApiKey.OffsetCommit }
+
+/** Writes are slow, and the machine loses power after its next commit: that must not be ahead of the writes. */
+function killedBehindSlowWrite(store: Arbitrary<Target>): Arbitrary<Chain> {
+  return fc
+    .record({
+      to: store,
+      first: fc.integer({ min: 1, max: 3 }),
+      heldUs: micros(1_000, 3_000),
+      second: fc.integer({ min: 1, max: 3 }),
+      after: micros(5, 30),
+      durationUs: micros(1, 500),
+    })
+    .map(({ to, first, heldUs, second, after, durationUs }): Chain => [
+      { when: { on: COMMIT, nth: first, after: 0 }, action: { kind: 'clog', from: SENDER, to, durationUs: heldUs } },
+      {
+        when: { on: COMMIT, nth: second, after, since: 0, onStruck: true },
+        action: { kind: 'crash', machine: true, target: SENDER, durationUs },
+      },
+    ])
+}
+
+/** The database is down for so long that records arrive meanwhile. */
+function databaseOutage(host: string): Arbitrary<Chain> {
+  return fc
+    .record({ nth: fc.integer({ min: 1, max: 6 }), after: micros(0, 50), durationUs: micros(500, 4_000) })
+    .map(({ nth, after, durationUs }): Chain => [
+      {
+        when: { on: { kind: 'database-commit', phase: 'durable' }, nth, after },
+        action: { kind: 'crash', machine: false, target: { host }, durationUs },
+      },
+    ])
+}
+
+/** Also hits a service that commits rarely, or never. */
+function killedAtAnyTime({ services, chaosUs }: ServiceBounds): Arbitrary<Chain> {
+  return fc
+    .record({
+      host: fc.constantFrom(...services),
+      at: fc.integer({ min: Math.floor(chaosUs / 3), max: chaosUs }),
+      durationUs: micros(1, 500),
+    })
+    .map(({ host, at, durationUs }): Chain => [
+      { when: { at }, action: { kind: 'crash', machine: false, target: { host }, durationUs } },
+    ])
+}
+
+/** `RECEIVER` of a write is the leader of its partition, and of a commit the coordinator. */
+function operationalFault(bounds: ServiceBounds, fed: readonly string[]): Arbitrary<Chain> {
+  const inRole = (role: 'leader' | 'isr-follower', topics: readonly string[]): Arbitrary<Target> =>
+    fc.record({ role: fc.constant(role), topic: fc.constantFrom(...topics), partition: fc.constant(0), pick })
+  const topics = ['__consumer_offsets', ...fed]
+  const broker = fc.oneof(fc.constant(RECEIVER), inRole('leader', topics))
+  const lasting = (target: Arbitrary<Target>) => fc.record({ target, durationUs: micros(200, 6_000) })
+  const isolated = { kind: 'partition', shape: 'one', direction: 'both' } as const
+  const action = fc.oneof<Arbitrary<FaultAction>[]>(
+    lasting(broker).map(drawn => ({ kind: 'restart', ...drawn })),
+    lasting(broker).map(drawn => ({ kind: 'crash', machine: false, ...drawn })),
+    lasting(broker).map(drawn => ({ kind: 'pause', ...drawn })),
+    inRole('isr-follower', topics).map(target => ({ kind: 'move-leader', target, scope: 'all' })),
+    lasting(fc.oneof(broker, fc.constant(SENDER))).map(drawn => ({ ...isolated, ...drawn })),
+    fc.record({ kind: fc.constantFrom('break', 'break', 'half-open'), target: fc.constantFrom(SENDER, RECEIVER) }),
+  )
+  const when = fc.record({ on: writeOrCommit(bounds), nth: fc.integer({ min: 1, max: 8 }), after: fc.constant(0) })
+  return fc.oneof(
+    { weight: 5, arbitrary: fc.tuple(fc.record({ when, action })) },
+    { weight: 1, arbitrary: killedAtAnyTime(bounds) },
+  )
+}
+
+/** One in four kills is a power loss: nothing that is on its way arrives, and nobody sees a connection close. */
+function withPowerLoss(fault: Fault, { database }: ServiceBounds): Arbitrary<Fault> {
+  const { action } = fault
+  if (action.kind !== 'crash' || ('host' in action.target && action.target.host === database)) return fc.constant(fault)
+  return fc.constantFrom(fault, fault, fault, { ...fault, action: { ...action, machine: true } })
+}

@@ -1,0 +1,78 @@
+/**
+ * Gives the groups of a running service their past. Their names are not known before the service asks for its offsets,
+ * so nobody can commit any beforehand. Instead, where the coordinator has no offset for a partition, the service is told
+ * offset 0: as if the group had committed the end of the log just before the trial's first record.
+ *
+ * Where a group gets no offset, this notes where it then begins to read.
+ */
+import { partitionName } from '../../base/partition-name.ts'
+import type { Deployment } from '../../config/workload.ts'
+import type { Env } from '../../env/env.ts'
+import type { Subscriber } from '../../wire/tap/tap.ts'
+
+interface AskedTopic {
+  readonly name: string
+  readonly topicId?: string
+  readonly partitions: readonly { partitionIndex: number; committedOffset: number; errorCode: number }[]
+}
+
+export class GroupOffsets {
+  /** By `topic-partition`, the largest offset at which a group without a committed offset has begun to read. */
+  readonly resets = new Map<string, number>()
+  private readonly deployment: Deployment
+  private readonly nameOf: (topicId: string) => string | undefined
+  /** By group: it has run before the trial. */
+  private readonly hasPast = new Map<string, boolean>()
+  /** By host and topic, the first incarnation that has asked for offsets. */
+  private readonly firstAskers = new Map<string, number>()
+  /** By process, the partitions for which it has got no offset, and which it has not fetched since. */
+  private readonly resetting = new WeakMap<Env, Set<string>>()
+
+  constructor(deployment: Deployment, nameOf: (topicId: string) => string | undefined) {
+    this.deployment = deployment
+    this.nameOf = nameOf
+  }
+
+  follow(env: Env): Subscriber {
+    return {
+      offsetFetch: ({ request, amendResponse }) =>
+        amendResponse(response => ({
+          ...response,
+          // Before version 8 a request is about one group.
+          topics: response.topics.map(topic => this.withPast(env, request.groupId, topic)),
+          groups: response.groups.map(group => ({
+            ...group,
+            topics: group.topics.map(topic => this.withPast(env, group.groupId, topic)),
+          })),
+        })),
+    }
+  }
+
+  /** @param partition `topic-partition` */
+  fetches(env: Env, partition: string, offset: number): void {
+    if (this.resetting.get(env)?.delete(partition) === true)
+      this.resets.set(partition, Math.max(offset, this.resets.get(partition) ?? 0))
+  }
+
+  private withPast<T extends AskedTopic>(env: Env, group: string, topic: T): T {
+    const name = topic.name === '' ? (this.nameOf(topic.topicId ?? '') ?? '') : topic.name
+    const hasPast = this.isRunning(env, group, name)
+    const partitions = topic.partitions.map(partition => {
+      if (partition.errorCode !== 0 || partition.committedOffset >= 0) return partition
+      if (hasPast) return { ...partition, committedOffset: 0 }
+      const resetting = this.resetting.get(env) ?? new Set()
+      this.resetting.set(env, resetting.add(partitionName(name, partition.partitionIndex)))
+      return partition
+    })
+    return { ...topic, partitions }
+  }
+
+  /** A service that reads a topic under another name after its restart makes a new group at each start. */
+  private isRunning({ node, incarnation }: Env, group: string, topic: string): boolean {
+    const asker = `${node} ${topic}`
+    if (!this.firstAskers.has(asker)) this.firstAskers.set(asker, incarnation)
+    if (!this.hasPast.has(group))
+      this.hasPast.set(group, this.deployment === 'running' && this.firstAskers.get(asker) === incarnation)
+    return this.hasPast.get(group)!
+  }
+}

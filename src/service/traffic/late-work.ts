@@ -1,0 +1,88 @@
+/**
+ * Decides how long a trial waits for work that comes after the offsets are committed: a timer, the relay of an outbox,
+ * a batch that is flushed later. Progress is the id of a record that leaves the services on a new way, so a heartbeat
+ * or a retry that never ends is none.
+ */
+import { type Micros, msToUs } from '../../base/time.ts'
+import type { ByteTap } from '../runtime.ts'
+import { idsIn } from '../traces.ts'
+
+/** Longer than clients wait between two attempts. */
+export const QUIET_US = msToUs(8_000)
+/** Longer than the period of a job that runs every minute. */
+export const LONG_QUIET_US = msToUs(65_000)
+/** Writes that show no id may be work on records, too. After so long without progress they are the service's own. */
+const OWN_WRITES_US = 2 * LONG_QUIET_US
+/** The part of a plan's time for recovery that is meant for late work. */
+export const LATE_WORK_MS = 600_000
+
+const WRITES = /\b(?:insert|update|merge|delete)\b/i
+const READS = /\bselect\b/i
+
+export interface LateWorkOptions {
+  /** The services get `LONG_QUIET_US` even if each record has had a side effect. */
+  readonly waitsLong: boolean
+  /** A record is only done when its id has been sent to a topic. */
+  readonly expectsRecords: boolean
+}
+
+export class LateWork {
+  private readonly now: () => Micros
+  private readonly options: LateWorkOptions
+  /** By the id of each record that was fetched, the ways on which it has left. */
+  private readonly ways = new Map<number, Set<string>>()
+  private progressAt: Micros = 0
+  /** The trial has ended after `QUIET_US`, so more work may have been on its way. */
+  wasShort = false
+
+  constructor(now: () => Micros, options: LateWorkOptions) {
+    this.now = now
+    this.options = options
+  }
+
+  fetched(ids: Iterable<number>): void {
+    for (const id of ids) {
+      if (this.ways.has(id)) continue
+      this.ways.set(id, new Set())
+      this.progressAt = this.now()
+    }
+  }
+
+  /** @param way `topic NAME`, `database` or the place of a call */
+  left(way: string, ids: Iterable<number>): void {
+    for (const id of ids) {
+      const ways = this.ways.get(id)
+      if (ways === undefined || ways.has(way)) continue
+      ways.add(way)
+      this.progressAt = this.now()
+    }
+  }
+
+  /** Follows a connection to PostgreSQL. The values of a statement may come after its text. */
+  followStatements(inner: ByteTap | undefined): ByteTap {
+    let isWriting = false
+    return {
+      sends: (bytes, send) => {
+        const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
+        isWriting = WRITES.test(text) || (isWriting && !READS.test(text))
+        if (isWriting) this.left('database', idsIn(text))
+        if (inner === undefined) send()
+        else inner.sends(bytes, send)
+      },
+      received: bytes => inner?.received(bytes),
+    }
+  }
+
+  /** @param workedAt when a service last changed anything */
+  isOver(workedAt: Micros): boolean {
+    const sinceProgress = this.now() - this.progressAt
+    if (this.now() - workedAt >= LONG_QUIET_US || sinceProgress >= OWN_WRITES_US) return true
+    this.wasShort = !this.options.waitsLong && sinceProgress >= QUIET_US && this.haveAllLeft
+    return this.wasShort
+  }
+
+  private get haveAllLeft(): boolean {
+    const counts = (way: string): boolean => !this.options.expectsRecords || way.startsWith('topic ')
+    return this.ways.size > 0 && [...this.ways.values()].every(ways => [...ways].some(counts))
+  }
+}

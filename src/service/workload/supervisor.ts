@@ -1,0 +1,25 @@
+/** Decides whether a process of a service is started again after it has ended by itself. */
+import type { EndOfClient } from '../../../workloads/contract.ts'
+import type { Program } from '../programs.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
+
+/** Starts that may fail, while no fault is active and no service has got a record, before the trial gives up. */
+const MAX_FAILED_STARTS = 3
+/** The same where a process may have to wait: for the cluster to recover, or for another program. */
+const MAX_FAILED_STARTS_WAITING = 6
+
+export function restartsAfter(programs: readonly Program[], end: EndOfClient): boolean {
+  const { host, reason, time, faults, outside } = end
+  const program = programs.find(({ hosts }) => hosts.includes(host))
+  const { restart = 'always' } = program?.definition ?? {}
+  const activity = SERVICE_ACTIVITY.of(outside)
+  activity.ends(host, { reason, time, isMissed: restart !== 'never' })
+  if (restart === 'never' || (restart === 'on-failure' && reason === 'exit code 0')) return false
+  const traffic = TRAFFIC.in(outside)
+  // Older plans, which have no `deployment`, run as they did.
+  if (program === undefined || faults === 'active' || traffic?.deployment === undefined || traffic.reads > 0)
+    return true
+  const mayWait = faults === 'healed' || programs.length > 1
+  return activity.failsToStart(host) < (mayWait ? MAX_FAILED_STARTS_WAITING : MAX_FAILED_STARTS)
+}
