@@ -9,6 +9,7 @@ import { sourceStack } from '../base/source-stack.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
 import { planOfJob } from './jobs.ts'
+import { reportInWorker } from './worker-report.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import { boundsOf } from '../trial/follow/follow-violation.ts'
 import { type Judged, judgePlan, type JudgeOptions } from '../trial/judge-trial.ts'
@@ -105,11 +106,18 @@ async function runJob(
     const { result, failure } = judged
     const isVerified = options.verifyEvery > 0 && job.index % options.verifyEvery === 0
     const nondeterminism = isVerified ? differenceOf(result, await runTrial(draw(), workload, judge)) : undefined
+    const wallMs = performance.now() - started
+    const failed: Partial<TrialSummary> = failure === undefined ? {} : failing(result, failure)
+    const reported =
+      failed.failure === undefined || isRepeated
+        ? undefined
+        : await reportInWorker(failed.failure, workload, options, host.onProgress)
     return {
       ...job,
-      ...summaryOf(result, performance.now() - started),
+      ...summaryOf(result, wallMs),
       ...followingOf(judged),
-      ...(failure === undefined ? {} : failing(result, failure)),
+      ...failed,
+      ...(reported === undefined ? {} : { reported }),
       ...(isRepeated ? { isRepeated } : {}),
       ...(nondeterminism === undefined ? {} : { nondeterminism }),
     }
@@ -157,6 +165,9 @@ function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyo
     owed: result.owed,
     ...(Object.keys(allowedOfUsers).length === 0 ? {} : { allowedOfUsers }),
     ...(sideEffects === undefined ? {} : { sideEffects }),
+    ...(result.verdict === 'unknown' && result.results.some(({ isHopeless }) => isHopeless)
+      ? { isHopeless: true }
+      : {}),
     ...(reason === undefined ? {} : { reason }),
   }
 }
