@@ -17,6 +17,8 @@ const ENTRIES = [
   'src/cli/check/check-worker',
   'src/campaign/executors/campaign-worker',
   'src/trial/write-build-id',
+  'src/service/databases/run-migrations',
+  'src/service/databases/synchronize',
   'reports/page/shown-time',
   'bench/main',
   'bench/detection',

@@ -16,7 +16,7 @@ import { checkRecords, checkSurroundings } from './feeds/problems.ts'
 import { TopicSchemas } from './registry/topic-schemas.ts'
 import { checkFields } from './unknown-fields.ts'
 
-const PROGRAM_FIELDS = ['entry', 'args', 'preload', 'cwd', 'env', 'instances', 'restart']
+const PROGRAM_FIELDS = ['entry', 'args', 'preload', 'cwd', 'env', 'ports', 'instances', 'restart']
 const FIELDS = [
   'name',
   'describes',
@@ -144,6 +144,11 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
       `has env ${wrong === undefined ? shown(env) : `with ${wrong[0]}: ${shown(wrong[1])}`}${place}`,
       "environment variables are texts: { PORT: '3000', BROKERS: '{kafka}' }",
     )
+  const { ports = {} } = program
+  const isPort = ([port, protocol]: readonly [string, unknown]): boolean =>
+    isCount(Number(port), 1, 65_535) && ['kafka', 'postgres', 'http'].includes(protocol as string)
+  if (typeof ports !== 'object' || ports === null || !Object.entries(ports).every(isPort))
+    refuse(`has ports: ${shown(ports)}${place}`, "'kafka', 'postgres' or 'http' for each port: { 9097: 'kafka' }")
   if (!isCount(instances, 1, MAX_INSTANCES))
     refuse(`has instances: ${shown(instances)}${place}`, `a whole number from 1 to ${MAX_INSTANCES}`)
   if (!RESTARTS.includes(restart)) refuse(`has restart: ${shown(restart)}${place}`, `one of: ${RESTARTS.join(', ')}`)

@@ -11,6 +11,8 @@ import type {
 
 export type { FedTopicDefinition }
 
+export type PortProtocol = 'kafka' | 'postgres' | 'http'
+
 /** A program for Node, as a user would start it. */
 export interface ProgramDefinition {
   /** The file that `node` starts, relative to the file of the definition: JavaScript or TypeScript. */
@@ -26,6 +28,11 @@ export interface ProgramDefinition {
    * @default KAFKA_BROKERS, DATABASE_URL and SCHEMA_REGISTRY_URL with these
    */
   readonly env?: Readonly<Record<string, string>>
+  /**
+   * What the program finds at a port of any host, such as `{ 9097: 'kafka' }`: the brokers, the database, or a host
+   * outside. The usual ports of Kafka and PostgreSQL need no entry, and `http` is only needed for `localhost`.
+   */
+  readonly ports?: Readonly<Record<number, PortProtocol>>
   /** How many processes run, each on a machine of its own; default: 2. */
   readonly instances?: number
   /** When a process that has ended is started again; default: always, as most supervisors do. */

@@ -1,7 +1,7 @@
 /** The programs of a service definition, on which machines they run, and how they reach each other. */
 import { resolve } from 'node:path'
 import { clientHost } from '../../workloads/draft-parts.ts'
-import type { ProgramDefinition, ServiceDefinition } from './definition.ts'
+import type { PortProtocol, ProgramDefinition, ServiceDefinition } from './definition.ts'
 import { REGISTRY_URL } from './registry/addresses.ts'
 
 /** Host, user and name of the database that stands for `{postgres}`. */
@@ -88,9 +88,16 @@ export function startOptions(
 export class HostNames {
   private readonly turns = new Map<string, number>()
   private readonly hosts: ReadonlyMap<string, readonly string[]>
+  private readonly programs: readonly Program[]
 
   constructor(programs: readonly Program[]) {
+    this.programs = programs
     this.hosts = new Map(programs.map(({ name, hosts }) => [name, hosts]))
+  }
+
+  /** What `ports` says to the program on the machine `node`. */
+  protocolAt(node: string, port: number): PortProtocol | undefined {
+    return this.programs.find(({ hosts }) => hosts.includes(node))?.definition.ports?.[port]
   }
 
   /** @returns undefined for a name of no program */

@@ -11,6 +11,26 @@ export const isKafkaPort = (port: number): boolean => /^[1-4]?909[2-4]$/.test(St
 export const isPostgresPort = (port: number): boolean => /^(?:[12]?543[2-9]|5432\d|6432|6543)$/.test(String(port))
 export const POSTGRES: Address = { host: 'postgres', port: 5432 }
 
+/** Ports on which services expect another protocol. */
+export const OTHER_PROTOCOLS = new Map([
+  [22, 'SSH'],
+  [25, 'SMTP'],
+  [465, 'SMTP'],
+  [587, 'SMTP'],
+  [1433, 'SQL Server'],
+  [1521, 'Oracle'],
+  [2181, 'ZooKeeper'],
+  [3306, 'MySQL'],
+  [4222, 'NATS'],
+  [5432, 'PostgreSQL'],
+  [5672, 'RabbitMQ'],
+  [6379, 'Redis'],
+  [9042, 'Cassandra'],
+  [9092, 'Kafka'],
+  [11211, 'memcached'],
+  [27017, 'MongoDB'],
+])
+
 /**
  * Where a connection to this host name and port leads; undefined: to the world outside. An address in the code of a
  * service, such as `kafka:9092` or `localhost:5432`, stands for the cluster and the database of the trial.
@@ -24,13 +44,17 @@ export function routeOf(
     brokers,
   }: { readonly node: string; readonly programs: HostNames; readonly brokers: readonly string[] },
 ): Address | undefined {
+  const [broker] = brokers
+  const protocol = programs.protocolAt(node, port)
+  if (protocol === 'postgres') return POSTGRES
+  if (protocol === 'kafka' && broker !== undefined) return { host: broker, port: BROKER_PORT }
+  if (protocol === 'http' && LOCAL.has(name)) return undefined
   // Compose files often give their containers these names, too, but other ports.
   if (name === POSTGRES.host && isPostgresPort(port)) return POSTGRES
   if (brokers.includes(name) && isKafkaPort(port)) return { host: name, port: BROKER_PORT }
   if (HOSTS.test(name)) return { host: name, port }
   const program = programs.find(name)
   if (program !== undefined) return { host: program, port }
-  const [broker] = brokers
   if (isKafkaPort(port) && broker !== undefined) return { host: broker, port: BROKER_PORT }
   if (isPostgresPort(port)) return POSTGRES
   return LOCAL.has(name) ? { host: node, port } : undefined

@@ -17,9 +17,11 @@ export class ServiceLog implements Observer {
   }
 
   get lastLines(): readonly string[] {
-    return withoutRepetition(this.lines).slice(-MAX_LINES)
+    return lastLinesOf(this.lines)
   }
 }
+
+export const lastLinesOf = (lines: readonly string[]): readonly string[] => withoutRepetition(lines).slice(-MAX_LINES)
 
 /**
  * Each line once, without calls inside the harness: a process that fails at its start says the same again and again.

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, relative, resolve } from 'node:path'
 import { decodeLeniently } from '../../base/file-text.ts'
+import { PACKAGE } from '../../base/package-folder.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { MigrationCommand, PostgresDefinition } from '../definition.ts'
 import { compareNames, inFlywayOrder } from './migration-order.ts'
@@ -20,6 +21,10 @@ export const extensionsIn = (text: string): readonly string[] =>
   )
 
 const PROGRAM = /\.[cm]?[jt]s$/
+const RUNNER = join(PACKAGE, 'dist/src/service/databases/run-migrations.js')
+/** The command that creates tables from the entities of a service. */
+export const SYNCHRONIZE = 'kafka-trial/synchronize'
+const SYNCHRONIZER = join(PACKAGE, 'dist/src/service/databases/synchronize.js')
 
 /**
  * @param folder paths are relative to it
@@ -43,7 +48,10 @@ export function readMigrations(folder: string, given: PostgresDefinition['migrat
 function commandOf({ entry, args = [] }: MigrationCommand, folder: string, cwd: string): Migration {
   // Not by `require.resolve`: `exports` of a package often hide its command.
   const packages = createRequire(join(cwd, 'package.json')).resolve.paths('package') ?? []
-  const program = [folder, ...packages].map(place => resolve(place, entry)).find(path => existsSync(path))
+  const program =
+    entry === SYNCHRONIZE
+      ? SYNCHRONIZER
+      : [folder, ...packages].map(place => resolve(place, entry)).find(path => existsSync(path))
   if (program !== undefined) return { name: [entry, ...args].join(' '), program, args }
   throw new TrialError(
     'config',
@@ -58,6 +66,7 @@ function migrationsAt(folder: string, path: string): Migration[] {
     return [PROGRAM.test(path) ? { name, program: path } : { name, sql: upwards(path) }]
   const files = inFlywayOrder(sqlFilesIn(path))
   if (files.length > 0) return files.map(file => ({ name: relative(folder, file), sql: upwards(file) }))
+  if (readdirSync(path).some(file => PROGRAM.test(file))) return [{ name, program: RUNNER, args: [path] }]
   throw new TrialError(
     'config',
     `there are no files with SQL in ${name}`,
@@ -69,7 +78,15 @@ function migrationsAt(folder: string, path: string): Migration[] {
 /** Several tools keep both directions in one file: what follows such a line undoes the migration. */
 const UNDOES = /^--\s*(?:migrate:down|down migration|\+goose down|\+migrate down)\b[\s\S]*/im
 
-const upwards = (file: string): string => decodeLeniently(readFileSync(file)).replace(UNDOES, '')
+/**
+ * Commands of psql, and statements on whole databases, as in the first script of a container. A trial has one database
+ * under every name.
+ */
+const FOR_SERVER =
+  /^[ \t]*(?:\\(?:c|connect|set|echo|restrict|unrestrict)\b.*|(?:(?:create|drop) database|grant [^;]* on database)\s[^;]*;|select\s+'create database[^;\\]*\\gexec;?)/gim
+
+const upwards = (file: string): string =>
+  decodeLeniently(readFileSync(file)).replace(UNDOES, '').replace(FOR_SERVER, '')
 
 /** Without those that undo a migration. */
 function sqlFilesIn(folder: string): string[] {

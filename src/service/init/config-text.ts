@@ -1,5 +1,6 @@
 /** Writes a draft as the text of a config file with `defineService`. */
 import type { Code, Draft, DraftFeed, DraftMigration } from './draft.ts'
+import { isBelow } from './project.ts'
 
 const WIDTH = 120
 /** Of the fields of the definition. */
@@ -8,17 +9,22 @@ const INDENTATION = 6
 export const quoted = (text: string): string =>
   `'${JSON.stringify(text).slice(1, -1).replaceAll('\\"', '"').replaceAll("'", "\\'")}'`
 
-export const keyText = (name: string): string => (/^[A-Za-z_$][\w$]*$/.test(name) ? name : quoted(name))
+export const keyText = (name: string): string => (/^(?:[A-Za-z_$][\w$]*|[1-9]\d*)$/.test(name) ? name : quoted(name))
 
 const listed = (texts: readonly string[]): string => `[${texts.map(quoted).join(', ')}]`
 
-/** @param root the way from the config file to the project, such as `./` */
-export function configText(draft: Draft, root: string): string {
-  const { name, entry, args, preload, cwd, env, addresses, feeds, postgres, sqlite } = draft
-  const path = (file: string): string => quoted(file.startsWith('/') ? file : root + file)
+/**
+ * @param root the way from the config file to the project, such as `./`
+ * @param here the folder of the config file, if it is below the project
+ */
+export function configText(draft: Draft, root: string, here = ''): string {
+  const { name, entry, args, preload, cwd, env, ports, feeds, postgres, sqlite } = draft
+  const path = (file: string): string =>
+    quoted(
+      file.startsWith('/') ? file : here !== '' && isBelow(here, file) ? `.${file.slice(here.length)}` : root + file,
+    )
   const own = (code: Code = {}): readonly string[] =>
     Object.entries(code).map(([key, text]) => `${key}: ${text.replaceAll('{root}', root)}`)
-  const written = draft.writes.filter(topic => !feeds.some(feed => feed.topic === topic))
   const feed = ({ topic, fields }: DraftFeed): string => block('', [`name: ${quoted(topic)}`, ...own(fields)], '{}', 2)
   const migrations = (all: readonly DraftMigration[]): readonly string[] => {
     const texts = all.map(one =>
@@ -40,14 +46,14 @@ export function configText(draft: Draft, root: string): string {
     `entry: ${entry === '' ? "''" : path(entry)}`,
     ...field('args', args.map(quoted), '[]'),
     ...field('preload', preload.map(quoted), '[]'),
-    ...(cwd === '' ? [] : [`cwd: ${path(cwd)}`]),
+    ...(path(cwd) === "'./'" || path(cwd) === "'.'" ? [] : [`cwd: ${path(cwd)}`]),
     ...field('env', pairs(env), '{}'),
-    ...field('addresses', pairs(addresses), '{}'),
+    ...field('ports', pairs(ports), '{}'),
     '// The trial fills these topics. Each record must leave one row, record or call that carries its `id`.',
     block('feeds: ', feeds.map(feed), '[]'),
     ...field(
       'writes',
-      written.map(topic => `{ name: ${quoted(topic)} }`),
+      draft.writes.map(topic => `{ name: ${quoted(topic)} }`),
       '[]',
     ),
     ...(database === undefined ? [] : database.length === 0 ? ['postgres: true'] : field('postgres', database, '{}')),
@@ -60,13 +66,16 @@ export function configText(draft: Draft, root: string): string {
           '// Each instance would have a file of its own, and would not see what the other has done.',
         ]),
     ...own({ ...(sqlite && { instances: '1' }), ...draft.fields }),
-    "// allowed: ['handled-twice'], // if the service may do its work again after a failure",
+    ...('allowed' in draft.fields
+      ? []
+      : ["// allowed: ['handled-twice'], // if the service may do its work again after a failure"]),
   ]
   const body = fields.map(text => (text.startsWith('//') ? text : `${text},`)).join('\n')
   return `/** Tests ${name} against crashes and other faults: \`npx trial run\`. */
 import { defineConfig, defineService${body.includes('uuidOf(') ? ', uuidOf' : ''} } from 'kafka-trial'
 ${draft.prelude.map(text => `${text.replaceAll('{root}', root)}\n`).join('')}
 export default defineConfig({
+  run: { 'max-failures': 1 },
   workloads: [
     defineService({
 ${indented(body, INDENTATION)}

@@ -1,6 +1,6 @@
 /** A config file that is not written yet, what a try of it has shown, and the learners that improve it. */
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
-import type { MigrationCommand } from '../definition.ts'
+import type { MigrationCommand, PortProtocol } from '../definition.ts'
 import type { OutsideCall } from '../runtime.ts'
 import type { Trace } from '../traces.ts'
 import type { FailedStatement, WatchedConnection } from '../watch.ts'
@@ -14,8 +14,8 @@ export interface Draft {
   /** Empty for the folder of the project. */
   readonly cwd: string
   readonly env: Readonly<Record<string, string>>
-  /** Addresses in the service's code or settings that lead to the servers of the trial. */
-  readonly addresses: Readonly<Record<string, 'kafka' | 'postgres'>>
+  /** Unusual ports to which the service connects, and what it expects there. */
+  readonly ports: Readonly<Record<number, PortProtocol>>
   readonly feeds: readonly DraftFeed[]
   readonly writes: readonly string[]
   readonly postgres?: DraftPostgres
@@ -77,6 +77,8 @@ export interface Observed {
   }
   /** Those that the service had to process. Empty if it never fetched one. */
   readonly records: readonly ObservedRecord[]
+  /** It ended, or had not read all records, when its time was over. */
+  readonly isStuck: boolean
   /** All rows, written records and calls, also those without an id. */
   readonly sideEffects: readonly Trace[]
   /** Of the run: it has the given entries, and the database until the next try. */
@@ -99,6 +101,8 @@ export interface Proposal {
   readonly draft: Draft
   /** For the progress line: `records of orders get the field total`. */
   readonly because: string
+  /** It is taken back if the service gets no further with it. */
+  readonly isGuess?: boolean
 }
 
 /** Improves one part of a draft. It lives as long as one `trial init`, and remembers what it has tried. */

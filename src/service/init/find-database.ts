@@ -1,80 +1,59 @@
-/** Finds out whether a service uses PostgreSQL, and what the database must have for it. */
+/** Finds hints that a service uses PostgreSQL or SQLite. */
+import { posix } from 'node:path'
 import { extensionsIn } from '../databases/migrations.ts'
-import { findMigrations, type FoundMigrations } from './find-migrations.ts'
-import { lineOf, type Place, type Project, readJson } from './project.ts'
-import { SOURCE, type Sources } from './sources.ts'
-
-export interface FoundDatabase extends FoundMigrations {
-  /** The package that speaks to it. */
-  readonly client: string
-  readonly place: Place
-  /** Those that programs create. */
-  readonly extensions: readonly string[]
-  /** Its settings have a part for development and none for production. */
-  readonly isForDevelopment: boolean
-  /** Variables for its URL that the settings of Sequelize name. */
-  readonly urlVariables: readonly string[]
-}
+import { EXTENSIONS } from '../definition.ts'
+import { TESTS } from './find-programs.ts'
+import { isBelow } from './project.ts'
+import { SOURCE } from './sources.ts'
+import { dependenciesOf, type FoundService, textOf } from './survey.ts'
+import type { Variables } from './variables.ts'
 
 /** Packages that speak PostgreSQL's protocol over a socket of Node, or that load one that does. */
-const CLIENTS = [
-  'pg',
-  'postgres',
-  'pg-promise',
-  'pg-native',
-  'slonik',
-  '@databases/pg',
-  'postgres-pool',
-  'pg-pool',
-  '@prisma/adapter-pg',
-  '@mikro-orm/postgresql',
-]
+const POSTGRES =
+  /^(?:pg|postgres|pg-promise|slonik|@databases\/pg|postgres-pool|pg-pool|@prisma\/adapter-pg|@mikro-orm\/postgresql|drizzle-orm\/(?:node-postgres|postgres-js))$/
+const SQLITE = /^(?:better-sqlite3|sqlite3|node:sqlite|drizzle-orm\/(?:better-sqlite3|node-sqlite))$/
 const LAYERS =
-  /^(?:knex|drizzle-orm|kysely|typeorm|sequelize|@nestjs\/(?:typeorm|sequelize)|@prisma\/client|objection)(?:\/|$)/
+  /^(?:knex|kysely|typeorm|sequelize(?:-typescript)?|@nestjs\/(?:typeorm|sequelize)|@mikro-orm\/\w+|objection)(?:\/|$)/
+/** How these layers are told which database they have. */
+const SQLITE_DIALECT = /\b(?:client|dialect|type)\s*:\s*['"](?:better-)?sqlite3?['"]|['"]sqlite:/
 
-/** @param folder of the package of the service */
-export function findDatabase(sources: Sources, files: readonly string[], folder: string): FoundDatabase | undefined {
-  const { project } = sources
-  const hasClient = project.files
-    .filter(file => file.endsWith('package.json'))
-    .flatMap(file => Object.keys((readJson(project, file)?.['dependencies'] ?? {}) as object))
-    .some(name => CLIENTS.includes(name))
-  // Migrations and entities are loaded by patterns, so no import leads to them.
-  const near = project.files.filter(file => folder === '' || file.startsWith(`${folder}/`))
-  for (const file of files) {
-    const client = sources.importsOf(file).find(name => CLIENTS.includes(name) || (hasClient && LAYERS.test(name)))
-    if (client === undefined) continue
-    const line = lineOf(project.text(file) ?? '', new RegExp(`['"]${client}['"]`))
-    const found = findMigrations(sources, files, folder)
-    const run = near.filter(one => SOURCE.test(one) || (one.endsWith('.sql') && found.migrations.length === 0))
-    const extensions = [...new Set([...files, ...run].flatMap(one => extensionsOf(project.text(one) ?? '')))]
-    return { client, place: { file, line }, ...found, extensions, ...settingsIn(project, near) }
-  }
-  return undefined
+function uses(service: FoundService, files: readonly string[], client: RegExp, isDialect = false): boolean {
+  const { sources, folder } = service
+  const isThere =
+    isDialect || [folder, ''].some(one => dependenciesOf(sources.project, one).some(name => client.test(name)))
+  return files.some(file => sources.importsOf(file).some(name => client.test(name) || (isThere && LAYERS.test(name))))
 }
 
-/** TypeORM creates those that its columns need. */
-function extensionsOf(text: string): readonly string[] {
+export const usesPostgres = (service: FoundService, files: readonly string[]): boolean => uses(service, files, POSTGRES)
+
+/** Beside PostgreSQL, a layer such as knex has SQLite for its tests. */
+export const usesSqlite = (service: FoundService): boolean =>
+  usesPostgres(service, service.files)
+    ? service.files.some(file => service.sources.importsOf(file).some(name => SQLITE.test(name)))
+    : uses(service, service.files, SQLITE, SQLITE_DIALECT.test(textOf(service, service.files)))
+
+/** Below the project, or a whole path. Undefined: it is only known when the program runs. */
+export function sqliteFileOf(service: FoundService, variables: Variables): string | undefined {
+  const source = textOf(service, service.files)
+  const given = variables.names
+    .filter(name => source.includes(name))
+    .map(name => `'${variables.values(name)[0]!.value}'`)
+  const name = /['"`](?:(?:file|sqlite):(?:\/\/)?)?([\w./-]+\.(?:db|sqlite)3?)['"`]/.exec(given.join() + source)?.[1]
+  return name === undefined || name.startsWith('/') ? name : posix.join(service.folder, name)
+}
+
+/** Those that programs create. Migrations and entities are loaded by patterns, so no import leads to them. */
+export function extensionsOf(service: FoundService): readonly string[] {
+  const near = service.sources.project.files.filter(
+    file => isBelow(service.home, file) && SOURCE.test(file) && !TESTS.test(file),
+  )
+  const text = textOf(service, [...new Set([...service.files, ...near])])
+  // TypeORM creates those that its columns need.
   const types = [...text.matchAll(/(?:Column\(|type:|uuidExtension:)\s*['"](citext|hstore|ltree|cube|pgcrypto)['"]/g)]
-  return [
+  const named = [
     ...extensionsIn(text),
     ...types.map(([, name]) => name!),
     ...(/Generated(?:Column)?\(\s*['"]uuid['"]/.test(text) ? ['uuid-ossp'] : []),
   ]
-}
-
-/** knex and Sequelize choose their settings by NODE_ENV. */
-function settingsIn(
-  project: Project,
-  files: readonly string[],
-): Pick<FoundDatabase, 'isForDevelopment' | 'urlVariables'> {
-  const text = files
-    .filter(file => /(?:^|\/)(?:knexfile|config\/(?:config|database))\.\w+$/.test(file))
-    .map(file => project.text(file))
-    .join('\n')
-  const named = [...text.matchAll(/use_env_variable["']?\s*:\s*["'](\w+)/g)].map(([, name]) => name!)
-  return {
-    isForDevelopment: /\bdevelopment["']?\s*:/.test(text) && !/\bproduction["']?\s*:/.test(text),
-    urlVariables: [...new Set(named)],
-  }
+  return EXTENSIONS.filter(name => named.includes(name))
 }

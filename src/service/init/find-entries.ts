@@ -13,15 +13,20 @@ export interface Entry {
   /** What starts it: "`npm start` runs it". */
   readonly because: string
   readonly place?: Place
+  /** The file that the command names, if `file` is its source. */
+  readonly built?: string
 }
 
 /** The most likely first. */
 const SCRIPTS =
-  /^(?:start(?::prod(?:uction)?)?|serve|worker|consumer|consume|dev|start:dev|develop|.*(?:start|work|consum|dev|service).*)$/
+  /^(?:start(?::prod(?:uction)?)?|serve|worker|consumer|consume|dev|start:dev|develop|.*(?:start|work|consum|dev|service|listen|subscri|process|kafka).*)$/
 const FIRST = ['start:prod', 'start', 'serve', 'worker', 'consumer', 'dev', 'start:dev']
 /** Scripts that start no service. */
-const OTHERS = /test|lint|format|build|migrat|seed|docker|compose|typecheck|generate|^(?:pre|post)/
-const USUAL = ['main', 'index', 'server', 'app', 'worker', 'consumer', 'service'].flatMap(name => [`src/${name}`, name])
+const OTHERS = /test|lint|format|build|migrat|seed|docker|compose|typecheck|generate|debug|^(?:pre|post)/
+const USUAL = ['main', 'index', 'server', 'app', 'worker', 'consumer', 'service', 'start'].flatMap(name => [
+  `src/${name}`,
+  name,
+])
 
 export function findEntries(sources: Sources): readonly Entry[] {
   const { project } = sources
@@ -34,7 +39,16 @@ export function findEntries(sources: Sources): readonly Entry[] {
   const found = new Map<string, Entry>()
   for (const entry of entries) {
     const file = sourceOf(sources, entry.file)
-    if (file !== undefined && !found.has(file)) found.set(file, { ...entry, file })
+    if (file === undefined) continue
+    // One file may be the server with one argument or variable, and the consumer with another.
+    const mode = [
+      ...entry.args,
+      ...Object.entries(entry.variables).filter(([name]) => !/^(?:TS_)?NODE_|DEBUG/.test(name)),
+    ]
+    const key = `${file} ${mode.join()}`
+    if (found.has(key) || (entry.place === undefined && [...found.values()].some(one => one.file === file))) continue
+    const built = `${posix.normalize(entry.file).replace(/\.js$/, '')}.js`
+    found.set(key, { ...entry, file, ...(built !== file && project.text(built) !== undefined ? { built } : {}) })
   }
   return [...found.values()]
 }

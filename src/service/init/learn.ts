@@ -1,6 +1,6 @@
 /** The loop of `trial init`: tries a draft, and takes the proposal of the first learner that has one. */
-import type { Draft, Learner, Observed, Run } from './draft.ts'
-import { type ConfigPlace, tryDraft } from './try-draft.ts'
+import type { Draft, Learner, Observed, Proposal, Run } from './draft.ts'
+import { failureOf, progressOf } from './progress.ts'
 
 const MAX_TRIES = 40
 
@@ -8,25 +8,31 @@ export interface Learned {
   readonly draft: Draft
   /** In the try of this draft. */
   readonly observed: Observed
-  readonly tries: number
 }
 
-/** @param progress gets the number of each try, and why it is made */
+/** @param tries is told why each try is made */
 export async function learn(
   first: Draft,
   learners: readonly Learner[],
-  place: ConfigPlace,
-  progress: (tries: number, because: string) => void = () => {},
+  run: Run,
+  tries: (because: string) => void = () => {},
 ): Promise<Learned> {
-  const run: Run = (draft, options) => tryDraft(draft, place, options)
-  let next = { draft: first, because: 'starting it' }
-  for (let tries = 1; ; tries++) {
-    progress(tries, next.because)
+  let next: Proposal | undefined = { draft: first, because: 'starting it' }
+  let latest: Learned | undefined
+  for (let count = 0; next !== undefined && count < MAX_TRIES; count++) {
+    tries(next.because)
     const draft = learners.reduce((prepared, learner) => learner.prepare?.(prepared) ?? prepared, next.draft)
     const observed = await run(draft)
-    let proposal
-    for (const learner of tries < MAX_TRIES ? learners : []) proposal ??= await learner.propose(draft, observed, run)
-    if (proposal === undefined) return { draft, observed, tries }
-    next = proposal
+    if (latest === undefined || next.isGuess !== true || isFurther(observed, latest.observed))
+      latest = { draft, observed }
+    next = undefined
+    for (const learner of learners) next ??= await learner.propose(latest.draft, latest.observed, run)
   }
+  return latest!
+}
+
+/** Another error at the same stage may be a later one. */
+function isFurther(now: Observed, before: Observed): boolean {
+  const gain = progressOf(now) - progressOf(before)
+  return gain > 0 || (gain === 0 && failureOf(now) !== failureOf(before))
 }

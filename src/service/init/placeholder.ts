@@ -1,4 +1,5 @@
 /** Makes up values of the same shape as confidential ones, so that the code that parses or validates them works. */
+import { isSecretName } from '../../base/env-file.ts'
 
 const URL_PARTS = /^([a-z][a-z\d+.-]*:\/\/)(?:[^/]*@)?([^/?#:]*)(:\d+)?([^?#]*)(\?)?/i
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i
@@ -27,7 +28,8 @@ export function placeholderOf(name: string, value: string): string {
   if (/^[{[]/.test(value)) return value.startsWith('{') ? '{}' : '[]'
   if (UUID.test(value)) return '00000000-0000-4000-8000-000000000000'
   if (/^[+-]?\d+$/.test(value)) return value.replace(/\d/g, '9')
-  if (value.length < MIN_KEY_LENGTH) return 'secret'
+  // Two of them may be topics, which must stay apart.
+  if (value.length < MIN_KEY_LENGTH) return isSecretName(name) ? 'secret' : own
   if (/^[\da-f]+$/i.test(value)) return 'a'.repeat(value.length)
   const [padding] = /={0,2}$/.exec(value)!
   return 'secret'.padEnd(value.length - padding.length, 'A') + padding

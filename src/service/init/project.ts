@@ -1,6 +1,7 @@
 /** The files of a user's project, as far as `trial init` reads them. */
-import { readdirSync, readFileSync, statSync } from 'node:fs'
-import { join, posix } from 'node:path'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { dirname, join, posix, resolve } from 'node:path'
 import { decodeLeniently, parseJsonFile } from '../../base/file-text.ts'
 
 export interface Project {
@@ -20,21 +21,46 @@ export const placeText = ({ file, line }: Place): string => `${file}:${line}`
 
 /** Folders that hold what others wrote, or what was built. */
 const SKIPPED = new Set(['node_modules', 'dist', 'build', 'out', 'coverage', 'reports', 'vendor', 'tmp'])
-const MAX_FILES = 5_000
+/** Below these, such a name is that of a module. */
+const OF_SOURCES = /(?:^|\/)src(?:\/|$)/
+const MAX_FILES = 20_000
 const MAX_BYTES = 1_000_000
 
-export function openProject(folder: string): Project {
+const MAX_LEVELS = 4
+const ROOT_FILES = /^(?:\.git|pnpm-workspace\.yaml|nx\.json|lerna\.json|turbo\.json|(?:docker-)?compose[\w.-]*\.ya?ml)$/
+
+/** The repository or workspace of a package: it may hold its libraries, variables and tables. */
+export function repositoryOf(start: string): string {
+  let found = resolve(start)
+  let folder = found
+  for (let level = 0; level < MAX_LEVELS && !existsSync(join(folder, '.git')); level++) {
+    folder = dirname(folder)
+    if (folder === homedir() || dirname(folder) === dirname(dirname(folder))) break
+    const hasWorkspaces = /"workspaces"\s*:/.test(readText(join(folder, 'package.json')) ?? '')
+    if (hasWorkspaces || entriesOf(folder).some(({ name }) => ROOT_FILES.test(name))) found = folder
+  }
+  return found
+}
+
+/** @param first a folder in it whose files are listed before all others */
+export function openProject(folder: string, first = ''): Project {
   const files: string[] = []
-  // Breadth first, so that a limit cuts off the deepest folders.
-  const folders = ['']
-  for (const inner of folders) {
-    if (files.length >= MAX_FILES) break
-    for (const entry of entriesOf(join(folder, inner))) {
-      const path = inner === '' ? entry.name : `${inner}/${entry.name}`
-      if (entry.isDirectory() && !SKIPPED.has(entry.name) && !entry.name.startsWith('.')) folders.push(path)
-      if (entry.isFile() && files.length < MAX_FILES) files.push(path)
+  const list = (start: string): void => {
+    // Breadth first, so that a limit cuts off the deepest folders.
+    const folders = [start]
+    for (const inner of folders) {
+      if (files.length >= MAX_FILES) break
+      for (const entry of entriesOf(join(folder, inner))) {
+        const { name } = entry
+        const path = inner === '' ? name : `${inner}/${name}`
+        const isSkipped =
+          name.startsWith('.') || (SKIPPED.has(name) && (name === 'node_modules' || !OF_SOURCES.test(inner)))
+        if (entry.isDirectory() && path !== first && (!isSkipped || name === '.docker')) folders.push(path)
+        if (entry.isFile() && files.length < MAX_FILES) files.push(path)
+      }
     }
   }
+  for (const start of new Set([first, ''])) list(start)
   const texts = new Map<string, string | undefined>()
   return {
     files: files.sort(),
@@ -69,8 +95,11 @@ function readText(path: string): string | undefined {
   }
 }
 
+export const isBelow = (folder: string, path: string): boolean => folder === '' || `${path}/`.startsWith(`${folder}/`)
+
 /** The part of a project below a folder, with paths relative to it. */
 export function projectBelow(project: Project, folder: string): Project {
+  if (folder === '') return project
   const start = `${folder}/`
   return {
     files: project.files.filter(file => file.startsWith(start)).map(file => file.slice(start.length)),

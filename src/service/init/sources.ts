@@ -1,28 +1,19 @@
-/** The modules of a project: their syntax trees, what they import, and what they export. */
+/** The modules of a project, and what they import. */
 import { posix } from 'node:path'
-import { isNode, nameOf, part, parseSource, parts, type SyntaxNode, type SyntaxTree } from './syntax.ts'
-import { lineOfNode } from './syntax.ts'
 import { nearestFolder, packagesOf } from './packages.ts'
-import { type Place, type Project, projectBelow, readJson } from './project.ts'
+import { type Project, readJson } from './project.ts'
 import { pathAliases } from './typescript-project.ts'
-
-/** A piece of code, and the module that holds it. */
-export interface Code {
-  readonly file: string
-  readonly node: SyntaxNode
-}
-
-export const placeOf = ({ file, node }: Code): Place => ({ file, line: lineOfNode(node) })
 
 export const SOURCE = /\.[cm]?[jt]sx?$/
 const IMPORT = /\b(?:from|import|require\s*\(|import\s*\()\s*(['"])([^'"\n]+)\1/g
+const COMPUTED = /\b(?:import|require)\s*\(\s*`(\.[^`$]*)\$\{[^`]*\}([^`}]*)`/g
 const ENDINGS = ['', '.ts', '.js', '.mts', '.mjs', '.cts', '.cjs', '.tsx', '.jsx']
 
 export class Sources {
   readonly project: Project
   private readonly files: ReadonlySet<string>
   private readonly reached = new Map<string, readonly string[]>()
-  private readonly trees = new Map<string, SyntaxTree | undefined>()
+  private readonly imported = new Map<string, readonly string[]>()
   /** By the folder of `tsconfig.json`. */
   private readonly aliases = new Map<string, ReturnType<typeof pathAliases>>()
 
@@ -31,14 +22,6 @@ export class Sources {
   constructor(project: Project) {
     this.project = project
     this.files = new Set(project.files)
-  }
-
-  tree(file: string): SyntaxTree | undefined {
-    if (!this.trees.has(file)) {
-      const text = SOURCE.test(file) && !file.endsWith('.d.ts') ? this.project.text(file) : undefined
-      this.trees.set(file, text === undefined ? undefined : parseSource(text, file))
-    }
-    return this.trees.get(file)
   }
 
   /** The source file that a path means, as Node and TypeScript find it. */
@@ -57,8 +40,7 @@ export class Sources {
   /** The file of the project that an import names; undefined for packages. */
   resolve(specifier: string, from: string): string | undefined {
     if (specifier.startsWith('.')) return this.fileAt(posix.join(posix.dirname(from), specifier))
-    const folder = nearestFolder(this.files, from, 'tsconfig.json')
-    const paths = folder === undefined ? [] : this.aliasesIn(folder)(specifier).map(path => posix.join(folder, path))
+    const paths = this.aliasesIn(nearestFolder(this.files, from, 'tsconfig.json') ?? '')(specifier)
     for (const path of [...paths, ...this.byManifest(specifier, from), ...this.inPackages(specifier)]) {
       const file = this.fileAt(path)
       if (file !== undefined) return file
@@ -69,7 +51,7 @@ export class Sources {
   private aliasesIn(folder: string): (specifier: string) => readonly string[] {
     let aliases = this.aliases.get(folder)
     if (aliases === undefined) {
-      aliases = pathAliases(folder === '' ? this.project : projectBelow(this.project, folder))
+      aliases = pathAliases(this.project, folder)
       this.aliases.set(folder, aliases)
     }
     return aliases
@@ -97,12 +79,21 @@ export class Sources {
     })
   }
 
-  /**
-   * What a module imports, by the text of the import. A search in the text is enough, and most files are not parsed.
-   */
+  /** What a module imports, by the text of the import. */
   importsOf(file: string): readonly string[] {
     const text = SOURCE.test(file) ? (this.project.text(file) ?? '') : ''
     return [...text.matchAll(IMPORT)].map(([, , specifier]) => specifier!)
+  }
+
+  /** All files that `import(`./${mode}.config`)` may mean. */
+  private computedImports(file: string): readonly string[] {
+    return [...(this.project.text(file) ?? '').matchAll(COMPUTED)].flatMap(([, start, end]) => {
+      const prefix = posix.join(posix.dirname(file), start!).replace(/^\.\/?$/, '')
+      const fits = (one: string): boolean => one.replace(SOURCE, '').endsWith(end!.replace(SOURCE, ''))
+      return this.project.files.filter(
+        one => one.startsWith(prefix) && SOURCE.test(one) && !one.includes('/', prefix.length) && fits(one),
+      )
+    })
   }
 
   /** The file itself and all files of the project that it imports, the nearest first. */
@@ -115,74 +106,17 @@ export class Sources {
   private reachableAnew(entry: string): readonly string[] {
     const found = new Set([entry])
     for (const file of found) {
-      for (const specifier of this.importsOf(file)) {
-        const target = this.resolve(specifier, file)
-        if (target !== undefined) found.add(target)
-      }
+      let targets = this.imported.get(file)
+      if (targets === undefined)
+        this.imported.set(
+          file,
+          (targets = [
+            ...this.importsOf(file).flatMap(one => this.resolve(one, file) ?? []),
+            ...this.computedImports(file),
+          ]),
+        )
+      for (const target of targets) found.add(target)
     }
     return [...found]
   }
-
-  /** The definition that a module exports under a name. */
-  exported(file: string, name: string, depth = 0): Code | undefined {
-    const tree = this.tree(file)
-    if (tree === undefined || depth > 8) return undefined
-    for (const statement of parts(tree.root, 'body')) {
-      const found = exportIn(statement, name)
-      if (isNode(found)) return { file, node: found }
-      const source = nameOf(part(statement, 'source'))
-      const target = source === undefined ? undefined : this.resolve(source, file)
-      const from = typeof found === 'string' ? found : statement.type === 'ExportAllDeclaration' ? name : undefined
-      if (from === undefined) continue
-      const inner = target === undefined ? localIn(tree, from, file) : this.exported(target, from, depth + 1)
-      if (inner !== undefined) return inner
-    }
-    return assignedExport(tree, name, file)
-  }
-}
-
-/** The exported node, or the name under which it is known in its module. */
-function exportIn(statement: SyntaxNode, name: string): SyntaxNode | string | undefined {
-  if (statement.type === 'ExportDefaultDeclaration' && name === 'default') return part(statement, 'declaration')
-  if (statement.type !== 'ExportNamedDeclaration') return undefined
-  const declaration = part(statement, 'declaration')
-  if (declaration !== undefined) return declared(declaration, name)
-  const specifier = parts(statement, 'specifiers').find(one => nameOf(part(one, 'exported')) === name)
-  return nameOf(part(specifier, 'local'))
-}
-
-/** What a statement declares under a name: the value of a variable, a function, a class, an enumeration or a type. */
-export function declared(statement: SyntaxNode, name: string): SyntaxNode | undefined {
-  if (statement.type === 'VariableDeclaration') {
-    const declarator = parts(statement, 'declarations').find(one => nameOf(part(one, 'id')) === name)
-    return declarator === undefined ? undefined : (part(declarator, 'init') ?? declarator)
-  }
-  return statement.type.endsWith('Declaration') && nameOf(part(statement, 'id')) === name ? statement : undefined
-}
-
-function localIn(tree: SyntaxTree, name: string, file: string): Code | undefined {
-  for (const statement of parts(tree.root, 'body')) {
-    const node = declared(part(statement, 'declaration') ?? statement, name)
-    if (node !== undefined) return { file, node }
-  }
-  return undefined
-}
-
-/** `module.exports = { name }`, `exports.name = ...` */
-function assignedExport({ nodes }: SyntaxTree, name: string, file: string): Code | undefined {
-  for (const node of nodes) {
-    if (node.type !== 'AssignmentExpression') continue
-    const left = part(node, 'left')
-    const right = part(node, 'right')!
-    const of = nameOf(part(left, 'object'))
-    const property = nameOf(part(left, 'property'))
-    const isWhole = of === 'module' && property === 'exports'
-    if (isWhole && name === 'default') return { file, node: right }
-    const isOne =
-      property === name && (of === 'exports' || nameOf(part(part(left, 'object'), 'property')) === 'exports')
-    if (isOne) return { file, node: right }
-    const value = isWhole ? parts(right, 'properties').find(one => nameOf(part(one, 'key')) === name) : undefined
-    if (value !== undefined) return { file, node: part(value, 'value') ?? value }
-  }
-  return undefined
 }

@@ -61,7 +61,11 @@ function startedBy(
     return inner && { ...inner, variables: { ...inner.variables, ...variables } }
   }
   const program = words.shift()?.replace(/^.*\//, '') ?? ''
-  if (program === 'nest' && words[0] === 'start') return { path: 'dist/main.js', args: [], variables }
+  if (program === 'nest' && words[0] === 'start') {
+    const app = words[1]?.startsWith('-') === false ? `apps/${words[1]}/` : ''
+    const file = words.includes('--entryFile') ? words[words.indexOf('--entryFile') + 1] : 'main'
+    return { path: `dist/${app}${file}.js`, args: [], variables }
+  }
   if (!RUNNERS.test(program) && !FILE.test(program)) return undefined
   if (FILE.test(program)) return { path: given.find(word => word.endsWith(program))!, args: words, variables }
   const inner = words.findIndex(word => word === '--exec' || word === '-x')

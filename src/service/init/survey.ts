@@ -1,129 +1,143 @@
-/** Looks for services with a Kafka client in a project, and finds out what a trial needs to know of them. */
+/** Looks for programs with a Kafka client in a project. What the source tells are only hints: a try decides. */
 import { posix } from 'node:path'
+import { WORKLOADS } from '../../../workloads/index.ts'
 import type { Entry } from './find-entries.ts'
-import { entriesIn, findPrograms, type Program } from './find-programs.ts'
-import { findAddresses, type FoundAddresses } from './find-addresses.ts'
-import { type FoundDatabase, findDatabase } from './find-database.ts'
-import { findMissing, type MissingSystem } from './find-missing.ts'
-import { findReads, type ReadVariable } from './find-reads.ts'
-import { findSqlite, type FoundSqlite } from './find-sqlite.ts'
-import { findTraffic, type Traffic } from './find-topics.ts'
-import { nearestFolder, packagesOf } from './packages.ts'
-import { checkManifest, lineOf, type Place, type Project, readJson } from './project.ts'
-import { findRecordShape, type RecordShape } from './record-shape.ts'
-import { columnsIn, insertedFields, schemaFiles } from './sql-columns.ts'
+import { CONSUMES, findPrograms, type Program } from './find-programs.ts'
+import { packagesOf } from './packages.ts'
+import { checkManifest, isBelow, type Project, readJson } from './project.ts'
 import { Sources } from './sources.ts'
-import { Values } from './values.ts'
-import { Variables } from './variables.ts'
 
 export interface FoundService {
+  /** In the form that workloads have; unique in the project. */
   readonly name: string
   readonly entry: Entry
   /** Of its package, in which `npm start` starts it. */
   readonly folder: string
-  readonly client: { readonly name: string; readonly place: Place }
-  readonly traffic: Traffic
-  readonly reads: readonly ReadVariable[]
-  readonly variables: Variables
-  readonly database: FoundDatabase | undefined
-  readonly sqlite: FoundSqlite | undefined
-  readonly addresses: FoundAddresses
-  readonly missing: readonly MissingSystem[]
-  readonly record: RecordShape | undefined
-  /** By the name of a field: the type of the column that takes it. */
-  readonly inserted: ReadonlyMap<string, string>
+  /** Of the application: below that of its package, if several share one. */
+  readonly home: string
+  readonly client: string
+  /** Its source seems to read topics. */
+  readonly isConsumer: boolean
+  /** The entry and the files of the project that it imports, the nearest first. */
+  readonly files: readonly string[]
+  readonly sources: Sources
 }
 
-/** Packages that speak to Kafka; those that are native cannot run in a simulation. */
-export const CLIENTS: Readonly<Record<string, 'plain' | 'native'>> = {
-  kafkajs: 'plain',
-  '@platformatic/kafka': 'plain',
-  'kafka-ts': 'plain',
-  'kafka-node': 'plain',
-  '@nestjs/microservices': 'plain',
-  '@confluentinc/kafka-javascript': 'native',
-  'node-rdkafka': 'native',
-}
+export const NATIVE_CLIENT = /^(?:@confluentinc\/kafka-javascript|node-rdkafka)$/
+/** Also packages around a client, such as `nestjs-kafka` and `kafkajs-stream`. */
+const CLIENT =
+  /^(?!@types\/|@testcontainers\/|kafka-trial|@kafkajs\/|kafkajs-(?:snappy|lz4))(?:@[\w.-]+\/)?[\w.-]*kafka[\w.-]*$/
+const NEST = '@nestjs/microservices'
+const PREFERRED = /consum|worker|listen|subscri|process|handler/i
 
-/** @returns the most likely service first; empty for a project without a Kafka client */
-export function findServices(project: Project): readonly FoundService[] {
-  checkManifest(project, '')
+/**
+ * @param below only programs in this folder count
+ * @returns the most likely service first; empty for a project without a Kafka client
+ */
+export function findServices(project: Project, below = ''): readonly FoundService[] {
+  checkManifest(project, below)
   const sources = new Sources(project)
-  const services = findPrograms(sources, Object.keys(CLIENTS)).flatMap(program => {
+  const programs = findPrograms(sources, below)
+  const found = programs.flatMap(program => {
     const client = clientIn(sources, sources.reachable(program.entry.file))
-    return client === undefined ? [] : [serviceAt(sources, program, client)]
+    return client === undefined ? [] : serviceAt(sources, program, client)
   })
-  return services.sort((a, b) => likelihood(b) - likelihood(a))
+  const services = found.length > 0 ? found : presumed(sources, programs, below)
+  const ranks = new Map(services.map(service => [service, likelihood(service)]))
+  return withOwnNames(services.toSorted((a, b) => ranks.get(b)! - ranks.get(a)!))
+}
+
+/** For a file that the user names. */
+export function serviceOfFile(project: Project, file: string, folder: string): FoundService {
+  const sources = new Sources(project)
+  const entry = { file, args: [], variables: {}, because: '--service names it' }
+  return serviceAt(sources, { entry, folder, name: '' }, clientIn(sources, sources.reachable(file)) ?? '')
 }
 
 const NO_ENTRY: Entry = { file: '', args: [], variables: {}, because: 'no script or main file was found' }
 
-/**
- * For a project that depends on a client which none of its programs is seen to load: its main program, which may load
- * it through another package. `entry.file` is empty if there is none.
- */
-export function presumedService(project: Project): FoundService | undefined {
-  for (const { folder, name = folder } of packagesOf(project)) {
-    const file = posix.join(folder, 'package.json')
-    const { dependencies, devDependencies } = readJson(project, file) ?? {}
-    // NestJS has other transports, too, and needs kafkajs for this one.
-    const client = Object.keys({ ...(dependencies as object), ...(devDependencies as object) }).find(
-      one => Object.hasOwn(CLIENTS, one) && one !== '@nestjs/microservices',
-    )
-    if (client === undefined) continue
-    const place = { file, line: lineOf(project.text(file) ?? '', `"${client}"`) }
-    const [entry = NO_ENTRY] = entriesIn(project, folder)
-    return serviceAt(new Sources(project), { entry, folder, name }, { name: client, place })
-  }
-  return undefined
+/** A package that depends on a client may load it in a way that is not seen. */
+function presumed(sources: Sources, programs: readonly Program[], below: string): readonly FoundService[] {
+  return packagesOf(sources.project).flatMap(({ folder, name = folder }) => {
+    const client = dependenciesOf(sources.project, folder).find(one => CLIENT.test(one))
+    if (client === undefined || !isBelow(below, folder)) return []
+    const own = programs.filter(program => program.folder === folder)
+    return (own.length > 0 ? own : [{ entry: NO_ENTRY, folder, name }]).map(one => serviceAt(sources, one, client))
+  })
 }
 
-/** A trial feeds topics, so a consumer comes first, even with unknown topics, and then one that leaves something. */
-const likelihood = ({ traffic, database, sqlite }: FoundService): number =>
-  (traffic.reads.length > 0 || (traffic.groups.length > 0 && traffic.unknown.length > 0) ? 4 : 0) +
-  ((database ?? sqlite) === undefined ? 0 : 2) +
-  (traffic.writes.length > 0 ? 1 : 0)
+export function dependenciesOf(project: Project, folder: string): readonly string[] {
+  const { dependencies, devDependencies } = readJson(project, posix.join(folder, 'package.json')) ?? {}
+  return Object.keys({ ...(dependencies as object), ...(devDependencies as object) })
+}
 
-function serviceAt(sources: Sources, { entry, folder, name }: Program, client: FoundService['client']): FoundService {
+function serviceAt(sources: Sources, { entry, folder, name }: Program, client: string): FoundService {
+  checkManifest(sources.project, folder)
   const files = entry.file === '' ? [] : sources.reachable(entry.file)
-  const { project } = sources
-  checkManifest(project, nearestFolder(new Set(project.files), entry.file, 'package.json') ?? '')
-  const variables = new Variables(project, folder)
-  const values = new Values(sources, variables, files)
-  const database = findDatabase(sources, files, folder)
-  // A layer such as knex speaks to PostgreSQL if that is there: SQLite is then for tests.
-  const found = findSqlite(sources, values, files, folder)
-  const sqlite = found?.client === database?.client ? undefined : found
-  const migrating = ((database ?? sqlite)?.command?.files ?? []).flatMap(file => sources.reachable(file))
-  const reads = findReads(sources, values, variables, [...new Set([...files, ...migrating])])
-  const statements = [...schemaFiles(project), ...files].map(file => project.text(file) ?? '')
+  const app = /^(.*\b(?:apps|services|microservices)\/[^/]+)\/(?:src\/)?[^/]+$/.exec(entry.file)?.[1]
   return {
-    name,
+    name: nameOf(name, entry.file),
     entry,
     folder,
+    home: app !== undefined && isBelow(folder, app) ? app : folder,
     client,
-    traffic: findTraffic(sources, values, files),
-    reads,
-    variables,
-    database,
-    sqlite,
-    addresses: findAddresses(sources, values, files),
-    missing: findMissing(sources, files),
-    record: findRecordShape(sources, values, files),
-    inserted: insertedFields(sources, files, columnsIn(statements)),
+    isConsumer: files.some(file => CONSUMES.test(sources.project.text(file) ?? '')),
+    files,
+    sources,
   }
 }
 
-function clientIn(sources: Sources, files: readonly string[]): FoundService['client'] | undefined {
-  for (const file of files) {
-    const name = sources.importsOf(file).find(one => Object.hasOwn(CLIENTS, one))
-    // Only a NestJS application that uses this transport has to do with Kafka.
-    const text = sources.project.text(file) ?? ''
-    if (
-      name !== undefined &&
-      (name !== '@nestjs/microservices' || /Transport\.KAFKA|ClientKafka|KafkaContext/.test(text))
-    )
-      return { name, place: { file, line: lineOf(text, new RegExp(`['"]${name}['"]`)) } }
-  }
-  return undefined
+/** The files of the application itself: a shared library has much that it does not use. */
+export const ownFiles = ({ files, home }: FoundService): readonly string[] => files.filter(file => isBelow(home, file))
+
+export const textOf = ({ sources }: FoundService, files: readonly string[]): string =>
+  files.map(file => sources.project.text(file) ?? '').join('\n')
+
+/** A trial feeds topics, so a consumer comes first, and then one that seems to leave something. */
+function likelihood(service: FoundService): number {
+  const { isConsumer, entry, name } = service
+  const own = textOf(service, ownFiles(service))
+  return (
+    (isConsumer ? 16 : 0) +
+    (entry.because.startsWith('no script') ? 0 : 4) +
+    (CONSUMES.test(own) || /\b(?:run|start|create)\w*Consumer\w*\(/.test(own) ? 8 : 0) +
+    (PREFERRED.test(`${name} ${posix.basename(entry.file)} ${entry.because}`) ? 2 : 0) +
+    (/\binsert\b|\.(?:save|upsert)\(/i.test(own) ? 1 : 0)
+  )
+}
+
+function clientIn(sources: Sources, files: readonly string[]): string | undefined {
+  const clients = files.flatMap(file =>
+    sources
+      .importsOf(file)
+      .filter(name =>
+        name === NEST
+          ? /Transport\.KAFKA|(?:Client|Server)Kafka|KafkaContext/.test(sources.project.text(file) ?? '')
+          : CLIENT.test(name) && sources.resolve(name, file) === undefined,
+      ),
+  )
+  return clients.find(name => !NATIVE_CLIENT.test(name)) ?? clients[0]
+}
+
+function withOwnNames(services: readonly FoundService[]): readonly FoundService[] {
+  const taken = new Set<string>()
+  return services.map(service => {
+    const longer = nameOf(`${service.name}-${posix.parse(service.entry.file).name}`, '')
+    const name = [service.name, longer].find(one => !taken.has(one)) ?? `${longer}-${taken.size}`
+    taken.add(name)
+    return { ...service, name }
+  })
+}
+
+/** A name for `trial run`, in the form that workloads have, and unlike those that ship. */
+export function nameOf(name: string, file: string): string {
+  const plain = posix
+    .basename(name === '' ? file : name)
+    .replace(/\.[cm]?[jt]s$/, '')
+    .replace(/([a-z\d])([A-Z])/g, '$1-$2')
+    .toLowerCase()
+    .replace(/[^a-z\d]+/g, '-')
+    .replace(/^[^a-z]+|-+$/g, '')
+  const own = plain === '' ? 'service' : plain
+  return WORKLOADS.some(workload => workload.name === own) ? `${own}-service` : own
 }

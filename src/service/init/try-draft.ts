@@ -13,7 +13,7 @@ import { processedRecords } from '../verdict/default-check.ts'
 import { leftTraces } from '../verdict/left-traces.ts'
 import { newWatch, SERVICE_WATCH } from '../watch.ts'
 import { configText } from './config-text.ts'
-import type { Draft, Observed, ObservedRecord, RunOptions } from './draft.ts'
+import type { Draft, DraftFeed, Observed, ObservedRecord, RunOptions } from './draft.ts'
 
 /** A definition needs a feed, even if nobody reads it. */
 export const NO_TOPIC = 'trial-init'
@@ -29,30 +29,42 @@ export interface ConfigPlace {
   readonly file: string
   /** The way from there to the project, such as `./`. */
   readonly root: string
+  /** The folder of the config, if it is below the project. */
+  readonly here?: string
 }
 
 export async function tryDraft(
   draft: Draft,
-  { file, root }: ConfigPlace,
+  { file, root, here }: ConfigPlace,
   { given, settleMs = SETTLE_MS, restarts = false }: RunOptions = {},
 ): Promise<Observed> {
-  const feeds = draft.feeds.length > 0 ? draft.feeds : [{ topic: NO_TOPIC, fields: {} }]
+  const feeds = draft.feeds.length > 0 ? draft.feeds.map(checked) : [{ topic: NO_TOPIC, fields: {} }]
   const fields = { ...draft.fields, instances: '1', restart: restarts ? "'always'" : "'never'" }
   const [watch, topics] = [newWatch(), noRequestedTopics()]
   const outside = new Map([...(given ?? []), ...SERVICE_WATCH.given(watch), ...REQUESTED_TOPICS.given(topics)])
   const seen = { ...watch, topics, refusal: undefined }
   try {
-    const workload = (await evaluateConfig(configText({ ...draft, feeds, fields }, root), file)).workloads![0]!
+    const workload = (await evaluateConfig(configText({ ...draft, feeds, fields }, root, here), file)).workloads![0]!
     const names = feeds.map(({ topic }) => topic)
     const run = await runControl(planOf(workload, names, settleMs), workload, outside)
-    return { ...seen, records: recordsOf(run, draft), sideEffects: TRACES.in(run.outside), outside: run.outside }
+    const isStuck = watch.ends.length > 0 || (TRAFFIC.in(run.outside)?.neverRead ?? []).length > 0
+    return {
+      ...seen,
+      isStuck,
+      records: recordsOf(run, draft),
+      sideEffects: TRACES.in(run.outside),
+      outside: run.outside,
+    }
   } catch (error) {
     // By its name: the config may have loaded this package a second time.
     if (!(error instanceof Error) || error.name !== 'TrialError') throw error
     const { message, hint } = error as TrialError
-    return { ...seen, refusal: { message, hint }, records: [], sideEffects: [], outside }
+    return { ...seen, refusal: { message, hint }, isStuck: true, records: [], sideEffects: [], outside }
   }
 }
+
+/** The feed without `checked: false`: the try is to show what its records do. */
+export const checked = ({ topic, fields: { checked: _, ...fields } }: DraftFeed): DraftFeed => ({ topic, fields })
 
 /** Each topic gets the same number of records, one topic after the other. */
 function planOf(workload: Workload, topics: readonly string[], settleMs: number): Plan {

@@ -7,6 +7,8 @@ interface CompilerOptions {
   readonly rootDir?: string
   readonly baseUrl?: string
   readonly paths?: Readonly<Record<string, readonly string[]>>
+  /** Of the file that has `paths`. */
+  readonly pathsFolder?: string
 }
 
 /** Comments and commas at the end of lists are allowed in `tsconfig.json`. */
@@ -22,7 +24,14 @@ function optionsOf(project: Project, file = 'tsconfig.json', depth = 0): Compile
     typeof base === 'string' && base.startsWith('.')
       ? optionsOf(project, posix.join(posix.dirname(file), base.replace(/(?:\.json)?$/, '.json')), depth + 1)
       : {}
-  return { ...inherited, ...(plain?.['compilerOptions'] as CompilerOptions | undefined) }
+  const own = (plain?.['compilerOptions'] ?? {}) as CompilerOptions
+  const folder = posix.dirname(file)
+  return {
+    ...inherited,
+    ...own,
+    ...(own.baseUrl === undefined ? {} : { baseUrl: posix.join(folder, own.baseUrl) }),
+    ...(own.paths === undefined ? {} : { pathsFolder: folder }),
+  }
 }
 
 /** Folders of sources that may belong to a built file, the most likely first: `dist/main.js` -> `src/main`, `main`. */
@@ -36,12 +45,17 @@ export function sourcePaths(project: Project, built: string): readonly string[] 
   if (folder === undefined) return []
   const rest = built.slice(folder.length + 1).replace(/\.[cm]?js$/, '')
   const roots = [rootDir, other.rootDir, 'src', '.'].flatMap(root => root ?? [])
-  return [...new Set(roots.map(root => posix.join(root, rest)))]
+  // Workspaces of NestJS and Nx build `apps/a/src/main.ts` to `dist/apps/a/main.js`.
+  const inApp = posix.join(posix.dirname(rest), 'src', posix.basename(rest))
+  return [...new Set([...roots.map(root => posix.join(root, rest)), inApp])]
 }
 
 /** Returns a function that gives the paths that an import may mean: `@/topics` -> `src/topics`. */
-export function pathAliases(project: Project): (specifier: string) => readonly string[] {
-  const { paths = {}, baseUrl } = optionsOf(project)
+export function pathAliases(project: Project, folder: string): (specifier: string) => readonly string[] {
+  const [own, shared] = ['tsconfig.json', 'tsconfig.base.json'].map(name =>
+    optionsOf(project, posix.join(folder, name)),
+  )
+  const { paths = {}, baseUrl, pathsFolder = '.' } = { ...shared, ...own }
   const patterns = Object.entries(paths).map(([name, targets]) => {
     const [start, end] = name.split('*') as [string, string?]
     return { start, end, targets }
@@ -50,7 +64,7 @@ export function pathAliases(project: Project): (specifier: string) => readonly s
     ...patterns.flatMap(({ start, end, targets }) => {
       if (end === undefined ? specifier !== start : !specifier.startsWith(start)) return []
       const inner = specifier.slice(start.length)
-      return targets.map(target => posix.join(baseUrl ?? '.', target.replace('*', inner)))
+      return targets.map(target => posix.join(baseUrl ?? pathsFolder, target.replace('*', inner)))
     }),
     ...(baseUrl === undefined ? [] : [posix.join(baseUrl, specifier)]),
   ]

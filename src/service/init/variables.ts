@@ -1,8 +1,7 @@
 /** Values of environment variables, as the files of a project give them: `.env`, examples of it, and Docker's files. */
 import { posix } from 'node:path'
 import { isEnvFile, isExampleFile } from '../../base/env-file.ts'
-import type { Place, Project } from './project.ts'
-import type { KnownText } from './values.ts'
+import { isBelow, type Place, type Project } from './project.ts'
 
 export interface GivenValue extends Place {
   readonly value: string
@@ -13,48 +12,67 @@ export interface GivenValue extends Place {
 const COMPOSE = /(?:^|\/)(?:docker-)?compose[\w.-]*\.ya?ml$/
 const DOCKERFILE = /(?:^|\/)(?:Dockerfile[\w.-]*|[\w-]+\.Dockerfile)$/
 
-/** The nearest file wins, then a file in use before an example, then files of Docker. */
+/** The nearest file wins, then a file in use before an example, then files of Docker; those for tests come last. */
 function rankOf(file: string): number {
   const kind = isEnvFile(file) ? (isExampleFile(file) ? 2 : file.endsWith('.env') ? 0 : 1) : COMPOSE.test(file) ? 3 : 4
-  return kind - 10 * file.split('/').length
+  return (/test|e2e|\bci\b/.test(posix.basename(file)) ? 100 : 0) + kind - 10 * ownerOf(file).split('/').length
 }
+
+/** The folder for which a file is, with a slash at its end. */
+const ownerOf = (file: string): string =>
+  file.replace(/(?<=^|\/)(?:(?:envs?|configs?|\.?docker|deploy|infra)\/)*[^/]*$/, '')
 
 export class Variables {
   private readonly given = new Map<string, GivenValue[]>()
-  private readonly defaults = new Map<string, readonly KnownText[]>()
 
-  /** @param folder of the package; files beside it and in the folders above count */
+  /** @param folder of the program; files beside it and in the folders above count */
   constructor(project: Project, folder: string) {
     const files = project.files
       .filter(file => isEnvFile(file) || COMPOSE.test(file) || DOCKERFILE.test(file))
-      .filter(file => `${folder}/`.startsWith(`${posix.dirname(file)}/`) || posix.dirname(file) === '.')
+      .filter(file => isBelow(ownerOf(file).slice(0, -1), folder))
+    const name = folder.split('/').findLast(part => part !== 'src') ?? ''
     for (const file of files.sort((a, b) => rankOf(a) - rankOf(b))) {
       const read = isEnvFile(file) ? dotenvLine : COMPOSE.test(file) ? composeLine : dockerLine
-      const content = project.text(file) ?? ''
       const isPrivate = isEnvFile(file) && !isExampleFile(file)
-      content.split(/\r\n?|\n/).forEach((text, index) => {
-        const [name, value] = read(text) ?? []
-        if (name !== undefined && value !== undefined && value !== '')
-          this.given.set(name, [...this.values(name), { value, isPrivate, file, line: index + 1 }])
-      })
+      for (const { text, line } of linesOf(project.text(file) ?? '', COMPOSE.test(file) ? name : '')) {
+        const [variable, value = ''] = read(text) ?? []
+        if (variable !== undefined) this.add(variable, { value, isPrivate, file, line })
+      }
     }
   }
 
-  /** What files say, not the default in the code. The first one counts. */
+  get names(): readonly string[] {
+    return [...this.given.keys()]
+  }
+
+  /** The first one counts. */
   values(name: string): readonly GivenValue[] {
     return this.given.get(name) ?? []
   }
 
-  texts(name: string): readonly KnownText[] {
-    const given = this.values(name)[0]?.value
-    if (given !== undefined) return [{ text: given, variable: name }]
-    return (this.defaults.get(name) ?? []).map(known => ({ ...known, variable: name }))
+  private add(name: string, given: GivenValue): void {
+    let { isPrivate } = given
+    const value = given.value.replace(
+      /\$\{(\w+)(?::?([-?])([^}]*))?\}/g,
+      (_, other: string, sign, fallback: string) => {
+        const [known] = this.values(other)
+        isPrivate ||= known?.isPrivate === true
+        return known?.value ?? (sign === '-' ? fallback : '')
+      },
+    )
+    if (value !== '') this.given.set(name, [...this.values(name), { ...given, value, isPrivate }])
   }
+}
 
-  /** Takes a default that the code has for a variable. */
-  suggest(name: string, texts: readonly KnownText[]): void {
-    if (texts.length > 0 && !this.defaults.has(name)) this.defaults.set(name, texts)
-  }
+/** @param service in a compose file, the lines of the container with this name come first */
+function linesOf(content: string, service: string): readonly { readonly text: string; readonly line: number }[] {
+  let isOwn = false
+  const lines = content.split(/\r\n?|\n/).map((text, index) => {
+    const container = /^ {2}([\w.-]+):\s*$/.exec(text)?.[1]
+    if (container !== undefined) isOwn = service !== '' && container.includes(service)
+    return { text, line: index + 1, isOwn }
+  })
+  return lines.sort((a, b) => Number(b.isOwn) - Number(a.isOwn))
 }
 
 /** Takes off quotes, or a comment after the value. */
@@ -70,12 +88,10 @@ const dotenvLine: Line = text => {
   return match === null ? undefined : [match[1]!, unquoted(match[2]!)]
 }
 
-/** `KEY: value` or `- KEY=value`; `${KEY:-value}` gives the value. */
+/** `KEY: value`, `- KEY=value` or `- "KEY=value"` */
 const composeLine: Line = text => {
-  const match = /^\s*(?:-\s*)?["']?([A-Z][A-Z\d_]*)["']?\s*(?:=|:\s)(.*)$/.exec(text)
-  if (match === null) return undefined
-  const value = unquoted(match[2]!.replace(/["']$/, end => (/["']/.test(match[2]![0] ?? '') ? end : '')))
-  return [match[1]!, value.replace(/\$\{\w+(?::?-([^}]*))?\}/g, (_, fallback?: string) => fallback ?? '')]
+  const match = /^\s*([A-Z][A-Z\d_]*)\s*(?:=|:\s)(.*)$/.exec(unquoted(text.replace(/^\s*-\s*/, '')))
+  return match === null ? undefined : [match[1]!, unquoted(match[2]!)]
 }
 
 const dockerLine: Line = text => {

@@ -1,10 +1,13 @@
 /** Tests that `trial init` copies no confidential value of a `.env`, and keeps the harmless ones. */
-import { expect, it } from 'vitest'
-import { draftConfig } from '../../../src/service/init/draft-config.ts'
+import { afterEach, expect, it } from 'vitest'
+import { assumptionsOf } from '../../../src/cli/init/tell-service.ts'
+import { configText } from '../../../src/service/init/config-text.ts'
+import { surmiseService } from '../../../src/service/init/learn-service.ts'
+import { forgetSecrets } from '../../../src/base/secrets.ts'
 import { projectOf } from '../../../src/service/init/project.ts'
-import { environmentOf } from '../../../src/service/init/service-environment.ts'
 import { findServices } from '../../../src/service/init/survey.ts'
-import { assumptionsOf } from '../../../src/cli/init/tell-assumptions.ts'
+
+afterEach(forgetSecrets)
 
 type Texts = Readonly<Record<string, string>>
 
@@ -21,21 +24,16 @@ function initWith(values: Texts, file = '.env', more: Texts = {}) {
       ...more,
     }),
   )
-  const environment = environmentOf(service!)
-  const told = assumptionsOf(service!, environment)
-  return {
-    env: Object.fromEntries(environment.map(({ name, value }) => [name, value])),
-    told,
-    written: [draftConfig(service!, environment, { name: 'service', root: './' }), ...told].join('\n'),
-  }
+  const learned = surmiseService(service!)
+  const told = assumptionsOf(learned)
+  return { env: learned.draft.env, told, written: [configText(learned.draft, './'), ...told].join('\n') }
 }
 
 const CONFIDENTIAL: readonly (readonly [name: string, value: string, placeholder: string])[] = [
   ['STRIPE_SK', 'DUMMY', 'secret'],
   ['DB_PWD', 'DUMMY', 'secret'],
   ['HASH_SALT', 'DUMMY', 'secret'],
-  ['apiKey', 'DUMMY', 'secret'],
-  ['ANYTHING', 'DUMMY', 'secret'],
+  ['ANYTHING', 'DUMMY', 'anything'],
   ['SLACK_URL', 'https://hooks.example.test/services/DUMMY', 'https://slack-url.example/slack-url'],
   ['WEBHOOK', 'https://DUMMY.example.test/', 'https://webhook.example/'],
   ['MAPS_URL', 'http://localhost:81?key=DUMMY', 'http://localhost:81?key=secret'],
@@ -52,7 +50,7 @@ it.each(['.env', '.env.local', 'production.env', '.env.district'])('replaces and
   const { env, told, written } = initWith(Object.fromEntries(CONFIDENTIAL), file)
   expect(env).toEqual(Object.fromEntries(CONFIDENTIAL.map(([name, , placeholder]) => [name, placeholder])))
   expect(written).not.toMatch(/DUMMY|4711/)
-  for (const [name] of CONFIDENTIAL) expect(told.at(-1)).toContain(`${name} (${file}:`)
+  for (const [name] of CONFIDENTIAL) expect(told.at(-1)).toContain(name)
 })
 
 it('keeps what is plainly harmless', () => {
@@ -62,7 +60,6 @@ it('keeps what is plainly harmless', () => {
     BYPASS_CACHE: 'true',
     RETENTION_MS: '604800000',
     DEAD_LETTER_TOPIC: 'orders.dead',
-    INPUT: 'payments',
     LOG_LEVEL: 'info',
     STOCK_URL: 'http://stock:8080',
     STORE: 'file:./data/a.db',

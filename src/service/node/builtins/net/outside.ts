@@ -6,31 +6,12 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { Duplex } from 'node:stream'
 import type { Incarnation } from '../../incarnation.ts'
 import type { Pipe, PipeEnd } from './pipe.ts'
+import { OTHER_PROTOCOLS } from '../../../routes.ts'
 import type { Address } from '../../../runtime.ts'
 
 /** From the last byte of a request to the first of its response. */
 const ANSWERS_AFTER_US = 5_000
 const CONNECTS_AFTER_US = 1_000
-
-/** Ports on which services expect another protocol. */
-const OTHER_PROTOCOLS = new Map([
-  [22, 'SSH'],
-  [25, 'SMTP'],
-  [465, 'SMTP'],
-  [587, 'SMTP'],
-  [1433, 'SQL Server'],
-  [1521, 'Oracle'],
-  [2181, 'ZooKeeper'],
-  [3306, 'MySQL'],
-  [4222, 'NATS'],
-  [5432, 'PostgreSQL'],
-  [5672, 'RabbitMQ'],
-  [6379, 'Redis'],
-  [9042, 'Cassandra'],
-  [9092, 'Kafka'],
-  [11211, 'memcached'],
-  [27017, 'MongoDB'],
-])
 
 /** The end of a connection that the world outside holds. */
 class OutsideEnd extends Duplex {

@@ -1,0 +1,126 @@
+/** The part of `trial init` for a project with services: chooses one, learns its definition, and says how it went. */
+import { existsSync, statSync } from 'node:fs'
+import { dirname, posix, relative, resolve, sep } from 'node:path'
+import { prepareOut } from '../../artifacts/write-artifacts.ts'
+import { ExitCode } from '../../base/exit-code.ts'
+import { masked } from '../../base/secrets.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { configText } from '../../service/init/config-text.ts'
+import type { Run } from '../../service/init/draft.ts'
+import { type LearnedService, learnService, surmiseService } from '../../service/init/learn-service.ts'
+import { nativeClient } from '../../service/init/obstacles.ts'
+import { progressOf } from '../../service/init/progress.ts'
+import { openProject, repositoryOf } from '../../service/init/project.ts'
+import { findServices, type FoundService, NATIVE_CLIENT, serviceOfFile } from '../../service/init/survey.ts'
+import { type ConfigPlace, tryDraft } from '../../service/init/try-draft.ts'
+import { tryService } from '../../service/init/try-service.ts'
+import { placeLines } from '../../trial/users/place-counts.ts'
+import type { Output } from '../output.ts'
+import { assumptionsOf, evidenceOf, listOf, logLines, tell } from './tell-service.ts'
+
+/** Programs that are tried until one works. */
+const MAX_PROGRAMS = 3
+
+export interface ServiceRequest {
+  readonly file: string
+  /** Of `--service`. */
+  readonly wanted: string | undefined
+  readonly mayRun: boolean
+  /** The command that runs the config. */
+  readonly run: string
+  write(text: string): void
+}
+
+const way = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
+
+/** @returns undefined for a project without a Kafka client */
+export async function initService(request: ServiceRequest, output: Output): Promise<ExitCode | undefined> {
+  const { file, wanted, mayRun } = request
+  const repository = repositoryOf('.')
+  const below = way(repository, '.')
+  const project = openProject(repository, below)
+  const services = findServices(project, below)
+  const path = wanted === undefined ? '' : way(repository, wanted)
+  const named = services.filter(({ name, home, entry }) => name === wanted || path === home || path === entry.file)
+  if (wanted !== undefined && named.length === 0) {
+    const names = services.length > 0 ? `, or one of: ${services.map(({ name }) => name).join(', ')}` : ''
+    if (!existsSync(wanted) || !statSync(wanted).isFile())
+      throw new TrialError(
+        'usage',
+        `this project has no service '${wanted}'`,
+        `give --service the file of a program${names}`,
+      )
+    named.push(serviceOfFile(project, path, below))
+  }
+  const candidates = wanted === undefined ? services : named
+  if (candidates.length === 0) return undefined
+
+  const here = way(repository, dirname(resolve(file)))
+  const root = posix.join(way(dirname(file), repository) || '.', '/')
+  const place = { file, root, here: here.startsWith('..') ? '' : here }
+  const isTried = mayRun && candidates[0]!.entry.file !== ''
+  const learned = isTried ? await bestOf(candidates, place, output) : surmiseService(candidates[0]!)
+  const { service, draft } = learned
+  const obstacle = !isTried && NATIVE_CLIENT.test(service.client) ? nativeClient(service.client) : learned.obstacle
+  const others = services.filter(one => one.isConsumer && one.entry.file !== service.entry.file)
+  const tellOthers = (): void =>
+    tell(output, others.length === 0 ? [] : ['other consumers, to choose with --service NAME:', ...listOf(others)])
+  if (obstacle !== undefined) {
+    tell(output, [
+      `${service.name} (${service.entry.file}) cannot be tested yet: ${obstacle.text}`,
+      `${file} was not written`,
+    ])
+    tellOthers()
+    return ExitCode.Unknown
+  }
+  request.write(configText(draft, place.root, place.here))
+  tell(output, [isTried ? 'it has learned:' : 'it assumes, without a try:', ...assumptionsOf(learned)])
+  tellOthers()
+  const isReady = isTried ? learned.hasSideEffects && (await confirmed(file, output)) : learned.lacks.length === 0
+  if (isTried && !learned.hasSideEffects) tell(output, evidenceOf(learned))
+  tell(output, learned.lacks)
+  const again = `${request.run} --faults none --seeds 1`
+  output.line(isReady ? `next: ${request.run}` : `${file} does not work yet: correct it, and try it with \`${again}\``)
+  return isReady ? ExitCode.Valid : ExitCode.Unknown
+}
+
+/** The first program whose records have side effects, or else the one that got furthest. */
+async function bestOf(
+  candidates: readonly FoundService[],
+  place: ConfigPlace,
+  output: Output,
+): Promise<LearnedService> {
+  // Paths in the config begin at its folder.
+  prepareOut(dirname(place.file))
+  const run: Run = (draft, options) => tryDraft(draft, place, options)
+  const consumers = candidates.filter(({ isConsumer }) => isConsumer)
+  let best: LearnedService | undefined
+  for (const service of (consumers.length > 0 ? consumers : candidates).slice(0, MAX_PROGRAMS)) {
+    let tries = 0
+    const learned = await learnService(service, run, because =>
+      output.progress(masked(`${service.name}, try ${++tries}: ${because}`), true),
+    )
+    if (best === undefined || learned.hasSideEffects || progressOf(learned.observed!) > progressOf(best.observed!))
+      best = learned
+    if (learned.hasSideEffects || learned.obstacle?.kind === 'not-installed') break
+  }
+  return best!
+}
+
+/** One whole trial without faults, from the file as it is written. */
+async function confirmed(file: string, output: Output): Promise<boolean> {
+  output.progress('a whole trial without faults', true)
+  const { verdict, records, sideEffects, finding, reason, log } = await tryService(file)
+  const start = 'tried it once, without faults'
+  const works = verdict === 'valid' || finding?.anomaly === 'handled-twice'
+  tell(output, [
+    verdict === 'valid'
+      ? `${start}: all ${records} records were processed`
+      : works
+        ? `${start}: it works, but may do its work twice. ${finding!.title} If that is right, set \`allowed\` in ${file}`
+        : `${start}, and it does not work yet: ${finding?.title ?? reason ?? verdict}`,
+    ...(sideEffects === undefined ? [] : placeLines(sideEffects).map(line => `  ${line}`)),
+    ...(works ? [] : logLines(log)),
+  ])
+  return works
+}

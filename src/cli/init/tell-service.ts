@@ -1,0 +1,74 @@
+/** Says in plain lines what `trial init` has learned of a service, and what it has not. */
+import { keepVisible, masked } from '../../base/secrets.ts'
+import type { LearnedService } from '../../service/init/learn-service.ts'
+import { migrationText } from '../../service/init/learners/tables-learner.ts'
+import { wordsOf } from '../../service/init/progress.ts'
+import { placeText } from '../../service/init/project.ts'
+import type { FoundService } from '../../service/init/survey.ts'
+import { lastLinesOf } from '../../trial/service-log.ts'
+import type { Output } from '../output.ts'
+
+const WIDTH = 10
+/** Of a printed error: its first line says enough. */
+const FIELD = /^\s+\w+: (?:undefined|'?[\w.]*'?),?$|^\s*[}\]],?$/
+
+/** All that is printed may come from the service, and so hold its secrets. */
+export function tell(output: Output, lines: readonly string[]): void {
+  for (const line of lines) output.line(masked(line))
+}
+
+export function assumptionsOf({
+  service: { entry, client },
+  draft,
+  observed,
+  assumes,
+}: LearnedService): readonly string[] {
+  const { feeds, writes, postgres, sqlite, ports } = draft
+  const reads = feeds.map(({ topic }) => topic)
+  keepVisible([...reads, ...writes])
+  const line = (what: string, texts: readonly string[]) =>
+    texts.some(Boolean) ? [what.padEnd(WIDTH) + texts.join(', ')] : []
+  const tables = (postgres ?? sqlite)?.migrations.map(migrationText).join(', ')
+  const from = tables ? [`tables from ${tables}`] : []
+  return [
+    ...line('program', [
+      `${draft.entry || 'unknown'}: ${entry.because}${entry.place ? ` (${placeText(entry.place)})` : ''}`,
+    ]),
+    ...line('client', [client]),
+    ...line('reads', reads),
+    ...line('group', [...(observed?.topics.groups ?? [])]),
+    ...line(
+      'writes',
+      writes.filter(topic => observed?.topics.writes.has(topic)),
+    ),
+    ...line('calls', [...new Set(observed?.calls.map(({ url }) => URL.parse(url)?.host ?? url))]),
+    ...line(
+      'ports',
+      Object.entries(ports).map(([port, protocol]) => `${port} for ${protocol}`),
+    ),
+    ...line('database', postgres ? ['PostgreSQL', ...from] : []),
+    ...line('database', sqlite ? [sqlite.file ? `SQLite in ${sqlite.file}` : 'SQLite', ...(postgres ? [] : from)] : []),
+    ...assumes,
+  ].map(text => `  ${text}`)
+}
+
+/** What the service has said in its last try. */
+export function evidenceOf({ observed }: LearnedService): readonly string[] {
+  if (observed === undefined || observed.refusal !== undefined) return []
+  // Masked before they are cut.
+  const log = lastLinesOf(
+    masked(wordsOf({ ...observed, ends: [] }))
+      .split('\n')
+      .filter(line => !FIELD.test(line)),
+  )
+  const errors = [...new Set(observed.failedStatements.map(({ fields }) => fields.get('M')))].slice(0, 3)
+  return [...errors.map(error => `PostgreSQL refused a statement: ${error}`), ...logLines(log)]
+}
+
+export const logLines = (log: readonly string[]): readonly string[] =>
+  log.length === 0 ? ['the service printed nothing'] : ['the service printed at last:', ...log.map(line => `  ${line}`)]
+
+export function listOf(services: readonly FoundService[]): readonly string[] {
+  const width = Math.max(...services.map(({ name }) => name.length))
+  return services.map(({ name, entry }) => `  ${name.padEnd(width)}  ${entry.file}`)
+}

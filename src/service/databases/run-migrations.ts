@@ -1,0 +1,82 @@
+/**
+ * Runs a folder of migrations that are modules, with the project's own TypeORM, Sequelize, MikroORM, Kysely or knex.
+ * It is a program of its own, which runs in the simulation as a service does: its argument is the folder.
+ */
+import { readdirSync, readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+
+/** Of packages whose types are not installed here. */
+// oxlint-disable-next-line typescript/no-explicit-any
+type Foreign = any
+
+const DATABASE = 'postgres://postgres:postgres@postgres:5432/postgres'
+
+const folder = process.argv[2]!
+const load: (name: string) => Foreign = createRequire(join(folder, 'package.json'))
+const files = readdirSync(folder)
+  .filter(name => /(?<!^index|\.d|\.test|\.spec)\.[cm]?[jt]s$/.test(name))
+  .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+  .map(name => join(folder, name))
+
+const classesIn = (modules: readonly Foreign[]): Foreign[] =>
+  [...new Set<Foreign>(modules.flatMap(module => Object.values(module)))].filter(
+    one => one?.prototype?.up !== undefined,
+  )
+
+async function upWith(modules: readonly Foreign[], ...given: readonly unknown[]): Promise<void> {
+  for (const module of modules) await (module.up === undefined ? module.default : module).up(...given)
+}
+
+/** By what the text of their migrations has. */
+const TOOLS: readonly (readonly [RegExp, (modules: readonly Foreign[]) => Promise<unknown>])[] = [
+  [
+    /queryRunner|MigrationInterface/,
+    async modules => {
+      const source = new (load('typeorm').DataSource)({
+        type: 'postgres',
+        url: DATABASE,
+        migrations: classesIn(modules),
+      })
+      await (await source.initialize()).runMigrations({ transaction: 'each' })
+    },
+  ],
+  [
+    /queryInterface/i,
+    modules => {
+      const { Sequelize } = load('sequelize')
+      return upWith(modules, new Sequelize(DATABASE, { logging: false }).getQueryInterface(), Sequelize)
+    },
+  ],
+  [
+    /@mikro-orm\/migrations/,
+    async modules => {
+      const { MikroORM } = load('@mikro-orm/postgresql')
+      const orm = await MikroORM.init({ clientUrl: DATABASE, entities: [], discovery: { warnWhenNoEntities: false } })
+      for (const Migration of classesIn(modules)) {
+        const migration = new Migration(orm.em.getDriver(), orm.config)
+        await migration.up()
+        for (const query of migration.getQueries()) await orm.em.getConnection().execute(query)
+      }
+    },
+  ],
+  [
+    /kysely/i,
+    modules => {
+      const { Kysely, PostgresDialect } = load('kysely')
+      const pool = new (load('pg').Pool)({ connectionString: DATABASE })
+      return upWith(modules, new Kysely({ dialect: new PostgresDialect({ pool }) }))
+    },
+  ],
+  [/knex/i, modules => upWith(modules, load('knex')({ client: 'pg', connection: DATABASE }))],
+]
+
+const text = files.map(file => readFileSync(file, 'utf8')).join('\n')
+const run = TOOLS.find(([pattern]) => pattern.test(text))?.[1]
+if (run === undefined)
+  throw new Error('these are no migrations of TypeORM, Sequelize, MikroORM, Kysely or knex: name their command')
+const modules: Foreign[] = []
+for (const file of files) modules.push(await import(pathToFileURL(file).href))
+await run(modules)
+process.exit(0)

@@ -1,0 +1,154 @@
+/** Learns the definition of one service: makes a first draft from its source, and lets the learners improve it. */
+import { isHarmless } from '../../base/env-file.ts'
+import { addSecret } from '../../base/secrets.ts'
+import type { Draft, Learner, Observed, Run } from './draft.ts'
+import { sqliteFileOf, usesPostgres, usesSqlite } from './find-database.ts'
+import { findMigrations } from './find-migrations.ts'
+import { learn } from './learn.ts'
+import { ChecksLearner } from './learners/checks-learner.ts'
+import { connectionsLearner } from './learners/connections-learner.ts'
+import { guessesLearner } from './learners/guesses-learner.ts'
+import { TablesLearner } from './learners/tables-learner.ts'
+import { subscribedTopics, TopicsLearner } from './learners/topics-learner.ts'
+import { VariablesLearner } from './learners/variables-learner.ts'
+import { absentSystems, type Obstacle, obstacleOf } from './obstacles.ts'
+import { isReading } from './progress.ts'
+import { recordsLearner } from './records/records-learner.ts'
+import { type FoundService, ownFiles } from './survey.ts'
+import { Variables } from './variables.ts'
+
+export interface LearnedService {
+  readonly service: FoundService
+  readonly draft: Draft
+  /** Undefined: it was not tried. */
+  readonly observed: Observed | undefined
+  readonly obstacle: Obstacle | undefined
+  /** Records of some topic have side effects. */
+  readonly hasSideEffects: boolean
+  readonly assumes: readonly string[]
+  /** What the user must write or correct. */
+  readonly lacks: readonly string[]
+}
+
+function begin(service: FoundService, isTried: boolean) {
+  const { name, entry, folder, home, sources } = service
+  const given = new Variables(sources.project, home)
+  for (const variable of given.names)
+    for (const { value, isPrivate } of given.values(variable))
+      if (isPrivate && !isHarmless(variable, value)) addSecret(variable, value)
+  const candidates = findMigrations(service)
+  const tables = new TablesLearner(service, candidates)
+  const variables = new VariablesLearner(
+    service,
+    given,
+    candidates.flatMap(({ files }) => files).filter(file => !file.endsWith('.sql')),
+  )
+  // A shared library may have a database that this service never opens.
+  const hasPostgres = usesPostgres(service, isTried ? ownFiles(service) : service.files)
+  const migrations = hasPostgres ? [] : (tables.likeliest?.migrations ?? [])
+  const draft: Draft = {
+    name,
+    entry: entry.file,
+    args: entry.args,
+    preload: entry.preload ?? [],
+    cwd: folder,
+    env: variables.first(tables.likeliest?.files.filter(file => !/\.sql$|package\.json$/.test(file)) ?? [], isTried),
+    ports: {},
+    feeds: isTried ? [] : subscribedTopics(service).map(topic => ({ topic, fields: {} })),
+    writes: [],
+    ...(hasPostgres && { postgres: tables.first() }),
+    ...(usesSqlite(service) && { sqlite: { file: sqliteFileOf(service, given), migrations } }),
+    fields: {},
+    prelude: [],
+  }
+  return { draft, tables, variables }
+}
+
+const FEED = "  feeds: [{ name: 'YOUR_TOPIC', value: id => ({ id }) }],"
+
+/** What the source alone tells. */
+export function surmiseService(service: FoundService): LearnedService {
+  const { draft, variables } = begin(service, false)
+  const lacks = [
+    ...(draft.entry === '' ? ['No program is known. Write:', "  entry: './YOUR_PROGRAM.js',"] : []),
+    ...(draft.feeds.length === 0
+      ? ['No topic is known, and a trial fills the topics that a service reads. Write:', FEED]
+      : []),
+  ]
+  return {
+    service,
+    draft,
+    observed: undefined,
+    obstacle: undefined,
+    hasSideEffects: false,
+    ...variables.tell(draft),
+    lacks,
+  }
+}
+
+/** @param tries is told why each try is made */
+export async function learnService(
+  service: FoundService,
+  run: Run,
+  tries?: (because: string) => void,
+): Promise<LearnedService> {
+  const { draft: first, tables, variables } = begin(service, true)
+  const records = recordsLearner({ project: service.sources.project, files: service.files })
+  const whileReading: Learner = {
+    ...(records.prepare && { prepare: draft => records.prepare!(draft) }),
+    propose: (draft, observed) => (isReading(observed) ? records.propose(draft, observed, run) : undefined),
+  }
+  const checks = new ChecksLearner()
+  const topics = new TopicsLearner(service)
+  const learners = [
+    connectionsLearner,
+    variables,
+    tables,
+    topics,
+    whileReading,
+    guessesLearner(service, variables),
+    checks,
+  ]
+  const { draft: tried, observed } = await learn(first, learners, run, tries)
+  const draft = checks.finished(tried, observed)
+  const hasSideEffects = checks.working(tried, observed).length > 0
+  const told = [variables, tables, ...(isReading(observed) ? [records] : []), checks].map(
+    (one: Learner) => one.tell?.(draft, observed) ?? {},
+  )
+  const absent = absentSystems(observed).map(
+    name =>
+      `absent    ${name}: a trial has none, and the service went on without it. What it would do there is not checked`,
+  )
+  const lacks = told.flatMap(one => one.lacks ?? [])
+  return {
+    service,
+    draft,
+    observed,
+    obstacle: hasSideEffects ? undefined : obstacleOf(service, observed),
+    hasSideEffects,
+    assumes: [...told.flatMap(one => one.assumes ?? []), ...absent],
+    lacks: hasSideEffects ? lacks : [...whyNot(draft, observed), ...lacks, ...responsesToWrite(draft, observed)],
+  }
+}
+
+function whyNot({ feeds }: Draft, observed: Observed): readonly string[] {
+  const { refusal, ends } = observed
+  if (refusal !== undefined)
+    return [`It could not be started: ${refusal.message}`, ...(refusal.hint ? [`hint: ${refusal.hint}`] : [])]
+  if (isReading(observed)) return ['It reads its records, but leaves no row, record or call that carries their ids.']
+  const end = ends[0]?.split('\n')[0]
+  if (end !== undefined && end !== 'exit code 0') return [`It ended with ${end}`]
+  return feeds.length > 0
+    ? ['It fetched no record.']
+    : ['It subscribed to no topic, and a trial fills those that a service reads. Write:', FEED]
+}
+
+/** A handler may need a field of a response, and hosts outside respond with `{}`. */
+function responsesToWrite({ fields }: Draft, { calls }: Observed): readonly string[] {
+  const hosts = [...new Set(calls.map(({ url }) => new URL(url).host))].filter(
+    host => !fields['responses']?.includes(host),
+  )
+  if (hosts.length === 0) return []
+  const responses = hosts.map(host => `'${host}': { FIELD: 'VALUE' }`).join(', ')
+  return [`It called ${hosts.join(', ')} and got \`{}\`. If it needs more, write:`, `  responses: { ${responses} },`]
+}

@@ -1,0 +1,81 @@
+/** Takes out of the check what a service does not do even without faults, so that no trial blames it for that. */
+import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
+import { isReading, workingTopics } from '../progress.ts'
+import { checked } from '../try-draft.ts'
+
+/** As long as a trial waits for work that comes late. */
+const PATIENT_MS = 200_000
+
+const repeats = ({ records }: Observed): readonly string[] => [
+  ...new Set(
+    records.flatMap(({ sideEffects }) =>
+      sideEffects.map(({ place }) => place).filter((place, at, all) => all.indexOf(place) < at),
+    ),
+  ),
+]
+
+export class ChecksLearner implements Learner {
+  /** Topics whose side effects come later than a try waits. */
+  private readonly late = new Set<string>()
+  private readonly unfed: string[] = []
+  private hasWaited = false
+
+  async propose(...[draft, observed, run]: Parameters<Learner['propose']>): Promise<Proposal | undefined> {
+    if (!isReading(observed)) return undefined
+    const lacking = () =>
+      draft.feeds.filter(({ topic }) => !workingTopics(observed).includes(topic) && !this.late.has(topic))
+    const isBlocked = observed.isStuck && lacking().length > 0 && draft.feeds.length > 1
+    if (isBlocked) {
+      // Topics are filled one after the other, so the first one keeps the service from the others.
+      const [first, ...others] = lacking()
+      const unknown = others.filter(({ fields }) => 'checked' in fields)
+      const out = [first!, ...(unknown.length + 1 < draft.feeds.length ? unknown : [])].map(({ topic }) => topic)
+      this.unfed.push(...out)
+      const feeds = draft.feeds.filter(({ topic }) => !out.includes(topic))
+      return {
+        draft: { ...draft, feeds, writes: [...new Set([...draft.writes, ...out])] },
+        because: `without records in ${out.join(', ')}`,
+      }
+    }
+    if (lacking().length > 0 && !observed.isStuck && !this.hasWaited) {
+      this.hasWaited = true
+      const later = workingTopics(await run(draft, { settleMs: PATIENT_MS }))
+      for (const { topic } of lacking()) if (later.includes(topic)) this.late.add(topic)
+    }
+    return undefined
+  }
+
+  /** The learner of records may know that a side effect is only the note of a failure. */
+  working({ feeds }: Draft, observed: Observed): readonly string[] {
+    const isChecked = (topic: string): boolean =>
+      feeds.some(feed => feed.topic === topic && !('checked' in feed.fields))
+    return [...workingTopics(observed).filter(isChecked), ...this.late]
+  }
+
+  /** The draft that is written. These changes need no further try. */
+  finished(draft: Draft, observed: Observed): Draft {
+    const working = this.working(draft, observed)
+    if (working.length === 0) return { ...draft, feeds: draft.feeds.map(checked) }
+    const feeds = draft.feeds.map(feed =>
+      working.includes(feed.topic) ? checked(feed) : { ...feed, fields: { ...feed.fields, checked: 'false' } },
+    )
+    return {
+      ...draft,
+      feeds,
+      fields: { ...draft.fields, ...(repeats(observed).length > 0 && { allowed: "['handled-twice']" }) },
+    }
+  }
+
+  tell({ feeds }: Draft, observed: Observed) {
+    const unchecked = feeds.filter(({ fields }) => 'checked' in fields).map(({ topic }) => topic)
+    const line = (names: readonly string[], text: string) =>
+      names.length > 0 ? [`unchecked ${names.join(', ')}: ${text}`] : []
+    return {
+      assumes: [
+        ...line(unchecked, 'without faults, not all records have a side effect'),
+        ...line(this.unfed, 'gets no records, since the service fails on those that were tried'),
+        ...line(repeats(observed), 'has each id more than once even without faults, so `handled-twice` is allowed'),
+      ],
+    }
+  }
+}

@@ -1,0 +1,52 @@
+/** When no error shows the way: tries the other ways in which projects are started, each once. */
+import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
+import { obstacleOf } from '../obstacles.ts'
+import { isReading, wordsOf, workingTopics } from '../progress.ts'
+import { type FoundService, textOf } from '../survey.ts'
+import { missingNames } from './tables-learner.ts'
+import type { VariablesLearner } from './variables-learner.ts'
+
+/** Switches by which a service creates its tables. */
+const CREATES = /SYNC|MIGRAT(?:E|IONS?)(?:_RUN|_ON\w+|_ENABLED)?$/
+/** Switches of the consumer itself. */
+const ENABLES = /(?=.*(?:KAFKA|CONSUMER|WORKER))(?=.*(?:ENABLE|^USE_|^RUN_|^START_))(?!.*(?:SSL|TLS|SASL|AUTH|AUTO))/
+
+export function guessesLearner(service: FoundService, variables: VariablesLearner): Learner {
+  const tried = new Set<string>()
+  const source = textOf(service, service.files)
+  function* guesses(draft: Draft, observed: Observed): Iterable<Proposal | undefined> {
+    const withEnv = (name: string, value: string): Proposal | undefined =>
+      draft.env[name] === value
+        ? undefined
+        : { draft: { ...draft, env: { ...draft.env, [name]: value } }, because: `with ${name}=${value}` }
+    const named = (pattern: RegExp) =>
+      [...observed.variables.keys()].filter(name => pattern.test(name) && source.includes(name))
+    const lacksTables = missingNames(observed).length > 0
+    if (lacksTables) for (const name of named(CREATES)) yield withEnv(name, 'true')
+    if (lacksTables || !isReading(observed))
+      yield withEnv('NODE_ENV', (draft.env['NODE_ENV'] ?? 'production') === 'production' ? 'development' : 'production')
+    if (workingTopics(observed).length > 0) return
+    const { built } = service.entry
+    if (built !== undefined) yield { draft: { ...draft, entry: built }, because: `with ${built}` }
+    if (!isReading(observed)) {
+      for (const name of named(ENABLES)) yield withEnv(name, 'true')
+      const words = wordsOf(observed)
+      if (draft.preload.length > 0 && /Cannot find/.test(words))
+        yield { draft: { ...draft, preload: [] }, because: 'without preloaded modules' }
+      for (const cwd of /ENOENT/.test(words) ? [service.home, ''] : [])
+        if (cwd !== draft.cwd) yield { draft: { ...draft, cwd }, because: `in the folder ${cwd || '.'}` }
+    }
+    yield variables.lastResort(draft, observed)
+  }
+  return {
+    propose(draft, observed) {
+      if (observed.refusal !== undefined || obstacleOf(service, observed) !== undefined) return undefined
+      for (const guess of guesses(draft, observed)) {
+        if (guess === undefined || tried.has(guess.because)) continue
+        tried.add(guess.because)
+        return { ...guess, isGuess: true }
+      }
+      return undefined
+    },
+  }
+}

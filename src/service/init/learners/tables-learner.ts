@@ -1,0 +1,154 @@
+/** Learns whether a service needs PostgreSQL, and what creates the tables and extensions that its statements miss. */
+import { EXTENSIONS } from '../../definition.ts'
+import type { Draft, DraftMigration, DraftPostgres, Learner, Observed, Proposal } from '../draft.ts'
+import { extensionsOf } from '../find-database.ts'
+import { createsItsTables, type FoundMigrations, synchronizes } from '../find-migrations.ts'
+import { isBelow } from '../project.ts'
+import { wordsOf } from '../progress.ts'
+import { type FoundService, textOf } from '../survey.ts'
+import { protocolOf } from './connections-learner.ts'
+
+/** PostgreSQL's codes for a table, column, schema, type or function that does not exist. */
+const MISSING = /^(?:42P01|42703|3F000|42704|42883)$/
+/** For a table, column or other object that exists already. */
+const EXISTING = /^(?:42P07|42701|42710)$/
+/** What a server has before the first migration runs. */
+const PREREQUISITE = /\b(schema|role) "([^"]+)" does not exist/
+const FUNCTIONS: readonly (readonly [RegExp, string])[] = [
+  [/function uuid_generate_v\d/, 'uuid-ossp'],
+  [/function (?:crypt|gen_salt|digest|gen_random_bytes)\(/, 'pgcrypto'],
+  [/type "citext"/, 'citext'],
+]
+const MAX_CANDIDATES = 8
+
+export const migrationText = (migration: DraftMigration): string =>
+  typeof migration === 'string' ? migration : [migration.entry, ...(migration.args ?? [])].join(' ')
+
+/** The names of the tables and their like that statements have missed. */
+export const missingNames = ({ failedStatements }: Observed): readonly string[] => [
+  ...new Set(
+    failedStatements.flatMap(({ fields }) =>
+      fields.get('C') === '42P01' || fields.get('C') === '3F000' || fields.get('C') === '42703'
+        ? (/(\w+)"?(?: of relation .*)? does not exist/.exec(fields.get('M') ?? '')?.[1] ?? [])
+        : [],
+    ),
+  ),
+]
+
+export class TablesLearner implements Learner {
+  private readonly service: FoundService
+  private readonly candidates: readonly FoundMigrations[]
+  private readonly tried = new Set<string>()
+  private readonly failures: string[] = []
+
+  constructor(service: FoundService, candidates: readonly FoundMigrations[]) {
+    this.service = service
+    this.candidates = candidates
+  }
+
+  /** Those of another package count only once a statement misses what they create. */
+  get likeliest(): FoundMigrations | undefined {
+    const { service, candidates } = this
+    const [first] = candidates
+    const isNear = first?.files.some(file => isBelow(service.folder, file)) === true || candidates.length === 1
+    // To synchronize, the service must be able to start.
+    return isNear && !synchronizes(first?.migrations[0]) && !createsItsTables(service) ? first : undefined
+  }
+
+  first(): DraftPostgres {
+    return { migrations: this.likeliest?.migrations ?? [], extensions: extensionsOf(this.service) }
+  }
+
+  propose(draft: Draft, observed: Observed): Proposal | undefined {
+    const { postgres } = draft
+    if (postgres === undefined) {
+      const connects = observed.connections.some(connection => protocolOf(connection) === 'postgres')
+      return connects ? { draft: { ...draft, postgres: this.first() }, because: 'with PostgreSQL' } : undefined
+    }
+    const { migrations, extensions } = postgres
+    this.tried.add(JSON.stringify(migrations))
+    const codes = observed.failedStatements.map(({ fields }) => fields.get('C') ?? '')
+    const refusal = observed.refusal === undefined ? '' : wordsOf(observed)
+    const errors = [refusal, ...observed.failedStatements.map(({ fields }) => fields.get('M'))].join('\n')
+    const withMigrations = (all: readonly DraftMigration[], isGuess: boolean): Proposal | undefined => {
+      if (this.tried.has(JSON.stringify(all))) return undefined
+      this.tried.add(JSON.stringify(all))
+      const because = all.length === 0 ? 'without migrations' : `with tables from ${all.map(migrationText).join(', ')}`
+      return { draft: { ...draft, postgres: { ...postgres, migrations: all } }, because, isGuess }
+    }
+
+    const wanted = /extension "([\w-]+)" is not available/.exec(errors)?.[1] ?? ''
+    if (EXTENSIONS.includes(wanted) && !extensions.includes(wanted))
+      return {
+        draft: { ...draft, postgres: { ...postgres, extensions: [...extensions, wanted] } },
+        because: `with ${wanted}`,
+      }
+    const [, kind, name] = PREREQUISITE.exec(errors) ?? []
+    const extension = FUNCTIONS.find(([pattern]) => pattern.test(errors))?.[1]
+    const statement = extension ? `create extension if not exists "${extension}"` : kind && `create ${kind} "${name}"`
+    if (statement && !migrations.includes(statement)) {
+      const proposal = withMigrations([statement, ...migrations], false)
+      if (proposal !== undefined) return proposal
+    }
+
+    if (/migration|PostgreSQL refused|files with SQL/.test(observed.refusal?.message ?? '')) {
+      this.failures.push(
+        `${observed.refusal!.message}${observed.refusal!.hint?.startsWith('it wrote') ? `; ${observed.refusal!.hint}` : ''}`,
+      )
+      const missed = /relation "(?:\w+\.)?(\w+)" does not exist/.exec(refusal)?.[1]
+      const before = this.creating(missed === undefined ? [] : [missed]).filter(
+        one => !one.some(part => migrations.includes(part)),
+      )
+      const others = this.candidates
+        .slice(0, 2)
+        .flatMap(one => (synchronizes(one.migrations[0]) ? [] : [one.migrations]))
+      const choices = [...before.slice(0, 1).map(one => [...one, ...migrations]), ...others]
+      for (const choice of this.failures.length > MAX_CANDIDATES ? [] : choices) {
+        const proposal = withMigrations(choice, false)
+        if (proposal !== undefined) return proposal
+      }
+      return migrations.length === 0
+        ? undefined
+        : { draft: { ...draft, postgres: { ...postgres, migrations: [] } }, because: 'without migrations' }
+    }
+    if (codes.some(code => EXISTING.test(code)) && observed.isStuck) return withMigrations([], true)
+    if (!codes.some(code => MISSING.test(code))) return undefined
+    for (const candidate of this.creating(missingNames(observed))) {
+      const added = candidate.filter(one => !migrations.includes(one))
+      const proposal = withMigrations([...migrations, ...added], true) ?? withMigrations(candidate, true)
+      if (proposal !== undefined) return proposal
+    }
+    return undefined
+  }
+
+  tell(draft: Draft, observed: Observed) {
+    const names = observed.failedStatements.some(({ fields }) => fields.get('C') === '42P01')
+      ? missingNames(observed)
+      : []
+    if (draft.postgres === undefined || names.length === 0) return {}
+    const { sources, folder } = this.service
+    const near = sources.project.files.filter(file => isBelow(folder, file))
+    const prisma = near.find(file => file.endsWith('schema.prisma'))
+    const command = prisma
+      ? `npx prisma migrate diff --from-empty --to-schema ${prisma.slice(folder.length).replace(/^\//, '')} --script > schema.sql`
+      : near.some(file => /drizzle\.config\.\w+$/.test(file))
+        ? 'npx drizzle-kit export > schema.sql'
+        : 'pg_dump --schema-only --no-owner > schema.sql'
+    return {
+      lacks: [
+        `PostgreSQL lacks ${names.join(', ')}. Write the tables to a file (${command}), and name it:`,
+        "  postgres: { migrations: './schema.sql' },",
+        ...this.failures.slice(0, 1).map(failure => `  (${failure})`),
+      ],
+    }
+  }
+
+  /** The candidates that name one of these. A command's files may not all be known. */
+  private creating(names: readonly string[]): readonly (readonly DraftMigration[])[] {
+    if (names.length === 0) return []
+    const named = new RegExp(`\\b(?:${names.join('|')})\\b`, 'i')
+    const has = ({ files }: FoundMigrations): boolean => named.test(textOf(this.service, files))
+    const commands = this.candidates.filter(one => typeof one.migrations[0] !== 'string' && !has(one))
+    return [...this.candidates.filter(has), ...commands].slice(0, MAX_CANDIDATES).map(({ migrations }) => migrations)
+  }
+}

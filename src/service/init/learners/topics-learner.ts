@@ -1,0 +1,101 @@
+/** Learns the topics of a service from its requests to the brokers. */
+import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
+import { DEAD_LETTERS } from '../progress.ts'
+import { type FoundService, ownFiles, textOf } from '../survey.ts'
+import { NO_TOPIC } from '../try-draft.ts'
+
+/** Kafka's rule for names. */
+const TOPIC = /^[\w.-]{1,249}$/
+const LITERAL = /['"`]([\w.-]{3,})['"`]/g
+const SUBSCRIBED =
+  /(?:subscribe|consume)\(\s*\{[^}]*?\btopics?:\s*(\[[^\]]*\]|['"][^'"]+['"])|@(?:Event|Message)Pattern\(\s*(['"][^'"]+['"])/g
+const PATTERN =
+  /(?:\btopics?\w*\s*[:=]\s*\[?|Pattern\()\s*(?:\/((?:\\.|[^/\n*])(?:\\.|[^/\n])*)\/|new RegExp\(['"]([^'"]+)['"])/gi
+
+const literalsIn = (text: string): readonly string[] => [...text.matchAll(LITERAL)].map(([, name]) => name!)
+
+/** Those that stand in the calls of a client: all that is known without a try. */
+export const subscribedTopics = (service: FoundService): readonly string[] => [
+  ...new Set([...textOf(service, service.files).matchAll(SUBSCRIBED)].flatMap(([, a, b]) => literalsIn(a ?? b!))),
+]
+
+export class TopicsLearner implements Learner {
+  private readonly service: FoundService
+  /** Each is proposed once: another learner may take it out. */
+  private readonly fed = new Set<string>()
+
+  constructor(service: FoundService) {
+    this.service = service
+  }
+
+  propose(draft: Draft, { topics, refusal }: Observed): Proposal | undefined {
+    if (refusal !== undefined) return undefined
+    const isTopic = (topic: string): boolean => TOPIC.test(topic) && topic !== NO_TOPIC && !topic.startsWith('__')
+    // NestJS reads the responses to its own requests from `.reply` topics: they are no input of the service.
+    const reads = [...topics.reads].filter(topic => isTopic(topic) && !topic.endsWith('.reply'))
+    const added = reads.filter(topic => !this.fed.has(topic))
+    for (const topic of added) this.fed.add(topic)
+    const feeds = [...draft.feeds, ...added.map(topic => ({ topic, fields: {} }))]
+    // A client that creates no topics gets no further while they do not exist, nor does a pattern match any.
+    const awaited = reads.length === 0 && topics.lookedUp.size + topics.groups.size > 0 ? [...topics.lookedUp] : []
+    const matching = this.fed.size === 0 || added.length > 0 ? this.matching(draft) : []
+    const known = reads.length === 0 ? draft.writes : draft.writes.filter(topic => !added.includes(topic))
+    const letters = added.length > 0 ? this.deadLetters(draft, reads, topics.lookedUp) : []
+    const missing = [...topics.lookedUp].filter(topic => !topics.reads.has(topic) && topic.endsWith('.reply'))
+    const unread = [...awaited, ...matching, ...letters, ...missing].filter(topic => !this.fed.has(topic))
+    const writes = [...new Set([...known, ...topics.writes, ...unread])].filter(isTopic)
+    const news = [...added, ...writes.filter(topic => !draft.writes.includes(topic))]
+    return news.length === 0
+      ? undefined
+      : { draft: { ...draft, feeds, writes }, because: `with topic ${[...new Set(news)].join(', ')}` }
+  }
+
+  /** For each subscription by pattern, the names of the project that match it, or one that is made from it. */
+  private matching({ env }: Draft): readonly string[] {
+    const source = textOf(this.service, this.service.files)
+    return [...source.matchAll(PATTERN)].flatMap(([, literal, text]) => {
+      const written = literal ?? text!.replaceAll('\\\\', '\\')
+      const pattern = patternOf(written)
+      const made = written
+        .replace(/^\^|\$$/g, '')
+        .replace(/\((?:\?:)?([^|)]*)[^)]*\)\??/g, '$1')
+        .replace(/\\d[+*]?|\[0-9\][+*]?/g, '1')
+        .replace(/(?:(?<!\\)\.|\\w|\[[^\]]*\])[+*]/g, 'trial')
+        .replaceAll('\\', '')
+        .replace(/[._-]$/, '$&trial')
+      const named = [...literalsIn(source), ...Object.values(env)].filter(
+        name => /\w[._-]\w/.test(name) && pattern?.test(name),
+      )
+      return named.length > 0 && !pattern!.test('a.b')
+        ? [...new Set(named)].slice(0, 3)
+        : pattern?.test(made)
+          ? [made]
+          : []
+    })
+  }
+
+  /** Only faults may lead there. A record in a topic that the trial does not read would seem lost. */
+  private deadLetters({ env }: Draft, reads: readonly string[], lookedUp: ReadonlySet<string>): readonly string[] {
+    const source = textOf(this.service, ownFiles(this.service))
+    const suffixes = [...source.matchAll(/(?:\}|\+\s*['"])([._-][\w.-]+)['"`]/g)].map(([, suffix]) => suffix!)
+    const named = [...source.matchAll(/(?:topic|dlq|dlt|dead)\w*['"]?\s*(?:[:=]|\|\||\?\?)\s*['"]([\w.-]+)['"]/gi)].map(
+      ([, name]) => name!,
+    )
+    const values = Object.entries(env).flatMap(([name, value]) => (/TOPIC|DL[QT]$/.test(name) ? value : []))
+    return [
+      ...[...named, ...values, ...lookedUp].filter(name => DEAD_LETTERS.test(name) && /^[a-z\d]/i.test(name)),
+      ...suffixes
+        .filter(suffix => DEAD_LETTERS.test(suffix))
+        .flatMap(suffix => reads.filter(topic => !DEAD_LETTERS.test(topic)).map(topic => topic + suffix)),
+    ]
+  }
+}
+
+function patternOf(text: string): RegExp | undefined {
+  try {
+    return new RegExp(text)
+  } catch {
+    // It only looked like one.
+    return undefined
+  }
+}

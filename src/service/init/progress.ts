@@ -1,0 +1,51 @@
+/** How far a service got in a try, and what stopped it. */
+import { stripVTControlCharacters } from 'node:util'
+import type { Draft, Observed } from './draft.ts'
+
+export const DEAD_LETTERS = /dlq|dlt|dead[-_. ]?letter/i
+
+/** Topics all of whose records had a side effect. A dead letter shows that a record did not fit. */
+export function workingTopics({ records }: Observed): readonly string[] {
+  const failed = records.filter(({ sideEffects }) => sideEffects.every(({ place }) => DEAD_LETTERS.test(place)))
+  return [...new Set(records.map(({ topic }) => topic))].filter(topic => !failed.some(one => one.topic === topic))
+}
+
+/** Larger is further. */
+export function progressOf(observed: Observed): number {
+  const { refusal, connections, topics, records, ends } = observed
+  const steps = [
+    refusal === undefined,
+    connections.length > 0,
+    ends.length === 0,
+    topics.lookedUp.size > 0,
+    topics.groups.size > 0,
+  ]
+  const places = new Set(records.flatMap(({ sideEffects }) => sideEffects.map(({ place }) => place)))
+  return (
+    steps.filter(Boolean).length +
+    (topics.reads.size > 0 ? 4 : 0) +
+    (records.length > 0 ? 8 : 0) +
+    (workingTopics(observed).length > 0 ? places.size : 0) +
+    100 * workingTopics(observed).length
+  )
+}
+
+/** It runs and reads: what is left is a matter of its records. */
+export const isReading = ({ records }: Observed): boolean => records.length > 0
+
+/** Each topic that is checked has side effects. */
+export const works = (draft: Draft, observed: Observed): boolean =>
+  workingTopics(observed).length > 0 &&
+  draft.feeds.every(({ topic, fields }) => 'checked' in fields || workingTopics(observed).includes(topic))
+
+/** All that the service and the harness have said, without the calls of stacks. */
+export function wordsOf({ refusal, log, ends }: Observed): string {
+  const all = [...log, ...ends, ...(refusal === undefined ? [] : [refusal.message, refusal.hint ?? ''])]
+  return stripVTControlCharacters([...new Set(all)].join('\n'))
+    .replaceAll('\\n', '\n')
+    .replace(/^\s+at .*\n?/gm, '')
+}
+
+/** Differs if a try has failed in another way. */
+export const failureOf = ({ refusal, ends, failedStatements }: Observed): string =>
+  [refusal?.message, ends[0], failedStatements[0]?.fields.get('M')].join().replace(/\d+/g, '')

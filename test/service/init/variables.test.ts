@@ -1,0 +1,74 @@
+/** Tests which environment variables `trial init` sets at first, and which after a service has complained. */
+import { describe, expect, it } from 'vitest'
+import { surmiseService } from '../../../src/service/init/learn-service.ts'
+import { VariablesLearner } from '../../../src/service/init/learners/variables-learner.ts'
+import { Variables } from '../../../src/service/init/variables.ts'
+import { type Files, observed, serviceOf } from './projects.ts'
+
+const serviceWith = (code: string, files: Files = {}) =>
+  serviceOf({ 'index.ts': `import 'kafkajs'; consumer.subscribe({ topic: 'a' })\n${code}`, ...files })
+
+describe('at first', () => {
+  it.for<readonly [string, Files, Files?]>([
+    ["f(process.env.KAFKA_BROKERS!.split(','))", { KAFKA_BROKERS: '{kafka}' }],
+    ["f({ brokers: [process.env.KAFKA_URL || 'localhost:9092'] })", { KAFKA_URL: 'broker-1:9092' }],
+    ['f(`${process.env.KAFKA_HOST}:${process.env.KAFKA_PORT}`)', { KAFKA_HOST: 'broker-1', KAFKA_PORT: '9092' }],
+    ["import 'pg'; f(process.env.DB_HOST, config.get('DB_PORT'))", { DB_HOST: 'postgres', DB_PORT: '5432' }],
+    [
+      "f(process.env.CERTIFICATE_TOPIC ?? '', process.env.OUT_TOPIC ?? 'out')",
+      { CERTIFICATE_TOPIC: 'certificate-topic' },
+    ],
+    [
+      'f(process.env.KAFKA_SSL, process.env.SIZE)',
+      { NODE_ENV: 'development' },
+      { '.env.example': 'NODE_ENV=development\nKAFKA_SSL=true' },
+    ],
+    [
+      'import(`./${mode}.config`)',
+      { REGION: 'eu' },
+      { 'a.config.ts': 'process.env.REGION', 'compose.yml': '      - "REGION=${REGION:-eu}"' },
+    ],
+  ])('%s gets %j', ([code, env, files]) => {
+    expect(surmiseService(serviceWith(code, files)).draft.env).toEqual(env)
+  })
+})
+
+describe('after a complaint', () => {
+  function next(log: string, env: Files = {}) {
+    const service = serviceWith('validate({ LOG_MODE: a, BATCH_LENGTH: b, MAIL_URL: c, SPARE_URL: d })')
+    const learner = new VariablesLearner(service, new Variables(service.sources.project, ''), [])
+    const variables = new Map(['LOG_MODE', 'BATCH_LENGTH', 'MAIL_URL', 'SPARE_URL'].map(name => [name, name in env]))
+    return learner.propose({ ...surmiseService(service).draft, env }, observed({ log: [log], variables }))?.draft.env
+  }
+  const zod = (...issues: readonly object[]): string => `ZodError: ${JSON.stringify(issues, undefined, 2)}`
+
+  it.for<readonly [string, string, Files, Files?]>([
+    ['envalid', ' Missing environment variables:\n    MAIL_URL: undefined', { MAIL_URL: 'http://mail-url.test' }],
+    [
+      'joi',
+      'Config validation error: "MAIL_URL" is required. "LOG_MODE" must be one of [plain, rich]',
+      { MAIL_URL: 'http://mail-url.test', LOG_MODE: 'plain' },
+    ],
+    [
+      'zod',
+      zod(
+        { expected: 'number', path: ['BATCH_LENGTH'], message: 'Invalid input' },
+        { code: 'invalid_value', values: ['plain', 'rich'], path: ['LOG_MODE'], message: 'Invalid option' },
+      ),
+      { BATCH_LENGTH: '1000', LOG_MODE: 'plain' },
+      { BATCH_LENGTH: 'trial', LOG_MODE: 'trial' },
+    ],
+    [
+      'class-validator',
+      ' - property BATCH_LENGTH has failed the following constraints: isInt',
+      { BATCH_LENGTH: '1000' },
+      { BATCH_LENGTH: 'trial' },
+    ],
+  ])('of %s, the variables that it names get values', ([, log, env, before]) => {
+    expect(next(log, before)).toEqual(env)
+  })
+
+  it('about something else, none gets one', () => {
+    expect(next('Error: the disk is full')).toBe(undefined)
+  })
+})
