@@ -2,7 +2,7 @@
 import { TrialError } from '../../base/trial-error.ts'
 import { shownValue } from '../../base/shown-value.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
-import { portOf } from '../registry/addresses.ts'
+import { plainName, portOf } from '../registry/addresses.ts'
 import type { OutsideAnswer, OutsideCall } from '../runtime.ts'
 import type { HttpCall, HttpResponse, ResponseDefinition } from './definition.ts'
 import { bytesOf } from './fed-records.ts'
@@ -22,7 +22,7 @@ export class Responses {
         pattern,
         response,
         method,
-        host: new RegExp(`^${wildcards(host)}$`, 'i'),
+        host: new RegExp(`^${wildcards(plainName(host))}$`, 'i'),
         port: port === undefined ? undefined : Number(port),
         path: new RegExp(`^${wildcards(path.replace(/\/$/, ''))}(?:/|$)`),
       }
@@ -31,7 +31,7 @@ export class Responses {
 
   /** True if a pattern names this port, which then leads outside even on `localhost`. */
   namesAddress(host: string, port: number): boolean {
-    return this.rules.some(rule => rule.port === port && rule.host.test(host))
+    return this.rules.some(rule => rule.port === port && rule.host.test(plainName(host)))
   }
 
   /** @returns undefined if no pattern matches @throws TrialError('config') when the user's function fails */
@@ -40,7 +40,7 @@ export class Responses {
       one =>
         (one.method ?? method) === method &&
         (one.port ?? portOf(url)) === portOf(url) &&
-        one.host.test(url.hostname) &&
+        one.host.test(plainName(url.hostname)) &&
         one.path.test(url.pathname),
     )
     if (rule === undefined) return undefined

@@ -23,7 +23,7 @@ export function hasRegistry(definition: ServiceDefinition): boolean {
 export const portOf = ({ port, protocol }: URL): number => Number(port || (protocol === 'https:' ? 443 : 80))
 
 /** Clients may have resolved the name before they connect. */
-const plainName = (host: string): string => host.replace(/^(?:127\.0\.0\.1|\[?::1\]?|0\.0\.0\.0)$/, 'localhost')
+export const plainName = (host: string): string => host.replace(/^(?:127\.0\.0\.1|\[?::1\]?|0\.0\.0\.0)$/, 'localhost')
 
 /** A program of the trial keeps its name, also at the port of the registry. */
 export function registryAddresses(definition: ServiceDefinition): (host: string, port: number) => boolean {
