@@ -73,7 +73,13 @@ describe('a seeded row', () => {
 
   it('does not count where a decoy has changed, too', () => {
     const decoy = { ...OPEN, id: ID + 1 }
-    const changed = effects([OPEN, decoy], [{ ...OPEN, paid: 0, state: 'done' }, { ...decoy, paid: 0 }])
+    const changed = effects(
+      [OPEN, decoy],
+      [
+        { ...OPEN, paid: 0, state: 'done' },
+        { ...decoy, paid: 0 },
+      ],
+    )
     expect(withoutDecoyPlaces(changed, new Set([ID + 1])).map(({ place }) => place)).toEqual(['table t.state=done'])
   })
 
@@ -81,7 +87,11 @@ describe('a seeded row', () => {
     const steps = (...changes: object[]): Increment[] => {
       const found: Increment[] = []
       const before = changes.map((_, at) => ({ ...OPEN, id: ID + at }))
-      effects(before, before.map((row, at) => ({ ...row, ...changes[at] })), found)
+      effects(
+        before,
+        before.map((row, at) => ({ ...row, ...changes[at] })),
+        found,
+      )
       return found
     }
     const calm = steps({ paid: 8, log: '{a,b}' }, { paid: 7 })

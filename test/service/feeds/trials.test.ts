@@ -37,7 +37,11 @@ function trialOf({ feed, ...rest }: Case, env: Record<string, string> = {}, cras
     faults: crashes ? [{ id: 0, when: { at: 4_000_000 }, action: crash }] : [],
     timing: { ...base.timing, chaosUs: 5_000_000 },
   }
-  return { plan, slow: 1_000_000 + first.id, run: (trace?: ColumnarTrace) => runTrial(plan, workload, trace && { trace }) }
+  return {
+    plan,
+    slow: 1_000_000 + first.id,
+    run: (trace?: ColumnarTrace) => runTrial(plan, workload, trace && { trace }),
+  }
 }
 
 async function placesOf(...given: Parameters<typeof trialOf>) {

@@ -19,7 +19,8 @@ const WORKS = {
       const response = await fetch(`http://localhost:7000/rates/${key}`)
       const { path } = await response.json()
       const query = encodeURIComponent(`"${headers.id}"`)
-      if (value === null && response.status === 201) await fetch(`http://pay.test/${path}?q=${query}`, { method: 'PUT' })
+      if (value === null && response.status === 201)
+        await fetch(`http://pay.test/${path}?q=${query}`, { method: 'PUT' })
     },
   async registry() {
     const { SchemaRegistry } = require('@kafkajs/confluent-schema-registry')
