@@ -47,7 +47,7 @@ export class SqliteStart {
   }
 
   /** Called before the program of a process runs. @throws TrialError('config') when a seed fails */
-  provide(process: ServiceProcess, disk: object, outside: Outside = new Map()): void {
+  provide(process: ServiceProcess, disk: object, outside: Outside): void {
     if (this.disks.has(disk)) return
     this.disks.add(disk)
     const storage = this.put(process, this.files)

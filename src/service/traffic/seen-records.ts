@@ -3,7 +3,6 @@
  * final log no longer shows this.
  */
 import type { Breach, RecordPlace } from '../../../checkers/contract.ts'
-import { decodeUtf8 } from '../../base/utf8.ts'
 import {
   baseOffsetOf,
   batchPositions,
@@ -14,7 +13,7 @@ import {
 import { DecodeError } from '../../protocol/wire.ts'
 import { breachAt } from '../../../workloads/user/scripts/cause-of-finding.ts'
 import type { FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
-import { idsIn } from '../traces.ts'
+import { idsIn, possibleIdsOf } from '../traces.ts'
 
 /** By id its places, each under its name. */
 type Places = Map<number, Map<string, RecordPlace>>
@@ -79,10 +78,9 @@ function placesIn(log: FinishedTrial['log'], id: number): readonly RecordPlace[]
   )
 }
 
-function add(places: Places, { key, value, headers }: LogRecord, partition: string, offset: number): readonly number[] {
-  const texts = [key, value, ...headers.map(header => header.value)].map(bytes => (bytes ? decodeUtf8(bytes) : ''))
+function add(places: Places, record: LogRecord, partition: string, offset: number): readonly number[] {
   const place = { key: partition, offset }
-  const ids = [...idsIn(texts.join(' '))]
+  const ids = [...possibleIdsOf(record)]
   for (const id of ids) places.set(id, (places.get(id) ?? new Map()).set(nameOf(place), place))
   return ids
 }

@@ -15,6 +15,9 @@ import { routeOf } from '../routes.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { type Expectations, ServiceTraffic } from '../traffic/service-traffic.ts'
 import { POSTGRES_PORT } from '../databases/postgres/server.ts'
+import { POSTGRES_SEEDS } from '../databases/postgres-host.ts'
+import { TRIAL_FEEDS, type TrialFeeds } from '../feeds/trial-feeds.ts'
+import type { Subscriber } from '../../wire/tap/tap.ts'
 import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
 import type { SqliteStart } from '../databases/sqlite-start.ts'
 import { idsIn, traceOfCall, TRACES } from '../traces.ts'
@@ -38,11 +41,25 @@ export interface ServiceProgram extends StartOptions {
   readonly expected: Expectations
 }
 
+/** A service may create its tables when it starts. Their seeded rows are then inserted before it gets a record. */
+const seeding = ({ outside }: ClientContext, surroundings: TrialFeeds): Subscriber<undefined> => ({
+  read({ onResponse }) {
+    const seeds = POSTGRES_SEEDS.in(outside)
+    if (seeds === undefined || seeds.rows !== undefined) return
+    onResponse(({ fetched }) => {
+      if (seeds.wasLate || !fetched.some(({ data }) => (data.records?.length ?? 0) > 0)) return
+      surroundings.guarded(() => seeds.insert(true))
+      seeds.wasLate = seeds.rows === undefined
+    })
+  },
+})
+
 export function* runService(runtime: ServiceRuntime, context: ClientContext, program: ServiceProgram): Task<void> {
   const { env, edge, spec, stop, settleUs, outside, logEnds, isBusy } = context
   const traffic = ServiceTraffic.of(outside, logEnds, () => env.now(), program.expected)
   const activity = SERVICE_ACTIVITY.of(outside)
   activity.starts(env.node, program.name, env.now())
+  const surroundings = TRIAL_FEEDS.in(outside)!
   const observed = observeService(runtime, context, program.root)
   const brokers = spec.config.bootstrapServers ?? []
   const process = runtime.start(
@@ -53,10 +70,16 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
       trial: outside,
       touched: drained => edge.touched(drained),
       hold: work => edge.hold(work),
-      route: (name, port) => routeOf(name, port, { node: env.node, programs: program.hosts, brokers }),
+      route: (name, port) =>
+        surroundings.serves(name, port)
+          ? undefined
+          : routeOf(name, port, { node: env.node, programs: program.hosts, brokers }),
       followBroker: (host, port) =>
         port === BROKER_PORT && brokers.includes(host)
-          ? observed.follow(host, traffic.follow(program.name, env, host))
+          ? observed.follow(
+              host,
+              traffic.follow(program.name, env, host).subscribe(undefined, seeding(context, surroundings)),
+            )
           : undefined,
       followBytes(address) {
         const tap = observed.followBytes(address)
@@ -70,6 +93,8 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
         observed.wrote(line)
       },
       called(call) {
+        const { response, isOfRegistry } = surroundings.respond(call)
+        if (isOfRegistry) return response
         traffic.works()
         observed.called(call)
         if (!READS.has(call.method.toUpperCase())) {
@@ -77,12 +102,12 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
           TRACES.of(outside).push(trace)
           traffic.lateWork?.left(trace.place, idsIn(trace.text))
         }
-        return undefined
+        return response
       },
     },
     program,
   )
-  program.sqlite?.provide(process, env.disk)
+  program.sqlite?.provide(process, env.disk, outside)
   yield* SERVICE_PROBE.in(outside)?.run({ env, outside, enter: process.enter }) ?? []
   yield* stop.wait()
   while (program.feeders.some(isBusy) || !traffic.isDone(program.reads, settleUs, activity.isRecovering(env.now())))

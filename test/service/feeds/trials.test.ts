@@ -38,7 +38,6 @@ function trialOf({ feed, ...rest }: Case, env: Record<string, string> = {}, cras
     timing: { ...base.timing, chaosUs: 5_000_000 },
   }
   return {
-    plan,
     slow: 1_000_000 + first.id,
     run: (trace?: ColumnarTrace) => runTrial(plan, workload, trace && { trace }),
   }
@@ -117,10 +116,11 @@ describe.each([
 
 describe('a service with a schema registry', LONG, () => {
   it('has the same digest with a trace, which shows its records decoded', async () => {
-    const { run, plan, slow } = trialOf(AVRO, { REGISTRY: 'http://localhost:8081' }, false)
+    const { run, slow } = trialOf(AVRO, { REGISTRY: 'http://localhost:8081' }, false)
     const trace = new ColumnarTrace()
-    expect((await run(trace)).digest).toBe((await run()).digest)
-    const { partitions, events } = buildTimeline(trace, { servers: [], faults: plan.faults })
+    const { digests } = await run(trace)
+    expect((await run()).digests).toEqual(digests)
+    const { partitions, events } = buildTimeline(trace, { servers: [], faults: [] })
     expect(partitions['trips-0']!.records[0]).toBe(`slow: {"tripId":${slow},"from":{"city":"Oslo"},"note":null}`)
     expect(partitions['fares-0']!.records[0]).toBe(`{"trip":${slow},"city":"Oslo"}`)
     expect(events.filter(({ text }) => text.includes(`${slow}`) && text.includes('Oslo'))).toHaveLength(1)
@@ -134,7 +134,7 @@ describe('a service with a schema registry', LONG, () => {
     expect((await run()).verdict).toBe('valid')
   })
 
-  const check: ServiceDefinition['check'] = ({ log }) =>
+  const check: NonNullable<ServiceDefinition['check']> = ({ log }) =>
     log['fares-0']?.filter(({ value }) => JSON.parse(value!).trip > 1e6).length === 3
       ? []
       : [{ anomaly: 'not-decoded', title: '' }]
