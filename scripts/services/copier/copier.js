@@ -31,6 +31,9 @@ async function main() {
   await consumer.run({ autoCommit: false, eachMessage: copy })
 }
 
+// kafkajs stops for good when a commit is refused because the member has lost its session.
+consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1))
+
 process.on('SIGTERM', async () => {
   await consumer.disconnect()
   await producer.disconnect()

@@ -10,10 +10,12 @@ import { drawOne, rootOf } from '../seed-random.ts'
 /** Percentage of the plans with faults. */
 const FIRST_DEPLOYMENTS = 15
 
+export const isFirstDeployment = (seed: string): boolean =>
+  drawOne(fc.integer({ min: 0, max: 99 }), rootOf(`${seed}/deployment`).random) < FIRST_DEPLOYMENTS
+
 export function withDeployment(plan: Plan, { seed, draft: { services = [] } }: PlanBasis): Plan {
   const isCalm = plan.faults.length === 0
-  const share = drawOne(fc.integer({ min: 0, max: 99 }), rootOf(`${seed}/deployment`).random)
-  const deployment = !isCalm && share < FIRST_DEPLOYMENTS ? 'first' : 'running'
+  const deployment = !isCalm && isFirstDeployment(seed) ? 'first' : 'running'
   return {
     ...plan,
     operations: plan.operations.map(operation =>

@@ -25,6 +25,7 @@ import {
   writeOrCommit,
 } from '../scenarios/services.ts'
 import { drawOne } from '../seed-random.ts'
+import { isFirstDeployment } from './deployment.ts'
 
 /** Numbers of aimed chains, and of faults beside them. */
 const COUNTS: { readonly [R in FaultRate]: { readonly aimed: number; readonly beside: readonly number[] } } = {
@@ -48,7 +49,7 @@ export interface TypicalFaults {
   readonly longerUs: Micros
 }
 
-export function drawTypicalFaults({ options, shape, draft }: PlanBasis, random: Random): TypicalFaults {
+export function drawTypicalFaults({ seed, options, shape, draft }: PlanBasis, random: Random): TypicalFaults {
   const fed = new Set(draft.operations.flatMap(operation => (operation.f === 'send' ? [operation.topic] : [])))
   const bounds: ServiceBounds = {
     families: options.families,
@@ -81,10 +82,12 @@ export function drawTypicalFaults({ options, shape, draft }: PlanBasis, random: 
 
   const counts = COUNTS[options.faultRate]
   const aimed = Array.from({ length: counts.aimed }, () => allowed(chainsAtWork(bounds, draft.written ?? []))).flat()
+  const isFirst = isFirstDeployment(seed)
+  if (isFirst) aimed.push(...allowed(fc.tuple(killedBeforeFirstCommit())))
   const count = Math.max(drawOne(fc.constantFrom(...counts.beside), random), aimed.length === 0 ? 1 : 0)
   const beside = Array.from({ length: count }, () => allowed(fc.tuple(operationalFault(bounds, [...fed])))).flat()
   const faults = numberChains([...aimed, ...beside], 0).map(fault => drawOne(withPowerLoss(fault, bounds), random))
-  const isLong = drawOne(fc.boolean(), random) && !bounds.isChaosFixed
+  const isLong = (drawOne(fc.boolean(), random) || isFirst) && !bounds.isChaosFixed
   return { faults, beside: faults.slice(aimed.flat().length), longerUs: isLong ? BEYOND_SESSION_US : 0 }
 }
 
@@ -96,7 +99,7 @@ function chainsAtWork(bounds: ServiceBounds, written: readonly string[]): Arbitr
   ]
   return fc.oneof(
     { weight: 8, arbitrary: aimedChains(bounds) },
-    ...(stores.length === 0 ? [] : [{ weight: 3, arbitrary: fc.tuple(killedBehindSlowWrite(fc.oneof(...stores))) }]),
+    ...(stores.length === 0 ? [] : [{ weight: 4, arbitrary: fc.tuple(killedBehindSlowWrite(fc.oneof(...stores))) }]),
     ...(database === undefined ? [] : [{ weight: 2, arbitrary: fc.tuple(databaseOutage(database)) }]),
     { weight: 1, arbitrary: fc.tuple(killedAtAnyTime(bounds)) },
   )
@@ -111,7 +114,7 @@ function killedBehindSlowWrite(store: Arbitrary<Target>): Arbitrary<Chain> {
       to: store,
       first: fc.integer({ min: 1, max: 3 }),
       heldUs: micros(1_000, 3_000),
-      second: fc.integer({ min: 1, max: 3 }),
+      second: fc.integer({ min: 2, max: 5 }),
       after: micros(5, 30),
       durationUs: micros(1, 500),
     })
@@ -121,6 +124,16 @@ function killedBehindSlowWrite(store: Arbitrary<Target>): Arbitrary<Chain> {
         when: { on: COMMIT, nth: second, after, since: 0, onStruck: true },
         action: { kind: 'crash', machine: true, target: SENDER, durationUs },
       },
+    ])
+}
+
+/** The group has no offset to come back to. */
+function killedBeforeFirstCommit(): Arbitrary<Chain> {
+  const on: TriggerEvent = { kind: 'client-rebalance', change: 'assigned' }
+  return fc
+    .record({ after: micros(30, 80), durationUs: micros(1, 500) })
+    .map(({ after, durationUs }): Chain => [
+      { when: { on, nth: 1, after }, action: { kind: 'crash', machine: false, target: SENDER, durationUs } },
     ])
 }
 
@@ -172,9 +185,14 @@ function operationalFault(bounds: ServiceBounds, fed: readonly string[]): Arbitr
   )
 }
 
-/** One in four kills is a power loss: nothing that is on its way arrives, and nobody sees a connection close. */
-function withPowerLoss(fault: Fault, { database }: ServiceBounds): Arbitrary<Fault> {
+/**
+ * One in four kills is a power loss: nothing that is on its way arrives, and nobody sees a connection close. Where
+ * services keep data on their machines, three in four are.
+ */
+function withPowerLoss(fault: Fault, { database, hasSqlite }: ServiceBounds): Arbitrary<Fault> {
   const { action } = fault
   if (action.kind !== 'crash' || ('host' in action.target && action.target.host === database)) return fc.constant(fault)
-  return fc.constantFrom(fault, fault, fault, { ...fault, action: { ...action, machine: true } })
+  const powerLoss = { ...fault, action: { ...action, machine: true } }
+  const usual = hasSqlite === true ? powerLoss : fault
+  return fc.constantFrom(fault, usual, usual, powerLoss)
 }
