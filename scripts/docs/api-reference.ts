@@ -52,7 +52,8 @@ function membersOf({ signature, members, file }: Declared, exported: ReadonlySet
 const nameOf = ({ signature }: Member): string => /^\w*/.exec(signature)![0]
 
 function item({ signature, doc }: Member): string {
-  const text = sentences(doc).replace(/\s+/g, ' ')
+  const examples = doc.tags.filter(({ name }) => name === 'example').map(tag => `Example: \`${tag.text}\`.`)
+  const text = [sentences(doc), ...examples].join(' ').replace(/\s+/g, ' ')
   const quoted = signature.includes('`') ? `\`\` ${signature} \`\`` : `\`${signature}\``
   return `- ${quoted}${text === '' ? '' : `<br>${text}`}`
 }
@@ -65,5 +66,6 @@ function sentences({ text, tags }: Doc): string {
   const told = tags
     .filter(({ name }) => name in LABELS)
     .map(tag => `${LABELS[tag.name]} ${tag.text.replace(/\.$/, '').replace(VALUE, '`$&`')}.`)
-  return [text, ...told].join(' ').trim()
+  const parameters = tags.filter(({ name }) => name === 'param').map(tag => `${tag.text.replace(/^\w+/, '`$&`')}.`)
+  return [text, ...parameters, ...told].join(' ').trim()
 }

@@ -119,7 +119,9 @@ function docBefore({ text, comments }: Source, start: number): Doc {
   const comment = comments.findLast(({ end }) => end <= start)
   if (comment === undefined || !comment.value.startsWith('*') || text.slice(comment.end, start).trim() !== '')
     return { text: '', tags: [] }
-  const [first, ...rest] = comment.value.replace(/^ *\* ?/gm, '').split(/(?:^|\s)@(default|example|returns|throws)\b/)
+  const [first, ...rest] = comment.value
+    .replace(/^ *\* ?/gm, '')
+    .split(/(?:^|\s)@(default|example|param|returns|throws)\b/)
   const tags = rest.flatMap((name, index) => (index % 2 === 0 ? [{ name, text: rest[index + 1]!.trim() }] : []))
   return { text: first!.trim(), tags }
 }

@@ -17,10 +17,20 @@ export type PortProtocol = 'kafka' | 'postgres' | 'http'
 export interface ProgramDefinition {
   /** The file that `node` starts, relative to the file of the definition: JavaScript or TypeScript. */
   readonly entry: string
+  /**
+   * Its arguments.
+   * @default []
+   */
   readonly args?: readonly string[]
-  /** Modules that run before the entry, as with `node --require` or `--import` in `cwd`: `dotenv/config`. */
+  /**
+   * Modules that run before the entry, as with `node --require` or `--import` in `cwd`: `dotenv/config`.
+   * @default []
+   */
   readonly preload?: readonly string[]
-  /** The folder in which the process starts; default: that of the file of the definition. */
+  /**
+   * The folder in which the process starts.
+   * @default that of the file of the definition
+   */
   readonly cwd?: string
   /**
    * Environment variables. `{kafka}` stands for the addresses of the brokers, `{postgres}` for the URL of the
@@ -31,11 +41,18 @@ export interface ProgramDefinition {
   /**
    * What the program finds at a port of any host, such as `{ 9097: 'kafka' }`: the brokers, the database, or a host
    * outside. The usual ports of Kafka and PostgreSQL need no entry, and `http` is only needed for `localhost`.
+   * @default {}
    */
   readonly ports?: Readonly<Record<number, PortProtocol>>
-  /** How many processes run, each on a machine of its own; default: 2. */
+  /**
+   * How many processes run, each on a machine of its own.
+   * @default 2
+   */
   readonly instances?: number
-  /** When a process that has ended is started again; default: always, as most supervisors do. */
+  /**
+   * When a process that has ended is started again.
+   * @default 'always'
+   */
   readonly restart?: 'always' | 'on-failure' | 'never'
 }
 
@@ -62,6 +79,7 @@ export const EXTENSIONS: readonly string[] = [
   'uuid-ossp',
 ]
 
+/** The PostgreSQL of a service. */
 export interface PostgresDefinition {
   /**
    * Creates the tables, once for all trials: SQL, or files with SQL or programs for Node, relative to the file of the
@@ -72,6 +90,7 @@ export interface PostgresDefinition {
   readonly extensions?: readonly string[]
 }
 
+/** The SQLite database of a service. */
 export interface SqliteDefinition {
   /** The database that the service opens, relative to the file of the definition. */
   readonly file: string
@@ -79,16 +98,28 @@ export interface SqliteDefinition {
   readonly migrations?: PostgresDefinition['migrations']
 }
 
+/** The argument of `defineService`: the main program, and what surrounds it in a trial. */
 export interface ServiceDefinition extends ProgramDefinition {
+  /** The name for `trial run NAME`, in tokens and in reports. */
   readonly name: string
+  /** One line for `trial list workloads`. */
   readonly describes?: string
-  /** Other programs that run beside it. The name of each is its host name. */
+  /**
+   * Other programs that run beside it. The name of each is its host name.
+   * @default {}
+   */
   readonly services?: Readonly<Record<string, ProgramDefinition>>
   /** Topics that the services read, and that the trial fills. */
   readonly feeds: readonly FedTopicDefinition[]
-  /** Topics that the services write. */
+  /**
+   * Topics that the services write.
+   * @default []
+   */
   readonly writes?: readonly WrittenTopicDefinition[]
-  /** Smallest and largest number of records that the trial sends; default: 20 and 60. */
+  /**
+   * Smallest and largest number of records that the trial sends.
+   * @default [20, 60]
+   */
   readonly records?: readonly [number, number]
   /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`. */
   readonly postgres?: PostgresDefinition | true
@@ -112,13 +143,24 @@ export interface ServiceDefinition extends ProgramDefinition {
    */
   readonly responses?: Readonly<Record<string, ResponseDefinition>>
   /**
-   * Modules that replace others, by the names under which the programs load them. Paths are relative to the file of the
-   * definition.
+   * Stubs: modules that replace others, by the names under which the programs load them. Paths are relative to the file
+   * of the definition.
+   * @default {}
    */
   readonly standIns?: Readonly<Record<string, string>>
-  /** Judges the finished trial. Default: each record has left exactly one row, record or call that carries its id. */
+  /**
+   * Checks the finished trial, as that of `defineWorkload`.
+   * @default each record has its side effects exactly once
+   */
   readonly check?: UserCheck
-  /** See `defineWorkload`. */
+  /**
+   * Guarantees of the cluster that `check` relies on, as for `defineWorkload`.
+   * @default ['read-stays']
+   */
   readonly requires?: readonly GuaranteeId[]
+  /**
+   * Anomalies that are no failure, such as `handled-twice`.
+   * @default []
+   */
   readonly allowed?: readonly string[]
 }

@@ -3,7 +3,12 @@
 /**
  * A valid UUID of version 4 in which the default check recognises the id of a record.
  * @param variant tells several UUIDs of one record apart
- * @example uuidOf(1000042) // 'a1000042-a000-4000-8000-000000000000'
+ * @example
+ * ```ts
+ * import { uuidOf } from 'kafka-trial'
+ *
+ * uuidOf(1000042) // 'a1000042-a000-4000-8000-000000000000'
+ * ```
  */
 export function uuidOf(id: number, variant = 0): string {
   if (
