@@ -89,8 +89,10 @@ class Instrumenter {
         return this.member(node, parent)
       case 'BinaryExpression':
         return this.binary(node)
-      case 'CallExpression':
-      case 'NewExpression':
+      case 'LogicalExpression':
+ return this.wrap(node['right'], 'reached', this.base + node.end)
+case 'CallExpression':
+case 'NewExpression':
         return this.call(node)
       case 'VariableDeclarator':
         return node['id'].type === 'ObjectPattern' ? this.wrap(node['init'], 'read', ...keysOf(node['id'])) : undefined

@@ -224,15 +224,18 @@ export class Search {
       if (isAsGood(other)) short = other
     }
     const everyUnique = [...best.shape].flatMap(([path, field]) =>
-      field.is === 'constant' && outcomeShows(best, field) && isBelow(path, 'value')
+      field.is === 'constant' && (outcomeShows(best, field) || this.wanted.has(path)) && isBelow(path, 'value')
         ? [[path, meeting({ path, isUnique: true }, field, this.options.hints)[0]!] as const]
         : [],
     )
-    const variants = [
+    const unread = [...best.shape].filter(
+([path, field]) => path.endsWith('\tid') && isBelow(path, 'value') && !this.wanted.has(path) && !outcomeShows(best, field))
+const own = this.options.fixed ? best.shape : without(best.shape, unread.map(([path]) => path))
+const variants = [
       changed(short.shape, this.plainTexts(short)),
       short.shape,
       best.shape,
-      ...everyUnique.slice(0, 12).map(change => changed(best.shape, [change])),
+      ...everyUnique.slice(0, 12).map(change => changed(own, [change])),
     ]
     let some: Tried | undefined
     for (const shape of variants) {

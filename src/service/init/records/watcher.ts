@@ -91,7 +91,12 @@ export class Watcher {
     if (this.errors.length === 0) this.coverage.add(place)
   }
 
-  read<T>(value: T, ...names: readonly string[]): T {
+  reached<T>(value: T, place: number): T {
+this.ran(place)
+return value
+}
+
+read<T>(value: T, ...names: readonly string[]): T {
     const isObject = typeof value === 'object'
     for (const path of isObject || this.isMarked(value) ? this.pathsOf(value) : []) {
       for (const name of names) {
