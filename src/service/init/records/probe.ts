@@ -15,7 +15,7 @@ import { LIBRARIES, Libraries, type ProbedRecord, rewriterOf } from './libraries
 import type { Experiment, Outcome } from './outcome.ts'
 import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
 import { type Found, Search, type SearchOptions } from './search.ts'
-import { fieldsOf, type Shape, valueAt } from './shape.ts'
+import { fieldsOf, leafValue, type Shape, valueAt } from './shape.ts'
 import { writtenTable } from './sql.ts'
 import { Tables } from './tables.ts'
 import { Watcher } from './watcher.ts'
@@ -214,11 +214,17 @@ export class Probe implements ServiceProbe {
     if (caught === undefined && logged !== undefined) watcher.complained(log.join('\n'))
     const written = statements.filter(({ sql, rows }) => rows > 0 && writtenTable(sql) !== undefined)
     const { previous } = this
+const sideEffects = this.sideEffectsOf(running)
+// A field that names a topic must be the same in all records.
+const topics = sideEffects.filter(({ place }) => place.startsWith('topic ') && idsIn(place).has(id))
+const names = [...experiment.shape].flatMap(([path, field]) =>
+  field.is === 'text' && topics.some(({ place }) => place.includes(String(leafValue(field, id))))
+   ? { path, options: [/reply/i.test(path) ? 'replies' : field.template.replace(/-?\{id\}/g, '') || '7'] } : [])
     return {
       id,
       isParsed: watcher.isParsed,
       reads: watcher.reads,
-      demands: [...watcher.demands, ...(reader?.demands ?? [])],
+      demands: [...names, ...watcher.demands, ...(reader?.demands ?? [])],
       ideas: watcher.ideas,
       neededRows: reader?.needed ?? [],
       missedRows: reader?.missed ?? [],
@@ -226,7 +232,7 @@ export class Probe implements ServiceProbe {
         ...watcher.coverage,
         ...statements.flatMap(({ sql, error }) => (error === undefined ? sql.replace(/['\d][^]*/, '') : [])),
       ]),
-      sideEffects: this.sideEffectsOf(running),
+      sideEffects: topics.length > 0 ? [] : sideEffects,
       delayMs,
       writes: written.length + this.allSent().length - from.sent,
       error: refused ?? caught ?? fatal ?? (logged && textOf(logged)),
