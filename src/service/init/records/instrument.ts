@@ -90,9 +90,9 @@ class Instrumenter {
       case 'BinaryExpression':
         return this.binary(node)
       case 'LogicalExpression':
- return this.wrap(node['right'], 'reached', this.base + node.end)
-case 'CallExpression':
-case 'NewExpression':
+        return this.wrap(node['right'], 'reached', this.base + node.end)
+      case 'CallExpression':
+      case 'NewExpression':
         return this.call(node)
       case 'VariableDeclarator':
         return node['id'].type === 'ObjectPattern' ? this.wrap(node['init'], 'read', ...keysOf(node['id'])) : undefined

@@ -214,12 +214,14 @@ export class Probe implements ServiceProbe {
     if (caught === undefined && logged !== undefined) watcher.complained(log.join('\n'))
     const written = statements.filter(({ sql, rows }) => rows > 0 && writtenTable(sql) !== undefined)
     const { previous } = this
-const sideEffects = this.sideEffectsOf(running)
-// A field that names a topic must be the same in all records.
-const topics = sideEffects.filter(({ place }) => place.startsWith('topic ') && idsIn(place).has(id))
-const names = [...experiment.shape].flatMap(([path, field]) =>
-  field.is === 'text' && topics.some(({ place }) => place.includes(String(leafValue(field, id))))
-   ? { path, options: [/reply/i.test(path) ? 'replies' : field.template.replace(/-?\{id\}/g, '') || '7'] } : [])
+    const sideEffects = this.sideEffectsOf(running)
+    // A field that names a topic must be the same in all records.
+    const topics = sideEffects.filter(({ place }) => place.startsWith('topic ') && idsIn(place).has(id))
+    const names = [...experiment.shape].flatMap(([path, field]) =>
+      field.is === 'text' && topics.some(({ place }) => place.includes(String(leafValue(field, id))))
+        ? { path, options: [/reply/i.test(path) ? 'replies' : field.template.replace(/-?\{id\}/g, '') || '7'] }
+        : [],
+    )
     return {
       id,
       isParsed: watcher.isParsed,

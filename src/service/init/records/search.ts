@@ -68,6 +68,8 @@ export class Search {
   private readonly tried = new Set<string>()
   /** Fields that the service's code has asked for, or a validator or a database has demanded. */
   private readonly wanted = new Set<Path>()
+  /** Fields whose type or content is known. */
+  private readonly settled = new Set<Path>()
   private experiments = 0
   private limit = MAX_EXPERIMENTS
   private patienceMs = 0
@@ -101,6 +103,7 @@ export class Search {
     this.tried.add(keyOf([...shape]))
     const outcome = yield { shape, patienceMs: this.patienceMs }
     for (const path of outcome.reads) this.wanted.add(path)
+    for (const { path, type, options = [] } of outcome.demands) if (type || options.length > 0) this.settled.add(path)
     this.best ??= { shape, outcome }
     return { shape, outcome }
   }
@@ -176,6 +179,7 @@ export class Search {
       for (const place of other.outcome.coverage) covered.add(place)
       const isBetter = this.score(other) > this.score(best)
       if (isBetter) best = this.best = other
+      if (isNew && idea[0]![1].is === 'constant') this.settled.add(idea[0]![0])
       if (isBetter || (isNew && (!this.works(best) || other.outcome.error === undefined)))
         open.push({ from: other, chosen: [...chosen, idea[0]![0]], ideas: [...this.ideasOf(other)] })
     }
@@ -207,7 +211,7 @@ export class Search {
     for (const path of read) yield [[path, ABSENT]]
     const paths = read.length > 0 ? read : [...shape.keys()].filter(path => isBelow(path, 'value'))
     const leaves = paths
-      .filter(path => fieldsOf(shape, path).length === 0)
+      .filter(path => fieldsOf(shape, path).length === 0 && !this.settled.has(path))
       .map(path => ({ path, forms: otherForms(path, this.options.hints) }))
     for (let index = 0; leaves.some(({ forms }) => index < forms.length); index++)
       for (const { path, forms } of leaves) if (index < forms.length) yield [[path, forms[index]!]]
@@ -229,9 +233,16 @@ export class Search {
         : [],
     )
     const unread = [...best.shape].filter(
-([path, field]) => path.endsWith('\tid') && isBelow(path, 'value') && !this.wanted.has(path) && !outcomeShows(best, field))
-const own = this.options.fixed ? best.shape : without(best.shape, unread.map(([path]) => path))
-const variants = [
+      ([path, field]) =>
+        path.endsWith('\tid') && isBelow(path, 'value') && !this.wanted.has(path) && !outcomeShows(best, field),
+    )
+    const own = this.options.fixed
+      ? best.shape
+      : without(
+          best.shape,
+          unread.map(([path]) => path),
+        )
+    const variants = [
       changed(short.shape, this.plainTexts(short)),
       short.shape,
       best.shape,

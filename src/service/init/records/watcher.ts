@@ -92,11 +92,11 @@ export class Watcher {
   }
 
   reached<T>(value: T, place: number): T {
-this.ran(place)
-return value
-}
+    this.ran(place)
+    return value
+  }
 
-read<T>(value: T, ...names: readonly string[]): T {
+  read<T>(value: T, ...names: readonly string[]): T {
     const isObject = typeof value === 'object'
     for (const path of isObject || this.isMarked(value) ? this.pathsOf(value) : []) {
       for (const name of names) {

@@ -96,7 +96,9 @@ describe('the value of a record', () => {
   })
 
   it('differs from record to record where the service drops duplicates', () => {
-    const { value } = learned("if (kept.get(e.seq + 0)) return; kept.set(e.seq + 0, true); write('table a', [e.orderId, e.seq])")
+    const { value } = learned(
+      "if (kept.get(e.seq + 0)) return; kept.set(e.seq + 0, true); write('table a', [e.orderId, e.seq])",
+    )
     expect(value).toEqual({ orderId: 'order-1000042', seq: 1_000_042 })
   })
 })
@@ -112,7 +114,10 @@ it('gives a record headers and a key only if the handler needs them', () => {
 
 it.each([
   ['only reaches a dead-letter topic', "write('topic orders.dlq', e)"],
-  ['is kept with its error', "try { throw new Error('a bad signature') } catch (x) { write('table a', [e, x.message]) }"],
+  [
+    'is kept with its error',
+    "try { throw new Error('a bad signature') } catch (x) { write('table a', [e, x.message]) }",
+  ],
   ['makes the handler throw afterwards', "write('table a', e); throw new Error('no')"],
   ['works only once', "if (kept.size === 0) write('table a', e); kept.set(1, 1)"],
 ])('has not learned a record that %s', (_, body) => {
