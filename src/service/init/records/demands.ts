@@ -99,7 +99,7 @@ export const isKnownType = (type: string): boolean => ofType(type, '') !== undef
 export function guess(path: Path, hints: Hints): Field {
   const name = nameOf(path)
   const words = wordsOf(name)
-  if (!path.startsWith('value')) return /retr|attempt|version/.test(words) ? constant('1') : string(name)
+  if (!/^(?:value|responses)/.test(path)) return /retr|attempt|version/.test(words) ? constant('1') : string(name)
   if (path.endsWith('\t0')) return /(?:id|tag|mail|name|code|sku|role|url)$/.test(words) ? string(name) : OBJECT
   const { type } = hints(name)
   if (ENVELOPE.test(name) && type !== 'array') return OBJECT

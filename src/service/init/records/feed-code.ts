@@ -29,6 +29,13 @@ export class FeedCode {
     }
   }
 
+  /** Undefined: `{}` will do for all calls. The first pattern that matches counts, so the longest comes first. */
+  responses(): string | undefined {
+    const calls = fieldsOf(this.shape, 'responses').toSorted(([a], [b]) => b.length - a.length)
+    const parts = calls.map(([call, path]) => `${quoted(call)}: ${this.written(path, WIDTH - call.length)}`)
+    return parts.length === 0 ? undefined : listed(parts, '{}', WIDTH - 8)
+  }
+
   /** The rows by table. */
   seed(rows: readonly SeededRow[]): string {
     const tables = [...new Set(rows.map(({ table }) => table))].map(table => {

@@ -3,10 +3,11 @@
  * for the end of its work, so a record that fails blocks nothing, and all that happens meanwhile belongs to it.
  */
 import type { Task } from '../../../base/task.ts'
-import { msToUs } from '../../../base/time.ts'
+import { type Micros, msToUs, US_PER_MS } from '../../../base/time.ts'
 import { POSTGRES_DATABASE } from '../../databases/postgres-host.ts'
 import { TRIAL_FEEDS } from '../../feeds/trial-feeds.ts'
 import type { EndedStatement, ProbedProcess, ServiceProbe } from '../../probe.ts'
+import type { OutsideCall } from '../../runtime.ts'
 import { FIRST_ID, idsIn, type Trace, TRACES } from '../../traces.ts'
 import { SERVICE_WATCH } from '../../watch.ts'
 import type { Hints } from './hints.ts'
@@ -15,19 +16,22 @@ import { LIBRARIES, Libraries, type ProbedRecord, rewriterOf } from './libraries
 import type { Experiment, Outcome } from './outcome.ts'
 import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
 import { type Found, Search, type SearchOptions } from './search.ts'
-import { fieldsOf, leafValue, type Shape, valueAt } from './shape.ts'
+import { fieldsOf, leafValue, pathOf, type Shape, valueAt } from './shape.ts'
 import { writtenTable } from './sql.ts'
 import { Tables } from './tables.ts'
 import { Watcher } from './watcher.ts'
 
 /** Of virtual time, for all topics. */
-export const MAX_PROBE_MS = 1_500_000
+export const MAX_PROBE_MS = 3_000_000
 const MAX_START_MS = 40_000
 const MAX_HANDLER_MS = 40_000
 /** A start takes much processor time. */
 const MAX_STARTS = 25
 /** What a service begins after its consumer, such as a producer, is ready by then. */
 const WARM_UP_MS = 2_000
+/** Enough for most services that write in batches. */
+const PATIENCE_MS = 1_200
+const MAX_PATIENCE_MS = 40_000
 const STEP_MS = 20
 const QUIET_MS = 60
 /** Above the ids of the records that the run itself sends. */
@@ -65,6 +69,11 @@ export class Probe implements ServiceProbe {
   private process!: ProbedProcess
   /** Records, calls, and rows of SQLite. */
   private readonly sent: Trace[] = []
+  /** How long a record without a side effect is waited for. It grows when one comes later. */
+  private patienceMs = PATIENCE_MS
+  private wasImpatient = false
+  /** By id, when the handler returned for the records of this topic that had no side effect. */
+  private readonly silent = new Map<number, Micros>()
   private calls = 0
   private activity = 0
   private starts = 0
@@ -78,6 +87,7 @@ export class Probe implements ServiceProbe {
   queried(statement: EndedStatement): void {
     this.activity++
     this.running?.statements.push(statement)
+    if (writtenTable(statement.sql) !== undefined) this.noteLate(statement.sql)
     const table = this.tables === undefined && statement.rows > 0 ? writtenTable(statement.sql) : undefined
     if (table !== undefined) this.sent.push({ place: `table ${table}`, text: statement.sql })
   }
@@ -85,6 +95,16 @@ export class Probe implements ServiceProbe {
   produced(record: Trace): void {
     this.activity++
     this.sent.push(record)
+    this.noteLate(record.text)
+  }
+
+  private noteLate(text: string): void {
+    for (const id of idsIn(text)) {
+      const lateMs = (this.process.env.now() - (this.silent.get(id) ?? Infinity)) / US_PER_MS
+      if (lateMs <= this.patienceMs || this.patienceMs === MAX_PATIENCE_MS) continue
+      this.patienceMs = Math.min(2 * lateMs, MAX_PATIENCE_MS)
+      this.wasImpatient = true
+    }
   }
 
   /** After the run. A search that it has cut short counts as one without success. */
@@ -132,7 +152,16 @@ export class Probe implements ServiceProbe {
     } catch (error) {
       return Object.assign(running, { fatal: `its schema refuses the record: ${textOf(error)}` })
     }
-    JSON.parse = (source, reviver) => watcher.parsed(source, () => parse(source, reviver), fed)
+    let responded = this.watch.calls.length
+    JSON.parse = (source, reviver) => {
+      const { calls } = this.watch
+      // Hosts outside respond with `{}`, so here their response is given the fields that the service wants.
+      if (source !== '{}' || source === fed || responded === calls.length)
+        return watcher.parsed(source, () => parse(source, reviver), fed)
+      responded = calls.length
+      const path = pathOf('responses', patternOf(calls.at(-1)!))
+      return watcher.watched(valueAt(experiment.shape, path, id) ?? {}, path)
+    }
     running.cleanups.push(() => void (JSON.parse = parse))
     setGlobal(WATCHER, watcher)
     let open = 0
@@ -151,10 +180,23 @@ export class Probe implements ServiceProbe {
     yield* this.until(MAX_HANDLER_MS, () => open === 0)
     if (open > 0) running.fatal ??= 'the handler did not return'
     yield* this.quiet(running)
-    const isOver = (): boolean => watcher.errors.length > 0 || this.sideEffectsOf(running).length > 0
-    for (; running.delayMs < experiment.patienceMs && !isOver(); running.delayMs += 500) {
-      yield* this.process.env.sleep(msToUs(500)).wait()
+    const isOver = (): boolean =>
+      running.fatal !== undefined ||
+      watcher.errors.length > 0 ||
+      running.statements.some(({ error }) => error !== undefined) ||
+      this.sideEffectsOf(running).length > 0
+    const { env } = this.process
+    const returnedAt = env.now()
+    const deadline = returnedAt + msToUs(Math.max(experiment.patienceMs, this.patienceMs))
+    while (!isOver()) {
+      if (env.now() >= deadline) {
+        this.silent.set(id, returnedAt)
+        break
+      }
+      const before = this.activity + this.watch.calls.length
+      yield* this.until((deadline - env.now()) / US_PER_MS, () => this.activity + this.watch.calls.length > before)
       yield* this.quiet(running)
+      running.delayMs = (env.now() - returnedAt) / US_PER_MS
     }
     return running
   }
@@ -191,10 +233,19 @@ export class Probe implements ServiceProbe {
     const outcome = this.outcomeOf(running)
     this.release()
     this.previous = running
+    // What the search has seen so far may belong to other records.
+    if (this.wasImpatient) return this.forgetSearch(this.patienceMs)
     const step = this.search!.steps.next(outcome)
     if (step.done !== true) return void (this.search!.next = step.value)
     this.learned.set(this.waiting.shift()!.topic, { ...step.value, rows: seededRows(step.value.shape, this.tables) })
+    this.forgetSearch(PATIENCE_MS)
+  }
+
+  private forgetSearch(patienceMs: number): void {
     this.search = undefined
+    this.patienceMs = patienceMs
+    this.wasImpatient = false
+    this.silent.clear()
   }
 
   private release(): void {
@@ -254,7 +305,7 @@ export class Probe implements ServiceProbe {
 
   private allSent(): readonly Trace[] {
     const calls = TRACES.in(this.process.outside)
-    this.sent.push(...calls.slice(this.calls))
+    for (const call of calls.slice(this.calls)) this.produced(call)
     this.calls = calls.length
     return this.sent
   }
@@ -290,6 +341,12 @@ function recordOf(topic: string, shape: Shape, id: number, value: Buffer): Probe
     value,
     headers: Object.fromEntries(headers),
   }
+}
+
+/** As a key of `responses`. */
+function patternOf({ method, url }: OutsideCall): string {
+  const { hostname, pathname } = new URL(url)
+  return `${method} ${hostname}${pathname.replace(/[^/]*\d{7}[^/]*/g, '*').replace(/\/$/, '')}`
 }
 
 function begun(options: SearchOptions): NonNullable<Probe['search']> {

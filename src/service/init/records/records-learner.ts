@@ -80,7 +80,7 @@ class RecordsLearner implements Learner {
       return { topic, fields: schema === undefined ? {} : { schema, key: 'id => String(id)', value: '() => null' } }
     })
     const writes = takesRequests ? [...new Set([...draft.writes, 'replies'])] : draft.writes
-    const { seed: _, ...fields } = draft.fields
+    const { seed: _seed, responses: _responses, ...fields } = draft.fields
     try {
       await run(
         { ...draft, feeds, writes, fields },
@@ -127,14 +127,14 @@ class RecordsLearner implements Learner {
       outcome.sideEffects.flatMap(({ place }) => /^topic (.*)/.exec(place)?.[1] ?? []),
     )
     const shared = all.flatMap(({ rows }) => rows.filter(({ isShared }) => isShared))
-    const seed = new FeedCode(new Map(all.flatMap(({ shape }) => [...shape]))).seed([
-      ...new Map(shared.map(row => [row.path, row])).values(),
-    ])
+    const common = new FeedCode(new Map(all.flatMap(({ shape }) => [...shape])))
+    const responses = common.responses()
+    const seed = common.seed([...new Map(shared.map(row => [row.path, row])).values()])
     return {
       ...draft,
       feeds,
       writes: [...new Set([...draft.writes, ...written])],
-      fields: { ...draft.fields, ...(shared.length > 0 && { seed }) },
+      fields: { ...draft.fields, ...(shared.length > 0 && { seed }), ...(responses && { responses }) },
     }
   }
 

@@ -94,7 +94,7 @@ export class Search {
     }
     const steady = this.works(best) ? yield* this.finished(best) : undefined
     const { shape, outcome } = steady ?? best
-    const shown = without(shape, steady === undefined ? [PROBE_HEADER, 'key', 'rows'] : [PROBE_HEADER])
+    const shown = without(shape, steady === undefined ? [PROBE_HEADER, 'key', 'rows', 'responses'] : [PROBE_HEADER])
     return { shape: shown, outcome, hasEffect: steady !== undefined, experiments: this.experiments }
   }
 
@@ -140,9 +140,9 @@ export class Search {
     // recognised.
     const next = changed(shape, repairs)
     const fillings = [...next].flatMap(([path, { is }]): readonly Change[] => {
-      if (!path.startsWith('value') || [...next.keys()].some(other => isBelow(other, path))) return []
+      if ([...next.keys()].some(other => isBelow(other, path))) return []
       if (is === 'list') return [[pathOf(path, 0), guess(pathOf(path, 0), hints)]]
-      return is === 'object' || is === 'json'
+      return path.startsWith('value') && (is === 'object' || is === 'json')
         ? [[pathOf(path, 'id'), text(`${path === 'value' ? 'id' : nameOf(path)}-${ID}`)]]
         : []
     })
@@ -246,6 +246,7 @@ export class Search {
       changed(short.shape, this.plainTexts(short)),
       short.shape,
       best.shape,
+      ...(best.shape.has('responses') ? [without(own, ['responses'])] : []),
       ...everyUnique.slice(0, 12).map(change => changed(own, [change])),
     ]
     let some: Tried | undefined
@@ -279,6 +280,7 @@ export class Search {
       isLeaf(field) && this.wanted.has(path) && (isIdentity(path) || outcomeShows(best, field))
     const spare = [...shape].filter(([path, field]) => {
       if (path === 'key' || (parentOf(path) === 'headers' && path !== PROBE_HEADER)) return !isNeeded([path, field])
+      if (isBelow(path, 'responses')) return !path.endsWith('\t0')
       if (parentOf(path) === 'rows') return fieldsOf(shape, path).some(([, one]) => shape.get(one)!.is !== 'constant')
       if (!isBelow(path, 'value') || this.options.fixed || field.is === 'absent' || path.endsWith('\t0')) return false
       const isShown = this.wanted.has(path) && isLeaf(field) && shape.size < 16

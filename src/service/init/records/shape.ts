@@ -1,6 +1,6 @@
 /**
- * The shape of a topic's records: a flat list of fields by their paths, below the roots `value`, `key`, `headers` and
- * `rows` (what the database must hold for each record, by table and column).
+ * The shape of a topic's records: a flat list of fields by their paths, below the roots `value`, `key`, `headers`,
+ * `rows` (what the database must hold for each record, by table and column) and `responses` (of hosts outside, by call).
  */
 
 export type Constant = string | number | boolean | null
@@ -36,6 +36,12 @@ export const nameOf = (path: Path): string =>
 export const isLeaf = ({ is }: Field): boolean => is === 'id' || is === 'constant' || is === 'text'
 export const isSame = (a: Field | undefined, b: Field | undefined): boolean => JSON.stringify(a) === JSON.stringify(b)
 
+/** A response depends on its call only, which need not have the id. */
+function withoutId(field: Field): Field {
+  if (field.is !== 'text') return field.is === 'id' ? constant(7) : field
+  return constant(field.template.replace(`a${ID}-`, 'a0000007-').replaceAll(ID, '7'))
+}
+
 /** Makes the objects and lists above a field, and removes what was below it. */
 export function changed(shape: Shape, changes: readonly Change[]): Shape {
   const next = new Map(shape)
@@ -52,7 +58,7 @@ export function changed(shape: Shape, changes: readonly Change[]): Shape {
       if (names[length] === '0') set(above, { is: 'list' })
       else if (next.get(above)?.is !== 'json') set(above, OBJECT)
     }
-    set(path, field)
+    set(path, isBelow(path, 'responses') ? withoutId(field) : field)
   }
   return next
 }
@@ -81,5 +87,6 @@ export function valueAt(shape: Shape, path: Path, id: number): unknown {
 export function shownPath(path: Path): string {
   const [root, ...names] = namesOf(path)
   const shown = names.join('.').replace(/\.0(?=\.|$)/g, '[]')
+  if (root === 'responses') return `${names.slice(1).join('.')} of the response to ${names[0]}`
   return root === 'headers' ? `header ${shown}` : shown || root!
 }

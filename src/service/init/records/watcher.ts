@@ -234,7 +234,8 @@ export class Watcher {
 
   /** Other strings and numbers may equal that of a field by chance. */
   private isMarked(value: unknown): boolean {
-    return typeof value === 'string' && value.includes(String(this.id))
+    if (typeof value !== 'string') return false
+    return value.includes(String(this.id)) || (value.endsWith('-7') && this.leaves.has(value))
   }
 
   private offer(value: unknown, others: readonly unknown[]): void {
