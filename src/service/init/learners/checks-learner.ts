@@ -1,5 +1,5 @@
 /** Takes out of the check what a service does not do even without faults, so that no trial blames it for that. */
-import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
+import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { isReading, workingTopics } from '../progress.ts'
 import { checked } from '../try-draft.ts'
 
@@ -55,7 +55,11 @@ export class ChecksLearner implements Learner {
   /** The draft that is written. These changes need no further try. */
   finished(draft: Draft, observed: Observed): Draft {
     const working = this.working(draft, observed)
-    if (working.length === 0) return { ...draft, feeds: draft.feeds.map(checked) }
+    // Records that only reach a failure path stay unchecked, or a trial would call that path valid.
+    const leavesSomething = ({ topic }: DraftFeed): boolean =>
+      observed.records.some(one => one.topic === topic && one.sideEffects.length > 0)
+    if (working.length === 0)
+      return { ...draft, feeds: draft.feeds.map(feed => (leavesSomething(feed) ? feed : checked(feed))) }
     const feeds = draft.feeds.map(feed =>
       working.includes(feed.topic) ? checked(feed) : { ...feed, fields: { ...feed.fields, checked: 'false' } },
     )

@@ -52,7 +52,9 @@ function number(name: string): Field {
   const words = wordsOf(name)
   if (IDENTITY.test(words)) return { is: 'id' }
   if (TIME.test(words)) return constant(Date.parse(DATE))
-  return constant(/version|attempt|retr/.test(words) ? 1 : /quantity|qty|count|rating/.test(words) ? 2 : 12)
+  return constant(
+    /attempt|retr/.test(words) ? 0 : /version/.test(words) ? 1 : /quantity|qty|count|rating/.test(words) ? 2 : 12,
+  )
 }
 
 function string(name: string): Field {

@@ -363,7 +363,7 @@ function textOf(error: unknown): string {
   const { message = error } = Object(error) as { readonly message?: unknown }
   return String(message)
     .replace(/\p{Cc}\[[\d;]*m/gu, '')
-    .replace(/\$trialWatcher\.\w+\(\.\.\.\)/g, '(...)')
+    .replace(/\$trialWatcher\.\w+(?:\(\.\.\.\)| is not a function or its return value)?/g, '(a field)')
     .replace(/\s+/g, ' ')
     .slice(0, 200)
 }

@@ -5,6 +5,7 @@ import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
 import type { Project } from '../project.ts'
 import { FeedCode } from './feed-code.ts'
 import { type Hints, hintsOf } from './hints.ts'
+import { regularPlaces } from './outcome.ts'
 import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
 import { type Encoding, encodingsOf } from './schemas.ts'
 import { type Change, constant, ID, pathOf, shownPath, text } from './shape.ts'
@@ -50,6 +51,7 @@ class RecordsLearner implements Learner {
       round++
       left = left.filter(topic => this.needsBytes(topic) && round < encodings.get(topic)!.length)
     }
+    this.dropForwarders()
     const next = this.applied(draft)
     for (const topic of topics) this.probed.set(topic, surroundingsOf(next))
     const isSame = JSON.stringify(next) === JSON.stringify(draft)
@@ -95,6 +97,14 @@ class RecordsLearner implements Learner {
       const isFurther = schema === undefined || learned.outcome.coverage.size > (known?.outcome.coverage.size ?? 0)
       if (learned.hasEffect || (known?.hasEffect !== true && isFurther)) this.learned.set(topic, { ...learned, schema })
     }
+  }
+
+  /** A record that is only moved to a topic whose records get nowhere, as from a retry topic, shows no work. */
+  private dropForwarders(): void {
+    const isDeadEnd = (place: string): boolean => this.learned.get(place.replace(/^topic /, ''))?.hasEffect === false
+    for (const [topic, learned] of this.learned)
+      if (regularPlaces(topic, learned.outcome).every(isDeadEnd))
+        this.learned.set(topic, { ...learned, hasEffect: false })
   }
 
   private needsBytes(topic: string): boolean {
