@@ -26,7 +26,7 @@ export interface Outcome {
   readonly sideEffects: readonly Trace[]
   /** From the return of the handler until the first of them. */
   readonly delayMs: number
-  /** Writes of any kind, also without the id. */
+  /** Regular writes of any kind, also without the id. */
   readonly writes: number
   /** The first one, also one that the service has caught or only logged. */
   readonly error: string | undefined
@@ -41,13 +41,14 @@ const FAILURE = /fail|reject|declin|denied|insufficient|not.?found|out.?of.?stoc
 /** In a row or a record: `"status":"FAILED"`, `"event_type":"PaymentFailed"`. */
 const FAILED_VALUE = new RegExp(String.raw`"\s*:\s*\\?"[\w.-]*(?:${FAILURE.source}|error|dead)[\w.-]*\\?"`, 'i')
 
+export const isForFailures = (name: string): boolean => DEAD_LETTER.test(name) || FAILURE.test(name)
+
 /** The places of its regular work: not where the service puts what it could not handle. */
 export function regularPlaces(topic: string, { sideEffects, error }: Outcome): readonly string[] {
-  const isAboutFailures = DEAD_LETTER.test(topic) || FAILURE.test(topic)
   const quoted = error === undefined ? undefined : JSON.stringify(error.replace(/^\w*Error: /, '')).slice(1, -1)
   const isRegular = ({ place, text }: Trace): boolean =>
     !(quoted !== undefined && quoted.length > 8 && text.includes(quoted.slice(0, 40))) &&
-    (isAboutFailures || !(DEAD_LETTER.test(place) || FAILURE.test(place)))
+    (isForFailures(topic) || !isForFailures(place))
   return [...new Set(sideEffects.filter(isRegular).map(({ place }) => place))]
 }
 

@@ -13,7 +13,7 @@ import { SERVICE_WATCH } from '../../watch.ts'
 import type { Hints } from './hints.ts'
 import { WATCHER } from './instrument.ts'
 import { LIBRARIES, Libraries, type ProbedRecord, rewriterOf } from './libraries.ts'
-import type { Experiment, Outcome } from './outcome.ts'
+import { type Experiment, isForFailures, type Outcome } from './outcome.ts'
 import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
 import { type Found, Search, type SearchOptions } from './search.ts'
 import { fieldsOf, leafValue, pathOf, type Shape, valueAt } from './shape.ts'
@@ -37,6 +37,8 @@ const QUIET_MS = 60
 /** Above the ids of the records that the run itself sends. */
 const FIRST_PROBED_ID = FIRST_ID + 500_000
 const LOGGED_ERROR = /\b(?:\w*error|exception|invalid|failed)\b/i
+/** What kafkajs logs on its way, as when it creates a topic. */
+const OF_CLIENT = /"logger":"kafkajs"|\[Connection\] Response/
 const NOW = Date.parse('2026-01-01T00:00:00Z')
 
 export interface Learned extends Found {
@@ -261,9 +263,9 @@ export class Probe implements ServiceProbe {
     const refused = statements.find(({ error }) => error !== undefined)?.error?.get('M')
     const caught = watcher.errors.length > 0 ? textOf(watcher.errors[0]) : undefined
     const log = this.watch.log.slice(from.log)
-    const logged = log.find(line => LOGGED_ERROR.test(line.slice(0, 120)))
+    const logged = log.find(line => LOGGED_ERROR.test(line.slice(0, 120)) && !OF_CLIENT.test(line))
     if (caught === undefined && logged !== undefined) watcher.complained(log.join('\n'))
-    const written = statements.filter(({ sql, rows }) => rows > 0 && writtenTable(sql) !== undefined)
+    const written = statements.flatMap(({ sql, rows }) => (rows > 0 ? (writtenTable(sql) ?? []) : []))
     const { previous } = this
     const sideEffects = this.sideEffectsOf(running)
     // A field that names a topic must be the same in all records.
@@ -283,11 +285,18 @@ export class Probe implements ServiceProbe {
       missedRows: reader?.missed ?? [],
       coverage: new Set([
         ...watcher.coverage,
-        ...statements.flatMap(({ sql, error }) => (error === undefined ? sql.replace(/['\d][^]*/, '') : [])),
+        ...statements.flatMap(({ sql, rows, error }) =>
+          error === undefined ? `${rows > 0} ${sql.replace(/['\d][^]*/, '')}` : [],
+        ),
       ]),
       sideEffects: topics.length > 0 ? [] : sideEffects,
       delayMs,
-      writes: written.length + this.allSent().length - from.sent,
+      writes: [
+        ...written,
+        ...this.allSent()
+          .slice(from.sent)
+          .map(({ place }) => place),
+      ].filter(place => !isForFailures(place)).length,
       error: refused ?? caught ?? fatal ?? (logged && textOf(logged)),
       isFatal: fatal !== undefined,
       earlier: () => (previous === undefined ? [] : this.sideEffectsOf(previous)),

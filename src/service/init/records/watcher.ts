@@ -242,8 +242,11 @@ export class Watcher {
     if (typeof value === 'object' && !Buffer.isBuffer(value)) return
     // What has an id in it comes from this record or an earlier one.
     const options = others.filter(isConstant).filter(one => one !== value && one !== '' && !/1\d{6}/.test(String(one)))
-    for (const path of this.pathsOf(value))
+    for (const path of this.pathsOf(value)) {
+      // A seeded row is read without a proxy, so only this shows that the service has got further.
+      if (path.startsWith('rows')) this.ran(path)
       for (const option of options.slice(0, MAX_OPTIONS)) this.ideas.push({ path, field: constant(option) })
+    }
   }
 }
 
