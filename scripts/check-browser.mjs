@@ -4,9 +4,11 @@
  *
  *   npm run check:browser -- [--only WORDS] [--self-test] [--long] [--pages FOLDER]
  */
+import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { Command } from 'commander'
 import { checksOf } from './browser/checks.mjs'
 import { LABELS } from './browser/check-looks.mjs'
@@ -157,7 +159,18 @@ async function measureSpeed() {
   await browser.close()
 }
 
+function checkMatrix() {
+  const name = 'Chromium, the page of guarantees'
+  if (selfTest || !name.includes(only)) return
+  const start = performance.now()
+  const [hook, script] = ['run-typescript.mjs', 'browser/check-matrix.ts'].map(file => new URL(file, import.meta.url))
+  const args = ['--import', hook.href, fileURLToPath(script)]
+  const { status, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
+  tell(name, status === 0 ? null : stderr, start)
+}
+
 try {
+  checkMatrix()
   await withTwo(work, lookAtPage)
   if (only === '' || only in programs) tellSums()
   if (selfTest) await withTwo(controls.all(), breakControl)

@@ -1,34 +1,36 @@
 /**
- * Measures the guarantees with one campaign for each row. A row that holds must show no violation, and must have
- * reached its marks: rare events, such as a retry, without which it proves nothing. A witnessed row needs a trial with
- * its anomaly, which is then shrunk.
+ * Measures the guarantees, row by row. A row that holds runs plans of every size. It must show no violation, and must
+ * have reached its marks: rare events, such as a retry, without which it proves nothing. A witnessed row runs small
+ * plans until one has its anomaly, which is then shrunk.
  *
- * Time affects only the number of trials of a row, never their course, and the report has the counts.
+ * Each row runs in one thread, so its result depends only on the seed. Time only adds trials to the rows that hold.
  */
-import type { DefectId } from '../config/defects.ts'
+import { count } from '../base/words.ts'
 import { losesData } from '../nemesis/fault.ts'
-import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../plan/generate-options.ts'
 import type { Plan } from '../plan/plan.ts'
-import { addToTotals, type CampaignTotals, emptyTotals, runCampaign, type TrialSummary } from './campaign.ts'
-import { GUARANTEE_ROWS, type GuaranteeRow } from './guarantee-rows.ts'
 import type { Failure } from '../trial/shrink-failure.ts'
+import type { CampaignTotals } from './campaign.ts'
 import { WorkerPool } from './executors/worker-pool.ts'
+import { GUARANTEE_ROWS, type GuaranteeRow } from './guarantee-rows.ts'
+import { type KnownIssueOfRow, type Lane, RowTrials } from './guarantee-trials.ts'
 
-/** Executions for shrinking a witness. */
-export const WITNESS_SHRINK_BUDGET = 60
-/** Most trials of a row that holds; fewer run when the row's share of the time is over. */
-const HOLDING_TRIALS = 120
-/** On a slow machine a row may take this many times its share of the time. */
-const PATIENCE = 20
-/** Smallest number of trials that proves anything, even on a slow machine. */
+/** Smallest number of trials after which a row holds. */
 const LEAST_TRIALS = 20
-/** Limit of trials in a witness search. */
-const SEARCH_TRIALS = 2_000
-/** Number of witnesses to find; the smallest is shown. */
-const WITNESSES_WANTED = 2
+/** A row that has not reached its marks runs up to this many times its least number of trials. */
+const PATIENCE = 6
+/** Limit of trials in the search for a witness. */
+const MAX_SEARCH_TRIALS = 2_000
+/** Executions for shrinking a witness. Small plans need a fraction of them. */
+const WITNESS_SHRINK_BUDGET = 200
+/** Executions for shrinking a plan of any size, which may be slow; `trial shrink` goes on from there. */
+const SHRINK_BUDGET = 30
+/** Trials that a row gets at a time while `timeMs` lasts. */
+const MORE_TRIALS = 4
+/** Without its mechanism a row must break for clients, not only for invariants inside the cluster. */
+export const BREAKING_CHECKERS: readonly string[] = ['black-box']
 
 export type RowVerdict =
-  /** As expected. */
+  /** As expected. Known issues of Kafka may have broken a row that holds: see `knownIssues`. */
   | 'holds'
   | 'witnessed'
   /** A guarantee was broken. */
@@ -42,8 +44,9 @@ export interface RowOutcome {
   readonly row: GuaranteeRow
   readonly verdict: RowVerdict
   readonly totals: CampaignTotals
-  /** The smallest witness, or the failure that breaks the row. */
+  /** The witness, or the failure that breaks the row. */
   readonly witness: Failure | undefined
+  readonly knownIssues: readonly KnownIssueOfRow[]
   /** Required marks that were not reached. */
   readonly missedMarks: readonly string[]
   /** Other measurements, in sentences. */
@@ -52,215 +55,142 @@ export interface RowOutcome {
 
 export interface GuaranteesOptions {
   readonly baseSeed: string
+  /** With `withoutMechanism` only rows that hold. */
   readonly rows: readonly GuaranteeRow[]
   readonly jobs: number
-  /** Wall time for all rows together. A row without enough trials continues after its share (see `PATIENCE`). */
+  /** The rows that hold get more trials until this much wall time has passed since the start; 0: none. */
   readonly timeMs: number
-  /** Run every row that holds with its mechanism switched off, and expect a failure. */
+  /** Run every row with its mechanism switched off, and expect a failure. */
   readonly withoutMechanism: boolean
+  /** Absent: `MAX_SEARCH_TRIALS`. */
+  readonly maxSearchTrials?: number
   readonly signal?: AbortSignal
-  readonly onProgress: (row: GuaranteeRow, totals: CampaignTotals) => void
-  readonly onRow: (outcome: RowOutcome) => void
+  readonly onTrial: (row: GuaranteeRow) => void
+  /** Called when a row has its verdict, which more time may still change. Its worker waits meanwhile. */
+  readonly onRow: (outcome: RowOutcome) => void | Promise<void>
 }
 
-type RowOptions = GuaranteesOptions & { readonly pool: WorkerPool }
-
-export function rowsToRun(ids: readonly string[]): readonly GuaranteeRow[] {
-  return ids.length === 0 ? GUARANTEE_ROWS : GUARANTEE_ROWS.filter(({ id }) => ids.includes(id))
+export function rowsToRun(ids: readonly string[], withoutMechanism: boolean): readonly GuaranteeRow[] {
+  return GUARANTEE_ROWS.filter(
+    ({ id, without }) => (ids.length === 0 || ids.includes(id)) && (!withoutMechanism || without !== undefined),
+  )
 }
 
+/** @returns the outcomes in the order of the rows; after an interrupt only of the rows that have begun */
 export async function measureGuarantees(options: GuaranteesOptions): Promise<RowOutcome[]> {
-  const pool = new WorkerPool()
-  try {
-    return await measureRows({ ...options, pool })
-  } finally {
-    await pool.close()
-  }
-}
-
-async function measureRows(options: RowOptions): Promise<RowOutcome[]> {
-  const outcomes: RowOutcome[] = []
+  const { baseSeed, rows, jobs, signal, onTrial, maxSearchTrials = MAX_SEARCH_TRIALS } = options
   const end = Date.now() + options.timeMs
-  const rows = options.withoutMechanism ? options.rows.filter(({ without }) => without !== undefined) : options.rows
-  for (const [index, row] of rows.entries()) {
-    if (options.signal?.aborted === true) break
-    const timeMs = Math.max(1_000, (end - Date.now()) / (rows.length - index))
-    const outcome = options.withoutMechanism
-      ? await breakRow(row, options, timeMs)
-      : row.witnesses.length === 0
-        ? await holdRow(row, options, timeMs)
-        : await witnessRow(row, options, timeMs)
-    outcomes.push(outcome)
-    options.onRow(outcome)
+  // Each thread compiles the cluster for itself, and this one must do so for the reports. So in a short run it takes
+  // the place of a worker. In a long one the other workers would wait for it too often.
+  const isShort = options.timeMs === 0 && !options.withoutMechanism
+  const poolAt = (place: number): WorkerPool | undefined => (isShort && place === 0 ? undefined : new WorkerPool())
+  const lanes = Array.from({ length: jobs }, (_, place): Lane => ({ pool: poolAt(place), baseSeed, signal, onTrial }))
+  const outcomes = new Map<GuaranteeRow, RowOutcome>()
+  const holding: RowTrials[] = []
+  const waiting = [...rows]
+  let batches = 0
+
+  const measure = async (row: GuaranteeRow, lane: Lane): Promise<RowOutcome> => {
+    const trials = new RowTrials(row)
+    if (options.withoutMechanism) return breakRow(trials, lane, maxSearchTrials)
+    if (row.witnesses.length > 0) return witnessRow(trials, lane, maxSearchTrials)
+    const enough = (totals: CampaignTotals): boolean => isProven(row, totals)
+    await trials.run(lane, { maxTrials: PATIENCE * leastTrialsOf(row), enough, shrinkBudget: SHRINK_BUDGET })
+    holding.push(trials)
+    return holdingOutcome(trials)
   }
-  return outcomes
+  const isStopped = (): boolean => signal?.aborted === true
+  const measureRows = async (lane: Lane): Promise<void> => {
+    for (let row = waiting.shift(); row !== undefined && !isStopped(); row = waiting.shift()) {
+      const outcome = await measure(row, lane)
+      outcomes.set(row, outcome)
+      await options.onRow(outcome)
+    }
+  }
+  const addTrials = async (lane: Lane): Promise<void> => {
+    while (Date.now() < end && !isStopped()) {
+      const unbroken = holding.filter(({ failures }) => failures.length === 0)
+      const trials = unbroken[batches++ % unbroken.length]
+      if (trials === undefined) return
+      const enough = (): boolean => Date.now() >= end
+      await trials.run(lane, { name: String(batches), maxTrials: MORE_TRIALS, enough, shrinkBudget: SHRINK_BUDGET })
+      outcomes.set(trials.row, holdingOutcome(trials))
+    }
+  }
+
+  try {
+    await Promise.all(lanes.map(measureRows))
+    await Promise.all(lanes.map(addTrials))
+  } finally {
+    await Promise.all(lanes.map(({ pool }) => pool?.close()))
+  }
+  return rows.flatMap(row => outcomes.get(row) ?? [])
 }
 
-/** Measures a row that holds. */
-async function holdRow(row: GuaranteeRow, options: RowOptions, timeMs: number): Promise<RowOutcome> {
-  const { totals, failures } = await campaign(row, options, {
-    timeMs,
-    trials: HOLDING_TRIALS,
-    maxFailures: 1,
-    enough: ({ trials, marks }) =>
-      trials >= (row.leastTrials ?? LEAST_TRIALS) && row.marks.every(mark => (marks[mark] ?? 0) > 0),
-  })
-  const missedMarks = row.marks.filter(mark => (totals.marks[mark] ?? 0) === 0)
-  const broken = totals.invalid > 0
+const leastTrialsOf = (row: GuaranteeRow): number => row.leastTrials ?? LEAST_TRIALS
+
+const missedMarksOf = (row: GuaranteeRow, { marks }: CampaignTotals): string[] =>
+  row.marks.filter(mark => (marks[mark] ?? 0) === 0)
+
+const isProven = (row: GuaranteeRow, totals: CampaignTotals): boolean =>
+  totals.trials >= leastTrialsOf(row) && missedMarksOf(row, totals).length === 0
+
+function holdingOutcome({ row, totals, failures, knownIssues }: RowTrials): RowOutcome {
   return {
     row,
     totals,
-    witness: smallest(failures),
-    missedMarks,
+    knownIssues,
+    witness: failures[0],
+    missedMarks: missedMarksOf(row, totals),
     notes: notesOf(row, totals),
-    verdict: broken
-      ? 'broken'
-      : missedMarks.length > 0 || totals.unknown > 0 || totals.trials === 0
-        ? 'unproven'
-        : 'holds',
+    verdict: totals.invalid > 0 ? 'broken' : isProven(row, totals) && totals.unknown === 0 ? 'holds' : 'unproven',
   }
 }
 
 /** Searches for the anomaly of a witnessed row. */
-async function witnessRow(row: GuaranteeRow, options: RowOptions, timeMs: number): Promise<RowOutcome> {
-  const began = Date.now()
-  const { totals, failures } = await campaign(row, options, {
-    timeMs,
-    trials: SEARCH_TRIALS,
-    maxFailures: WITNESSES_WANTED,
-    witnesses: row.witnesses,
-    enough: isWitnessed(row.witnesses),
-  })
+async function witnessRow(trials: RowTrials, lane: Lane, maxTrials: number): Promise<RowOutcome> {
+  const { row, totals, failures } = trials
+  const { witnesses, search = {} } = row
+  await trials.run(lane, { maxTrials, witnesses, generate: search, shrinkBudget: WITNESS_SHRINK_BUDGET })
   // With `mayBreak`, the witness itself is a broken guarantee: the workload needs more than the row guarantees.
-  const breaksGuarantee = ({ finding }: Failure): boolean =>
-    finding.status === 'bad' && !(row.mayBreak === true && row.witnesses.includes(finding.anomaly))
-  const violations = failures.filter(breaksGuarantee)
-  const witnesses = failures.filter(
-    failure => !breaksGuarantee(failure) && (row.onlyByLossyCrash !== true || hasLossyCrash(failure.plan)),
-  )
-  const notes = notesOf(row, totals)
-  let broken = violations.length > 0
-  if (row.onlyByLossyCrash === true && !broken) {
+  const breaksGuarantee = ({ finding, plan }: Failure): boolean =>
+    (finding.status === 'bad' && !(row.mayBreak === true && witnesses.includes(finding.anomaly))) ||
+    (row.onlyByLossyCrash === true && !hasLossyCrash(plan))
+  let violation = failures.find(breaksGuarantee)
+  let isComplete = true
+  const notes: string[] = []
+  const [witness] = failures
+  if (row.onlyByLossyCrash === true && witness !== undefined && violation === undefined) {
     // The row also claims that nothing is lost without a lossy crash. Plans within the budget have none.
-    const withoutLossyCrash = await campaign(row, options, {
-      timeMs: Math.max(1_000, timeMs - (Date.now() - began)),
-      trials: HOLDING_TRIALS / 2,
-      maxFailures: 1,
-      beyondBudget: false,
-      witnesses: row.witnesses,
-      enough: ({ trials }) => trials >= LEAST_TRIALS,
-    })
-    notes.push(
-      `${withoutLossyCrash.totals.trials} more trials without a lossy crash: ` +
-        (withoutLossyCrash.failures.length === 0 ? 'nothing lost' : 'records were lost, too'),
-    )
-    violations.push(...withoutLossyCrash.failures)
-    broken =
-      violations.length > 0 || failures.some(({ finding, plan }) => finding.status !== 'bad' && !hasLossyCrash(plan))
+    const before = totals.trials
+    const generate = { beyondBudget: false }
+    await trials.run(lane, { maxTrials: leastTrialsOf(row), witnesses, generate, shrinkBudget: SHRINK_BUDGET })
+    violation = failures[1]
+    isComplete = totals.trials - before === leastTrialsOf(row)
+    const seen = violation === undefined ? 'nothing lost' : 'records were lost, too'
+    notes.push(`${count(totals.trials - before, 'trial')} of these without a lossy crash: ${seen}`)
   }
-  const missedMarks = row.marks.filter(mark => (totals.marks[mark] ?? 0) === 0)
-  const witness = smallest(broken ? (violations.length > 0 ? violations : failures) : witnesses)
+  const missedMarks = missedMarksOf(row, totals)
+  const found = witness === undefined ? 'missing' : missedMarks.length === 0 && isComplete ? 'witnessed' : 'unproven'
   return {
     row,
     totals,
-    witness,
+    knownIssues: trials.knownIssues,
+    witness: violation ?? witness,
     missedMarks,
     notes,
-    verdict: broken ? 'broken' : witness === undefined ? 'missing' : missedMarks.length > 0 ? 'unproven' : 'witnessed',
+    verdict: violation === undefined ? found : 'broken',
   }
 }
 
-/** Takes a row that holds, and switches its mechanism off: an anomaly must appear. */
-async function breakRow(row: GuaranteeRow, options: RowOptions, timeMs: number): Promise<RowOutcome> {
-  const without = row.without!
-  const { totals, failures } = await campaign(row, options, {
-    timeMs,
-    trials: SEARCH_TRIALS,
-    maxFailures: 1,
-    witnesses: without.witnesses,
-    defects: without.defects ?? [],
-    // The anomaly must be visible to clients, not only to invariants inside the cluster.
-    checkers: ['black-box'],
-    enough: isWitnessed(without.witnesses),
-    ...(without.profile === undefined ? {} : { profile: without.profile }),
-    ...(without.workload === undefined ? {} : { workload: without.workload }),
-  })
-  const witness = smallest(failures)
-  return {
-    row,
-    totals,
-    witness,
-    missedMarks: [],
-    notes: [without.what],
-    verdict: witness === undefined ? 'missing' : 'witnessed',
-  }
-}
-
-/** True when a trial had one of these anomalies. The totals count them by `anomaly:status`. */
-const isWitnessed =
-  (witnesses: readonly string[]) =>
-  ({ anomalies }: CampaignTotals): boolean =>
-    Object.keys(anomalies).some(name => witnesses.includes(name.split(':')[0]!))
-
-interface Search {
-  readonly enough: (totals: CampaignTotals) => boolean
-  readonly timeMs: number
-  readonly trials: number
-  readonly maxFailures: number
-  readonly witnesses?: readonly string[]
-  readonly beyondBudget?: boolean
-  readonly profile?: GenerateOptions['profile']
-  readonly workload?: string
-  readonly defects?: readonly DefectId[]
-  readonly checkers?: readonly string[]
-}
-
-/** Runs trials of one row. Fields of `search` replace those of the row. */
-async function campaign(
-  row: GuaranteeRow,
-  options: RowOptions,
-  search: Search,
-): Promise<{ totals: CampaignTotals; failures: Failure[] }> {
-  const failures: Failure[] = []
-  const totals = emptyTotals()
-  await runCampaign({
-    generate: {
-      ...DEFAULT_GENERATE_OPTIONS,
-      workload: search.workload ?? row.workload ?? DEFAULT_GENERATE_OPTIONS.workload,
-      profile: search.profile ?? row.profile,
-      beyondBudget: search.beyondBudget ?? row.beyondBudget,
-      defects: search.defects ?? [],
-      ...(row.families === undefined ? {} : { families: row.families }),
-    },
-    baseSeed: `${options.baseSeed} ${row.id}`,
-    trials: search.trials,
-    jobs: options.jobs,
-    pool: options.pool,
-    timeMs: search.timeMs,
-    patienceMs: (PATIENCE * options.timeMs) / options.rows.length,
-    enough: search.enough,
-    maxFailures: search.maxFailures,
-    shrinkBudget: row.shrinkBudget ?? WITNESS_SHRINK_BUDGET,
-    verifyEvery: 0,
-    ...(search.witnesses === undefined ? {} : { witnesses: search.witnesses }),
-    ...(search.checkers === undefined ? {} : { checkers: search.checkers }),
-    ...(options.signal === undefined ? {} : { signal: options.signal }),
-    onResult: (summary: TrialSummary) => {
-      addToTotals(totals, summary)
-      if (summary.failure !== undefined) failures.push(summary.failure)
-      options.onProgress(row, totals)
-    },
-  })
-  return { totals, failures }
-}
-
-/** The failure with the smallest plan, in which a fault weighs as much as four operations. */
-function smallest(failures: readonly Failure[]): Failure | undefined {
-  const size = ({ after }: Failure): number => after.faults * 4 + after.operations + after.servers
-  return failures.reduce<Failure | undefined>(
-    (best, failure) => (best === undefined || size(failure) < size(best) ? failure : best),
-    undefined,
-  )
+/** Switches the mechanism of a row off, in the plans in which the row holds: an anomaly must appear. */
+async function breakRow(trials: RowTrials, lane: Lane, maxTrials: number): Promise<RowOutcome> {
+  const { row, totals, failures } = trials
+  const { what, witnesses, ...generate } = row.without!
+  await trials.run(lane, { maxTrials, witnesses, generate, checkers: BREAKING_CHECKERS, shrinkBudget: SHRINK_BUDGET })
+  const [witness] = failures
+  const verdict = witness === undefined ? 'missing' : 'witnessed'
+  return { row, totals, knownIssues: trials.knownIssues, witness, missedMarks: [], notes: [what], verdict }
 }
 
 function hasLossyCrash(plan: Plan): boolean {
@@ -270,10 +200,10 @@ function hasLossyCrash(plan: Plan): boolean {
 function notesOf(row: GuaranteeRow, { marks }: CampaignTotals): string[] {
   if (row.id === 'clock-skew')
     return [
-      `${marks['timestamp-minutes-off'] ?? 0} batches had timestamps minutes off, ` +
-        `${marks['retention-at-skewed-clock'] ?? 0} segments were expired by a clock minutes off`,
+      `${count(marks['timestamp-minutes-off'] ?? 0, 'batch', 'batches')} had timestamps minutes off; ` +
+        `a clock minutes off expired ${count(marks['retention-at-skewed-clock'] ?? 0, 'segment')}`,
     ]
   if (row.id === 'follower-reads')
-    return [`consumers were sent to a follower ${marks['consumer-sent-to-follower'] ?? 0} times`]
+    return [`consumers were sent to a follower ${count(marks['consumer-sent-to-follower'] ?? 0, 'time')}`]
   return []
 }

@@ -114,6 +114,18 @@ export const PROFILES = {
 export type ProfileName = keyof typeof PROFILES
 export const PROFILE_NAMES = Object.keys(PROFILES) as readonly ProfileName[]
 
+/** The outlines of faults in small plans (small-plans.ts). */
+export type SmallPlan =
+  | 'no-faults'
+  | 'isolated-leader'
+  | 'lost-response'
+  | 'lone-leader-loses-power'
+  | 'stale-replica-survives'
+  | 'member-dies-in-work'
+  | 'member-dies-after-work'
+  | 'member-stalls-in-work'
+  | 'worker-dies-with-leases'
+
 export interface GenerateOptions {
   readonly workload: string
   readonly profile: ProfileName
@@ -131,6 +143,8 @@ export interface GenerateOptions {
   readonly beyondBudget: boolean
   /** Number of brokers; 0: drawn. */
   readonly brokers: number
+  /** Generates only small plans with these faults; absent: plans of every size. */
+  readonly small?: SmallPlan
   /**
    * True: services get the clusters, configurations and faults that test Kafka itself, instead of a typical cluster.
    * @default false

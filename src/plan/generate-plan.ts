@@ -38,7 +38,8 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
   const { schedule, scenarios } = isTypical ? typicalFaultsOf(basis, random) : allFaultsOf(basis, random)
   /** Faults aimed at services have taken the place of the whole schedule. */
   const isReplaced = schedule.faults.length > 0 && !schedule.faults.some(fault => scenarios.faults.includes(fault))
-  const buggify = isTypical ? [] : [...new Set([...drawBuggify(schedule.isAimed, random), ...scenarios.buggify])]
+  const isPlain = isTypical || options.small !== undefined
+  const buggify = isPlain ? [] : [...new Set([...drawBuggify(schedule.isAimed, random), ...scenarios.buggify])]
   const network = drawOne(fc.constantFrom('drawn' as const, 'drawn' as const, 'per-path' as const), random)
   const compressed = drawOne(compression(scenarios.clients, draft.topics, draft.codecs), random)
   const plan: Plan = {

@@ -57,7 +57,27 @@ export interface Swarm {
 
 const drawsCloseUp = (workload: string): Arbitrary<boolean> => often(savingsOf(workload).closeUps)
 
+/** A small plan (small-plans.ts) has only the faults of its outline, and nothing else that shrinking must remove. */
+const SMALL = {
+  combined: false,
+  controllers: 1,
+  racks: false,
+  kinds: [],
+  jitter: false,
+  delays: false,
+  breaks: false,
+  interleaving: 'off',
+  tinySegments: false,
+  shortRetention: false,
+  slowFsync: false,
+  permanent: false,
+  skewed: false,
+  chaosMs: 1_500,
+  scale: 50,
+} satisfies Partial<Swarm>
+
 export function swarm(workload: string, options: GenerateOptions, pinned: PinnedConfig): Arbitrary<Swarm> {
+  if (options.small !== undefined) return closeUpSwarm(options, pinned).map(drawn => ({ ...drawn, ...SMALL }))
   return drawsCloseUp(workload).chain(closeUp => (closeUp ? closeUpSwarm(options, pinned) : wideSwarm(options, pinned)))
 }
 

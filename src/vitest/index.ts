@@ -28,7 +28,7 @@ import type { TrialResult } from '../trial/trial-result.ts'
 import { withRealTimers } from './real-timers.ts'
 
 /** The argument of `runTrials`. */
-export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workload'>> {
+export interface RunTrialsOptions extends Partial<Omit<GenerateOptions, 'workload' | 'small'>> {
   /** A workload made with `defineService` or `defineWorkload`, or the name of a workload of this package. */
   readonly workload: Workload | string
   /**

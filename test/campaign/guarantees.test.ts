@@ -5,7 +5,11 @@
 import { describe, expect, it } from 'vitest'
 import type { GuaranteeRow } from '../../src/campaign/guarantee-rows.ts'
 import { GUARANTEE_ROWS } from '../../src/campaign/guarantee-rows.ts'
-import type { measureGuarantees as MeasureGuarantees, RowOutcome } from '../../src/campaign/guarantees.ts'
+import type {
+  GuaranteesOptions,
+  measureGuarantees as MeasureGuarantees,
+  RowOutcome,
+} from '../../src/campaign/guarantees.ts'
 import { PROFILES } from '../../src/plan/generate-options.ts'
 import { ANOMALIES } from '../../checkers/anomalies.ts'
 import { LONG } from '../long.ts'
@@ -15,16 +19,16 @@ const { measureGuarantees } = (await import('../../dist/bench/for-scripts.js' as
 }
 const row = (id: string): GuaranteeRow => GUARANTEE_ROWS.find(one => one.id === id)!
 
-/** The search for a witness ends when it has found enough of them, so only a row without one uses up its time. */
-async function outcomeOf(asked: GuaranteeRow, timeMs: number): Promise<RowOutcome> {
+async function outcomeOf(asked: GuaranteeRow, options: Partial<GuaranteesOptions> = {}): Promise<RowOutcome> {
   const [outcome] = await measureGuarantees({
     baseSeed: 'rows',
     rows: [asked],
-    jobs: 2,
-    timeMs,
+    jobs: 1,
+    timeMs: 0,
     withoutMechanism: false,
-    onProgress: () => undefined,
+    onTrial: () => undefined,
     onRow: () => undefined,
+    ...options,
   })
   return outcome!
 }
@@ -49,27 +53,44 @@ describe('the table', () => {
 
 describe('a row', () => {
   it('is witnessed by a small counterexample with a token', LONG, async () => {
-    const { verdict, witness, totals } = await outcomeOf(row('acks-0'), 300_000)
+    const { verdict, witness, totals } = await outcomeOf(row('acks-0'))
     expect(verdict).toBe('witnessed')
     expect(witness!.token).toMatch(/^t5/)
     expect(witness!.finding).toMatchObject({ anomaly: 'unconfirmed-loss', status: 'allowed' })
     expect(witness!.after.operations).toBeLessThan(witness!.before.operations)
-    expect(witness!.executions).toBeLessThanOrEqual(62)
+    expect(witness!.executions).toBeGreaterThan(0)
+    expect(witness!.cutShort).toBe(false)
     expect(totals.trials).toBeGreaterThan(0)
   })
 
   it('misses its witness when there is none', LONG, async () => {
-    const { verdict, witness } = await outcomeOf({ ...row('idempotent'), witnesses: ['duplicate'], marks: [] }, 200)
+    const { verdict, witness } = await outcomeOf(
+      { ...row('retries-duplicates'), profile: 'idempotent' },
+      { maxSearchTrials: 3 },
+    )
     expect(witness).toBeUndefined()
     expect(verdict).toBe('missing')
   })
 
   it('that holds is unproven when it never reached what it must', LONG, async () => {
-    const { verdict, missedMarks } = await outcomeOf(
-      { ...row('idempotent'), marks: ['client-retry', 'no-such-mark'] },
-      200,
-    )
+    const { verdict, missedMarks } = await outcomeOf({ ...row('idempotent'), marks: ['no-such-mark'], leastTrials: 1 })
     expect(missedMarks).toContain('no-such-mark')
     expect(verdict).toBe('unproven')
+  })
+
+  it('that holds is unproven when it is interrupted before its least number of trials', LONG, async () => {
+    const interrupt = new AbortController()
+    const options = { signal: interrupt.signal, onTrial: () => interrupt.abort() }
+    const { verdict, totals } = await outcomeOf({ ...row('idempotent'), marks: [] }, options)
+    expect([verdict, totals.trials]).toEqual(['unproven', 1])
+  })
+
+  it('that holds gets more trials while there is time', LONG, async () => {
+    const interrupt = new AbortController()
+    let trials = 0
+    const onTrial = (): void => (++trials === 3 ? interrupt.abort() : undefined)
+    const short = { ...row('idempotent'), marks: [], leastTrials: 1 }
+    const { verdict, totals } = await outcomeOf(short, { timeMs: 3_600_000, signal: interrupt.signal, onTrial })
+    expect([verdict, totals.trials]).toEqual(['holds', 3])
   })
 })

@@ -2,187 +2,210 @@
  * `trial guarantees`: shows what each configuration guarantees, measured in trials. Witnesses are runs that show what a
  * configuration does not guarantee.
  */
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { Command } from 'commander'
-import { trialCommand } from '../../artifacts/shell-command.ts'
-import { DEFAULT_OUT, planFileOf, prepareOut, toJson } from '../../artifacts/write-artifacts.ts'
+import { type GuaranteesPage, guaranteesHtml } from '../../../reports/html/guarantees-html.ts'
+import { PLAN_FILE } from '../../artifacts/failure-report.ts'
+import { pathHere, trialCommand } from '../../artifacts/shell-command.ts'
+import { DEFAULT_OUT, prepareOut, toJson } from '../../artifacts/write-artifacts.ts'
 import { checkWritable, writeWhole } from '../../artifacts/write-file.ts'
-import { buildId } from '../../trial/build-id.ts'
-import { type CampaignTotals, defaultJobs } from '../../campaign/campaign.ts'
-import { GUARANTEE_ROWS, type GuaranteeRow } from '../../campaign/guarantee-rows.ts'
-import { measureGuarantees, type RowOutcome, rowsToRun, type RowVerdict } from '../../campaign/guarantees.ts'
-import { type CommonFlags, packageVersion, runAction } from '../command-context.ts'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { count, timeSpan } from '../../base/words.ts'
+import { defaultJobs } from '../../campaign/campaign.ts'
+import { GUARANTEE_ROWS, type GuaranteeRow } from '../../campaign/guarantee-rows.ts'
+import { BREAKING_CHECKERS, measureGuarantees, type RowOutcome, rowsToRun } from '../../campaign/guarantees.ts'
+import { buildId } from '../../trial/build-id.ts'
+import { type CommonFlags, packageVersion, runAction } from '../command-context.ts'
+import { matrixRow, VERDICTS } from '../guarantees/matrix-rows.ts'
+import { detailLines, tableLines, widthOf } from '../guarantees/print-matrix.ts'
+import { RowProgress } from '../guarantees/row-progress.ts'
+import { RowReports } from '../guarantees/row-reports.ts'
 import { onInterrupt } from '../interrupt.ts'
 import type { Output } from '../output.ts'
+import { runArguments } from '../print-failure.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
+import { wrapped } from '../wrap.ts'
 
 interface GuaranteesFlags extends CommonFlags {
   readonly seed: string
-  readonly time: string
+  readonly time?: string
   readonly row?: string[]
   readonly jobs?: string
   readonly json?: string | boolean
+  readonly out: string
   readonly withoutMechanism?: boolean
 }
 
+const ROW_IDS = GUARANTEE_ROWS.map(({ id }) => id)
+/** Each worker compiles the cluster for itself. Without `--time`, more of them cost more than they save. */
+const MAX_DEFAULT_JOBS = 4
+
 export function defineGuarantees(command: Command): void {
   command
-    .option('--seed <SEED>', 'base seed of the search for witnesses', '1')
-    .option('--time <TIME>', 'target wall time; a row without enough trials takes longer', '80s')
-    .option('--row <ID...>', `run only these rows: ${GUARANTEE_ROWS.map(({ id }) => id).join(', ')}`)
-    .option('--jobs <N>', 'worker threads; default: all processors')
+    .option('--seed <SEED>', 'base seed of all trials', '1')
+    .option('--time <TIME>', 'give the rows that hold more trials until this much time has passed, such as 10m')
+    .option('--row <ID...>', `run only these rows: ${ROW_IDS.join(', ')}`)
+    .option('--jobs <N>', `threads; default: all processors, without --time at most ${MAX_DEFAULT_JOBS}`)
     .option('--json [FILE]', 'print or write the results as JSON')
+    .option('--out <DIR>', 'where the page and its reports go', DEFAULT_OUT)
     .option('--without-mechanism', 'disable the mechanism behind each row that holds, to show that the row then breaks')
     .addHelpText(
       'after',
-      '\nExit codes: 0 every expectation is met, 1 a guaranteed row is broken, 2 a witness is missing or a row has ' +
-        'too little evidence.\n',
+      '\nWith --verbose each row is told in detail above the table.\n\nExit codes: 0 every expectation is met, ' +
+        '1 a guaranteed row is broken, 2 a witness is missing or a row has too little evidence.\n',
     )
     .action((flags: GuaranteesFlags) => runAction(flags, output => guarantees(flags, output)))
 }
 
-const WORDS: Readonly<Record<RowVerdict, string>> = {
-  holds: 'HOLDS',
-  witnessed: 'WITNESSED',
-  broken: 'BROKEN',
-  missing: 'NO WITNESS',
-  unproven: 'UNPROVEN',
-}
-
 async function guarantees(flags: GuaranteesFlags, output: Output): Promise<ExitCode> {
-  const timeMs = duration('--time', flags.time)
-  const ids = (flags.row ?? [])
-    .flatMap(text => text.split(','))
-    .map(id =>
-      oneOf(
-        'row',
-        id,
-        GUARANTEE_ROWS.map(row => row.id),
-      ),
-    )
-  const jobs = flags.jobs === undefined ? defaultJobs() : wholeNumber('--jobs', flags.jobs, 1, 1_024)
-  const quiet = flags.json === true
+  const timeMs = flags.time === undefined ? 0 : duration('--time', flags.time)
+  const withoutMechanism = flags.withoutMechanism === true
+  const ids = (flags.row ?? []).flatMap(text => text.split(',')).map(id => oneOf('row', id, ROW_IDS))
+  const rows = rowsToRun(ids, withoutMechanism)
+  const usualJobs = timeMs > 0 ? defaultJobs() : Math.min(defaultJobs(), MAX_DEFAULT_JOBS)
+  const jobs = flags.jobs === undefined ? usualJobs : wholeNumber('--jobs', flags.jobs, 1, 1_024)
   const file = typeof flags.json === 'string' ? flags.json : undefined
   if (file !== undefined) checkWritable(file)
+  if (flags.json === true) output.keepForData()
+  const out = usableOut(flags.out, output)
+  const title = withoutMechanism
+    ? 'The guarantees of Kafka 4.3 without their mechanisms'
+    : 'What Kafka 4.3 guarantees under faults'
   output.note(
-    `kafka-trial ${packageVersion()}, build ${buildId()}: the guarantees of Kafka 4.3, measured from seed ` +
-      `${flags.seed}${flags.withoutMechanism === true ? ', each with its mechanism switched off' : ''}`,
+    `${output.style('bold', title)} (kafka-trial ${packageVersion()}, build ${buildId()}, seed ${flags.seed})`,
   )
-  output.note(
-    'Every row simulates whole clusters (brokers, KRaft quorum, clients) under crashes, partitions, disk loss and ' +
-      'clock skew.',
-  )
+
   const interrupt = onInterrupt(output)
   const started = Date.now()
-  /** Row -> the name by which its witness can be replayed. */
-  const witnesses = new Map<string, string>()
+  const reports = new RowReports(out, output)
+  const checkers = withoutMechanism ? BREAKING_CHECKERS : undefined
+  const progress = new RowProgress(rows.length, withoutMechanism ? 0 : timeMs, output)
   const outcomes = await measureGuarantees({
     baseSeed: flags.seed,
-    rows: rowsToRun(ids),
+    rows,
     jobs,
     timeMs,
-    withoutMechanism: flags.withoutMechanism === true,
+    withoutMechanism,
     signal: interrupt.signal,
-    onProgress: (row, totals) => output.progress(progress(row, totals)),
-    onRow: outcome => {
-      const witness = keepWitness(outcome, output)
-      if (witness !== undefined) witnesses.set(outcome.row.id, witness)
-      if (quiet) return
-      for (const line of rowLines(outcome, witness, flags.withoutMechanism === true, output)) output.line(line)
+    onTrial: row => progress.addTrial(row),
+    onRow: async outcome => {
+      await reports.add(outcome, checkers)
+      progress.addRow()
     },
   }).finally(() => interrupt.done())
+  // The trials that `--time` has added may have found more.
+  for (const outcome of outcomes) await reports.add(outcome, checkers)
+
   const met = outcomes.filter(({ verdict }) => verdict === 'holds' || verdict === 'witnessed').length
-  const rows = (): object[] => outcomes.map(outcome => rowJson(outcome, witnesses.get(outcome.row.id)))
-  const json = (): string => toJson({ seed: flags.seed, build: buildId(), met, rows: rows() })
-  if (quiet) output.line(json().trimEnd())
-  else for (const line of summaryLines(outcomes, met, started, [...witnesses.values()][0])) output.line(line)
-  if (file !== undefined) output.attempt(() => writeWhole(file, json()))
-  if (interrupt.code !== undefined) return interrupt.code
-  return strongest(
-    ...outcomes.map(({ verdict, totals }) =>
-      totals.crashes > 0
-        ? ExitCode.Internal
-        : verdict === 'broken'
-          ? ExitCode.Invalid
-          : verdict === 'missing' || verdict === 'unproven'
-            ? ExitCode.Unknown
-            : ExitCode.Valid,
-    ),
-    ExitCode.Valid,
+  const page = pageOf(outcomes, reports, { title, flags, summary: summaryOf(outcomes, met, rows, started) })
+  const path =
+    out === undefined ? undefined : join(out, `guarantees${withoutMechanism ? '-without-mechanism' : ''}.html`)
+  const written = path !== undefined && output.attempt(() => writeWhole(path, guaranteesHtml(page))) ? path : undefined
+  const results = outcomes.map(outcome => rowJson(outcome, reports))
+  const json = toJson({ seed: flags.seed, build: buildId(), met, page: written ?? null, rows: results })
+  if (flags.json === true) output.data(json.trimEnd())
+  else {
+    if (flags.verbose === true) printDetails(outcomes, reports, withoutMechanism, output)
+    printPage(page, written, output)
+  }
+  if (file !== undefined) output.attempt(() => writeWhole(file, json))
+  return interrupt.code ?? strongest(...outcomes.map(exitCodeOf), ExitCode.Valid)
+}
+
+/** The table needs no folder, so only one that the user has named must be writable. @throws TrialError('usage') */
+function usableOut(out: string, output: Output): string | undefined {
+  try {
+    prepareOut(out)
+    return out
+  } catch (error) {
+    if (out !== DEFAULT_OUT || !(error instanceof TrialError)) throw error
+    output.warn(`${error.message}; no page is written without --out`)
+    return undefined
+  }
+}
+
+function exitCodeOf({ verdict, totals }: RowOutcome): ExitCode {
+  if (totals.crashes > 0) return ExitCode.Internal
+  if (verdict === 'broken') return ExitCode.Invalid
+  return verdict === 'missing' || verdict === 'unproven' ? ExitCode.Unknown : ExitCode.Valid
+}
+
+function summaryOf(
+  outcomes: readonly RowOutcome[],
+  met: number,
+  rows: readonly GuaranteeRow[],
+  started: number,
+): string {
+  const trials = outcomes.reduce((sum, { totals }) => sum + totals.trials, 0)
+  const virtualUs = outcomes.reduce((sum, { totals }) => sum + totals.virtualUs, 0)
+  return (
+    `${met} of ${count(rows.length, 'expectation')} met; ${count(trials, 'trial')}, ` +
+    `${timeSpan(virtualUs / 1000)} of virtual time in ${timeSpan(Date.now() - started)}`
   )
 }
 
-function summaryLines(
+function pageOf(
   outcomes: readonly RowOutcome[],
-  met: number,
-  started: number,
-  witness: string | undefined,
-): string[] {
-  const trials = outcomes.reduce((sum, { totals }) => sum + totals.trials, 0)
-  const hours = outcomes.reduce((sum, { totals }) => sum + totals.virtualUs, 0) / 3.6e9
-  return [
-    '',
-    `${met} of ${outcomes.length} expectations met; ${trials} trials, ${hours.toFixed(2)} virtual hours in ` +
-      `${((Date.now() - started) / 1000).toFixed(0)} s`,
-    ...(witness === undefined ? [] : [`See a witness again, here the first: ${trialCommand('replay', witness)}`]),
-  ]
-}
-
-function progress(row: GuaranteeRow, totals: CampaignTotals): string {
-  return `${row.configuration}: ${totals.trials} trials, ${(totals.virtualUs / 1e6).toFixed(0)} virtual seconds`
-}
-
-/** @returns the token of the witness, or the path of the plan file that takes its place */
-function keepWitness({ row, witness }: RowOutcome, output: Output): string | undefined {
-  if (witness === undefined || witness.token !== undefined) return witness?.token
-  const file = join(DEFAULT_OUT, `witness-${row.id}.trial.json`)
-  output.attempt(() => {
-    prepareOut(DEFAULT_OUT)
-    writeWhole(file, toJson(planFileOf(witness)))
-  })
-  return file
-}
-
-function rowLines(
-  { row, verdict, totals, witness, missedMarks, notes }: RowOutcome,
-  name: string | undefined,
-  isBroken: boolean,
-  output: Output,
-): string[] {
-  const good = verdict === 'holds' || verdict === 'witnessed'
-  const lines = [
-    '',
-    `${output.style(good ? 'green' : 'red', WORDS[verdict].padEnd(10))} ${output.style('bold', row.configuration)}`,
-    `  claim     ${row.claim}`,
-    `  expected  ${isBroken ? `breaks without its mechanism: ${row.without?.what}` : row.expected}`,
-    `  run       ${totals.trials} trials, ${(totals.virtualUs / 3.6e9).toFixed(2)} virtual hours`,
-    `  seen      ${seen(totals)}`,
-  ]
-  if (!isBroken) for (const note of notes) lines.push(`  measured  ${note}`)
-  for (const mark of missedMarks) lines.push(`  missing   ${mark} was never reached`)
-  if (witness !== undefined) {
-    const { after } = witness
-    lines.push(`  witness   ${name}`)
-    lines.push(`            ${witness.finding.anomaly}: ${witness.finding.title}`)
-    lines.push(
-      `            ${after.operations} operations, ${after.faults} faults, ${after.servers} servers after ` +
-        `${witness.executions} executions${witness.cutShort ? ' (shrinking cut short)' : ''}`,
-    )
+  reports: RowReports,
+  { title, summary, flags }: Pick<GuaranteesPage, 'title' | 'summary'> & { readonly flags: GuaranteesFlags },
+): GuaranteesPage {
+  const rows = outcomes.map(outcome => matrixRow(outcome, reports))
+  const stored = outcomes.filter(({ row }) => reports.pageOf(row) !== undefined)
+  // A broken guarantee matters more than any witness.
+  const { row } = stored.find(({ verdict }) => verdict === 'broken') ?? stored[0] ?? {}
+  const replay = row && trialCommand('replay', ...runArguments(reports.pageOf(row)!))
+  return {
+    title,
+    summary,
+    baseSeed: flags.seed,
+    build: buildId(),
+    rows,
+    legend: Object.values(VERDICTS).filter(one => rows.some(({ verdict }) => verdict === one)),
+    commands: [
+      ...(row === undefined ? [] : [['replay', `${replay}  # ${row.label}`] as const]),
+      ['more', `${trialCommand('guarantees', '--time', '10m')}  # more trials for the rows that hold`],
+      ['next', `${trialCommand('init')}  # in the folder of your service, to test it in the same way`],
+    ],
   }
-  return lines
 }
 
-function seen(totals: CampaignTotals): string {
-  const counts: Record<string, number> = {}
-  for (const [name, count] of Object.entries(totals.anomalies)) counts[name.replace(':', ' ')] = count
-  const text = Object.entries(counts)
-    .map(([name, count]) => `${count} ${name}`)
-    .join(', ')
-  return `${text === '' ? 'nothing amiss' : text}${totals.unknown > 0 ? `; ${totals.unknown} trials unknown` : ''}`
+function printDetails(
+  outcomes: readonly RowOutcome[],
+  reports: RowReports,
+  withoutMechanism: boolean,
+  output: Output,
+): void {
+  for (const outcome of outcomes) {
+    const page = reports.pageOf(outcome.row)
+    const id = page && runArguments(page).join(' ')
+    const token = outcome.witness?.token
+    const replay = output.columns === undefined ? (token ?? id) : (id ?? token)
+    output.line()
+    for (const line of detailLines(outcome, matrixRow(outcome, reports), { replay, withoutMechanism }, output))
+      output.line(line)
+  }
 }
 
-function rowJson({ row, verdict, totals, witness, missedMarks, notes }: RowOutcome, name: string | undefined): object {
+function printPage(
+  { rows, legend, summary, commands }: GuaranteesPage,
+  path: string | undefined,
+  output: Output,
+): void {
+  output.line()
+  for (const line of tableLines(rows, output)) output.line(line)
+  output.line()
+  const meanings = legend.map(({ word, meaning }) => `${word}: ${meaning}.`).join(' ')
+  for (const line of wrapped(meanings, widthOf(output))) output.note(output.style('dim', line))
+  output.line(summary)
+  output.note()
+  for (const [label, text] of [...(path === undefined ? [] : [['page', pathHere(path)] as const]), ...commands])
+    output.note(`${output.style('dim', `  ${label.padEnd(8)}`)}${text}`)
+}
+
+function rowJson(outcome: RowOutcome, reports: RowReports): object {
+  const { row, verdict, totals, witness, knownIssues, missedMarks, notes } = outcome
+  const report = reports.pageOf(row) ?? null
   return {
     id: row.id,
     configuration: row.configuration,
@@ -192,6 +215,11 @@ function rowJson({ row, verdict, totals, witness, missedMarks, notes }: RowOutco
     trials: totals.trials,
     virtualHours: totals.virtualUs / 3.6e9,
     seen: totals.anomalies,
+    knownIssues: knownIssues.map(({ first, ...issue }) => ({
+      ...issue,
+      seed: first.seed,
+      report: reports.pageOf(row, issue.id) ?? null,
+    })),
     missedMarks,
     notes,
     witness:
@@ -199,7 +227,8 @@ function rowJson({ row, verdict, totals, witness, missedMarks, notes }: RowOutco
         ? null
         : {
             token: witness.token ?? null,
-            file: witness.token === undefined ? name : null,
+            file: witness.token === undefined && report !== null ? join(dirname(report), PLAN_FILE) : null,
+            report,
             anomaly: witness.finding.anomaly,
             title: witness.finding.title,
             size: witness.after,

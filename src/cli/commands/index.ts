@@ -88,7 +88,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     usage: 'guarantees',
-    describes: 'measure what each configuration guarantees, with a token for every counterexample',
+    describes: 'measure what each configuration guarantees: a table, and a page with every counterexample',
     load: async () => (await import('./guarantees.ts')).defineGuarantees,
   },
   {

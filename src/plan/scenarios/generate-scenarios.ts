@@ -7,6 +7,7 @@ import { SCENARIOS } from './index.ts'
 import type { Prelude } from './prelude.ts'
 import type { ScenarioBounds, ScenarioParts, Surroundings } from './scenario.ts'
 import { maxOutageUs, type Schedule, spareReplicas } from './schedule.ts'
+import { smallScenarios } from '../small-plans.ts'
 
 /** The parts of all scenarios together. `faults` includes those of the schedule that are left. */
 export interface AllScenarios extends Required<Omit<ScenarioParts, 'others' | 'drafts' | 'prelude' | 'wordsOfFaults'>> {
@@ -33,7 +34,8 @@ export function generateScenarios(basis: PlanBasis, schedule: Schedule, clocksFa
   let faults = schedule.faults
   let room = schedule.maxFaults - faults.length
   let server: Partial<ServerConfig> = {}
-  for (const scenario of SCENARIOS) {
+  const { small } = basis.options
+  for (const scenario of small === undefined ? SCENARIOS : smallScenarios(small)) {
     const isAlone = scenario.faults === 'alone'
     const others = isAlone ? [] : faults
     const logDirs = server.logDirs ?? 1

@@ -1,0 +1,74 @@
+/** Writes the reports to which the page of `trial guarantees` links: of each witness, and of each known issue. */
+import { basename, dirname } from 'node:path'
+import { findWorkload } from '../../../workloads/index.ts'
+import { type ReportRequest, traceRun } from '../../artifacts/failure-report.ts'
+import { runWhatIf, WHAT_IF_BUDGET } from '../../artifacts/what-if.ts'
+import { PAGE_FILE, prepareReport } from '../../artifacts/write-artifacts.ts'
+import type { GuaranteeRow } from '../../campaign/guarantee-rows.ts'
+import type { KnownIssueOfRow } from '../../campaign/guarantee-trials.ts'
+import type { RowOutcome } from '../../campaign/guarantees.ts'
+import { generatePlan } from '../../plan/generate-plan.ts'
+import { sizeOf } from '../../trial/shrink-failure.ts'
+import type { Output } from '../output.ts'
+
+const keyOf = (row: GuaranteeRow, issue = ''): string => `${row.id} ${issue}`
+
+export class RowReports {
+  /** Undefined: nothing is written. */
+  private readonly out: string | undefined
+  private readonly output: Output
+  /** Paths of the pages; undefined for one that could not be written. */
+  private readonly pages = new Map<string, string | undefined>()
+
+  constructor(out: string | undefined, output: Output) {
+    this.out = out
+    this.output = output
+  }
+
+  /** The page of a row's witness, or of one of its known issues. */
+  pageOf(row: GuaranteeRow, issue?: string): string | undefined {
+    return this.pages.get(keyOf(row, issue))
+  }
+
+  /** The same as a link from a page in the folder of all runs. */
+  hrefOf(row: GuaranteeRow, issue?: string): string | undefined {
+    const page = this.pageOf(row, issue)
+    return page && `${encodeURIComponent(basename(dirname(page)))}/${PAGE_FILE}`
+  }
+
+  /** Writes the reports that the row does not have yet. `checkers`: those that judged its trials; absent: all. */
+  async add({ row, witness, knownIssues }: RowOutcome, checkers?: readonly string[]): Promise<void> {
+    const judged = checkers === undefined ? {} : { checkers }
+    for (const issue of knownIssues) await this.write(keyOf(row, issue.id), () => ({ ...requestOf(issue), ...judged }))
+    if (witness !== undefined)
+      await this.write(keyOf(row), () => ({ ...witness, expected: witness.result.digests, ...judged }))
+  }
+
+  private async write(key: string, request: () => ReportRequest): Promise<void> {
+    if (this.out === undefined || this.pages.has(key)) return
+    const asked = request()
+    const workload = findWorkload(asked.plan.workload)!
+    const run = await traceRun(asked, workload)
+    const { report, isKept, write } = prepareReport(run, this.out, { trace: false })
+    // The page compares the runs without each fault. `trial replay --what-if` adds those without an operation.
+    const runs = asked.executions === 0 ? 0 : Math.min(asked.after.faults, WHAT_IF_BUDGET.runs)
+    const whatIf = isKept ? undefined : await runWhatIf(run, workload, { ...WHAT_IF_BUDGET, runs })
+    this.pages.set(key, this.output.attempt(() => void write(whatIf)) ? report : undefined)
+  }
+}
+
+/** The trial as it was: each smaller plan would need further runs to show that the issue is still the cause. */
+function requestOf({ id, first: { seed, generate } }: KnownIssueOfRow): ReportRequest {
+  const plan = generatePlan(seed, generate, findWorkload(generate.workload)!)
+  const size = sizeOf(plan, 0)
+  return {
+    plan,
+    token: undefined,
+    choose: findings => findings.find(({ known }) => known?.mend === id),
+    before: size,
+    after: size,
+    executions: 0,
+    cutShort: false,
+    remaining: [],
+  }
+}
