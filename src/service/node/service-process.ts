@@ -44,7 +44,7 @@ export function startService(surroundings: Surroundings, options: StartOptions):
     importerAt: file => dynamicCodeOf(scope).importerAt(file),
     builtin,
     addOn: sqlite.addOn,
-    refuse: what => refuseAddOn(incarnation, what),
+    refuse: (name, member) => refuseAddOn(incarnation, name, member),
     cwd: parts.process.cwd,
     standIns: options.standIns ?? new Map(),
     replaced: new Map([['thread-stream', lazy(() => threadStreamOf(parts.output))]]),

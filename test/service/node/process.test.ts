@@ -1,6 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { channel } from 'node:diagnostics_channel'
 import { expect, it } from 'vitest'
+import { forgetProcesses } from '../../../src/service/node/thread.ts'
 import { forgetProcesses, runningProcess } from '../../../src/service/node/thread.ts'
 import { folder, output, trial } from './programs.ts'
 
@@ -119,7 +121,7 @@ const { Worker, isMainThread } = require('worker_threads')
 class Own extends Worker {}
 attempt(() => new Own('x.js'))
 attempt(() => require('child_process').execSync('true'))
-attempt(() => require('dgram').createSocket('udp4'))
+attempt(() => require('dgram').createSocket('udp4').bind(8125))
 attempt(() => process.binding('fs'))
 attempt(() => require('./addon.node'))
 print(isMainThread, require('cluster').isPrimary, require('inspector').url())`)
@@ -128,11 +130,29 @@ print(isMainThread, require('cluster').isPrimary, require('inspector').url())`)
       /^\/.*alone-\d+\.cjs asked for node:worker_threads \(Worker\), which the simulation does not offer: /,
     ),
     expect.stringContaining('asked for node:child_process (execSync)'),
-    expect.stringContaining('asked for node:dgram (createSocket)'),
+    expect.stringContaining('asked for node:dgram (a socket that receives'),
     expect.stringContaining('asked for process.binding'),
   ])
   expect(lines.filter(line => line === 'ERR_NOT_SIMULATED')).toHaveLength(4)
   expect(lines.at(-1)).toBe('true true ')
+})
+
+it('sends datagrams for clients of metrics, which nobody receives', async () => {
+  const source = `const socket = require('dgram').createSocket('udp4').unref()
+socket.send('orders:1|c', 8125, 'statsd', (...all) => socket.close(() => print(all)))`
+  expect(await output(source)).toEqual(['[null,10]'])
+})
+
+it('drops the subscribers of diagnostics channels of an ended process, which would keep its modules', async () => {
+  const { lines, run } = trial({
+    alone: `const channels = require('diagnostics_channel'), one = channels.channel('a')
+one.subscribe(() => {}); print(one.name)`,
+  })
+  await run()
+  const subscribed = channel(lines['alone']![0]!)
+  expect(subscribed.hasSubscribers).toBe(true)
+  forgetProcesses()
+  expect(subscribed.hasSubscribers).toBe(false)
 })
 
 it('runs code of vm among the globals of the service', async () => {

@@ -48,8 +48,7 @@ const RUN_ALONE = 'run that program beside the service (`services` in the defini
 export const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
   ['_stream_wrap', undefined],
   ['child_process', RUN_ALONE],
-  ['cluster', 'set `instances` in the definition of the service'],
-  ['dgram', undefined],
+  ['cluster', "name the workers' program as `entry`, and set `instances` in the definition of the service"],
   ['domain', undefined],
   ['http2', undefined],
   ['inspector', 'use `trial replay`, and look at the trace'],
@@ -64,7 +63,7 @@ export const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
 
 /** What works in refused modules: libraries find out from it where they run. */
 const ANSWERS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
-  cluster: { isMaster: true, isPrimary: true, isWorker: false, workers: {}, on() {}, once() {} },
+  cluster: { isMaster: true, isPrimary: true, isWorker: false, workers: {}, on() {}, once() {}, setupPrimary() {}, setupMaster() {} },
   domain: { active: null },
   inspector: { url: () => undefined, close() {} },
   sea: { isSea: () => false },

@@ -6,14 +6,17 @@ import type { Incarnation } from '../incarnation.ts'
 
 const PACKAGE = /node_modules\/((?:@[^/\\]+\/)?[^/\\]+)(?!.*node_modules\/)/
 
-/**
- * The package, or else the file, that runs now. Its name is all that a reader needs: a stub replaces a package.
- */
-function asker(): string {
-  const frames = (new Error().stack ?? '').split('\n').slice(1)
-  const frame = frames.find(line => /[/\\]/.test(line) && !line.includes('node:')) ?? ''
+/** The package, or else the file, of a line of a stack. Its name is all that a reader needs: a stub replaces it. */
+function ownerOf(frame: string): string {
   const file = /\(?((?:file:\/\/)?\/[^()]*?|[A-Za-z]:[^()]*?):\d+:\d+\)?$/.exec(frame)?.[1] ?? 'The service'
   return PACKAGE.exec(file.replaceAll('\\', '/'))?.[1] ?? file.replace(/^file:\/\//, '')
+}
+
+/** Who runs now, or has called the package `except`. */
+function asker(except?: string): string {
+  const frames = (new Error().stack ?? '').split('\n').slice(1)
+  const owners = frames.filter(line => /[/\\]/.test(line) && !line.includes('node:')).map(ownerOf)
+  return owners.find(owner => owner !== except) ?? 'The service'
 }
 
 export class RefusedError extends Error {
@@ -21,20 +24,27 @@ export class RefusedError extends Error {
   readonly code = 'ERR_NOT_SIMULATED'
 }
 
-/** @throws RefusedError The service also logs its sentence, because libraries may catch the error. */
-export function refuse(incarnation: Incarnation, what: string, instead = 'give a stub for that module'): never {
+/** The service also logs the sentence, because libraries may catch the error. */
+function refusal(incarnation: Incarnation, who: string, what: string, instead: string): RefusedError {
   incarnation.requireAlive()
-  const sentence = `${asker()} asked for ${what}, which the simulation does not offer: ${instead}`
+  const sentence = `${who} asked for ${what}, which the simulation does not offer: ${instead}`
   incarnation.surroundings.wrote(sentence)
-  throw new RefusedError(sentence)
+  return new RefusedError(sentence)
 }
 
-/** A service that catches this error goes on without the work of the add-on, so the trial must know of it. */
-export function refuseAddOn(incarnation: Incarnation, what: string): never {
-  try {
-    refuse(incarnation, what, 'give a stub for its package')
-  } catch (error) {
-    if (error instanceof RefusedError) incarnation.surroundings.refused?.(error.message)
-    throw error
-  }
+/** @throws RefusedError */
+export function refuse(incarnation: Incarnation, what: string, instead = 'give a stub for that module'): never {
+  throw refusal(incarnation, asker(), what, instead)
+}
+
+/**
+ * A service that catches this error goes on without the work of the add-on, so the trial must know of it.
+ * @param member such as `hash`; empty for the module itself
+ * @throws RefusedError
+ */
+export function refuseAddOn(incarnation: Incarnation, name: string, member: string): never {
+  const what = `the native add-on ${name}${member === '' ? '' : ` (${member})`}`
+  const error = refusal(incarnation, asker(name), what, 'give a stub for its package')
+  incarnation.surroundings.refused?.(error.message)
+  throw error
 }

@@ -12,6 +12,7 @@ import { modulePaths } from '../modules/module-resolver.ts'
 import { callable } from './callable.ts'
 import { monitorEventLoopDelay, SilentObserver } from './clock.ts'
 import { cryptoOf } from './crypto.ts'
+import { dgramOf } from './net/dgram.ts'
 import { dnsOf } from './net/dns.ts'
 import { lazy, type Parts } from './parts.ts'
 import { refusedModule } from './refused-module.ts'
@@ -39,6 +40,7 @@ function networkModules(incarnation: Incarnation, { net, tls, http, files }: Par
     _http_server: () => http().http,
     _tls_common: tls,
     _tls_wrap: tls,
+    dgram: () => dgramOf(incarnation),
     dns,
     'dns/promises': () => dns().promises,
     fs: () => files().fs,
@@ -174,17 +176,42 @@ let processes = 0
 function channelsOf(incarnation: Incarnation) {
   const prefix = `${incarnation.env.node}/${++processes}/`
   const own = (name: string | symbol) => (typeof name === 'string' ? prefix + name : name)
-  const { Channel, channel, hasSubscribers, subscribe, unsubscribe } = realChannels
-  const tracing = Reflect.get(realChannels, 'tracingChannel') as ((name: unknown) => unknown) | undefined
+  const { channel, hasSubscribers, unsubscribe } = realChannels
+  const tracing = Reflect.get(realChannels, 'tracingChannel') as (name: unknown) => Record<string, unknown>
+  // Node keeps a channel with subscribers, and through them all modules of the process.
+  const used = new Set<unknown>()
+  incarnation.cleanups.push(() => used.forEach(silence))
+  const named = (name: string | symbol): realChannels.Channel => {
+    const found = channel(own(name))
+    used.add(found)
+    return found
+  }
   return {
     ...realChannels,
-    Channel,
-    channel: (name: string | symbol) => channel(own(name)),
+    channel: named,
     hasSubscribers: (name: string | symbol) => hasSubscribers(own(name)),
-    subscribe: (name: string | symbol, listener: realChannels.ChannelListener) => subscribe(own(name), listener),
+    subscribe: (name: string | symbol, listener: realChannels.ChannelListener) => named(name).subscribe(listener),
     unsubscribe: (name: string | symbol, listener: realChannels.ChannelListener) => unsubscribe(own(name), listener),
-    tracingChannel: (name: unknown) => tracing?.(typeof name === 'string' ? own(name) : name),
+    tracingChannel(name: unknown) {
+      const channels = tracing(typeof name === 'string' ? own(name) : name)
+      for (const event of ['start', 'end', 'asyncStart', 'asyncEnd', 'error']) used.add(channels[event])
+      return channels
+    },
   }
+}
+
+/** Node has no public way to list what is subscribed. */
+interface UsedChannel {
+  readonly _subscribers?: readonly unknown[]
+  readonly _stores?: ReadonlyMap<unknown, unknown>
+  unsubscribe(listener: unknown): void
+  unbindStore(store: unknown): void
+}
+
+function silence(used: unknown): void {
+  const channel = used as UsedChannel
+  for (const listener of channel._subscribers?.slice() ?? []) channel.unsubscribe(listener)
+  channel._stores?.forEach((_, store) => channel.unbindStore(store))
 }
 
 function workersOf(incarnation: Incarnation, globals: Parts['globals'], process: NodeJS.Process) {

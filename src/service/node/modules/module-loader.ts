@@ -49,7 +49,7 @@ export interface LoaderOptions {
   /** What replaces a native add-on that the file `from` asks for; undefined: `id` names none that is replaced. */
   readonly addOn?: (id: string, from: string) => (() => unknown) | undefined
   /** A native add-on is used. @throws Error */
-  readonly refuse: (what: string) => never
+  readonly refuse: (name: string, member: string) => never
   /** `process.cwd` */
   readonly cwd: () => string
 }

@@ -17,7 +17,7 @@ const ADD_ON = /\.node$|\bbuild[/\\](?:Release|Debug)[/\\]/
 
 export class NativeAddOns {
   private readonly packages: Packages
-  private readonly refuse: (what: string) => never
+  private readonly refuse: (name: string, member: string) => never
   /** By the file that could not be loaded. */
   private readonly failures = new Map<string, { readonly error: unknown; readonly stub: unknown }>()
   /** Attempts to load an add-on, but for those of packages that have loaded since. */
@@ -80,7 +80,7 @@ export class NativeAddOns {
   }
 
   private stub(name: string, path: readonly string[] = []): unknown {
-    const use = (): never => this.refuse(`the native add-on ${name}${path.length > 0 ? ` (${path.join('.')})` : ''}`)
+    const use = (): never => this.refuse(name, path.join('.'))
     const members = new Map<PropertyKey, unknown>([
       ['__esModule', true],
       ['then', undefined],

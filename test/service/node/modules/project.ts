@@ -48,8 +48,8 @@ export class Host {
       globals: [(...values: readonly unknown[]) => lines.push(values.map(String).join(' '))],
       builtin: name => (name === 'module' ? { createRequire: loader.createRequire } : real(`node:${name}`)),
       standIns: new Map(Object.entries(standIns)),
-      refuse(what) {
-        throw new Error(`refused ${what}`)
+      refuse(name, member) {
+        throw new Error(`refused the native add-on ${name} (${member})`)
       },
       cwd: () => dirname(file),
     })

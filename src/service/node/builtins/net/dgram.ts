@@ -1,0 +1,62 @@
+/**
+ * `node:dgram` for clients of metrics and logs, such as StatsD and syslog: what they send is lost, as when nobody
+ * listens. Nothing ever arrives, so a socket that is meant to receive is refused.
+ */
+import { EventEmitter } from 'node:events'
+import type { Incarnation } from '../../incarnation.ts'
+import { refuse } from '../refuse.ts'
+
+type Given = readonly unknown[]
+type Piece = string | Uint8Array
+
+const PORT = 49_151
+
+export function dgramOf(incarnation: Incarnation): object {
+  class Socket extends EventEmitter {
+    send(data: Piece | readonly Piece[], ...rest: Given): void {
+      const done = rest.at(-1)
+      const isPart = typeof rest[0] === 'number' && typeof rest[1] === 'number'
+      const bytes = isPart ? rest[1] : [data].flat().reduce((sum, piece) => sum + Buffer.byteLength(piece), 0)
+      if (typeof done === 'function') incarnation.later(() => void done(null, bytes))
+    }
+
+    bind(...given: Given): this {
+      const port = typeof given[0] === 'object' ? (given[0] as { readonly port?: number } | null)?.port : given[0]
+      if (Number(port) > 0) refuse(incarnation, `node:dgram (a socket that receives at port ${Number(port)})`)
+      return this.emitLater('listening', given)
+    }
+
+    connect(...given: Given): void {
+      this.emitLater('connect', given)
+    }
+
+    close(...given: Given): this {
+      return this.emitLater('close', given)
+    }
+
+    address(): object {
+      return { address: '0.0.0.0', family: 'IPv4', port: PORT }
+    }
+
+    ref(): this {
+      return this
+    }
+
+    unref(): this {
+      return this
+    }
+
+    disconnect(): void {}
+    setBroadcast(): void {}
+    setSendBufferSize(): void {}
+    setTTL(): void {}
+
+    private emitLater(event: string, given: Given): this {
+      const listener = given.at(-1)
+      if (typeof listener === 'function') this.once(event, listener as () => void)
+      incarnation.later(() => void this.emit(event))
+      return this
+    }
+  }
+  return { Socket, createSocket: () => new Socket() }
+}
