@@ -39,6 +39,8 @@ interface EndOfProcess {
 }
 
 export class ServiceActivity {
+  /** The first call of a native add-on. From then on the services did not do what they really would. */
+  refusal: string | undefined = undefined
   /** By machine. */
   private readonly processes = new Map<string, Process>()
   /** Programs that did not run when the services had to stop, because each of their processes had failed. */

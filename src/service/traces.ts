@@ -64,6 +64,10 @@ export function traceOf(record: ConsumerRecord, decoded: readonly (string | unde
 /** In `%221000001%22` or `%201000001` the digits of the escape would hide the id. */
 const withIdsUnescaped = (text: string): string => text.replace(/%[\da-f]\d(?=1\d{6}(?!\d))/gi, code => unescape(code))
 
+/** Reports of Sentry and OpenTelemetry. They may name a record whose processing has failed. */
+export const isTelemetry = ({ url, headers }: OutsideCall): boolean =>
+  /[?&]sentry_key=/.test(url) || 'x-sentry-auth' in headers || String(headers['user-agent']).includes('OTel-OTLP')
+
 /** The path without its ids and the query, so that calls for several records have the same place. */
 export function traceOfCall({ method, url, headers, body, bytes }: OutsideCall): Trace {
   const path = withIdsUnescaped(url.replace(/\?.*/s, '')).replaceAll(IDS, '{id}')

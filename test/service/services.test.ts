@@ -40,6 +40,20 @@ describe('a service without a check', () => {
     expect(await outcome('drops')).toMatch(/never-handled +Record 100000\d .*orders/)
   })
 
+  it('has not handled a record that it has only reported to Sentry', LONG, async () => {
+    const text = await outcome('drops reports')
+    expect(text).toMatch(/never-handled +Record 100000\d .*orders/)
+    expect(text).not.toContain('envelope')
+  })
+
+  it('proves nothing when it has called a native add-on, although it catches the error', LONG, async () => {
+    const addOn = join(out, 'hash.node')
+    writeFileSync(addOn, '')
+    const text = await outcome('hashes', { env: { ADD_ON: addOn } })
+    expect(text).toContain('1 of 1 trials are unknown')
+    expect(text).toMatch(/copier\.cjs.*hash\.node \(hash\)/)
+  })
+
   it('is told which record it has handled twice, unless that is allowed', LONG, async () => {
     expect(await outcome('doubles')).toContain("accept it with `allowed: ['handled-twice']`")
     expect(await outcome('doubles', { allowed: ['handled-twice'] })).toBe('valid')

@@ -29,6 +29,8 @@ export function whyUnknown({
   const { lastWords, failedPrograms } = activity
   // A trial without faults has no comparison: it shows by itself what the services do without them.
   const { withoutFaults = 'get no record', late } = comparison
+  if (activity.refusal !== undefined)
+    return { reason: activity.refusal, ...(traffic.reads === 0 && withoutFaults !== 'work' && { isHopeless: true }) }
   if (traffic.reads === 0) {
     const isHopeless = withoutFaults === 'get no record'
     const start = isHopeless && failedPrograms.length > 0 ? `${failedPrograms.join(' and ')} cannot start, so ` : ''

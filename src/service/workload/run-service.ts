@@ -20,7 +20,7 @@ import { TRIAL_FEEDS, type TrialFeeds } from '../feeds/trial-feeds.ts'
 import type { Subscriber } from '../../wire/tap/tap.ts'
 import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
 import type { SqliteStart } from '../databases/sqlite-start.ts'
-import { idsIn, traceOfCall, TRACES } from '../traces.ts'
+import { idsIn, isTelemetry, traceOfCall, TRACES } from '../traces.ts'
 import type { ServiceRuntime, Surroundings } from '../runtime.ts'
 
 const GRACE_MS = 10_000
@@ -92,9 +92,10 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
         if (showsTimeout(line) && traffic.isJoining(env)) traffic.saw(program.name, 'join timed out')
         observed.wrote(line)
       },
+      refused: sentence => void (activity.refusal ??= sentence),
       called(call) {
         const { response, isOfRegistry } = surroundings.respond(call)
-        if (isOfRegistry) return response
+        if (isOfRegistry || isTelemetry(call)) return response
         traffic.works()
         observed.called(call)
         if (!READS.has(call.method.toUpperCase())) {

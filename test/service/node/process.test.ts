@@ -2,7 +2,6 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { channel } from 'node:diagnostics_channel'
 import { expect, it } from 'vitest'
-import { forgetProcesses } from '../../../src/service/node/thread.ts'
 import { forgetProcesses, runningProcess } from '../../../src/service/node/thread.ts'
 import { folder, output, trial } from './programs.ts'
 

@@ -28,6 +28,9 @@ async function copy({ key, value, headers }) {
     await fetch(`http://rates.example/orders?of=${value}`)
     return
   }
+  if (moods.has('hashes') && handled === 2) await (async () => require(process.env.ADD_ON).hash())().catch(() => {})
+  if (moods.has('reports'))
+    await fetch('https://errors.example/api/1/envelope/?sentry_key=a', { method: 'POST', body: value })
   if (moods.has('drops') && handled === 2) return
   if (moods.has('sleeps') && handled === 1) await sleep(20_000)
   if (moods.has('drops-late') && handled === 6) return

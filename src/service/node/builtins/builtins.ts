@@ -63,7 +63,16 @@ export const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
 
 /** What works in refused modules: libraries find out from it where they run. */
 const ANSWERS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
-  cluster: { isMaster: true, isPrimary: true, isWorker: false, workers: {}, on() {}, once() {}, setupPrimary() {}, setupMaster() {} },
+  cluster: {
+    isMaster: true,
+    isPrimary: true,
+    isWorker: false,
+    workers: {},
+    on() {},
+    once() {},
+    setupPrimary() {},
+    setupMaster() {},
+  },
   domain: { active: null },
   inspector: { url: () => undefined, close() {} },
   sea: { isSea: () => false },

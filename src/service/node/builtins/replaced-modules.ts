@@ -177,7 +177,7 @@ function channelsOf(incarnation: Incarnation) {
   const prefix = `${incarnation.env.node}/${++processes}/`
   const own = (name: string | symbol) => (typeof name === 'string' ? prefix + name : name)
   const { channel, hasSubscribers, unsubscribe } = realChannels
-  const tracing = Reflect.get(realChannels, 'tracingChannel') as (name: unknown) => Record<string, unknown>
+  const tracing = Reflect.get(realChannels, 'tracingChannel') as (name: unknown) => object
   // Node keeps a channel with subscribers, and through them all modules of the process.
   const used = new Set<unknown>()
   incarnation.cleanups.push(() => used.forEach(silence))
@@ -194,7 +194,7 @@ function channelsOf(incarnation: Incarnation) {
     unsubscribe: (name: string | symbol, listener: realChannels.ChannelListener) => unsubscribe(own(name), listener),
     tracingChannel(name: unknown) {
       const channels = tracing(typeof name === 'string' ? own(name) : name)
-      for (const event of ['start', 'end', 'asyncStart', 'asyncEnd', 'error']) used.add(channels[event])
+      for (const event of ['start', 'end', 'asyncStart', 'asyncEnd', 'error']) used.add(Reflect.get(channels, event))
       return channels
     },
   }

@@ -10,7 +10,9 @@ import { isBuiltin, modulePaths, type ModuleResolver, TYPED } from './module-res
 import type { ModuleSources } from './module-source.ts'
 import { isStub, NativeAddOns } from './native-add-ons.ts'
 import { CompiledModule } from './typescript/compiled-module.ts'
+import { withClassesOnly } from './typescript/metadata-types.ts'
 import { GLOB_PACKAGES, searchingSources } from './typescript/source-globs.ts'
+import { HELPERS } from './typescript/transform.ts'
 
 export interface CommonModule {
   exports: unknown
@@ -59,6 +61,7 @@ const COMPILERS =
   /^(?:ts-node\/(?:register|esm)(?:\/.*)?|tsx(?:\/cjs|\/esm)?|@swc(?:-node)?\/register(?:\/.*)?|esbuild-register)$/
 /** It would show the lines of transformed code, since it finds no source map. */
 const STACK_MAPPER = /^source-map-support(?:\/register(?:\.js)?)?$/
+const METADATA_HELPER = `${HELPERS}decorateMetadata`
 const IDLE_HOOK: OtherModule = { exports: () => ({ install() {} }) }
 
 export class ModuleLoader {
@@ -142,6 +145,7 @@ export class ModuleLoader {
     const suffix = kind === 'import' && /^(?:\.|\/|file:)/.test(id) ? (/[?#].*/s.exec(id)?.[0] ?? '') : ''
     const located = this.at(file, parent, suffix)
     if (!isPackage || file.endsWith('.node')) return located
+    if (id === METADATA_HELPER) return { exports: () => withClassesOnly(this.exportsOf(located)) }
     if (GLOB_PACKAGES.has(id) && TYPED.test(this.program))
       return { exports: () => searchingSources(this.exportsOf(located), this.program, this.options.cwd) }
     if ('code' in located && !this.natives.isDeclared(file)) return located

@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { isInPackages } from '../../../base/native-path.ts'
 import { serviceCalls } from '../stacks.ts'
 import { codedError, installedAt, type Packages } from './module-packages.ts'
 
@@ -22,6 +23,8 @@ export class NativeAddOns {
   private readonly failures = new Map<string, { readonly error: unknown; readonly stub: unknown }>()
   /** Attempts to load an add-on, but for those of packages that have loaded since. */
   private attempts = 0
+  /** An installed package is being loaded. */
+  private isLoading = false
 
   constructor(packages: Packages, refuse: NativeAddOns['refuse']) {
     this.packages = packages
@@ -35,10 +38,13 @@ export class NativeAddOns {
 
   /** What a `.node` file exports. Packages leave the search to other packages, so any of them may catch the error. */
   addOn(file: string): unknown {
+    return isExpected(name => name !== undefined) ? this.fail(file) : this.stub(installedAt(file)?.name ?? file)
+  }
+
+  private fail(name: string): never {
     this.attempts++
-    if (!isExpected(name => name !== undefined)) return this.stub(installedAt(file)?.name ?? file)
     // Packages take this code for an optional add-on that is not installed.
-    throw codedError('MODULE_NOT_FOUND', `${file} is a native add-on, which the simulation cannot run`)
+    throw codedError('MODULE_NOT_FOUND', `${name} is a native add-on, which the simulation cannot run`)
   }
 
   /**
@@ -48,7 +54,8 @@ export class NativeAddOns {
   load(file: string, from: string, canCatch: boolean, load: () => unknown): unknown {
     let failure = this.failures.get(file)
     if (failure === undefined) {
-      const before = this.attempts
+      const { attempts: before, isLoading } = this
+      this.isLoading = isInPackages(file)
       try {
         return load()
       } catch (error) {
@@ -58,6 +65,7 @@ export class NativeAddOns {
         this.failures.set(file, (failure = { error, stub: this.stub(own.name) }))
       } finally {
         this.attempts = before
+        this.isLoading = isLoading
       }
     }
     const importer = installedAt(from)?.name
@@ -80,7 +88,8 @@ export class NativeAddOns {
   }
 
   private stub(name: string, path: readonly string[] = []): unknown {
-    const use = (): never => this.refuse(name, path.join('.'))
+    // A package that sets its add-on up when it loads becomes a stub itself.
+    const use = (): never => (this.isLoading ? this.fail(name) : this.refuse(name, path.join('.')))
     const members = new Map<PropertyKey, unknown>([
       ['__esModule', true],
       ['then', undefined],

@@ -50,6 +50,17 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
       'undefined Repo,Date,Client,Object,String',
     ],
   },
+  'metadata of names that are a type and a value': {
+    options: NEST,
+    files: {
+      ...TYPES,
+      'src/both.ts': `export const Made = (() => class Made {})(); export type Made = InstanceType<typeof Made>
+        export const Port = Symbol(); export interface Port {}`,
+      'src/main.ts': `import { Mark } from './mark'; import { Made, Port } from './both'
+        class Row { @Mark a: Made; @Mark b: Port }`,
+    },
+    lines: ['a Made', 'b Object'],
+  },
   'metadata of unions with null under strict': {
     options: { ...NEST, strict: true },
     files: {

@@ -7,6 +7,7 @@ const PACKAGES = {
   'node_modules/finder/index.js': `module.exports = folder => require(folder + '/hash.node')`,
   'node_modules/compiled/index.js': `const { hash } = require('finder')(__dirname); exports.hash = text => hash(text)`,
   'node_modules/compiled/hash.node': '',
+  'node_modules/eager/index.js': `require('compiled').hash('set up')`,
   'node_modules/missing/index.js': `module.exports = require('./build/Release/missing')`,
   'node_modules/declared/package.json': `{"type":"module","main":"index.js","gypfile":true}`,
   'node_modules/declared/index.js': `export function resize() {}; throw new Error('No native build was found')`,
@@ -43,6 +44,13 @@ it('code that expects an add-on to be missing takes its fallback', async () => {
     'fallback script',
     'MODULE_NOT_FOUND',
     'No native build was found',
+  ])
+})
+
+it('a package that calls an add-on when it loads is refused only when it is used', async () => {
+  expect(await printed('main.cjs', `const eager = require('eager'); print('started'); eager.run()`)).toEqual([
+    'started',
+    'Error : refused the native add-on eager (run)',
   ])
 })
 

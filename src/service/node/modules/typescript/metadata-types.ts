@@ -82,8 +82,10 @@ export class MetadataTypes {
     for (const node of found.nodes) {
       if (node.type === 'TSEnumDeclaration')
         return common([...enumValues(node).values()].map(value => (typeof value === 'string' ? 'string' : 'number')))
-      if (node.type === 'TSTypeAliasDeclaration' && aliases < MAX_ALIASES)
-        return this.reduce(node.typeAnnotation, { file: found.file, aliases: aliases + 1 })
+      if (node.type === 'TSTypeAliasDeclaration' && aliases < MAX_ALIASES) {
+        const meant = this.reduce(node.typeAnnotation, { file: found.file, aliases: aliases + 1 })
+        if (meant !== OBJECT) return meant
+      }
     }
     return mayBeClass(found) ? asValue : OBJECT
   }
@@ -120,10 +122,13 @@ function typeOfLiteral(node: Node | null | undefined): string {
   return PRIMITIVES.includes(type) ? type : OBJECT
 }
 
-/** Packages also declare classes as an interface and a variable. */
+/** A class can also be a type and a variable of one name, as `PrismaClient` is. Only its value tells. */
 const mayBeClass = ({ nodes }: Declared): boolean =>
-  nodes.some(
-    node =>
-      node.type === 'ClassDeclaration' ||
-      (node.type === 'VariableDeclarator' && (node.init === null || node.init.type === 'ClassExpression')),
-  )
+  nodes.some(({ type }) => type === 'ClassDeclaration' || type === 'VariableDeclarator')
+
+/** oxc passes on whatever value has the name of a type. `tsc` only passes classes. */
+export function withClassesOnly(helper: unknown): unknown {
+  const checked = (type: unknown): unknown => (type === undefined || typeof type === 'function' ? type : Object)
+  return (key: string, value: unknown): unknown =>
+    (helper as Function)(key, key === 'design:paramtypes' ? (value as readonly unknown[]).map(checked) : checked(value))
+}
