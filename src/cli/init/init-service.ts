@@ -63,20 +63,23 @@ export async function initService(request: ServiceRequest, output: Output): Prom
   const { service, draft } = learned
   const obstacle = !isTried && NATIVE_CLIENT.test(service.client) ? nativeClient(service.client) : learned.obstacle
   const others = services.filter(one => one.isConsumer && one.entry.file !== service.entry.file)
-  const tellOthers = (): void =>
-    tell(output, others.length === 0 ? [] : ['other consumers, to choose with --service NAME:', ...listOf(others)])
+  const tellOthers = (): void => {
+    if (others.length > 0)
+      output.line(['other consumers, to choose with --service NAME:', ...listOf(others)].join('\n'))
+  }
   if (obstacle !== undefined) {
-    tell(output, [
-      `${service.name} (${service.entry.file}) cannot be tested yet: ${obstacle.text}`,
-      `${file} was not written`,
-    ])
+    output.line(`${service.name} (${service.entry.file}) cannot be tested yet: ${masked(obstacle.text)}`)
+    output.line(`${file} was not written`)
     tellOthers()
     return ExitCode.Unknown
   }
   request.write(configText(draft, place.root, place.here))
-  tell(output, [isTried ? 'it has learned:' : 'it assumes, without a try:', ...assumptionsOf(learned)])
+  for (const line of [isTried ? 'it has learned:' : 'it assumes, without a try:', ...assumptionsOf(learned)])
+    output.line(line)
   tellOthers()
-  const isReady = isTried ? learned.hasSideEffects && (await confirmed(file, output)) : learned.lacks.length === 0
+  const isReady = isTried
+    ? learned.hasSideEffects && !learned.lacksTables && (await confirmed(file, output))
+    : learned.lacks.length === 0
   if (isTried && !learned.hasSideEffects) tell(output, evidenceOf(learned))
   tell(output, learned.lacks)
   const again = `${request.run} --faults none --seeds 1`
@@ -98,7 +101,7 @@ async function bestOf(
   for (const service of (consumers.length > 0 ? consumers : candidates).slice(0, MAX_PROGRAMS)) {
     let tries = 0
     const learned = await learnService(service, run, because =>
-      output.progress(masked(`${service.name}, try ${++tries}: ${because}`), true),
+      output.progress(`${service.name}, try ${++tries}: ${masked(because)}`, true),
     )
     if (best === undefined || learned.hasSideEffects || progressOf(learned.observed!) > progressOf(best.observed!))
       best = learned

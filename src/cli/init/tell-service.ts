@@ -1,5 +1,5 @@
 /** Says in plain lines what `trial init` has learned of a service, and what it has not. */
-import { keepVisible, masked } from '../../base/secrets.ts'
+import { masked } from '../../base/secrets.ts'
 import type { LearnedService } from '../../service/init/learn-service.ts'
 import { migrationText } from '../../service/init/learners/tables-learner.ts'
 import { wordsOf } from '../../service/init/progress.ts'
@@ -25,7 +25,6 @@ export function assumptionsOf({
 }: LearnedService): readonly string[] {
   const { feeds, writes, postgres, sqlite, ports } = draft
   const reads = feeds.map(({ topic }) => topic)
-  keepVisible([...reads, ...writes])
   const line = (what: string, texts: readonly string[]) =>
     texts.some(Boolean) ? [what.padEnd(WIDTH) + texts.join(', ')] : []
   const tables = (postgres ?? sqlite)?.migrations.map(migrationText).join(', ')
@@ -36,19 +35,19 @@ export function assumptionsOf({
     ]),
     ...line('client', [client]),
     ...line('reads', reads),
-    ...line('group', [...(observed?.topics.groups ?? [])]),
+    ...line('group', masked([...(observed?.topics.groups ?? [])])),
     ...line(
       'writes',
       writes.filter(topic => observed?.topics.writes.has(topic)),
     ),
-    ...line('calls', [...new Set(observed?.calls.map(({ url }) => URL.parse(url)?.host ?? url))]),
+    ...line('calls', [...new Set(observed?.calls.map(({ url }) => masked(URL.parse(url)?.host ?? url)))]),
     ...line(
       'ports',
       Object.entries(ports).map(([port, protocol]) => `${port} for ${protocol}`),
     ),
     ...line('database', postgres ? ['PostgreSQL', ...from] : []),
     ...line('database', sqlite ? [sqlite.file ? `SQLite in ${sqlite.file}` : 'SQLite', ...(postgres ? [] : from)] : []),
-    ...assumes,
+    ...masked(assumes),
   ].map(text => `  ${text}`)
 }
 

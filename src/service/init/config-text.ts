@@ -75,7 +75,7 @@ export function configText(draft: Draft, root: string, here = ''): string {
 import { defineConfig, defineService${body.includes('uuidOf(') ? ', uuidOf' : ''} } from 'kafka-trial'
 ${draft.prelude.map(text => `${text.replaceAll('{root}', root)}\n`).join('')}
 export default defineConfig({
-  run: { 'max-failures': 1 },
+  run: { maxFailures: 1 },
   workloads: [
     defineService({
 ${indented(body, INDENTATION)}

@@ -40,7 +40,7 @@ export function findPrograms(sources: Sources, below: string): readonly Program[
       entriesIn(project, folder).map(entry => ({
         entry,
         folder,
-        name: appName(entry.file, folder) ?? (folder || name) ?? '',
+        name: appName(entry.file, folder) ?? (folder === below ? name : undefined) ?? folder,
       })),
     )
     .filter(

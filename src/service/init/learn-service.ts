@@ -25,6 +25,8 @@ export interface LearnedService {
   readonly obstacle: Obstacle | undefined
   /** Records of some topic have side effects. */
   readonly hasSideEffects: boolean
+  /** Statements still miss a table, so a verdict would be about a service that half works. */
+  readonly lacksTables: boolean
   readonly assumes: readonly string[]
   /** What the user must write or correct. */
   readonly lacks: readonly string[]
@@ -81,6 +83,7 @@ export function surmiseService(service: FoundService): LearnedService {
     observed: undefined,
     obstacle: undefined,
     hasSideEffects: false,
+    lacksTables: false,
     ...variables.tell(draft),
     lacks,
   }
@@ -126,6 +129,7 @@ export async function learnService(
     observed,
     obstacle: hasSideEffects ? undefined : obstacleOf(service, observed),
     hasSideEffects,
+    lacksTables: tables.tell(draft, observed).lacks !== undefined,
     assumes: [...told.flatMap(one => one.assumes ?? []), ...absent],
     lacks: hasSideEffects ? lacks : [...whyNot(draft, observed), ...lacks, ...responsesToWrite(draft, observed)],
   }

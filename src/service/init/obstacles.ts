@@ -1,11 +1,14 @@
 /** Names what keeps a service from running in a trial, whatever the config says. */
+import { posix } from 'node:path'
 import type { Observed } from './draft.ts'
 import { isServed, protocolOf } from './learners/connections-learner.ts'
 import { wordsOf, workingTopics } from './progress.ts'
-import { dependenciesOf, type FoundService, NATIVE_CLIENT, textOf } from './survey.ts'
+import { packagesOf } from './packages.ts'
+import { readJson } from './project.ts'
+import { type FoundService, NATIVE_CLIENT, textOf } from './survey.ts'
 
 export interface Obstacle {
-  readonly kind: 'system' | 'native' | 'prisma-engine' | 'not-installed'
+  readonly kind: 'system' | 'native' | 'prisma-engine' | 'not-installed' | 'not-built'
   /** `Redis`, or the name of a package. */
   readonly name: string
   readonly text: string
@@ -61,13 +64,8 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
   }
   const needed = PACKAGES.find(([pattern]) => pattern.test(missing ?? ''))?.[1]
   if (needed !== undefined) return system(needed)
-  const declared = [service.folder, ''].flatMap(folder => dependenciesOf(service.sources.project, folder))
-  if (missing !== undefined && declared.includes(missing) && observed.ends.length > 0)
-    return {
-      kind: 'not-installed',
-      name: missing,
-      text: `the package ${missing} is not installed, or not built. Install and build the project, ${AGAIN}`,
-    }
+  const lacking = lackOf(service, observed)
+  if (lacking !== undefined) return lacking
   const { refusal } = observed
   if (refusal?.message.includes('@electric-sql/pglite') === true)
     return {
@@ -75,12 +73,41 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
       name: '@electric-sql/pglite',
       text: `${refusal.message}: ${refusal.hint}, ${AGAIN}`,
     }
-  const addOn = /^.*\bnative add-on\b/m.exec(words)?.[0]
-  if (addOn === undefined) return undefined
-  const name = [...addOn.matchAll(/node_modules\/((?:@[\w.-]+\/)?\w[\w.-]*)/g)].at(-1)?.[1] ?? 'a package'
+  const name = /^(\S+) asked for the native add-on\b/m.exec(words)?.[1] ?? /\S+(?= is a native add-on)/.exec(words)?.[0]
+  if (name === undefined) return undefined
   return {
     kind: 'native',
     name,
     text: `it calls ${name}, a native add-on, which a trial cannot run. It can be replaced by \`standIns\``,
+  }
+}
+
+/** A package or a file without which the service has ended, as it would with Node. */
+function lackOf({ sources: { project }, entry }: FoundService, { ends }: Observed): Obstacle | undefined {
+  const [end = ''] = ends
+  const settings = /ENOENT[^']*'[^']*?(\.env[\w.]*)'/.exec(end)?.[1]
+  if (settings !== undefined)
+    return {
+      kind: 'not-built',
+      name: settings,
+      text: `it needs the file ${settings}. Create it, if only empty, ${AGAIN}`,
+    }
+  const name = /Cannot find (?:module|package) '([^']+)'/.exec(end)?.[1]
+  if (name === undefined || entry.preload?.includes(name) === true) return undefined
+  if (/^[\w@][^:]*$/.test(name))
+    return {
+      kind: 'not-installed',
+      name,
+      text: `${name} is not installed, or not built. Install and build the project, ${AGAIN}`,
+    }
+  const { folder = '' } =
+    packagesOf(project).findLast(one => one.folder !== '' && end.includes(`/${one.folder}/`)) ?? {}
+  const scripts = Object.keys(readJson(project, posix.join(folder, 'package.json'))?.['scripts'] ?? {})
+  const script = scripts.find(one => /generate|codegen|proto/.test(one) && !/migrat/.test(one)) ?? 'build'
+  const command = `\`npm run ${script}\`${folder === '' ? '' : ` in ${folder}`}`
+  return {
+    kind: 'not-built',
+    name,
+    text: `it imports ${name}, which does not exist. Make it, perhaps by ${command}, ${AGAIN}`,
   }
 }

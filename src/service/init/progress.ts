@@ -4,9 +4,11 @@ import type { Draft, Observed } from './draft.ts'
 
 export const DEAD_LETTERS = /dlq|dlt|dead[-_. ]?letter/i
 
-/** Topics all of whose records had a side effect. A dead letter shows that a record did not fit. */
+const FAILURE = new RegExp(`${DEAD_LETTERS.source}|^topic .*retry`, 'i')
+
+/** Topics all of whose records had a side effect. A dead letter or a retry shows that a record did not fit. */
 export function workingTopics({ records }: Observed): readonly string[] {
-  const failed = records.filter(({ sideEffects }) => sideEffects.every(({ place }) => DEAD_LETTERS.test(place)))
+  const failed = records.filter(({ sideEffects }) => sideEffects.every(({ place }) => FAILURE.test(place)))
   return [...new Set(records.map(({ topic }) => topic))].filter(topic => !failed.some(one => one.topic === topic))
 }
 

@@ -10,6 +10,8 @@ export interface GivenValue extends Place {
 }
 
 const COMPOSE = /(?:^|\/)(?:docker-)?compose[\w.-]*\.ya?ml$/
+/** What examples have where the reader is to put something. */
+const NO_VALUE = /^(?:<.*>|\{\{.*\}\}|\$[A-Z_]+|\.{3}|\*+|)$/
 const DOCKERFILE = /(?:^|\/)(?:Dockerfile[\w.-]*|[\w-]+\.Dockerfile)$/
 
 /** The nearest file wins, then a file in use before an example, then files of Docker; those for tests come last. */
@@ -60,7 +62,7 @@ export class Variables {
         return known?.value ?? (sign === '-' ? fallback : '')
       },
     )
-    if (value !== '') this.given.set(name, [...this.values(name), { ...given, value, isPrivate }])
+    if (!NO_VALUE.test(value)) this.given.set(name, [...this.values(name), { ...given, value, isPrivate }])
   }
 }
 

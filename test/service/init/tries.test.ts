@@ -20,13 +20,14 @@ it('learns topics from settings and patterns, unusual ports, and which topic has
       handler: `if (topic === 'parcels') ${CALL}`,
     }),
   })
-  const { stdout } = await trial(cwd, 'init')
+  const { code, stdout } = await trial(cwd, 'init')
   const config = configIn(cwd)
-  expect(config).toContain("run: { 'max-failures': 1 }")
+  expect(config).toContain('run: { maxFailures: 1 }')
   expect(config).toContain("ports: { 4000: 'http', 9097: 'kafka' }")
   expect(config).toMatch(/name: 'parcels', value: id => \({ parcelId: /)
   expect(config).toMatch(/name: 'ping-trial',[^\]]* checked: false/)
-  expect(stdout).toMatch(/\n +unchecked ping-trial\b/)
+  expect(stdout).toMatch(/\n +unchecked ping-trial\b[^]*\nnext: \S.* run\n$/)
+  expect(code).toBe(0)
 })
 
 it(

@@ -30,19 +30,34 @@ export class ChecksLearner implements Learner {
       const [first, ...others] = lacking()
       const unknown = others.filter(({ fields }) => 'checked' in fields)
       const out = [first!, ...(unknown.length + 1 < draft.feeds.length ? unknown : [])].map(({ topic }) => topic)
-      this.unfed.push(...out)
-      const feeds = draft.feeds.filter(({ topic }) => !out.includes(topic))
-      return {
-        draft: { ...draft, feeds, writes: [...new Set([...draft.writes, ...out])] },
-        because: `without records in ${out.join(', ')}`,
-      }
+      return this.without(draft, out)
     }
     if (lacking().length > 0 && !observed.isStuck && !this.hasWaited) {
       this.hasWaited = true
       const later = workingTopics(await run(draft, { settleMs: PATIENT_MS }))
       for (const { topic } of lacking()) if (later.includes(topic)) this.late.add(topic)
     }
-    return undefined
+    // Records that go round in retries, or are handled in part, would be blamed on the faults.
+    const working = this.working(draft, observed)
+    const failing = draft.feeds.filter(
+      ({ topic }) =>
+        !working.includes(topic) && observed.records.some(one => one.topic === topic && one.sideEffects.length > 0),
+    )
+    return working.length === 0 || failing.length === 0
+      ? undefined
+      : this.without(
+          draft,
+          failing.map(({ topic }) => topic),
+        )
+  }
+
+  private without(draft: Draft, topics: readonly string[]): Proposal {
+    this.unfed.push(...topics)
+    const feeds = draft.feeds.filter(({ topic }) => !topics.includes(topic))
+    return {
+      draft: { ...draft, feeds, writes: [...new Set([...draft.writes, ...topics])] },
+      because: `without records in ${topics.join(', ')}`,
+    }
   }
 
   /** The learner of records may know that a side effect is only the note of a failure. */

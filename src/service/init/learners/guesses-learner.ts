@@ -1,6 +1,6 @@
 /** When no error shows the way: tries the other ways in which projects are started, each once. */
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
-import { obstacleOf } from '../obstacles.ts'
+import { absentSystems, obstacleOf } from '../obstacles.ts'
 import { isReading, wordsOf, workingTopics } from '../progress.ts'
 import { type FoundService, textOf } from '../survey.ts'
 import { missingNames } from './tables-learner.ts'
@@ -10,6 +10,8 @@ import type { VariablesLearner } from './variables-learner.ts'
 const CREATES = /SYNC|MIGRAT(?:E|IONS?)(?:_RUN|_ON\w+|_ENABLED)?$/
 /** Switches of the consumer itself. */
 const ENABLES = /(?=.*(?:KAFKA|CONSUMER|WORKER))(?=.*(?:ENABLE|^USE_|^RUN_|^START_))(?!.*(?:SSL|TLS|SASL|AUTH|AUTO))/
+const SYSTEM = /REDIS|CACHE|SMTP|MONGO|RABBIT|AMQP/
+const OPTIONAL_SYSTEM = new RegExp(`(?=.*(?:${SYSTEM.source}))(?=.*(?:ENABLE|^USE_))`)
 
 export function guessesLearner(service: FoundService, variables: VariablesLearner): Learner {
   const tried = new Set<string>()
@@ -21,6 +23,14 @@ export function guessesLearner(service: FoundService, variables: VariablesLearne
         : { draft: { ...draft, env: { ...draft.env, [name]: value } }, because: `with ${name}=${value}` }
     const named = (pattern: RegExp) =>
       [...observed.variables.keys()].filter(name => pattern.test(name) && source.includes(name))
+    // A service may be able to do without its cache.
+    if (absentSystems(observed).length > 0 && workingTopics(observed).length === 0) {
+      for (const name of named(OPTIONAL_SYSTEM)) yield withEnv(name, 'false')
+      const given = Object.keys(draft.env).filter(name => SYSTEM.test(name))
+      const env = Object.fromEntries(Object.entries(draft.env).filter(([name]) => !given.includes(name)))
+      if (given.length > 0) yield { draft: { ...draft, env }, because: `without ${given.join(', ')}` }
+      return
+    }
     const lacksTables = missingNames(observed).length > 0
     if (lacksTables) for (const name of named(CREATES)) yield withEnv(name, 'true')
     if (lacksTables || !isReading(observed))
@@ -40,7 +50,10 @@ export function guessesLearner(service: FoundService, variables: VariablesLearne
   }
   return {
     propose(draft, observed) {
-      if (observed.refusal !== undefined || obstacleOf(service, observed) !== undefined) return undefined
+      // Other variables may load other modules, or leave out a cache.
+      const obstacle = obstacleOf(service, observed)
+      if (observed.refusal !== undefined || (obstacle !== undefined && !/^(?:system|not-built)$/.test(obstacle.kind)))
+        return undefined
       for (const guess of guesses(draft, observed)) {
         if (guess === undefined || tried.has(guess.because)) continue
         tried.add(guess.because)

@@ -39,6 +39,8 @@ export class TablesLearner implements Learner {
   private readonly service: FoundService
   private readonly candidates: readonly FoundMigrations[]
   private readonly tried = new Set<string>()
+  /** The latest migrations that PostgreSQL has taken. */
+  private accepted: readonly DraftMigration[] = []
   private readonly failures: string[] = []
 
   constructor(service: FoundService, candidates: readonly FoundMigrations[]) {
@@ -67,6 +69,7 @@ export class TablesLearner implements Learner {
     }
     const { migrations, extensions } = postgres
     this.tried.add(JSON.stringify(migrations))
+    if (observed.refusal === undefined) this.accepted = migrations
     const codes = observed.failedStatements.map(({ fields }) => fields.get('C') ?? '')
     const refusal = observed.refusal === undefined ? '' : wordsOf(observed)
     const errors = [refusal, ...observed.failedStatements.map(({ fields }) => fields.get('M'))].join('\n')
@@ -107,15 +110,17 @@ export class TablesLearner implements Learner {
         const proposal = withMigrations(choice, false)
         if (proposal !== undefined) return proposal
       }
-      return migrations.length === 0
+      const { accepted } = this
+      return migrations === accepted
         ? undefined
-        : { draft: { ...draft, postgres: { ...postgres, migrations: [] } }, because: 'without migrations' }
+        : { draft: { ...draft, postgres: { ...postgres, migrations: accepted } }, because: 'without those migrations' }
     }
     if (codes.some(code => EXISTING.test(code)) && observed.isStuck) return withMigrations([], true)
     if (!codes.some(code => MISSING.test(code))) return undefined
     for (const candidate of this.creating(missingNames(observed))) {
       const added = candidate.filter(one => !migrations.includes(one))
-      const proposal = withMigrations([...migrations, ...added], true) ?? withMigrations(candidate, true)
+      // If it is refused, the next try may give it what it needs.
+      const proposal = withMigrations([...migrations, ...added], false) ?? withMigrations(candidate, true)
       if (proposal !== undefined) return proposal
     }
     return undefined

@@ -1,4 +1,5 @@
 /** Learns the topics of a service from its requests to the brokers. */
+import { idsIn } from '../../traces.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { DEAD_LETTERS } from '../progress.ts'
 import { type FoundService, ownFiles, textOf } from '../survey.ts'
@@ -43,7 +44,10 @@ export class TopicsLearner implements Learner {
     const letters = added.length > 0 ? this.deadLetters(draft, reads, topics.lookedUp) : []
     const missing = [...topics.lookedUp].filter(topic => !topics.reads.has(topic) && topic.endsWith('.reply'))
     const unread = [...awaited, ...matching, ...letters, ...missing].filter(topic => !this.fed.has(topic))
-    const writes = [...new Set([...known, ...topics.writes, ...unread])].filter(isTopic)
+    // A topic that is named after a record is another one in each trial.
+    const writes = [...new Set([...known, ...topics.writes, ...unread])].filter(
+      topic => isTopic(topic) && idsIn(topic).size === 0,
+    )
     const news = [...added, ...writes.filter(topic => !draft.writes.includes(topic))]
     return news.length === 0
       ? undefined

@@ -8,7 +8,8 @@ import type { Variables } from '../variables.ts'
 import { fileValue, guessedValue, ONE_BROKER, openValue, serverValue, suggestedValues, TLS } from './variable-values.ts'
 
 /** What the program does by itself when they are missing is what it does in production. */
-const LEFT_OUT = /^(?:NODE_\w+|TS_NODE_\w+|TZ|HOME|PATH|PWD|CI|HOSTNAME|USER|DEBUG|NO_COLOR|FORCE_COLOR|npm_.*)$/
+const LEFT_OUT =
+  /^(?:NODE_\w+|TS_NODE_\w+|SENTRY_DSN|TZ|HOME|PATH|PWD|CI|HOSTNAME|USER|DEBUG|NO_COLOR|FORCE_COLOR|npm_.*)$/
 const NAME = /\b[A-Z][A-Z\d]*(?:_[A-Z\d]+)+\b|\b[A-Z]{3,}\b/g
 const READ = /(?:\benv\??\.|\benv\[['"]|\b(?:get|env|require|must)\w*(?:<[^>()]*>)?\(\s*['"])([A-Z][A-Z\d_]+)\b/g
 const COMPLAINT =
@@ -55,10 +56,15 @@ export class VariablesLearner implements Learner {
       const isUrl = new RegExp(`use_env_variable\\W+${name}\\b`).test(own)
       const value = isUrl
         ? '{postgres}'
-        : (this.server(name) ?? (TLS.test(name) ? undefined : (isTried ? openValue : fileValue)(name, given)))
+        : (this.server(name) ??
+          (TLS.test(name)
+            ? undefined
+            : (isTried && given.some(one => one.isPrivate) ? openValue : fileValue)(name, given)))
       const chosen = value ?? (given.length === 0 ? this.kafkaName(name) : undefined)
       if (chosen !== undefined) env.push([name, chosen])
     }
+    // Spans carry the ids of records, and would count as side effects that a crash loses.
+    if (this.source.includes('@opentelemetry/sdk-')) env.push(['OTEL_SDK_DISABLED', 'true'])
     const mode = [...variables.values('NODE_ENV').map(({ value }) => value), service.entry.variables['NODE_ENV']].find(
       value => /^(?:production|development|dev|local)$/.test(value ?? ''),
     )
@@ -83,6 +89,7 @@ export class VariablesLearner implements Learner {
       if (isOwn && !TLS.test(name) && (given.length > 0 || !isWorking))
         set(name, this.server(name) ?? fileValue(name, given) ?? this.kafkaName(name))
     }
+    if (observed.calls.some(({ url }) => /\/v1\/(?:traces|logs|metrics)$/.test(url))) set('OTEL_SDK_DISABLED', 'true')
     const words = isWorking ? '' : wordsOf(observed)
     for (const [name, complaint] of this.complaints(words, draft, observed)) {
       const known = this.server(name) ?? fileValue(name, this.variables.values(name))
