@@ -1,0 +1,53 @@
+/** Tests the plans that services get by default, and the options that ask for more. */
+import { expect, it } from 'vitest'
+import { type GenerateFlags, generateOptionsOf } from '../../../src/cli/generate-flags.ts'
+import { definitionOf } from '../../../src/nemesis/fault.ts'
+import { generatePlan } from '../../../src/plan/generate-plan.ts'
+import type { Plan } from '../../../src/plan/plan.ts'
+import { defineService } from '../../../src/service/workload/define-service.ts'
+import { LONG } from '../../long.ts'
+
+const service = defineService({
+  name: 'copier',
+  entry: '../../service/programs/copier.cjs',
+  feeds: [{ name: 'orders' }],
+  writes: [{ name: 'bills' }],
+  records: [2, 2],
+})
+const plans = (count: number, flags: GenerateFlags = {}): readonly Plan[] =>
+  Array.from({ length: count }, (_, index) =>
+    generatePlan(`typical-${index}`, generateOptionsOf(flags, 'copier', true), service),
+  )
+const kindsOf = (all: readonly Plan[]) => new Set(all.flatMap(({ faults }) => faults.map(({ action }) => action.kind)))
+const isFirst = ({ operations }: Plan): boolean => operations.some(one => one.f === 'run' && one.deployment === 'first')
+
+it('have a safe cluster, faults in each plan, and few first deployments', LONG, () => {
+  const all = plans(100)
+  for (const { cluster, topics, faults } of all) {
+    expect(cluster.servers).toHaveLength(4)
+    expect(topics[0]).toMatchObject({ replicationFactor: 3, configs: { 'min.insync.replicas': '2' } })
+    expect(faults.length).toBeGreaterThan(0)
+  }
+  expect([...kindsOf(all)].sort().join(' ')).toBe('break clog crash half-open move-leader partition pause restart')
+  expect(all.filter(isFirst).length).toBeGreaterThan(5)
+  expect(all.filter(isFirst).length).toBeLessThan(25)
+})
+
+it('keep to --nodes, --faults and --sim-time', () => {
+  const all = plans(10, { nodes: '5', faults: 'network', simTime: '3s' })
+  for (const { cluster, timing } of all) expect([cluster.servers.length, timing.chaosUs]).toEqual([6, 3_000_000])
+  expect(new Set([...kindsOf(all)].map(kind => definitionOf(kind).family))).toEqual(new Set(['network']))
+  for (const plan of plans(10, { faults: 'none' })) expect([plan.faults, isFirst(plan)]).toEqual([[], false])
+})
+
+it.each<[GenerateFlags, boolean]>([
+  [{}, true],
+  [{ faults: 'crash', configuration: 'safe' }, true],
+  [{ exotic: true }, false],
+  [{ faults: 'all' }, false],
+  [{ faults: 'crash,disk' }, false],
+  [{ configuration: 'any' }, false],
+  [{ configuration: 'acks-1' }, false],
+])('with %o are typical: %s', (flags, isTypical) => {
+  expect(plans(1, flags)[0]!.swarm.includes('typical cluster')).toBe(isTypical)
+})

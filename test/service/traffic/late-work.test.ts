@@ -1,0 +1,40 @@
+/** Tests how long a trial waits for late work. */
+import { expect, it } from 'vitest'
+import { LateWork, type LateWorkOptions } from '../../../src/service/traffic/late-work.ts'
+
+const ID = 1_000_001
+
+/** @param work what happens in each second; true: something is written. @returns the second in which the wait ends */
+function endOf(work: (late: LateWork, second: number) => unknown, options: Partial<LateWorkOptions> = {}): number {
+  let second = 0
+  let workedAt = 0
+  const late = new LateWork(() => second * 1e6, { waitsLong: false, expectsRecords: false, ...options })
+  late.fetched([ID])
+  for (; second < 1_000; second++) {
+    if (work(late, second) === true) workedAt = second * 1e6
+    if (late.isOver(workedAt)) break
+  }
+  return second
+}
+
+const sends = (late: LateWork, sql: string): void => late.followStatements(undefined).sends(Buffer.from(sql), () => {})
+const inserts = (late: LateWork): void => sends(late, `INSERT INTO outbox VALUES (${ID})`)
+
+it('is short when each record has been written somewhere', () => {
+  expect(endOf(inserts)).toBe(8)
+  expect(endOf((late, second) => second === 20 && late.left('POST /mail', [ID]))).toBe(28)
+})
+
+it('is long for a record that was only looked up, or still has to reach a topic, and on request', () => {
+  expect(endOf(late => sends(late, `SELECT * FROM seen WHERE id = ${ID}`))).toBe(65)
+  expect(endOf(inserts, { expectsRecords: true })).toBe(65)
+  expect(endOf(inserts, { waitsLong: true })).toBe(65)
+})
+
+it('ends although a heartbeat goes on, also one with the same id or with numbers that look like ids', () => {
+  const beats = (late: LateWork, second: number): boolean => {
+    late.left('POST /alive', [ID, ID + second])
+    return true
+  }
+  expect(endOf(beats, { waitsLong: true })).toBe(130)
+})
