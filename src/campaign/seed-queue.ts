@@ -12,7 +12,7 @@ import { jobOf } from './jobs.ts'
 const MAX_UNKNOWN_AT_START = 10
 /** A failure that only a first deployment has ends no campaign before this many trials: it would hide worse ones. */
 const MIN_TRIALS_BEFORE_MINOR = 20
-const MINOR_ANOMALY = 'skipped-by-new-group'
+export const isMinor = ({ failure }: TrialSummary): boolean => failure?.finding.anomaly === 'skipped-by-new-group'
 
 export class SeedQueue {
   /** Undefined in a random search. */
@@ -31,7 +31,7 @@ export class SeedQueue {
   private readonly waiting: (() => void)[] = []
   /** Indices of failing trials, also of those that are still being shrunk. */
   private readonly failing = new Set<number>()
-  /** Those of them with `MINOR_ANOMALY`. */
+  /** Those of them that are minor (`isMinor`). */
   private readonly minor = new Set<number>()
   /** Reasons of the failures so far, as `reasonOf` gives them. Equal reasons mean equal failures. */
   private readonly reasons: Set<string>
@@ -95,9 +95,9 @@ export class SeedQueue {
     this.learnFrom(summary)
   }
 
-  private fails({ index, failure }: TrialSummary): void {
-    this.failing.add(index)
-    if (failure?.finding.anomaly === MINOR_ANOMALY) this.minor.add(index)
+  private fails(summary: TrialSummary): void {
+    this.failing.add(summary.index)
+    if (isMinor(summary)) this.minor.add(summary.index)
   }
 
   private countUnknown({ verdict, reason = '' }: TrialSummary): void {

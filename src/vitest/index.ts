@@ -19,7 +19,14 @@ import { DEFAULT_OUT, prepareOut, prepareReport } from '../artifacts/write-artif
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../plan/generate-options.ts'
-import { type CampaignTotals, defaultJobs, runCampaign, type TrialSummary } from '../campaign/campaign.ts'
+import {
+  type CampaignTotals,
+  defaultJobs,
+  provesNothing,
+  runCampaign,
+  type TrialSummary,
+} from '../campaign/campaign.ts'
+import { isMinor } from '../campaign/seed-queue.ts'
 import { besideClusterBugs } from '../trial/attribution/cluster-bugs.ts'
 import { missedThresholds } from '../trial/coverage/coverage.ts'
 import { loadConfiguredWorkloads } from '../trial/input/load-config.ts'
@@ -144,7 +151,8 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
     ...(WORKLOADS.includes(workload) ? {} : { ownWorkloads: [workload] }),
     ...(checkers === undefined ? {} : { checkers }),
     onResult: summary => {
-      if (summary.failure !== undefined) failed ??= summary
+      if (summary.failure !== undefined && (failed === undefined || (isMinor(failed) && !isMinor(summary))))
+        failed = summary
       if (summary.clusterBug !== undefined && summary.isRepeated !== true) clusterBugs.push(summary)
       if (summary.verdict === 'unknown')
         troubles.push(`seed ${summary.seed}: ${summary.crash ?? summary.reason ?? 'undecided'}`)
@@ -166,6 +174,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
   if (failed?.failure !== undefined) throw new Error(await textOf(failed.failure, failed))
   if (troubles.length > 0)
     throw new Error(`${troubles.length} of ${totals.trials} trials are unknown; the first: ${troubles[0]!}`)
+  if (provesNothing(totals)) throw new Error('no record had a side effect in any trial, so nothing was checked')
   const missed = missedThresholds(totals.marks, requireMarks)
   if (missed.length > 0) throw new Error(missed.join('\n'))
   return totals
@@ -303,7 +312,7 @@ function shippedWorkload(name: string): Workload {
 
 function onlyGenerateOptions(options: RunTrialsOptions): Partial<GenerateOptions> {
   return Object.fromEntries(
-    Object.keys(DEFAULT_GENERATE_OPTIONS).flatMap(key =>
+    [...Object.keys(DEFAULT_GENERATE_OPTIONS), 'exotic'].flatMap(key =>
       key !== 'workload' && Object.hasOwn(options, key) ? [[key, options[key as keyof RunTrialsOptions]]] : [],
     ),
   )

@@ -52,7 +52,7 @@ export function judgeService(
     ...(!isDefault && TRACES.in(outside).length > 0 ? { hasOthers: true } : {}),
   }
   const stalls = [...withoutProgress(traffic, activity)]
-  const skipped = owed.length === 0 && stalls.length === 0 ? [...findSkipped(left)] : []
+  const skipped = (owed.length === 0 || traffic.reads === 0) && stalls.length === 0 ? [...findSkipped(left)] : []
   const unknown =
     skipped.length > 0
       ? undefined
