@@ -34,7 +34,7 @@ symlinkSync(join(ROOT, 'bin/trial.js'), COMMAND)
 symlinkSync(ROOT, join(ROOT, COPY, 'node_modules/kafka-trial'))
 console.log(`examples/billing, copied to ${COPY}`)
 
-trial(COPY, ['init', '--no-try'])
+trial(COPY, ['init'])
 // From the root, so that the commands which the failure prints work where the user is.
 const search = ['--seed', '1', '--seeds', '500', '--until-failure']
 const run = ['run', '--config', `${COPY}/trial.config.ts`, ...search, ...process.argv.slice(2)]
