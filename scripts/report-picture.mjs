@@ -18,7 +18,7 @@ try {
   const picture = join(root, 'docs/report.png')
   const shown = spawnSync(process.env.CHROMIUM ?? 'chromium', [
     ...options,
-    '--window-size=1280,860',
+    '--window-size=1360,1010',
     `--screenshot=${picture}`,
     page,
   ])

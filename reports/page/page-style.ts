@@ -80,6 +80,7 @@ a.step:hover { background: var(--card); }
 ul.faults { margin: 0 0 8px; padding-left: 18px; overflow-wrap: anywhere; }
 ul.faults li { margin-bottom: 3px; }
 .row { display: flex; gap: 6px; flex-wrap: wrap; margin-bottom: 8px; }
+.repro .copy { font-size: 13px; min-width: 5em; }
 .repro #command { max-height: 48px; overflow: auto; }
 `
 

@@ -217,6 +217,21 @@ async function checkScrolledLogs({ page }) {
   }
 }
 
+/** A plan that was not shrunk has more faults than the list shows at first. */
+async function checkFaults({ page }) {
+  const more = await page.$('ul.faults + details > summary')
+  if (more === null) return 'skipped'
+  const shown = () => page.$$eval('ul.faults li', faults => faults.filter(one => one.checkVisibility()).length)
+  const [before, rest] = [await shown(), await more.evaluate(({ textContent }) => parseInt(textContent))]
+  await more.click()
+  assert.equal(await shown(), before + rest, 'a click shows the other faults')
+}
+
+export const FAULTS = {
+  name: 'a long list of faults',
+  run: checkFaults,
+  broken: `addEventListener('click', event => event.preventDefault(), true)`,
+}
 export const LOGS = { name: 'logs that are longer than the page', run: checkScrolledLogs, broken: deafTo(['click']) }
 export const PANELS = { name: 'partitions and their logs', run: checkPanels, broken: deafTo(['click']) }
 export const SCALE = { name: 'to scale', run: checkScale, broken: deafTo(['change']), kinds: ['run', 'history'] }

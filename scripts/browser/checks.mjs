@@ -1,5 +1,5 @@
 /** Which checks look at which pages. */
-import { DIAGRAM, LOGS, PANELS } from './check-diagram.mjs'
+import { DIAGRAM, FAULTS, LOGS, PANELS } from './check-diagram.mjs'
 import { GESTURES } from './check-gestures.mjs'
 import { BARS } from './check-history.mjs'
 import { KEY_LIST } from './check-keys.mjs'
@@ -28,7 +28,7 @@ const EVERY = [
 /** @param purpose a kind of page (`run`, `history`, `campaign`), `long`, `service`, `looks` or `drawing` */
 export function checksOf(purpose) {
   if (purpose === 'drawing') return LABELS
-  if (purpose === 'looks') return [PANELS, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
+  if (purpose === 'looks') return [PANELS, FAULTS, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
   if (purpose === 'service') return [USER_CODE, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
   if (purpose === 'long') return [LOGS, ...LABELS]
   return EVERY.filter(({ kinds = ['run'] }) => kinds.includes(purpose))

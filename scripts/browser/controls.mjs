@@ -8,6 +8,7 @@ export function nameControls() {
   /** Numbers, names of hosts and partitions, and what else differs from row to row, are left out. */
   function wordsOf(element) {
     const text = (element.closest('label') ?? element).textContent
+    if (element.closest('.host-choice label') !== null) return 'NAME'
     if (/ from \S+ to \S+$/.test(text)) return 'MESSAGE'
     const words = text.replace(/[↑↓:].*/s, '').replace(/\d+/g, 'N')
     return words.trim().replace(/^[\w.]+-[\w.-]+$/, 'NAME')

@@ -22,6 +22,8 @@ function copyOnClick(button: HTMLButtonElement): void {
   let timer: ReturnType<typeof setTimeout> | undefined
   button.addEventListener('click', async () => {
     const text = document.getElementById(button.dataset['copy']!)?.textContent ?? ''
+    // The buttons beside it must not move while it says something shorter.
+    button.style.minWidth = `${button.getBoundingClientRect().width}px`
     button.textContent = (await copyText(text)) ? 'Copied' : 'Not allowed'
     clearTimeout(timer)
     timer = setTimeout(() => (button.textContent = label), COPIED_MS)
