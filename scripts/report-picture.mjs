@@ -1,18 +1,22 @@
-/** Makes `docs/report.png`: runs `npm run example` and takes a picture of its report in Chromium. */
+/** Makes `docs/report.png`: the page of a stored failure of examples/billing, in Chromium. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import './run-typescript.mjs'
+
+const { BILLING_PLAN, makeBillingProject } = await import('./browser/billing-project.ts')
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-picture-'))
 try {
-  const run = spawnSync('npm', ['run', 'example', '--', '--out', out], {
-    cwd: root,
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  if (run.status !== 0) throw new Error(`the example found no failure: exit code ${run.status}`)
+  const project = join(out, 'billing')
+  makeBillingProject(project, 'Ada')
+  // Unlike a replay, shrinking gives a token.
+  const args = [join(root, 'bin/trial.js'), 'shrink', BILLING_PLAN, '--shrink-budget', '2', '--out', out]
+  const run = spawnSync(process.execPath, args, { cwd: project, stdio: 'inherit' })
+  if (run.status !== 1) throw new Error(`the plan shows no failure: exit code ${run.status}`)
   const page = pathToFileURL(join(out, readFileSync(join(out, 'latest'), 'utf8').trim(), 'report.html')).href
   const options = ['--headless', '--no-sandbox', '--disable-gpu', '--hide-scrollbars', '--virtual-time-budget=3000']
   const picture = join(root, 'docs/report.png')

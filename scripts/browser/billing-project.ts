@@ -9,9 +9,9 @@ export const BILLING_PLAN = join(ROOT, 'scripts/browser/billing.trial.json')
 /** The customer has the id of a host and holds markup: the page must show both as they are. */
 export const CUSTOMER = '<b>for client-3 only</b>'
 
-const CONFIG = `import { defineConfig, defineService } from 'kafka-trial'
+const configOf = (customer: string): string => `import { defineConfig, defineService } from 'kafka-trial'
 
-const value = (id: number) => JSON.stringify({ orderId: id, customer: '${CUSTOMER}', cents: 12 })
+const value = (id: number) => JSON.stringify({ orderId: id, customer: '${customer}', cents: 12 })
 const feeds = [{ name: 'orders', value }]
 const postgres = { migrations: './migrations' }
 
@@ -21,14 +21,16 @@ export default defineConfig({
 `
 
 /** @returns the path of its config file */
-export function makeBillingProject(folder: string): string {
+export function makeBillingProject(folder: string, customer = CUSTOMER): string {
   const config = join(folder, 'trial.config.ts')
   if (existsSync(config)) return config
   cpSync(join(ROOT, 'examples/billing'), folder, { recursive: true, filter: path => basename(path) !== 'node_modules' })
-  mkdirSync(join(folder, 'node_modules'))
+  mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true })
+  // With this link, commands are printed as `npx trial`, without a path of the machine.
+  symlinkSync(join(ROOT, 'bin/trial.js'), join(folder, 'node_modules/.bin/trial'))
   symlinkSync(ROOT, join(folder, 'node_modules/kafka-trial'))
   for (const name of ['kafkajs', 'pg', '@electric-sql'])
     symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name))
-  writeFileSync(config, CONFIG)
+  writeFileSync(config, configOf(customer))
   return config
 }

@@ -217,7 +217,7 @@ async function checkScrolledLogs({ page }) {
   }
 }
 
-/** A plan that was not shrunk has more faults than the list shows at first. */
+/** For a plan with more faults than the list shows at first. */
 async function checkFaults({ page }) {
   const more = await page.$('ul.faults + details > summary')
   if (more === null) return 'skipped'

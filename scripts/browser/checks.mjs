@@ -27,8 +27,8 @@ const EVERY = [
 
 /** @param purpose a kind of page (`run`, `history`, `campaign`), `long`, `service`, `looks` or `drawing` */
 export function checksOf(purpose) {
-  if (purpose === 'drawing') return LABELS
-  if (purpose === 'looks') return [PANELS, FAULTS, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
+  if (purpose === 'drawing') return [...LABELS, FAULTS]
+  if (purpose === 'looks') return [PANELS, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
   if (purpose === 'service') return [USER_CODE, NARROW, ...LABELS, ACCESS[0], ACCESS[3]]
   if (purpose === 'long') return [LOGS, ...LABELS]
   return EVERY.filter(({ kinds = ['run'] }) => kinds.includes(purpose))

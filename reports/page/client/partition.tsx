@@ -17,6 +17,8 @@ export function Partition({ state, name }: Props) {
   const now = valueAt(partition.registration, time)
   if (now == null) return null
   const before = valueAt(partition.registration, time - 1) ?? now
+  const { committed } = logBounds(partition, time)
+  const highWatermark = valueAt(partition.replicas[now.leader ?? '']?.highWatermark ?? [], time) ?? committed
   const hasReplicas = state.unfolded.has(REPLICAS)
   const mark = (a: unknown, b: unknown): string => (String(a) === String(b) ? '' : 'new')
   return (
@@ -28,7 +30,10 @@ export function Partition({ state, name }: Props) {
         </span>
         {hasReplicas && <span class={mark(now.isr, before.isr)}>ISR {now.isr.join(', ') || 'empty'}</span>}
         {hasReplicas && now.elr.length > 0 && <span class={mark(now.elr, before.elr)}>ELR {now.elr.join(', ')}</span>}
-        <span>high watermark {logBounds(partition, time).committed}</span>
+        <span>
+          HW {highWatermark}
+          {highWatermark < committed && ` (was ${committed})`}
+        </span>
       </button>
       {isShown && <Logs state={state} name={name} partition={partition} />}
     </div>
@@ -77,7 +82,7 @@ function Logs({ state, name, partition }: Props & { partition: PartitionTimeline
             ← earlier
           </button>
           <span class="dim">
-            offsets {from} to {to - 1} of {start} to {end - 1}
+            offsets {from}–{to - 1}; the log has {start}–{end - 1}
           </span>
           <button disabled={to >= end} onClick={() => scroll(to)}>
             later →
