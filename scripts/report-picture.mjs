@@ -22,11 +22,15 @@ try {
   const picture = join(root, 'docs/report.png')
   const shown = spawnSync(process.env.CHROMIUM ?? 'chromium', [
     ...options,
+    '--disable-lcd-text',
     '--window-size=1360,1010',
     `--screenshot=${picture}`,
     page,
   ])
   if (shown.status !== 0) throw new Error(`Chromium made no picture: ${shown.error ?? shown.stderr}`)
+  // A palette makes the file much smaller.
+  if (spawnSync('pngquant', ['--nofs', '--strip', '--force', '--output', picture, '128', picture]).status !== 0)
+    console.error('the picture keeps all its colours: pngquant was not found')
 } finally {
   rmSync(out, { recursive: true, force: true })
 }

@@ -44,15 +44,15 @@ describe('stepping through a run', () => {
 
   it('searches, goes to a time and shows a host there', () => {
     expect(answers(0, '/TRUNCATES', '/', '/', '/', 'g 3993ms', 'broker-2', 'orders-0', 'nobody', '/')).toEqual([
-      '3.992100s  broker-1  truncates orders-0 from 2 to 1, to its high watermark',
-      '6.523900s  broker-2  truncates orders-0 from 2 to 1, to its high watermark',
-      '6.523900s  broker-3  truncates orders-0 from 2 to 1, to its high watermark',
+      '3.992100s  broker-1  truncates orders-0 from 2 to 1, which is its high watermark',
+      '6.523900s  broker-2  truncates orders-0 from 2 to 1, which is its high watermark',
+      '6.523900s  broker-3  truncates orders-0 from 2 to 1, which is its high watermark',
       "no later event has 'truncates'",
       '3.993000s',
       'broker-2  down since 2.922500s: killed',
       'orders-0  leader broker-3, epoch 1, ISR broker-3, broker-1',
       "there is no 'nobody' in this run; h lists the commands",
-      '6.523900s  broker-2  truncates orders-0 from 2 to 1, to its high watermark',
+      '6.523900s  broker-2  truncates orders-0 from 2 to 1, which is its high watermark',
     ])
   })
 
@@ -84,7 +84,7 @@ describe('trial replay', () => {
     expect(until.stdout).toContain('broker-2        down since 2.922500s: killed')
     expect(step.code).toBe(0)
     expect(step.stdout.trimEnd().split('\n').slice(-8)).toEqual([
-      '3.992100s  broker-1  truncates orders-0 from 2 to 1, to its high watermark',
+      '3.992100s  broker-1  truncates orders-0 from 2 to 1, which is its high watermark',
       expect.stringContaining('on receiving Fetch response from controller-101'),
       'broker-3  up',
       'metadata quorum: observer, follower in epoch 1',

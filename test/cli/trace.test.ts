@@ -41,12 +41,12 @@ describe('trial trace', () => {
       ' 2.922500s                  broker-2 crashes and restarts after 3.6 s',
       ' 3.991500s  controller-101  fences broker-2: it leads no partition until it sends heartbeats again',
       ' 3.991500s  controller-101  makes broker-3 leader of orders-0 in epoch 1 (from the ISR)',
-      ' 3.992100s  broker-1        truncates orders-0 from 2 to 1, to its high watermark',
+      ' 3.992100s  broker-1        truncates orders-0 from 2 to 1, which is its high watermark',
       ' 3.992500s                  broker-3 crashes and restarts after 2.53 s',
       ' 5.101500s  controller-101  fences broker-3: it leads no partition until it sends heartbeats again',
       ' 5.101500s  controller-101  makes broker-1 leader of orders-0 in epoch 2 (from the ISR)',
-      ' 6.523900s  broker-2        truncates orders-0 from 2 to 1, to its high watermark',
-      ' 6.523900s  broker-3        truncates orders-0 from 2 to 1, to its high watermark',
+      ' 6.523900s  broker-2        truncates orders-0 from 2 to 1, which is its high watermark',
+      ' 6.523900s  broker-3        truncates orders-0 from 2 to 1, which is its high watermark',
     ])
     expect(outcome('key')).toMatchObject({
       code: 0,
@@ -60,7 +60,7 @@ describe('trial trace', () => {
     for (const line of linesOf('about')) expect(line).toMatch(/^ (?:3\.9\d{5}|4\.000000)s .*orders-0/)
     expect(linesOf('host')).toEqual([
       ' 3.992500s            broker-3 crashes and restarts after 2.53 s',
-      ' 6.523900s  broker-3  truncates orders-0 from 2 to 1, to its high watermark',
+      ' 6.523900s  broker-3  truncates orders-0 from 2 to 1, which is its high watermark',
     ])
   })
 
@@ -79,7 +79,7 @@ describe('trial trace', () => {
       host: 'broker-1',
       kind: 'truncated',
       weight: 2,
-      text: 'truncates orders-0 from 2 to 1, to its high watermark',
+      text: 'truncates orders-0 from 2 to 1, which is its high watermark',
       label: 'truncates 2 → 1',
       about: ['orders-0'],
       row: expect.any(Number),

@@ -3,6 +3,7 @@
  * new token.
  */
 import type { Command } from 'commander'
+import { labelled } from '../../../reports/host-labels.ts'
 import { traceRun } from '../../artifacts/failure-report.ts'
 import { homeOf } from '../../artifacts/reproduce-lines.ts'
 import { runWhatIf } from '../../artifacts/what-if.ts'
@@ -106,7 +107,7 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Pr
       `${count(failure.executions, 'execution')}${failure.cutShort ? ', cut short' : ''}`,
   )
   // `without`: the result of the trial without this element. If it passes, the failure needs the element.
-  for (const { text, without } of failure.remaining)
+  for (const { text, without } of labelled(failure.remaining, model.hostLabels))
     output.note(`  ${without === 'passes' ? 'needed' : without}: ${text}`)
   if (file !== undefined) output.attempt(() => writeWhole(file, toJson(planFileOf(run))))
   const whatIf = isKept ? undefined : await runWhatIf(run, workload)

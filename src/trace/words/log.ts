@@ -10,7 +10,7 @@ type Of<K extends LogObservation['kind']> = Extract<LogObservation, { readonly k
 const TRUNCATED_BECAUSE: Readonly<Record<Of<'log-truncate'>['reason'], string>> = {
   'diverging-epoch': "because its leader's log diverges there",
   'out-of-range': "because its leader's log ends there",
-  'high-watermark': 'to its high watermark',
+  'high-watermark': 'which is its high watermark',
   full: 'to begin again at an offset of its leader',
 }
 

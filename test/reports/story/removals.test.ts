@@ -73,7 +73,7 @@ describe('a record is gone because of', () => {
     [
       'a truncation',
       { kind: 'log-truncate', ...REPLICA, endOffset: 2, previousEnd: 6, highWatermark: 2, reason: 'high-watermark' },
-      'truncates orders-0 from 6 to 2, to its high watermark',
+      'truncates orders-0 from 6 to 2, which is its high watermark',
     ],
     [
       'a newer record',
