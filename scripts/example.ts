@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { ExitCode } from '../src/base/exit-code.ts'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
-const COPY = '.example'
+const COPY = '.example/billing'
 /** Started through this link, `trial` prints its commands as `npx trial`. */
 const COMMAND = join(ROOT, COPY, 'node_modules/.bin/trial')
 /** What a user may have added by trying the example in its own folder. */

@@ -128,22 +128,57 @@ export type SmallPlan =
 
 export interface GenerateOptions {
   readonly workload: string
+  /**
+   * Settings that are fixed instead of random (`trial list configurations`).
+   * @default 'any'
+   */
   readonly profile: ProfileName
-  /** Requested number of operations; 0: the workload decides. */
+  /**
+   * Requested number of operations; 0: the workload decides.
+   * @default 0
+   */
   readonly operations: number
-  /** Length of the fault phase; 0: drawn, 2.5 to 9 seconds. */
+  /**
+   * Length of the fault phase; 0: random, 2.5 to 9 seconds.
+   * @default 0
+   */
   readonly chaosMs: number
+  /**
+   * Families of faults (`trial list faults`).
+   * @default all
+   */
   readonly families: readonly FaultFamily[]
+  /**
+   * `low`, `normal` or `high`.
+   * @default 'normal'
+   */
   readonly faultRate: FaultRate
+  /**
+   * Historical defects to bring back (`trial list defects`).
+   * @default []
+   */
   readonly defects: readonly DefectId[]
+  /**
+   * Known issues to fix (`trial list fixes`).
+   * @default []
+   */
   readonly mends: readonly KnownIssueId[]
-  /** How connections carry messages: as objects, which is faster, or as bytes in Kafka's wire format. */
+  /**
+   * How connections carry messages: as objects, which is faster, or as bytes in Kafka's wire format.
+   * @default 'objects'
+   */
   readonly wire: 'objects' | 'bytes'
-  /** True: faults may take down more brokers than the configuration survives. */
+  /**
+   * True: faults may take down more brokers than the configuration survives.
+   * @default false
+   */
   readonly beyondBudget: boolean
-  /** Number of brokers; 0: drawn. */
+  /**
+   * Number of brokers; 0: random.
+   * @default 0
+   */
   readonly brokers: number
-  /** Generates only small plans with these faults; absent: plans of every size. */
+  /** Generates only small plans with these faults; absent: plans of every size. @internal */
   readonly small?: SmallPlan
   /**
    * True: services get the clusters, configurations and faults that test Kafka itself, instead of a typical cluster.
