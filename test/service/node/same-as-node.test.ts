@@ -123,15 +123,16 @@ const CASES: Readonly<Record<string, string>> = {
     see(bytes)
     server.close()`,
   'timeouts for headers and for requests': `
-    const options = { headersTimeout: 40, requestTimeout: 400, connectionsCheckingInterval: 10 }
-    const [server, port] = await listening(require('http').createServer(options, () => {}))
-    await Promise.all(['POST / HTTP/1.1\\r\\nhost: a\\r\\ncontent-length: 9\\r\\n\\r\\nab', 'GET / HT'].map(async sent => {
+    const body = 'POST / HTTP/1.1\\r\\nhost: a\\r\\ncontent-length: 9\\r\\n\\r\\nab'
+    for (const [sent, requestTimeout] of [['GET / HT', 60000], [body, 80]]) {
+      const options = { headersTimeout: 40, requestTimeout, connectionsCheckingInterval: 10 }
+      const [server, port] = await listening(require('http').createServer(options, () => {}))
       const socket = require('net').connect(port, '127.0.0.1')
       socket.write(sent)
-      see(sent.slice(0, 4), String(await once(socket, 'data')).slice(0, 12))
+      see(String(await once(socket, 'data')).slice(0, 12))
       socket.destroy()
-    }))
-    server.close()`,
+      server.close()
+    }`,
   'a rejection with a text, and one that is handled late': `
     Promise.reject('text')
     const [error, origin] = await once(process, 'uncaughtException')

@@ -81,7 +81,7 @@ export function requiredNamespace(namespace: Namespace, isCompiled: boolean): un
   if ('module.exports' in namespace) return namespace['module.exports']
   if (!isCompiled && (!('default' in namespace) || '__esModule' in namespace)) return namespace
   const view = emptyNamespace()
-  Object.defineProperty(view, '__esModule', { value: true })
+  Object.defineProperty(view, '__esModule', { value: true, enumerable: !isCompiled })
   addNames(view, new Map(Object.keys(namespace).map(name => [name, () => namespace[name]])), () => true)
   return view
 }

@@ -134,6 +134,10 @@ const PROGRAMS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
         a)`,
     'ab.mjs': `export const a = 'a', b = 'b'`,
   },
+  'require of an ES module': {
+    'main.cjs': `print(Object.keys(require('./a.mjs')))`,
+    'a.mjs': `export const x = 1; export default 2`,
+  },
   'a cycle in CommonJS': {
     'main.cjs': `exports.early = 1; const { seen } = require('./other.cjs'); print(seen)`,
     'other.cjs': `exports.seen = Object.keys(require('./main.cjs'))`,

@@ -31,17 +31,18 @@ export function sourcePattern(pattern: string, program: string, folder: string):
 /** A view of the package's exports whose searches get the patterns of the sources. */
 export function searchingSources(exported: unknown, program: string, cwd: () => string): unknown {
   if (!hasNames(exported)) return exported
+  const get = (name: string | symbol): unknown => {
+    const value: unknown = Reflect.get(exported, name)
+    return SEARCHES.test(String(name)) ? searchingSources(value, program, cwd) : value
+  }
   // Not the exports themselves, whose properties may be fixed.
   return new Proxy(typeof exported === 'function' ? () => {} : {}, {
-    get(_, name) {
-      const value: unknown = Reflect.get(exported, name)
-      return SEARCHES.test(String(name)) ? searchingSources(value, program, cwd) : value
-    },
+    get: (_, name) => get(name),
     has: (_, name) => name in exported,
     ownKeys: () => Object.keys(exported),
     getOwnPropertyDescriptor: (_, name) =>
       Object.keys(exported).includes(name as string)
-        ? { enumerable: true, configurable: true, get: () => {} }
+        ? { enumerable: true, configurable: true, get: () => get(name) }
         : undefined,
     apply(_, self, [patterns, ...rest]: unknown[]) {
       const given = (rest[0] as { readonly cwd?: unknown } | undefined)?.cwd
