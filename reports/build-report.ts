@@ -111,7 +111,11 @@ function verdictSection(input: ReportInput): VerdictSection {
     badge: input.isValid !== true ? badgeOf(finding) : whyUnknown === undefined ? 'VALID' : 'UNKNOWN',
     anomaly: finding === undefined || input.isValid === true ? 'valid' : finding.anomaly,
     ...(finding?.status === 'bad' && finding.isClusterBug === true ? { isClusterBug: true } : {}),
-    ...(finding?.known !== undefined && isClientBug(finding.known) ? { isClientBug: true } : {}),
+    ...(finding?.known === undefined
+      ? {}
+      : isClientBug(finding.known)
+        ? { isClientBug: true }
+        : { knownIssue: finding.known.mend }),
     ...(clusterNote === undefined ? {} : { clusterNote }),
     excuse: finding?.status === 'allowed' || finding?.status === 'known' ? finding.status : null,
     whatBroke: finding?.title ?? (whyUnknown === undefined ? 'Nothing broke.' : `No verdict: ${whyUnknown}`),

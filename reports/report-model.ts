@@ -37,6 +37,8 @@ export interface VerdictSection {
   readonly excuse: 'allowed' | 'known' | null
   /** The finding is about the simulated servers alone, in a trial of a user's code. */
   readonly isClusterBug?: true
+  /** The id of that known issue of Kafka; absent in reports of earlier versions. */
+  readonly knownIssue?: string
   /** The known finding is a bug of a client library, not of Kafka. */
   readonly isClientBug?: true
   /** What to do about a cluster bug, or that the run has one beside this finding. */

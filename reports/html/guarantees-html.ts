@@ -1,5 +1,5 @@
 /** The page of `trial guarantees`: a row for each configuration, with links to the reports of what was seen. */
-import { count, timeSpan } from '../../src/base/words.ts'
+import { count } from '../../src/base/words.ts'
 import { framePage } from '../page/page-frame.ts'
 import { PAGE_STYLE } from '../page/page-style.ts'
 import { sentence } from '../page/page-text.ts'
@@ -14,7 +14,7 @@ export interface GuaranteesPage {
   readonly rows: readonly MatrixRow[]
   /** The verdicts that occur. */
   readonly legend: readonly MatrixVerdict[]
-  readonly commands: readonly (readonly [what: string, command: string])[]
+  readonly commands: readonly { readonly name: string; readonly line: string; readonly what: string }[]
 }
 
 export interface MatrixVerdict {
@@ -31,14 +31,12 @@ export interface MatrixRow {
   /** In a few words. */
   readonly seen: string
   readonly trials: number
-  readonly virtualMs: number
   readonly notes: readonly string[]
   readonly witness: MatrixWitness | undefined
   readonly knownIssues: readonly MatrixIssue[]
 }
 
 export interface MatrixWitness {
-  readonly title: string
   readonly faults: number
   readonly operations: number
   /** Address of its report, relative to the page; undefined: none was written. */
@@ -63,12 +61,13 @@ main { max-width: 1180px; }
 .top + main h1 { margin: 22px 0 4px; font-size: 22px; }
 .matrix { padding-top: 8px; }
 .matrix .plain td, .matrix .plain th { padding: 9px 20px 9px 0; }
-.matrix .plain tbody th { color: var(--ink); width: 44%; }
+.matrix .plain tbody th { color: var(--ink); width: 46%; }
 .matrix .plain tbody tr:last-child > * { border-bottom: 0; padding-bottom: 0; }
 .matrix .plain .number { text-align: right; padding-right: 0; white-space: nowrap; }
 .matrix p { margin: 2px 0 0; font-size: 13px; }
 .matrix tr { scroll-margin-top: 50px; }
-.matrix th code { margin-left: 6px; color: var(--dim); font-size: 11px; white-space: nowrap; }
+.matrix th b { margin-right: 6px; }
+.matrix th code { color: var(--dim); font-size: 11px; white-space: nowrap; }
 .matrix .issue { margin-top: 6px; padding-left: 9px; border-left: 3px solid var(--line); font-size: 13px; }
 .matrix .issue.harm { border-color: var(--warn); }
 .pill { display: inline-block; font-weight: 600; padding: 1px 9px; }
@@ -78,7 +77,7 @@ main { max-width: 1180px; }
 .terms { display: grid; grid-template-columns: max-content minmax(0, 1fr); gap: 6px 14px;
   align-items: baseline; margin: 0; }
 .terms dd { margin: 0; overflow-wrap: anywhere; }
-.legend { margin-top: 14px; }
+.legend { display: flex; flex-wrap: wrap; gap: 6px 26px; margin: 14px 0 0; padding: 0; list-style: none; }
 .unit { display: none; }
 @media (max-width: 700px) {
   .matrix thead { display: none; }
@@ -105,9 +104,9 @@ export function guaranteesHtml({ title, summary, baseSeed, build, rows, legend, 
 <main>
 <h1>${escapeHtml(title)}</h1>
 <p class="dim">${escapeHtml(summary)}</p>
-<dl class="terms legend">
-${legend.map(verdict => `<dt>${pill(verdict)}</dt><dd>${escapeHtml(verdict.meaning)}</dd>`).join('\n')}
-</dl>
+<ul class="legend">
+${legend.map(verdict => `<li>${pill(verdict)} ${escapeHtml(verdict.meaning)}</li>`).join('\n')}
+</ul>
 <section id="matrix" class="block matrix" aria-label="Guarantees">
 <table class="plain"><thead><tr>
 <th scope="col">Configuration</th><th scope="col">Verdict</th><th scope="col">What was seen</th>
@@ -118,7 +117,7 @@ ${rows.map(rowHtml).join('\n')}
 </section>
 <section id="next" class="block"><h2>Next steps</h2>
 <dl class="terms">
-${commands.map(([what, line]) => `<dt>${escapeHtml(what)}</dt><dd><code>${escapeHtml(line)}</code></dd>`).join('\n')}
+${commands.map(({ what, line }) => `<dt>${escapeHtml(what)}</dt><dd><code>${escapeHtml(line)}</code></dd>`).join('\n')}
 </dl>
 </section>
 </main>`,
@@ -131,11 +130,11 @@ const linked = (href: string | undefined, html: string): string =>
   href === undefined ? html : `<a href="${escapeHtml(href)}">${html}</a>`
 
 function rowHtml(row: MatrixRow): string {
-  const { id, label, claim, verdict, seen, trials, virtualMs, notes, witness, knownIssues } = row
+  const { id, label, claim, verdict, seen, trials, notes, witness, knownIssues } = row
   const details = [
     ...(witness === undefined
       ? []
-      : [`${witness.title} ${count(witness.faults, 'fault')}, ${count(witness.operations, 'operation')}.`]),
+      : [`Shrunk to ${count(witness.faults, 'fault')} and ${count(witness.operations, 'operation')}.`]),
     ...notes,
   ]
   return `<tr id="${escapeHtml(id)}">
@@ -143,14 +142,13 @@ function rowHtml(row: MatrixRow): string {
 <td>${pill(verdict)}</td>
 <td>${linked(witness?.href, escapeHtml(seen))}
 ${details.map(text => `<p class="dim">${sentence(text)}</p>`).join('')}${knownIssues.map(issueHtml).join('')}</td>
-<td class="number">${trials}<span class="unit"> ${trials === 1 ? 'trial' : 'trials'}</span>
-<p class="dim">${timeSpan(virtualMs)} simulated</p></td>
+<td class="number">${trials}<span class="unit"> ${trials === 1 ? 'trial' : 'trials'}</span></td>
 </tr>`
 }
 
 function issueHtml({ id, mechanism, link, anomalies, trials, harmedClients, href }: MatrixIssue): string {
-  const what = `${id}: ${anomalies.join(', ')} in ${count(trials, 'trial')}`
-  return `<div class="issue${harmedClients ? ' harm' : ''}">
-<p>${linked(href, sentence(what))}${harmedClients ? '' : '<span class="dim">, without harm to clients</span>'}</p>
-<details><summary>What Kafka does</summary><p>${escapeHtml(mechanism)} ${linked(link, 'Source')}</p></details></div>`
+  const what = `${anomalies.join(', ')} in ${count(trials, 'trial')}${harmedClients ? '' : ', without harm to clients'}`
+  return `<div class="issue${harmedClients ? ' harm' : ''}">${linked(href, escapeHtml(id))}
+<details><summary>${escapeHtml(what)}</summary>
+<p>${escapeHtml(mechanism)} ${linked(link, 'Source')}</p></details></div>`
 }

@@ -67,7 +67,7 @@ export function clusterNoteHtml({
 const isAllowed = ({ badge, excuse }: Pick<VerdictSection, 'badge' | 'excuse'>): boolean =>
   badge === 'VALID' && excuse === 'allowed'
 
-function promiseHtml({ badge, anomaly, excuse, promise, isClientBug }: VerdictSection): string {
+function promiseHtml({ badge, anomaly, excuse, promise, isClientBug, knownIssue }: VerdictSection): string {
   if (badge === 'UNKNOWN') return 'The run could not be checked completely, so it does not count as valid.'
   if (isClientBug === true) return 'This is a known bug of your client library; the trial counts as valid.'
   if (isAllowed({ badge, excuse })) {
@@ -76,10 +76,11 @@ function promiseHtml({ badge, anomaly, excuse, promise, isClientBug }: VerdictSe
       ? text
       : `<b>Not guaranteed here:</b> ${escapeHtml(promise.text)} ${link(promise.link, 'source')} ${text}`
   }
-  const isKnown = excuse === 'known' ? ' A known issue of Kafka 4.3 breaks this; the trial counts as valid.' : ''
+  const issue = `known issue of Kafka 4.3${knownIssue === undefined ? '' : ` (<code>${escapeHtml(knownIssue)}</code>)`}`
+  const isKnown = excuse === 'known' ? ` A ${issue} breaks this; the trial counts as valid.` : ''
   if (promise !== null)
     return `<b>Kafka guarantees:</b> ${escapeHtml(promise.text)} ${link(promise.link, 'source')}${isKnown}`
-  if (isKnown !== '') return 'This is a known issue of Kafka 4.3; the trial counts as valid.'
+  if (isKnown !== '') return `This is a ${issue}; the trial counts as valid.`
   if (badge === 'VALID') return 'No guarantee was broken.'
   if (anomaly === 'client-error') return 'This is an error in your own code, not a broken guarantee of Kafka.'
   const listed = findAnomaly(anomaly)

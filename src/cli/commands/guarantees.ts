@@ -163,9 +163,9 @@ function pageOf(
     rows,
     legend: Object.values(VERDICTS).filter(one => rows.some(({ verdict }) => verdict === one)),
     commands: [
-      ...(row === undefined ? [] : [['replay', `${replay}  # ${row.label}`] as const]),
-      ['more', `${trialCommand('guarantees', '--time', '10m')}  # more trials for the rows that hold`],
-      ['next', `${trialCommand('init')}  # in the folder of your service, to test it in the same way`],
+      ...(row === undefined ? [] : [{ name: 'replay', line: replay!, what: `the trial of ${row.label}` }]),
+      { name: 'more', line: trialCommand('guarantees', '--time', '10m'), what: 'more trials for the rows that hold' },
+      { name: 'next', line: trialCommand('init'), what: 'test your own service, in its folder' },
     ],
   }
 }
@@ -199,8 +199,11 @@ function printPage(
   for (const line of wrapped(meanings, widthOf(output))) output.note(output.style('dim', line))
   output.line(summary)
   output.note()
-  for (const [label, text] of [...(path === undefined ? [] : [['page', pathHere(path)] as const]), ...commands])
-    output.note(`${output.style('dim', `  ${label.padEnd(8)}`)}${text}`)
+  const label = (name: string): string => output.style('dim', `  ${name.padEnd(8)}`)
+  const width = Math.max(...commands.map(({ line }) => line.length))
+  if (path !== undefined) output.note(label('page') + pathHere(path))
+  for (const { name, line, what } of commands)
+    output.note(label(name) + line.padEnd(width) + output.style('dim', `  # ${what}`))
 }
 
 function rowJson(outcome: RowOutcome, reports: RowReports): object {

@@ -50,10 +50,8 @@ export function matrixRow(outcome: RowOutcome, reports: Pick<RowReports, 'hrefOf
     verdict: VERDICTS[verdict === 'holds' && issues.some(({ harmedClients }) => harmedClients) ? 'known' : verdict],
     seen: seenIn(outcome, issues),
     trials: totals.trials,
-    virtualMs: totals.virtualUs / 1000,
     notes: notes.map(note => `${note[0]!.toUpperCase()}${note.slice(1)}.`),
     witness: witness && {
-      title: witness.finding.title,
       faults: witness.after.faults,
       operations: witness.after.operations,
       href: reports.hrefOf(row),

@@ -39,7 +39,10 @@ export class RowReports {
   /** Writes the reports that the row does not have yet. `checkers`: those that judged its trials; absent: all. */
   async add({ row, witness, knownIssues }: RowOutcome, checkers?: readonly string[]): Promise<void> {
     const judged = checkers === undefined ? {} : { checkers }
-    for (const issue of knownIssues) await this.write(keyOf(row, issue.id), () => ({ ...requestOf(issue), ...judged }))
+    for (const issue of knownIssues) {
+      const isShared = knownIssues.find(({ first }) => first.seed === issue.first.seed) !== issue
+      await this.write(keyOf(row, issue.id), () => ({ ...requestOf(issue, isShared), ...judged }))
+    }
     if (witness !== undefined)
       await this.write(keyOf(row), () => ({ ...witness, expected: witness.result.digests, ...judged }))
   }
@@ -49,20 +52,24 @@ export class RowReports {
     const asked = request()
     const workload = findWorkload(asked.plan.workload)!
     const run = await traceRun(asked, workload)
-    const { report, isKept, write } = prepareReport(run, this.out, { trace: false })
+    const isShrunk = asked.executions > 0
+    const { report, isKept, write } = prepareReport(run, this.out, { trace: isShrunk })
     // The page compares the runs without each fault. `trial replay --what-if` adds those without an operation.
-    const runs = asked.executions === 0 ? 0 : Math.min(asked.after.faults, WHAT_IF_BUDGET.runs)
+    const runs = isShrunk ? Math.min(asked.after.faults, WHAT_IF_BUDGET.runs) : 0
     const whatIf = isKept ? undefined : await runWhatIf(run, workload, { ...WHAT_IF_BUDGET, runs })
     this.pages.set(key, this.output.attempt(() => void write(whatIf)) ? report : undefined)
   }
 }
 
-/** The trial as it was: each smaller plan would need further runs to show that the issue is still the cause. */
-function requestOf({ id, first: { seed, generate } }: KnownIssueOfRow): ReportRequest {
+/**
+ * The trial as it was: each smaller plan would need further runs to show that the issue is still the cause.
+ * @param isShared the trial has a report of another issue, so this one needs another name for its folder
+ */
+function requestOf({ id, first: { seed, generate } }: KnownIssueOfRow, isShared: boolean): ReportRequest {
   const plan = generatePlan(seed, generate, findWorkload(generate.workload)!)
   const size = sizeOf(plan, 0)
   return {
-    plan,
+    plan: isShared ? { ...plan, seed: `${seed}-${id}` } : plan,
     token: undefined,
     choose: findings => findings.find(({ known }) => known?.mend === id),
     before: size,
