@@ -57,6 +57,7 @@ export async function createTrialRunner(
   const { isInterrupted, onProgress } = host
   const judge: JudgeOptions = {
     shrinkBudget: options.shrinkBudget,
+    keepsServers: options.generate.small !== undefined,
     onExecution: host.onExecution,
     failOnClusterBug: options.failOnClusterBug === true,
     situations: options.search === 'learning',

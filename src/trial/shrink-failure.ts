@@ -55,6 +55,8 @@ export interface PlanSize {
 export interface ShrinkFailureOptions extends RunOptions {
   /** Executions for shrinking; 0: do not shrink. */
   readonly shrinkBudget: number
+  /** True: the smaller plan has all servers, so that it still shows a replicated cluster. */
+  readonly keepsServers?: boolean
   /** Called whenever shrinking has removed elements. */
   readonly onProgress?: (kept: number, executions: number) => void
   /** Called before each execution with the number of executions including this one. */
@@ -196,7 +198,9 @@ class ShrinkAttempt {
       fails: candidate => this.failsAlike(candidate),
       ...(onProgress === undefined ? {} : { progress: onProgress }),
       ...(isInterrupted === undefined ? {} : { isInterrupted }),
-      ...(this.sameFailure === undefined ? {} : { keeps: isNeededByScripts }),
+      keeps: element =>
+        (this.sameFailure !== undefined && isNeededByScripts(element)) ||
+        (this.options.keepsServers === true && element.kind === 'server'),
       // `shrink` counts one execution for each `fails`; SameFailure may have added runs without faults.
       extraExecutions: () => {
         const extra = this.executions - counted - 1

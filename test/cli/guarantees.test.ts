@@ -65,7 +65,7 @@ it('writes a page that links to the witness, and prints a command that replays i
   const { code, stdout } = await trial(cwd, 'guarantees', '--row', 'acks-1', '--json', 'results.json')
   const { page, met, rows } = JSON.parse(readFileSync(join(cwd, 'results.json'), 'utf8'))
   expect([code, met]).toEqual([0, 1])
-  expect(rows).toMatchObject([{ verdict: 'witnessed', witness: { cutShort: false, size: { faults: 1 } } }])
+  expect(rows).toMatchObject([{ verdict: 'witnessed', witness: { cutShort: false, size: { faults: 1, servers: 4 } } }])
   expect(stdout).not.toContain(rows[0].witness.token)
   const [, href] = /href="([^"]+\/report\.html)"/.exec(readFileSync(join(cwd, page), 'utf8'))!
   expect(existsSync(join(cwd, dirname(page), href!))).toBe(true)

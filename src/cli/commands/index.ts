@@ -28,7 +28,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     usage: 'init',
-    describes: 'write a config file with a consumer to replace by yours',
+    describes: 'learn the service of this project by running it, and write a config file',
     load: async () => (await import('./init.ts')).defineInit,
   },
   {
