@@ -161,7 +161,7 @@ class Instrumenter {
     if (isMethod && name === 'catch') return this.wrap(given[0], 'catching')
     if (node.type === 'NewExpression' || !VALIDATES.test(name) || whole === 'JSON.parse' || isOptional(node)) return
     const involved = [callee, callee.object, ...given].flatMap(one => this.pure(one) ?? [])
-    for (const one of given) this.wrap(one, 'checked')
+    for (const [index, one] of (given as Node[]).entries()) this.wrap(one, 'checked', index)
     this.wrap(node, 'validated', `()=>[${involved}]`)
   }
 

@@ -119,9 +119,7 @@ export class Libraries {
       if (errors !== this.outermost?.errors) return left
       const watcher = Reflect.get(globalThis, WATCHER) as Watcher
       const rulesOf = ({ constructor }: object) => this.metadataStorage.getTargetValidationMetadatas(constructor)
-      watcher.demands.push(
-        ...ofClassValidator(left, watcher.pathsOf(this.outermost.object)[0] ?? watcher.base, rulesOf),
-      )
+      watcher.demands.push(...watcher.located(ofClassValidator(left, '', rulesOf), this.outermost.object))
       return left
     }
   }

@@ -6,7 +6,19 @@
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
 import { complaintsIn, type Foreign, namedInText, requiredBy } from './complaints.ts'
 import { type Demand, isConstant } from './demands.ts'
-import { constant, type Field, ID, isLeaf, nameOf, type Path, pathOf, type Shape, text, valueAt } from './shape.ts'
+import {
+  constant,
+  type Field,
+  ID,
+  isLeaf,
+  nameOf,
+  namesOf,
+  type Path,
+  pathOf,
+  type Shape,
+  text,
+  valueAt,
+} from './shape.ts'
 
 /** A demand or a content that may lead further, or not. */
 export type Idea = Demand & { readonly field?: Field }
@@ -25,7 +37,7 @@ export class Watcher {
   readonly errors: unknown[] = []
   isParsed = false
   /** What a validator was given last. */
-  base: Path = 'value'
+  private subject: unknown = {}
   private readonly shape: Shape
   private readonly id: number
   /** Paths by the values there; strings in lower case, since services normalise them. */
@@ -182,7 +194,7 @@ export class Watcher {
   caught(error: unknown = 'an error that the service ignores'): void {
     if (this.errors.includes(error) || this.id === 0) return
     this.errors.push(error)
-    const complaints = attempt(() => complaintsIn(error, this.base)) ?? []
+    const complaints = attempt(() => this.located(complaintsIn(error, ''), this.subject)) ?? []
     this.demands.push(...complaints)
     if (complaints.length === 0) this.complained(attempt(() => String((error as Error).message ?? error)) ?? '')
   }
@@ -206,19 +218,41 @@ export class Watcher {
     return (error: unknown) => (this.caught(error), handler(error))
   }
 
-  checked<T>(value: T): T {
-    if (typeof value === 'object') this.base = this.pathsOf(value)[0] ?? this.base
+  /** An argument of a function that may be a validator. */
+  checked<T>(value: T, index: number): T {
+    if (index === 0 || this.sourceOf(value) !== undefined) this.subject = value
     return value
+  }
+
+  /**
+   * A validator names places in what it was given: the record, a part of it, or an object that is made of parts.
+   * @param demands with paths below the empty name
+   */
+  located(demands: readonly Demand[], subject: unknown): readonly Demand[] {
+    return demands.flatMap(demand => {
+      const names = namesOf(demand.path).slice(1)
+      let inner: Foreign = subject
+      for (let at = 0; at <= names.length; inner = inner?.[names[at++]!]) {
+        const source = this.sourceOf(inner)
+        if (source !== undefined) return { ...demand, path: pathOf(source, ...names.slice(at)) }
+      }
+      return typeof subject === 'object' && names.length > 0 ? { ...demand, path: pathOf('value', ...names) } : []
+    })
+  }
+
+  private sourceOf(value: unknown): Path | undefined {
+    const paths = this.pathsOf(value)
+    return paths.find(path => this.reads.has(path)) ?? (typeof value === 'object' ? paths[0] : undefined)
   }
 
   /** @param involved the validator, and what it was given */
   validated<T>(result: T, involved: () => readonly Foreign[]): T {
-    const { base } = this
+    const { subject } = this
     const take = (said: Foreign): void => {
       const others = said === false ? involved() : []
-      const complaints = [said, ...others].flatMap(one => complaintsIn(one, base))
+      const complaints = [said, ...others].flatMap(one => complaintsIn(one, ''))
       const schema = others.map(one => one?.schema ?? one).find(one => one?.type === 'object' && one.properties)
-      this.demands.push(...(complaints.length > 0 ? complaints : requiredBy(schema, base)))
+      this.demands.push(...this.located(complaints.length > 0 ? complaints : requiredBy(schema, ''), subject))
     }
     const safely = (said: unknown): void => attempt(() => take(said))
     if (result instanceof Promise) result.then(safely, safely)

@@ -89,6 +89,14 @@ describe('the value of a record', () => {
     expect(value).toEqual({ ref: 'ref-1000042xx', size: 's', box: { width: 51 } })
   })
 
+  it('is changed where a validator of something else has got a part of it', () => {
+    const { value } = learned(`
+      const issues = [{ code: 'invalid_format', format: 'uuid', path: ['bill', 'of'] }]
+      const validate = ({ bill }) => (String(bill.of).length === 36 ? {} : { error: { issues } })
+      if (!validate({ bill: { of: e.buyer } }).error) write('table a', e.buyer)`)
+    expect(value).toEqual({ buyer: expect.stringMatching(/^a1000042-/) })
+  })
+
   it('takes a sample of the project where the code gives no clue', () => {
     const body = "if (btoa(e.plan) + '' !== btoa('gold') + e.plan.slice(4)) return; write('table a', e.userId)"
     expect(learned(body).hasEffect).toBe(false)
