@@ -130,11 +130,17 @@ class Instrumenter {
   private member(node: Node, parent: Node): void {
     const { object, property } = node
     if (parent.type === 'AssignmentExpression' && parent['left'] === node) return
-    if (node['computed']) return this.among(property, this.pure(object))
+    if (node['computed'] && isPure(object)) return this.among(property, this.pure(object))
+
+    const key = node['computed']
+      ? this.pure(property)
+      : property.type === 'Identifier'
+        ? `"${property.name}"`
+        : undefined
+    if (object.type === 'ThisExpression' || key === undefined) return
     // A call in the middle of `a?.b.c` would end its short circuit.
-    if (object.type === 'ThisExpression' || property.type !== 'Identifier') return
     if (!node['optional'] && isOptional(object)) return
-    this.wrap(object, parent['callee'] === node ? 'called' : 'read', `"${property.name}"`)
+    this.wrap(object, parent['callee'] === node ? 'called' : 'read', key)
   }
 
   private binary({ operator, left, right, start }: Node): void {

@@ -36,6 +36,8 @@ export interface Outcome {
   readonly earlier: () => readonly Trace[]
 }
 
+/** Where requests ask for their replies. A request that fails gets one, too. */
+export const REPLIES = 'replies'
 const DEAD_LETTER = /dlq|dlt\b|dead|poison|quarantin|retr(?:y|ies)|parking|invalid|error/i
 const FAILURE = /fail|reject|declin|denied|insufficient|not.?found|out.?of.?stock|unavailable|compensat/i
 /** In a row or a record: `"status":"FAILED"`, `"event_type":"PaymentFailed"`. */
@@ -47,6 +49,7 @@ export const isForFailures = (name: string): boolean => DEAD_LETTER.test(name) |
 export function regularPlaces(topic: string, { sideEffects, error }: Outcome): readonly string[] {
   const quoted = error === undefined ? undefined : JSON.stringify(error.replace(/^\w*Error: /, '')).slice(1, -1)
   const isRegular = ({ place, text }: Trace): boolean =>
+    !(error !== undefined && place === `topic ${REPLIES}`) &&
     !(quoted !== undefined && quoted.length > 8 && text.includes(quoted.slice(0, 40))) &&
     (isForFailures(topic) || !isForFailures(place))
   return [...new Set(sideEffects.filter(isRegular).map(({ place }) => place))]

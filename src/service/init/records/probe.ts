@@ -13,7 +13,7 @@ import { SERVICE_WATCH } from '../../watch.ts'
 import type { Hints } from './hints.ts'
 import { WATCHER } from './instrument.ts'
 import { LIBRARIES, Libraries, type ProbedRecord, rewriterOf } from './libraries.ts'
-import { type Experiment, isForFailures, type Outcome } from './outcome.ts'
+import { type Experiment, isForFailures, type Outcome, REPLIES } from './outcome.ts'
 import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
 import { type Found, Search, type SearchOptions } from './search.ts'
 import { fieldsOf, leafValue, pathOf, type Shape, valueAt } from './shape.ts'
@@ -272,7 +272,7 @@ export class Probe implements ServiceProbe {
     const topics = sideEffects.filter(({ place }) => place.startsWith('topic ') && idsIn(place).has(id))
     const names = [...experiment.shape].flatMap(([path, field]) =>
       field.is === 'text' && topics.some(({ place }) => place.includes(String(leafValue(field, id))))
-        ? { path, options: [/reply/i.test(path) ? 'replies' : field.template.replace(/-?\{id\}/g, '') || '7'] }
+        ? { path, options: [/reply/i.test(path) ? REPLIES : field.template.replace(/-?\{id\}/g, '') || '7'] }
         : [],
     )
     return {

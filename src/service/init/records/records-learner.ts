@@ -5,7 +5,7 @@ import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
 import type { Project } from '../project.ts'
 import { FeedCode } from './feed-code.ts'
 import { type Hints, hintsOf } from './hints.ts'
-import { regularPlaces } from './outcome.ts'
+import { regularPlaces, REPLIES } from './outcome.ts'
 import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
 import { type Encoding, encodingsOf } from './schemas.ts'
 import { type Change, constant, ID, pathOf, shownPath, text } from './shape.ts'
@@ -15,7 +15,7 @@ const MAX_NAMED = 12
 /** What `ClientKafka.send` of NestJS adds to a request. Without it the result of a handler goes nowhere. */
 const REQUEST: readonly Change[] = [
   [pathOf('headers', 'kafka_correlationId'), text(ID)],
-  [pathOf('headers', 'kafka_replyTopic'), constant('replies')],
+  [pathOf('headers', 'kafka_replyTopic'), constant(REPLIES)],
 ]
 
 interface Source {
@@ -81,7 +81,7 @@ class RecordsLearner implements Learner {
       const { schema } = topics.get(topic) ?? {}
       return { topic, fields: schema === undefined ? {} : { schema, key: 'id => String(id)', value: '() => null' } }
     })
-    const writes = takesRequests ? [...new Set([...draft.writes, 'replies'])] : draft.writes
+    const writes = takesRequests ? [...new Set([...draft.writes, REPLIES])] : draft.writes
     const { seed: _seed, responses: _responses, ...fields } = draft.fields
     try {
       await run(

@@ -56,6 +56,7 @@ const LATE_WORK_MS = 35_000
 const MAX_PATIENT_EXPERIMENTS = 12
 /** A shape with a seeded row must run this much more code to be better. */
 const ROW_COST = 6
+const WARNING_COST = 4
 /** Tells the copies of the headers from other objects. */
 const PROBE_HEADER = pathOf('headers', 'trial-probe')
 const START: readonly Change[] = [
@@ -95,7 +96,12 @@ export class Search {
     const steady = this.works(best) ? yield* this.finished(best) : undefined
     const { shape, outcome } = steady ?? best
     const shown = without(shape, steady === undefined ? [PROBE_HEADER, 'key', 'rows', 'responses'] : [PROBE_HEADER])
-    return { shape: shown, outcome, hasEffect: steady !== undefined, experiments: this.experiments }
+    return {
+      shape: carriesId(shown) ? shown : changed(shown, START.slice(0, 1)),
+      outcome,
+      hasEffect: steady !== undefined,
+      experiments: this.experiments,
+    }
   }
 
   private *attempt(shape: Shape): Steps<Tried> {
@@ -177,7 +183,13 @@ export class Search {
       const other = yield* this.repaired(shape, idea)
       const isNew = [...other.outcome.coverage].some(place => !covered.has(place))
       for (const place of other.outcome.coverage) covered.add(place)
-      const isBetter = this.score(other) > this.score(best)
+      // A warning about an unexpected value is more code, too.
+      const isExpected =
+        this.works(other) &&
+        idea[0]![1].is === 'constant' &&
+        best.shape.get(idea[0]![0])?.is === 'text' &&
+        !isIdentity(idea[0]![0])
+      const isBetter = this.score(other) + (isExpected ? WARNING_COST : 0) > this.score(best)
       if (isBetter) best = this.best = other
       if (isNew && idea[0]![1].is === 'constant') this.settled.add(idea[0]![0])
       if (isBetter || (isNew && (!this.works(best) || other.outcome.error === undefined)))
@@ -206,12 +218,12 @@ export class Search {
 
   /** For when nothing says what is wrong. */
   private *guessesOf({ shape, outcome }: Tried): Iterable<readonly Change[]> {
-    if (!outcome.isParsed) yield [['value', text(ID)]]
+    if (!outcome.isParsed || outcome.reads.size === 0) yield [['value', text(ID)]]
     const read = [...outcome.reads].filter(path => shape.has(path) && !isBelow(path, 'rows')).toReversed()
     for (const path of read) yield [[path, ABSENT]]
     const paths = read.length > 0 ? read : [...shape.keys()].filter(path => isBelow(path, 'value'))
     const leaves = paths
-      .filter(path => fieldsOf(shape, path).length === 0 && !this.settled.has(path))
+      .filter(path => fieldsOf(shape, path).length === 0 && !this.settled.has(path) && shape.get(path) !== ABSENT)
       .map(path => ({ path, forms: otherForms(path, this.options.hints) }))
     for (let index = 0; leaves.some(({ forms }) => index < forms.length); index++)
       for (const { path, forms } of leaves) if (index < forms.length) yield [[path, forms[index]!]]
@@ -223,7 +235,7 @@ export class Search {
       this.rank(other) >= this.rank(best) && other.outcome.coverage.size >= best.outcome.coverage.size * 0.9
     let short = best
     for (const path of this.spareFields(best)) {
-      if (!short.shape.has(path)) continue
+      if (!short.shape.has(path) || !carriesId(without(short.shape, [path, PROBE_HEADER]))) continue
       const other = yield* this.attempt(without(short.shape, [path]))
       if (isAsGood(other)) short = other
     }
@@ -252,7 +264,7 @@ export class Search {
     let some: Tried | undefined
     for (const shape of variants) {
       const [steady, places] = yield* this.repeated(shape)
-      if (steady === undefined) continue
+      if (steady === undefined || !carriesId(without(shape, [PROBE_HEADER]))) continue
       // A service may decide by chance, so that its records reach different places.
       if (places >= regularPlaces(this.options.topic, best.outcome).length) return steady
       some ??= steady
@@ -277,7 +289,8 @@ export class Search {
   private spareFields(best: Tried): readonly Path[] {
     const { shape } = best
     const isNeeded = ([path, field]: Change): boolean =>
-      isLeaf(field) && this.wanted.has(path) && (isIdentity(path) || outcomeShows(best, field))
+      isLeaf(field) &&
+      (refersToRow(shape, field) || (this.wanted.has(path) && (isIdentity(path) || outcomeShows(best, field))))
     const spare = [...shape].filter(([path, field]) => {
       if (path === 'key' || (parentOf(path) === 'headers' && path !== PROBE_HEADER)) return !isNeeded([path, field])
       if (isBelow(path, 'responses')) return !path.endsWith('\t0')
@@ -291,12 +304,11 @@ export class Search {
 
   /** Strings carry the id so that they are recognised. Those that name nothing can be the same in all records. */
   private plainTexts({ shape }: Tried): readonly Change[] {
-    const rows = [...shape].filter(([path]) => isBelow(path, 'rows'))
     return [...shape].flatMap(([path, field]): readonly Change[] => {
       const name = nameOf(path)
       if (field.is !== 'text' || !/^[a-z-]+-\{id\}$/.test(field.template) || !/^(?:value|headers)\t/.test(path))
         return []
-      if (isIdentity(path) || /name|title/i.test(name) || rows.some(([, one]) => isSame(one, field))) return []
+      if (isIdentity(path) || /name|title/i.test(name) || refersToRow(shape, field)) return []
       return [[path, constant(field.template.slice(0, -ID.length - 1))]]
     })
   }
@@ -314,6 +326,13 @@ export class Search {
     return this.rank(tried) * 10_000 + tried.outcome.coverage.size - rows * ROW_COST
   }
 }
+
+/** A feed is refused without it. */
+const carriesId = (shape: Shape): boolean =>
+  [...shape].some(([path, { is }]) => (is === 'id' || is === 'text') && !isBelow(path, 'rows'))
+
+const refersToRow = (shape: Shape, field: Field): boolean =>
+  field.is !== 'constant' && [...shape].some(([path, column]) => isBelow(path, 'rows') && isSame(column, field))
 
 const keyOf = (changes: Change | readonly Change[]): string => JSON.stringify(changes)
 

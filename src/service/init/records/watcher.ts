@@ -108,10 +108,10 @@ export class Watcher {
     return value
   }
 
-  read<T>(value: T, ...names: readonly string[]): T {
+  read<T>(value: T, ...names: readonly unknown[]): T {
     const isObject = typeof value === 'object'
     for (const path of isObject || this.isMarked(value) ? this.pathsOf(value) : []) {
-      for (const name of names) {
+      for (const name of names.filter(one => typeof one === 'string')) {
         if (name === 'length' && isObject && !Array.isArray(value)) this.ideas.push({ path, type: 'array' })
         if (Object.hasOwn(Object(value), name) ? this.shape.has(pathOf(path, name)) : name in Object(value)) {
           if (this.shape.has(pathOf(path, name))) this.asked(path, name)
@@ -121,8 +121,8 @@ export class Watcher {
     return value
   }
 
-  called<T>(value: T, name: string): T {
-    if (value === null || value === undefined || name in Object(value)) return value
+  called<T>(value: T, name: unknown): T {
+    if (value === null || value === undefined || typeof name !== 'string' || name in Object(value)) return value
     const type = name in [] ? 'array' : name in Object(0) ? 'number' : name in Object('') ? 'string' : undefined
     for (const path of this.pathsOf(value)) {
       this.methods.add(pathOf(path, name))
@@ -232,7 +232,7 @@ export class Watcher {
     return demands.flatMap(demand => {
       const names = namesOf(demand.path).slice(1)
       let inner: Foreign = subject
-      for (let at = 0; at <= names.length; inner = inner?.[names[at++]!]) {
+      for (let at = 0; at <= names.length; inner = inner?.[names[at]!], at++) {
         const source = this.sourceOf(inner)
         if (source !== undefined) return { ...demand, path: pathOf(source, ...names.slice(at)) }
       }

@@ -120,6 +120,12 @@ it('gives a record headers and a key only if the handler needs them', () => {
   })
 })
 
+it('sees a header that is read from a copy, as NestJS makes one', () => {
+  const body =
+    "const message = () => ({ headers: { ...headers } }); if (message().headers['x-a'] === 'b') write('table a', e.id)"
+  expect(learned(body).code['headers']).toBe("{ 'x-a': 'b' }")
+})
+
 it.each([
   ['only reaches a dead-letter topic', "write('topic orders.dlq', e)"],
   [
