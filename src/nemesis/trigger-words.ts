@@ -63,8 +63,9 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
     words(`write to the metadata log${asLeader === false ? ' of a follower' : ''}`, 'appended to its metadata log'),
   'raft-high-watermark': () => words('commit in the metadata log', 'committed in the metadata log'),
   'raft-snapshot': () => words('snapshot of the metadata', 'taken a snapshot of the metadata'),
-  'request-sent': ({ apiKey, host }) => {
-    const request = apiKey === undefined ? 'request' : `${apiName(apiKey)} request`
+  'request-sent': ({ apiKey, orApiKey, host }) => {
+    const other = orApiKey === undefined ? '' : ` or ${apiName(orApiKey)}`
+    const request = apiKey === undefined ? 'request' : `${apiName(apiKey)}${other} request`
     return words(`${request}${host === undefined ? '' : ` of ${host}`}`, `sent ${withArticle(request)}`)
   },
   'message-held': () => words('message that is held up', 'sent a message that is held up'),

@@ -8,7 +8,7 @@ import type { Observation, ObservationKind, RaftRole } from '../env/observation.
 
 /**
  * An event that a fault waits for. Every field but `kind` narrows it: an observation without the field does not match.
- * For `request-sent` only `apiKey` and `host` count, and for `exposed` only `kind`.
+ * For `request-sent` only the API keys and `host` count, and for `exposed` only `kind`.
  */
 export interface TriggerEvent {
   /**
@@ -20,6 +20,8 @@ export interface TriggerEvent {
   readonly host?: string
   /** Only for request-sent. */
   readonly apiKey?: number
+  /** With `apiKey`: requests of this API count, too. */
+  readonly orApiKey?: number
   readonly topic?: string
   readonly partition?: number
   /** True: only what a leader reports; false: only what a follower reports. */
@@ -62,6 +64,7 @@ export const isOccurrence = isShaped({
     topic: isOptional(isText),
     partition: isOptional(isCount),
     apiKey: isOptional(isCount),
+    orApiKey: isOptional(isCount),
     asLeader: isOptional(isFlag),
     name: isOptional(isText),
     role: isOptional(isText),
@@ -82,7 +85,8 @@ export const isTrigger = isShapedBy<Trigger>(when => ('on' in when && !('at' in 
 /** Is this observation of `node` the event that the trigger waits for? The caller has already compared `kind`. */
 export function matches(on: TriggerEvent, event: Observation, node: string): boolean {
   if (on.host !== undefined && on.host !== node) return false
-  if (event.kind === 'request-sent') return on.apiKey === undefined || on.apiKey === event.apiKey
+  if (event.kind === 'request-sent')
+    return on.apiKey === undefined || on.apiKey === event.apiKey || on.orApiKey === event.apiKey
   if (event.kind === 'mark' && on.name !== undefined) return on.name === event.name
   if (on.asLeader !== undefined && (!('asLeader' in event) || event.asLeader !== on.asLeader)) return false
   if (on.role !== undefined && (event.kind !== 'raft-role' || event.role !== on.role)) return false

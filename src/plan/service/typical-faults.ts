@@ -78,7 +78,7 @@ export function drawTypicalFaults({ seed, options, shape, draft }: PlanBasis, ra
   const paused = drawOne(pauseBeyondSession(bounds), random)
   const [pause] = paused
   if (pause?.action.kind === 'pause' && isAllowed(paused) && !bounds.isChaosFixed)
-    return { faults: numberChains([paused], 0), beside: [], longerUs: pause.action.durationUs }
+    return { faults: numberChains([paused], 0).map(alsoInTransactions), beside: [], longerUs: pause.action.durationUs }
 
   const counts = COUNTS[options.faultRate]
   const aimed = Array.from({ length: counts.aimed }, () => allowed(chainsAtWork(bounds, draft.written ?? []))).flat()
@@ -86,7 +86,9 @@ export function drawTypicalFaults({ seed, options, shape, draft }: PlanBasis, ra
   if (isFirst) aimed.push(...allowed(fc.tuple(killedBeforeFirstCommit())))
   const count = Math.max(drawOne(fc.constantFrom(...counts.beside), random), aimed.length === 0 ? 1 : 0)
   const beside = Array.from({ length: count }, () => allowed(fc.tuple(operationalFault(bounds, [...fed])))).flat()
-  const faults = numberChains([...aimed, ...beside], 0).map(fault => drawOne(withPowerLoss(fault, bounds), random))
+  const faults = numberChains([...aimed, ...beside], 0).map(fault =>
+    drawOne(withPowerLoss(alsoInTransactions(fault), bounds), random),
+  )
   const isLong = (drawOne(fc.boolean(), random) || isFirst) && !bounds.isChaosFixed
   return { faults, beside: faults.slice(aimed.flat().length), longerUs: isLong ? BEYOND_SESSION_US : 0 }
 }
@@ -106,6 +108,13 @@ function chainsAtWork(bounds: ServiceBounds, written: readonly string[]): Arbitr
 }
 
 const COMMIT: TriggerEvent = { kind: 'request-sent', apiKey: ApiKey.OffsetCommit }
+
+/** A service with transactions commits its offsets by another request. */
+function alsoInTransactions(fault: Fault): Fault {
+  const { when } = fault
+  if ('at' in when || when.on.apiKey !== ApiKey.OffsetCommit) return fault
+  return { ...fault, when: { ...when, on: { ...when.on, orApiKey: ApiKey.TxnOffsetCommit } } }
+}
 
 /** Writes are slow, and the machine loses power after its next commit: that must not be ahead of the writes. */
 function killedBehindSlowWrite(store: Arbitrary<Target>): Arbitrary<Chain> {
