@@ -151,8 +151,7 @@ async function runUntilFailure(options: RunTrialsOptions): Promise<CampaignTotal
     ...(WORKLOADS.includes(workload) ? {} : { ownWorkloads: [workload] }),
     ...(checkers === undefined ? {} : { checkers }),
     onResult: summary => {
-      if (summary.failure !== undefined && (failed === undefined || (isMinor(failed) && !isMinor(summary))))
-        failed = summary
+      if (summary.failure !== undefined) failed = worseOf(failed, summary)
       if (summary.clusterBug !== undefined && summary.isRepeated !== true) clusterBugs.push(summary)
       if (summary.verdict === 'unknown')
         troubles.push(`seed ${summary.seed}: ${summary.crash ?? summary.reason ?? 'undecided'}`)
@@ -309,6 +308,9 @@ function shippedWorkload(name: string): Workload {
     )
   return workload
 }
+
+const worseOf = (first: TrialSummary | undefined, later: TrialSummary): TrialSummary =>
+  first === undefined || (isMinor(first) && !isMinor(later)) ? later : first
 
 function onlyGenerateOptions(options: RunTrialsOptions): Partial<GenerateOptions> {
   return Object.fromEntries(

@@ -116,7 +116,7 @@ function alsoInTransactions(fault: Fault): Fault {
   return { ...fault, when: { ...when, on: { ...when.on, orApiKey: ApiKey.TxnOffsetCommit } } }
 }
 
-/** Writes are slow, and the machine loses power after its next commit: that must not be ahead of the writes. */
+/** The machine loses power while its writes are held, if possible after more commits: none may be ahead of them. */
 function killedBehindSlowWrite(store: Arbitrary<Target>): Arbitrary<Chain> {
   return fc
     .record({
@@ -130,8 +130,8 @@ function killedBehindSlowWrite(store: Arbitrary<Target>): Arbitrary<Chain> {
     .map(({ to, first, heldUs, second, after, durationUs }): Chain => [
       { when: { on: COMMIT, nth: first, after: 0 }, action: { kind: 'clog', from: SENDER, to, durationUs: heldUs } },
       {
-        when: { on: COMMIT, nth: second, after, since: 0, onStruck: true },
-        action: { kind: 'crash', machine: true, target: SENDER, durationUs },
+        when: { on: COMMIT, nth: second, after, since: 0, onStruck: true, within: Math.floor(0.8 * heldUs) },
+        action: { kind: 'crash', machine: true, target: { role: 'struck', pick: 0 }, durationUs },
       },
     ])
 }
