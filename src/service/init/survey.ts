@@ -28,6 +28,8 @@ export const NATIVE_CLIENT = /^(?:@confluentinc\/kafka-javascript|node-rdkafka)$
 const CLIENT =
   /^(?!@types\/|@testcontainers\/|kafka-trial|@kafkajs\/|kafkajs-(?:snappy|lz4))(?:@[\w.-]+\/)?[\w.-]*kafka[\w.-]*$/
 const NEST = '@nestjs/microservices'
+/** The name of a service is also its host name. */
+const SERVERS = /^(?:kafka|broker|redpanda|postgres|postgresql|db|database|localhost)(?:-?\d+)?$/
 const PREFERRED = /consum|worker|listen|subscri|process|handler/i
 
 /**
@@ -123,7 +125,10 @@ function withOwnNames(services: readonly FoundService[]): readonly FoundService[
   const taken = new Set<string>()
   return services.map(service => {
     const longer = nameOf(`${service.name}-${posix.parse(service.entry.file).name}`, '')
-    const name = [service.name, longer].find(one => !taken.has(one)) ?? `${longer}-${taken.size}`
+    const name =
+      [service.name, nameOf('', service.entry.file.replace(/\/(?:index|main)\.\w+$/, '')), longer].find(
+        one => !taken.has(one),
+      ) ?? `${longer}-${taken.size}`
     taken.add(name)
     return { ...service, name }
   })
@@ -139,5 +144,5 @@ export function nameOf(name: string, file: string): string {
     .replace(/[^a-z\d]+/g, '-')
     .replace(/^[^a-z]+|-+$/g, '')
   const own = plain === '' ? 'service' : plain
-  return WORKLOADS.some(workload => workload.name === own) ? `${own}-service` : own
+  return SERVERS.test(own) || WORKLOADS.some(workload => workload.name === own) ? `${own}-service` : own
 }

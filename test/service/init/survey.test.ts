@@ -116,7 +116,7 @@ describe('a workspace', () => {
       ['mail', 'mail/main.js', 'mail', true],
       ['api', 'api/main.js', 'api', false],
     ])
-    expect(listed(files, 'api')).toEqual([['api', 'api/main.js', 'api', false]])
+    expect(listed(files, 'api')).toEqual([['copied', 'api/main.js', 'api', false]])
   })
 
   it('of Nx has the client in a library behind an alias', () => {
@@ -140,8 +140,16 @@ describe('a workspace', () => {
 })
 
 it('names the workload as `defineService` accepts it', () => {
-  const names = ['order_service', 'OrderService', '@shop/billing', '2nd-billing', 'bank', ''].map(name =>
+  const names = ['order_service', 'OrderService', '@shop/billing', '2nd-billing', 'bank', 'kafka', ''].map(name =>
     nameOf(name, 'src/consumeOrders.js'),
   )
-  expect(names).toEqual(['order-service', 'order-service', 'billing', 'nd-billing', 'bank-service', 'consume-orders'])
+  expect(names).toEqual([
+    'order-service',
+    'order-service',
+    'billing',
+    'nd-billing',
+    'bank-service',
+    'kafka-service',
+    'consume-orders',
+  ])
 })

@@ -43,6 +43,12 @@ describe('after a complaint', () => {
   const zod = (...issues: readonly object[]): string => `ZodError: ${JSON.stringify(issues, undefined, 2)}`
 
   it.for<readonly [string, string, Files, Files?]>([
+    [
+      'a library',
+      'Error: mailUrl must start with smtp:',
+      { MAIL_URL: `smtp:${'a'.repeat(32)}` },
+      { MAIL_URL: 'trial' },
+    ],
     ['envalid', ' Missing environment variables:\n    MAIL_URL: undefined', { MAIL_URL: 'http://mail-url.test' }],
     [
       'joi',

@@ -118,8 +118,10 @@ export function suggestedValues(name: string, complaint: string): readonly strin
     )?.[1]
   const choices = (list?.split(/received|, got/)[0] ?? '').match(/[\w.-]+/g)?.slice(0, 3) ?? []
   const length = /(?:at least|>=|longer than or equal to|length must be) ?(\d{1,3})/.exec(text)?.[1]
+  const start = /(?:start|begin)s? with \W?([\w:/-]+)/i.exec(text)?.[1]
   return [
     ...choices,
+    ...(start === undefined ? [] : [start + 'a'.repeat(32)]),
     ...(length === undefined ? [] : [/char/.test(text) ? 'a'.repeat(Number(length)) : length]),
     ...KINDS.flatMap(([pattern, value]) => (pattern.test(text) ? value : [])),
   ]

@@ -30,6 +30,8 @@ export class VariablesLearner implements Learner {
   private readonly tried = new Map<string, Set<string>>()
   private readonly madeUp = new Set<string>()
   private readonly guessed = new Set<string>()
+  /** Tries after which values were made up. */
+  private rounds = 0
 
   /** @param others files that run beside those of the service, such as the settings of its migrations */
   constructor(service: FoundService, variables: Variables, others: readonly string[]) {
@@ -99,6 +101,21 @@ export class VariablesLearner implements Learner {
       else set(name, known, ...(/one of|enum|option|choices/i.test(complaint) ? suggested : []), guessedValue(name))
       if (known === undefined && changes.has(name)) this.madeUp.add(name)
     }
+    // A service that ends at the first missing variable would take a try for each.
+    if ([...changes.keys()].some(name => this.madeUp.has(name) && !(name in draft.env)) && ++this.rounds > 1)
+      for (const [, name = ''] of textOf(this.service, ownFiles(this.service)).matchAll(READ)) {
+        if (
+          name in draft.env ||
+          changes.has(name) ||
+          observed.variables.has(name) ||
+          LEFT_OUT.test(name) ||
+          this.isOptional(name)
+        )
+          continue
+        const known = this.server(name) ?? fileValue(name, this.variables.values(name))
+        set(name, known, guessedValue(name))
+        if (known === undefined) this.madeUp.add(name)
+      }
     if (/refused to log the service in/.test(words))
       for (const name of observed.variables.keys()) if (TLS.test(name) && /PASS|SECRET/.test(name)) set(name, 'secret')
     if (/no PostgreSQL user name/.test(words)) set('PGUSER', 'postgres')
@@ -201,6 +218,11 @@ export class VariablesLearner implements Learner {
         words,
       )
     for (const piece of pieces) {
+      // A library knows TWILIO_ACCOUNT_SID as `accountSid`.
+      for (const word of /(?:start|begin) with/.test(piece) ? (piece.match(/\b[a-z]+(?:[A-Z][a-z]+)+\b/g) ?? []) : []) {
+        const name = Object.keys(env).find(one => one.endsWith(word.replace(/[A-Z]/g, '_$&').toUpperCase()))
+        if (name !== undefined) found.set(name, piece)
+      }
       for (const name of piece.match(NAME) ?? []) {
         const isRead = new RegExp(`(?:env\\.|['"])${name}\\b|\\b${name}[!?]?:`).test(this.source) && name.includes('_')
         const isVariable = variables.has(name) || name in env || isRead || (name === 'PORT' && this.words.has(name))

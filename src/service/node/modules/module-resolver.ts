@@ -88,7 +88,9 @@ export class ModuleResolver {
       if (source !== undefined && TYPED.test(source)) return source
       return isPath ? undefined : this.unbuilt(id, from, kind)
     }
-    if (isPath) return inManner('typed') ?? inManner('loose')
+    // module-alias may lead from a source into the folder of built files.
+    if (isPath)
+      return inManner('typed') ?? inManner('loose') ?? (isAbsolute(id) ? this.unbuilt(id, from, kind) : undefined)
     for (const path of this.mapped(id, from)) {
       const found = inManner('typed', path)
       if (found !== undefined) return found
@@ -114,7 +116,7 @@ export class ModuleResolver {
 
   /** A package of a workspace that is not built yet: the source of one of its files, `src/a.ts` for `dist/a.js`. */
   private unbuilt(id: string, from: string, kind: Kind): string | undefined {
-    const link = id.startsWith('#') ? this.packages.of(from)?.folder : packageFolder(id, from)
+    const link = id.startsWith('#') || isAbsolute(id) ? this.packages.of(from)?.folder : packageFolder(id, from)
     if (link === undefined) return undefined
     const folder = realpathSync(link)
     if (isInPackages(folder + sep)) return undefined

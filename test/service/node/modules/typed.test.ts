@@ -142,6 +142,16 @@ it.each([{ main: 'lib/index.js' }, { exports: './lib/index.js' }])(
   },
 )
 
+it('takes the source for a built file that an alias leads to and that is not there', async () => {
+  const files = {
+    'package.json': '{}',
+    'tsconfig.json': JSON.stringify({ compilerOptions: { outDir: './dist', module: 'commonjs' } }),
+    'src/main.ts': `print(require(__dirname.replace(/src$/, 'dist/topics')).topic)`,
+    'src/topics.ts': `export const topic: string = 'orders'`,
+  }
+  expect(await printed(files)).toEqual(['orders'])
+})
+
 it('recognizes an ES module in a package without a type, also when it has import()', async () => {
   const files = {
     'main.js': `import { sep } from 'node:path'\nprint(sep)\nexport const later = () => import('x')`,
