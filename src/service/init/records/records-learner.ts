@@ -1,5 +1,6 @@
 /** Learns the records of each topic that a service reads, in one run with a probe, and tells what it could not learn. */
 import { SERVICE_PROBE } from '../../probe.ts'
+import { idsIn } from '../../traces.ts'
 import { quoted } from '../config-text.ts'
 import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
 import type { Project } from '../project.ts'
@@ -11,6 +12,7 @@ import { type Encoding, encodingsOf } from './schemas.ts'
 import { type Change, constant, ID, pathOf, shownPath, text } from './shape.ts'
 
 const MAX_PROBES = 4
+const MAX_MISSING_TOPICS = 6
 const MAX_NAMED = 12
 /** What `ClientKafka.send` of NestJS adds to a request. Without it the result of a handler goes nowhere. */
 const REQUEST: readonly Change[] = [
@@ -41,20 +43,28 @@ class RecordsLearner implements Learner {
     this.takesRequests = files.some(file => project.text(file)?.includes('MessagePattern'))
   }
 
-  async propose(draft: Draft, _observed: Observed, run: Run): Promise<Proposal | undefined> {
+  async propose(given: Draft, _observed: Observed, run: Run): Promise<Proposal | undefined> {
+    let draft = given
     const topics = draft.feeds.map(({ topic }) => topic).filter(topic => this.isOpen(topic, draft))
     if (topics.length === 0 || ++this.probes > MAX_PROBES) return undefined
     const encodings = new Map(topics.map(topic => [topic, encodingsOf(this.source.project, this.source.files, topic)]))
     // JSON first; then the schemas of the project, for topics whose handler does not get along with that.
     for (let round = -1, left = topics; left.length > 0;) {
-      await this.probe(draft, new Map(left.map(topic => [topic, encodings.get(topic)![round]])), run)
+      const seen = await this.probe(draft, new Map(left.map(topic => [topic, encodings.get(topic)![round]])), run)
+      // A client that creates no topics fails at the first one that it wants to write, whatever the record is.
+      const missing = left.some(topic => !this.isDone(topic)) ? missingTopics(draft, seen) : []
+      if (missing.length > 0 && draft.writes.length < given.writes.length + MAX_MISSING_TOPICS) {
+        draft = { ...draft, writes: [...draft.writes, ...missing] }
+        left = left.filter(topic => !this.isDone(topic))
+        continue
+      }
       round++
       left = left.filter(topic => this.needsBytes(topic) && round < encodings.get(topic)!.length)
     }
     this.dropForwarders()
     const next = this.applied(draft)
     for (const topic of topics) this.probed.set(topic, surroundingsOf(next))
-    const isSame = JSON.stringify(next) === JSON.stringify(draft)
+    const isSame = JSON.stringify(next) === JSON.stringify(given)
     return isSame ? undefined : { draft: next, because: `with the records that it wants in ${named(topics)}` }
   }
 
@@ -69,7 +79,7 @@ class RecordsLearner implements Learner {
     return { assumes, lacks: topics.filter(topic => !works(topic)).flatMap(topic => this.lacking(topic)) }
   }
 
-  private async probe(draft: Draft, topics: ReadonlyMap<string, Encoding | undefined>, run: Run): Promise<void> {
+  private async probe(draft: Draft, topics: ReadonlyMap<string, Encoding | undefined>, run: Run): Promise<Observed> {
     const { hints, takesRequests } = this
     const ideas = takesRequests ? [REQUEST] : []
     const probe = new Probe(
@@ -83,20 +93,17 @@ class RecordsLearner implements Learner {
     })
     const writes = takesRequests ? [...new Set([...draft.writes, REPLIES])] : draft.writes
     const { seed: _seed, responses: _responses, ...fields } = draft.fields
-    try {
-      await run(
-        { ...draft, feeds, writes, fields },
-        { given: SERVICE_PROBE.given(probe), settleMs: MAX_PROBE_MS, restarts: true },
-      )
-    } finally {
-      probe.close()
-    }
+    const seen = await run(
+      { ...draft, feeds, writes, fields },
+      { given: SERVICE_PROBE.given(probe), settleMs: MAX_PROBE_MS, restarts: true },
+    ).finally(() => probe.close())
     for (const [topic, learned] of probe.learned) {
       const known = this.learned.get(topic)
       const schema = topics.get(topic)?.schema
       const isFurther = schema === undefined || learned.outcome.coverage.size > (known?.outcome.coverage.size ?? 0)
       if (learned.hasEffect || (known?.hasEffect !== true && isFurther)) this.learned.set(topic, { ...learned, schema })
     }
+    return seen
   }
 
   /** A record that is only moved to a topic whose records get nowhere, as from a retry topic, shows no work. */
@@ -119,9 +126,12 @@ class RecordsLearner implements Learner {
 
   /** Another learner may have removed what stood in the way, such as a missing table. */
   private isOpen(topic: string, draft: Draft): boolean {
+    return !this.isDone(topic) && this.probed.get(topic) !== surroundingsOf(draft)
+  }
+
+  private isDone(topic: string): boolean {
     const learned = this.learned.get(topic)
-    const isDone = learned?.hasEffect === true && learned.outcome.error === undefined
-    return !isDone && this.probed.get(topic) !== surroundingsOf(draft)
+    return learned?.hasEffect === true && learned.outcome.error === undefined
   }
 
   private applied(draft: Draft): Draft {
@@ -163,6 +173,15 @@ class RecordsLearner implements Learner {
     ]
   }
 }
+
+/** Those that the service has asked for, and has neither read nor written. */
+const missingTopics = ({ feeds, writes }: Draft, { topics }: Observed): readonly string[] =>
+  [...topics.lookedUp].filter(
+    name =>
+      /^[a-z\d][\w.-]*$/i.test(name) &&
+      idsIn(name).size === 0 &&
+      ![...feeds.map(({ topic }) => topic), ...writes, REPLIES, ...topics.reads, ...topics.writes].includes(name),
+  )
 
 const surroundingsOf = ({ feeds: _, ...others }: Draft): string => JSON.stringify(others)
 

@@ -3,6 +3,7 @@
  * at once; what it only suggests, such as another case of a `switch`, is kept if the record then gets further. The best
  * shape is then made short, and must work several times in a row.
  */
+import { masked } from '../../../base/secrets.ts'
 import { type Demand, guess, isIdentity, meeting, otherForms } from './demands.ts'
 import type { Hints } from './hints.ts'
 import { type Experiment, hasEffect, type Outcome, rankOf, regularPlaces } from './outcome.ts'
@@ -156,6 +157,9 @@ export class Search {
   }
 
   private mayChange([path, field]: Change): boolean {
+    // A handler may compare a field with a secret, which must not get into the config.
+    const written = String(leafValue(field, 1))
+    if (masked(written) !== written) return false
     const before = this.options.fixed?.get(path)
     if (this.options.fixed === undefined || !path.startsWith('value')) return path.split('\t').length < MAX_DEPTH
     return before !== undefined && isLeaf(field) && typeof leafValue(field, 1) === typeof leafValue(before, 1)

@@ -62,7 +62,7 @@ it('learns headers, responses and late batches, and leaves a topic unchecked tha
   expect(stdout).toContain('topic signed.failed')
 })
 
-it("encodes records with the project's schema", LONG, async () => {
+it("encodes records with the project's schema, and makes the topic that they lead to", LONG, async () => {
   const fields = [
     { name: 'tripId', type: 'string' },
     { name: 'metres', type: 'int' },
@@ -71,12 +71,13 @@ it("encodes records with the project's schema", LONG, async () => {
     'trip.avsc': JSON.stringify({ type: 'record', name: 'Trip', fields }),
     'main.js': program({
       before:
-        "const type = require('avsc').Type.forSchema(JSON.parse(require('fs').readFileSync('trip.avsc', 'utf8')))",
-      handler: `const data = type.fromBuffer(message.value); if (data.metres > 100) await ${POST}`,
+        "const producer = kafka.producer({ allowAutoTopicCreation: false }); await producer.connect(); const type = require('avsc').Type.forSchema(JSON.parse(require('fs').readFileSync('trip.avsc', 'utf8')))",
+      handler: `const data = type.fromBuffer(message.value); if (data.metres > 100) await producer.send({ topic: 'fares', messages: [{ value: data.tripId }] })`,
     }).replace(/const record = .*/, ''),
   })
   symlinkSync(fileURLToPath(new URL('../../../../node_modules/avsc', import.meta.url)), join(cwd, 'node_modules/avsc'))
   const { code } = await trial(cwd, 'init')
+  expect(configIn(cwd)).toContain("writes: [{ name: 'fares' }]")
   expect(configIn(cwd)).toContain(
     "schema: { file: './trip.avsc', registry: false }, value: id => ({ tripId: `trip-${id}`, metres: 101 })",
   )

@@ -1,6 +1,7 @@
 /** Tests how records are learned, with instrumented handlers that run here and not in a simulation. */
 import { Ajv } from 'ajv'
 import { describe, expect, it } from 'vitest'
+import { addSecret } from '../../../../src/base/secrets.ts'
 import { projectOf } from '../../../../src/service/init/project.ts'
 import { FeedCode } from '../../../../src/service/init/records/feed-code.ts'
 import { hintsOf } from '../../../../src/service/init/records/hints.ts'
@@ -124,6 +125,13 @@ it('sees a header that is read from a copy, as NestJS makes one', () => {
   const body =
     "const message = () => ({ headers: { ...headers } }); if (message().headers['x-a'] === 'b') write('table a', e.id)"
   expect(learned(body).code['headers']).toBe("{ 'x-a': 'b' }")
+})
+
+it('puts no secret into a record', () => {
+  const body = "if (headers.token === 'x9-the-very-secret') write('table a', e.id)"
+  expect(learned(body).hasEffect).toBe(true)
+  addSecret('API_TOKEN', 'x9-the-very-secret')
+  expect(JSON.stringify(learned(body).code)).not.toContain('x9-the-very-secret')
 })
 
 it.each([
