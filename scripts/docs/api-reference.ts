@@ -24,8 +24,7 @@ export function apiReference(): string {
 
 function section(declared: Declared, exported: ReadonlySet<string>): string[] {
   const { name, signature, doc } = declared
-  const all = OPAQUE.includes(name) ? [] : membersOf(declared, exported)
-  const members = all.filter(member => !member.doc.tags.some(tag => tag.name === 'internal'))
+  const members = OPAQUE.includes(name) ? [] : membersOf(declared, exported)
   const shown = members.filter(member => !(isHandedOut(declared) && member.signature.startsWith('constructor(')))
   return [
     `### ${name}`,

@@ -63,8 +63,16 @@ function executeFor(page: string): Execute {
     const outcome = flags.recorded ? record[page]?.[command]?.[earlier.length] : run(command, folder)
     if (outcome === undefined) throw new Error(`no output of \`${command}\` is recorded: run it, or --skip it`)
     earlier.push(outcome)
+    if (!flags.recorded) save(page)
     return outcome
   }
+}
+
+/** After each command, so that an interrupted check loses nothing. */
+function save(page: string): void {
+  record[page] = { ...record[page], ...ran[page] }
+  mkdirSync(dirname(RECORD), { recursive: true })
+  writeFileSync(RECORD, JSON.stringify(record, null, 2))
 }
 
 function run(command: string, folder: string): Outcome {
@@ -76,9 +84,6 @@ function run(command: string, folder: string): Outcome {
 
 function check(path: string): readonly string[] {
   const followed = followPage(readPage(path), flags.recorded ? undefined : clone, executeFor(path))
-  record[path] = { ...record[path], ...ran[path] }
-  mkdirSync(dirname(RECORD), { recursive: true })
-  writeFileSync(RECORD, JSON.stringify(record, null, 2))
   if (!flags.update) return followed.problems
   writeFileSync(join(ROOT, path), followed.page)
   // What an update cannot put right, such as an exit code, is still a problem.

@@ -178,7 +178,7 @@ export interface GenerateOptions {
    * @default 0
    */
   readonly brokers: number
-  /** Generates only small plans with these faults; absent: plans of every size. @internal */
+  /** Generates only small plans with these faults; absent: plans of every size. */
   readonly small?: SmallPlan
   /**
    * True: services get the clusters, configurations and faults that test Kafka itself, instead of a typical cluster.
