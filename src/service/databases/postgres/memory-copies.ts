@@ -5,8 +5,45 @@ import type { Memory } from './web-assembly.ts'
 /** Address and length. */
 export type Range = readonly [at: number, length: number]
 
+export interface Copy {
+  take(memory: Memory, ranges: readonly Range[]): this
+  restore(memory: Memory): void
+}
+
+const PAGE_SIZE = 32_768
+
+/** The different contents that pages have had, by their address. */
+export type Pages = Map<number, Buffer[]>
+
+/** A copy that is kept for long. It shares equal pages with others: most of a process is the same in all. */
+export class LastingCopy implements Copy {
+  private readonly known: Pages
+  private readonly pages: (readonly [at: number, bytes: Buffer])[] = []
+
+  constructor(known: Pages) {
+    this.known = known
+  }
+
+  take(memory: Memory, ranges: readonly Range[]): this {
+    for (const [start, length] of ranges)
+      for (let at = start; at < start + length; at += PAGE_SIZE) {
+        const present = Buffer.from(memory.buffer, at, Math.min(PAGE_SIZE, start + length - at))
+        const others = this.known.get(at) ?? []
+        let page = others.find(other => other.equals(present))
+        if (page === undefined) this.known.set(at, [...others, (page = Buffer.from(present))])
+        this.pages.push([at, page])
+      }
+    return this
+  }
+
+  restore(memory: Memory): void {
+    const bytes = new Uint8Array(memory.buffer)
+    for (const [at, page] of this.pages) bytes.set(page, at)
+  }
+}
+
 /** A copy of some ranges, one after the other. Its buffer is used again, because new memory is slow at first. */
-export class MemoryCopy {
+export class MemoryCopy implements Copy {
   private bytes = new Uint8Array()
   private ranges: readonly Range[] = []
 

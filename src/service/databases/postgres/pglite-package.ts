@@ -20,6 +20,7 @@ export interface PgliteOptions {
   /** Archives with the files of extensions. */
   readonly extensions?: Readonly<Record<string, URL>>
   readonly pgliteWasmModule?: Program
+  readonly fsBundle?: { arrayBuffer(): Promise<ArrayBuffer> }
   readonly initDbStartParams?: readonly string[]
   readonly startParams?: readonly string[]
   readonly onStderr?: (line: string) => boolean

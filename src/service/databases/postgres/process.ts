@@ -29,6 +29,8 @@ const MAX_WAITS = 100
 export interface BootOptions {
   readonly pglite: PglitePackage
   readonly program: Program
+  /** The files that PostgreSQL is installed with. All processes read the same bytes. */
+  readonly bundle: ArrayBuffer
   readonly settings: readonly string[]
   readonly extensions: readonly string[]
   /** Address of the table of signal handlers. */
@@ -69,6 +71,7 @@ export class PostgresProcess {
     const { pglite, program, settings, extensions, prepareFiles } = options
     process.pglite = await pglite.PGlite.create({
       pgliteWasmModule: program,
+      fsBundle: { arrayBuffer: async () => options.bundle },
       extensions: archivesOf(pglite, extensions),
       startParams: [...pglite.PGlite.defaultStartParams, ...settings.flatMap(setting => ['-c', setting])],
       fs: {

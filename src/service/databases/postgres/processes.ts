@@ -8,7 +8,7 @@ import { invariant } from '../../../base/assert.ts'
 import { CREATED_MS, DATA_DIRECTORY, dataDirectory, writeDataFiles } from './data-directory.ts'
 import type { FileNode } from './engine-module.ts'
 import { type FileImage, FileImages, restoreStreams, type StreamImage, takeStreams } from './file-images.ts'
-import { carry, MemoryCopy, others, type Range } from './memory-copies.ts'
+import { carry, type Copy, LastingCopy, others, type Pages, type Range } from './memory-copies.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import { queryMessage } from './protocol.ts'
 import { type BootOptions, type Outside, PostgresProcess } from './process.ts'
@@ -49,14 +49,14 @@ export const standingStill = (): Outside => {
 }
 
 /** Memory and files that all processes share. */
-export interface SharedState {
-  readonly memory: MemoryCopy
+export interface SharedState<C extends Copy = Copy> {
+  readonly memory: C
   readonly files: FileImage
 }
 
 /** What belongs to one process. */
-export interface OwnState {
-  readonly memory: MemoryCopy
+export interface OwnState<C extends Copy = Copy> {
+  readonly memory: C
   readonly end: number
   readonly streams: StreamImage
 }
@@ -71,6 +71,7 @@ export class Processes {
   readonly all: PostgresProcess[] = []
   private shared: readonly Range[] = []
   private files!: FileImages
+  private readonly pages: Pages = new Map()
   /** Its memory holds the present shared memory. */
   private current!: PostgresProcess
 
@@ -79,7 +80,9 @@ export class Processes {
     const bytes = readFileSync(join(pglite.folder, 'pglite.wasm'))
     const program = await webAssembly.compile(withWaitHook(bytes))
     const data = await dataDirectory(pglite, program)
-    const common = { pglite, program, settings: SETTINGS, extensions, signalHandlers: signalHandlersOf(bytes) }
+    const signalHandlers = signalHandlersOf(bytes)
+    const bundle = new Uint8Array(readFileSync(join(pglite.folder, 'pglite.data'))).buffer
+    const common = { pglite, program, bundle, settings: SETTINGS, extensions, signalHandlers }
     let readings = 0
     const first = await PostgresProcess.start({
       ...common,
@@ -159,7 +162,8 @@ export class Processes {
   /** Notes everything: the memory of all processes, and all files. */
   take(): ProcessesState {
     const { all, current } = this
-    return { current, shared: this.takeShared(), own: all.map(process => this.takeOwn(process)) }
+    const copy = (): Copy => new LastingCopy(this.pages)
+    return { current, shared: this.takeShared(copy()), own: all.map(process => this.takeOwn(process, copy())) }
   }
 
   restore({ current, shared, own }: ProcessesState): void {
@@ -168,7 +172,7 @@ export class Processes {
   }
 
   /** Copies what the processes share: memory and files. */
-  takeShared(copy: MemoryCopy = new MemoryCopy()): SharedState {
+  takeShared<C extends Copy>(copy: C): SharedState<C> {
     return { memory: copy.take(this.current.memory, this.shared), files: this.files.take() }
   }
 
@@ -180,7 +184,7 @@ export class Processes {
     moveStreams(process.files)
   }
 
-  takeOwn(process: PostgresProcess, copy: MemoryCopy = new MemoryCopy()): OwnState {
+  takeOwn<C extends Copy>(process: PostgresProcess, copy: C): OwnState<C> {
     const end = process.memoryEnd
     const own = others([process.freeStack, ...this.shared], end)
     return { memory: copy.take(process.memory, own), end, streams: takeStreams(process.files) }

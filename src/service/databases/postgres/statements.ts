@@ -16,7 +16,7 @@ export type Signal = 'alarm' | 'cancel'
 
 /** From the begin of the statement, or from when it was woken, until it waits or ends. */
 interface Phase {
-  readonly shared: SharedState
+  readonly shared: SharedState<MemoryCopy>
   readonly signal: Signal | undefined
   /** Of the outside, in order. */
   readonly answers: number[]
@@ -24,7 +24,7 @@ interface Phase {
 
 interface Statement {
   readonly messages: Uint8Array
-  readonly own: OwnState
+  readonly own: OwnState<MemoryCopy>
   readonly phases: Phase[]
   /** For how long it sleeps now; undefined: it waits for another process. */
   sleepsMs?: number | undefined
