@@ -25,6 +25,9 @@ export class TopicsLearner implements Learner {
   /** Each is proposed once: another learner may take it out. */
   private readonly fed = new Set<string>()
 
+  /** They only exist in case the service waits for them. */
+  private readonly surmised = new Set<string>()
+
   constructor(service: FoundService) {
     this.service = service
   }
@@ -40,10 +43,17 @@ export class TopicsLearner implements Learner {
     // A client that creates no topics gets no further while they do not exist, nor does a pattern match any.
     const awaited = reads.length === 0 && topics.lookedUp.size + topics.groups.size > 0 ? [...topics.lookedUp] : []
     const matching = this.fed.size === 0 || added.length > 0 ? this.matching(draft) : []
-    const known = reads.length === 0 ? draft.writes : draft.writes.filter(topic => !added.includes(topic))
+    const known =
+      reads.length === 0
+        ? draft.writes
+        : draft.writes.filter(
+            topic => !added.includes(topic) && (!this.surmised.has(topic) || topics.lookedUp.has(topic)),
+          )
     const letters = added.length > 0 ? this.deadLetters(draft, reads, topics.lookedUp) : []
     const missing = [...topics.lookedUp].filter(topic => !topics.reads.has(topic) && topic.endsWith('.reply'))
-    const unread = [...awaited, ...matching, ...letters, ...missing].filter(topic => !this.fed.has(topic))
+    const unread = [...awaited, ...this.siblings(awaited), ...matching, ...letters, ...missing].filter(
+      topic => !this.fed.has(topic),
+    )
     // A topic that is named after a record is another one in each trial.
     const writes = [...new Set([...known, ...topics.writes, ...unread])].filter(
       topic => isTopic(topic) && idsIn(topic).size === 0,
@@ -52,6 +62,19 @@ export class TopicsLearner implements Learner {
     return news.length === 0
       ? undefined
       : { draft: { ...draft, feeds, writes }, because: `with topic ${[...new Set(news)].join(', ')}` }
+  }
+
+  /** A service that asks for one topic after the other would take a try for every few of them. */
+  private siblings(awaited: readonly string[]): readonly string[] {
+    if (awaited.length < 3 || this.surmised.size > 0) return []
+    const startOf = (name: string): string | undefined => /^\w+?[._-]/.exec(name)?.[0]
+    const starts = new Set(awaited.flatMap(topic => startOf(topic) ?? []))
+    const alike = literalsIn(textOf(this.service, ownFiles(this.service))).filter(name =>
+      starts.has(startOf(name) ?? ''),
+    )
+    for (const topic of [...subscribedTopics(this.service), ...alike])
+      if (!DEAD_LETTERS.test(topic)) this.surmised.add(topic)
+    return [...this.surmised]
   }
 
   /** For each subscription by pattern, the names of the project that match it, or one that is made from it. */

@@ -190,7 +190,7 @@ export class VariablesLearner implements Learner {
 
   /** `process.env.A ?? 'a'`, `get('A', 'a')`, `{ A = 'a' } = process.env`, `A: z.string().default('a')` */
   private hasDefault(name: string): boolean {
-    const fallback = `['"\\]!)]*(?:\\s*as \\w+\\)?)?\\s*(?:(?:\\|\\||\\?\\?)\\s*(?!\\s|''|"")|[!=]==?|=\\s|\\?\\s)|['"],\\s*[^\\s)]|:.*(?:[dD]efault|optional)`
+    const fallback = `['"\\]!)]*(?:\\s*as \\w+\\)?)?\\s*(?:(?:\\|\\||\\?\\?)\\s*(?!\\s|''|"")|[!=]==?|=\\s|\\?\\s)|['"],\\s*(?!true|['"][A-Z]+_)[^\\s)\\]]|:.*(?:[dD]efault|optional)`
     return new RegExp(`\\b${name}\\b(?:${fallback})`).test(this.source)
   }
 
