@@ -224,6 +224,10 @@ export class Search {
   private *guessesOf({ shape, outcome }: Tried): Iterable<readonly Change[]> {
     if (!outcome.isParsed || outcome.reads.size === 0) yield [['value', text(ID)]]
     const read = [...outcome.reads].filter(path => shape.has(path) && !isBelow(path, 'rows')).toReversed()
+    // A record may have nothing but numbers to carry the id.
+    for (const [path, field] of shape)
+      if (!isBelow(path, 'rows') && field.is === 'constant' && typeof field.value === 'number')
+        yield [[path, { is: 'id' }]]
     for (const path of read) yield [[path, ABSENT]]
     const paths = read.length > 0 ? read : [...shape.keys()].filter(path => isBelow(path, 'value'))
     const leaves = paths

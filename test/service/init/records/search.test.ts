@@ -98,6 +98,10 @@ describe('the value of a record', () => {
     expect(value).toEqual({ buyer: expect.stringMatching(/^a1000042-/) })
   })
 
+  it('has the id in a number if the service keeps nothing else', () => {
+    expect(learned("write('table a', Math.round(e.sensor))").value).toEqual({ sensor: 1_000_042 })
+  })
+
   it('takes a sample of the project where the code gives no clue', () => {
     const body = "if (btoa(e.plan) + '' !== btoa('gold') + e.plan.slice(4)) return; write('table a', e.userId)"
     expect(learned(body).hasEffect).toBe(false)
