@@ -127,10 +127,13 @@ describe('a service with a table of processed events', LONG, () => {
     expect(runs).toHaveBeenCalledTimes(1)
   })
 
-  it.each(['filters', 'sweeps'])('is valid if it %s the record that lacks its result', async moods => {
+  it.each([
+    ['filters', 2],
+    ['sweeps', 3],
+  ])('is valid if it %s the record that lacks its result', async (moods, permits) => {
     const workload = service(moods)
     const { verdict, results } = await runTrial(crashPlan(workload), workload)
-    expect(placeCountsOf(results)).toEqual(counts(2))
+    expect(placeCountsOf(results)).toEqual(counts(permits))
     expect(verdict).toBe('valid')
   })
 })
