@@ -28,7 +28,14 @@ function runSilenced(more: Partial<ServiceDefinition>) {
     when: { on: { kind: 'request-sent', apiKey: ApiKey.Produce, host: 'client-3' }, nth: 2, after: 0 },
     action: { kind: 'half-open', target: { host: 'client-3' } },
   }
-  return runTrial({ ...calm, faults: [silence], timing: { ...calm.timing, settleUs: 60_000_000 } }, workload)
+  // The long wait for late work of a plan without faults would not fit into this time for recovery.
+  const operations = calm.operations.map(operation => {
+    if (operation.f !== 'run') return operation
+    const { waitsLong: _, ...run } = operation
+    return run
+  })
+  const timing = { ...calm.timing, settleUs: 60_000_000 }
+  return runTrial({ ...calm, operations, faults: [silence], timing }, workload)
 }
 
 it('does not blame a service when kafkajs keeps a connection that has gone silent', LONG, async () => {
