@@ -56,7 +56,7 @@ it(
     const BEFORE = `ATTACH 'data/more.db' AS more;
     CREATE TABLE IF NOT EXISTS more.kept (value BLOB, size AS (doubled(length(value))))`
     const text = await outcome({ env: { BEFORE, KEEPS: 'INSERT INTO kept VALUES (?)', DROPS: '2' } })
-    expect(text).toContain('3 of 4 records (table kept in data/more.db)')
+    expect(text).toContain('3 of 4 records had a side effect (table kept in data/more.db)')
     expect(text).toMatch(/rolls it back: INSERT INTO kept VALUES \(CAST\('{"id":100000\d/)
   },
 )
