@@ -70,6 +70,8 @@ function decisionsAndTimeouts(): Detectors {
       return {
         issue: 'transaction-timeout-by-wall-clock',
         keys: [transactionKey(event.transactionalId)],
+        // The coordinator may be preempted between measuring the age and aborting, and the fix must act on the first.
+        since,
         text:
           `aborts a transaction of ${event.transactionalId} with a timeout of ${event.timeoutMs} ms after only ` +
           `${usToMs(time - since)} ms`,
