@@ -22,15 +22,17 @@ export interface ServiceCommit extends Fact<'service-commits'> {
 
 /**
  * The first commit of the process after the read that counted; or else the first that may have counted, or the first.
+ * @param until the next read of the record by that process: later commits belong to that one
  */
 export function commitAfter(
   read: Fact<'client-polled'>,
   record: RecordPlace,
   timeline: Timeline,
   trace: ColumnarTrace,
+  until = Infinity,
 ): ServiceCommit | undefined {
   const isInTime = (one: Pick<Fact<'client-polled'>, 'event' | 'incarnation' | 'index'>): boolean =>
-    one.index > read.index && processOf(one) === processOf(read)
+    one.index > read.index && one.index < until && processOf(one) === processOf(read)
   const asked = factsOf('service-commits', 'call', timeline, trace).filter(isInTime)
   const answers = factsOf('client-committed', 'committed-offset', timeline, trace).filter(isInTime)
   const refusals = factsOf('service-refused', 'retry', timeline, trace).filter(isInTime)
@@ -53,7 +55,8 @@ export function commitAfter(
       const end = ends.find(({ index, data }) => index > commit.index && data.transactionalId === transactionalId)
       const isConfirmed =
         transactionalId === null
-          ? answers.some(({ index, data }) => index > commit.index && offsetOf(data, record) >= offset)
+          ? error === undefined &&
+            answers.some(({ index, data }) => index > commit.index && offsetOf(data, record) >= offset)
           : error === undefined && end?.data.phase === 'commit'
       const isAborted = end !== undefined && end.data.phase !== 'commit'
       const isStored = (timeline.groups[groupId]?.committed[record.partition] ?? []).some(

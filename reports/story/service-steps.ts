@@ -137,7 +137,8 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
   const hasWritten = writes.some(({ index, event }) => event.host === host && index > read.index && index < end)
   const isMissing = writes.every(({ isDone }) => !isDone)
   const isReadAgain = told.reads.some(({ index }) => index > end)
-  const commit = commitAfter(read, record, timeline, trace)
+  const again = told.reads.find(({ index, event }) => index > read.index && event.host === host)
+  const commit = commitAfter(read, record, timeline, trace, again?.index)
   const steps: RankedStep[] = []
   if (commit !== undefined) {
     const how = commit.data.source === null ? ' automatically' : ''
