@@ -36,7 +36,7 @@ const FIELDS = [
   ...PROGRAM_FIELDS,
 ]
 const TOPIC_FIELDS = ['name', 'partitions', 'configs', 'schema', 'keySchema']
-const FEED_FIELDS = [...TOPIC_FIELDS, 'value', 'key', 'headers', 'seed', 'checked']
+const FEED_FIELDS = [...TOPIC_FIELDS, 'value', 'key', 'headers', 'seed', 'checked', 'times']
 const RESTARTS = ['always', 'on-failure', 'never']
 const MAX_INSTANCES = 100
 /** Names that other machines of a trial have. */

@@ -94,6 +94,11 @@ export interface FedTopicDefinition extends WrittenTopicDefinition {
    * @default true
    */
   readonly checked?: boolean
+  /**
+   * How many side effects each record has in a place, if not one. Fewer are `never-handled`, more `handled-twice`.
+   * @example { 'table entries': 2 }
+   */
+  readonly times?: Readonly<Record<string, number>>
 }
 
 export interface RegistryDefinition {

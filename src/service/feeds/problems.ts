@@ -57,6 +57,9 @@ export function checkSurroundings(definition: ServiceDefinition, folder: string,
   checkSeeds(definition, refuse)
   for (const { name, checked = true } of feeds)
     if (typeof checked !== 'boolean') refuse(`has checked: ${shown(checked)} for topic '${name}'`, 'true or false')
+  for (const { name, times = {} } of feeds)
+    if (!isObject(times) || !Object.values(times).every(count => Number.isInteger(count) && count > 0))
+      refuse(`has times: ${shown(times)} for topic '${name}'`, "give counts by place: { 'table entries': 2 }")
   if (definition.check === undefined && feeds.every(({ checked }) => checked === false))
     refuse('has no feed that is checked', 'remove `checked: false` from one of them, or write a `check`')
 }

@@ -32,6 +32,8 @@ export interface LeftTraces {
   readonly fed: ReadonlySet<string>
   /** Those of them whose records need no side effect. */
   readonly unchecked?: ReadonlySet<string>
+  /** By fed topic and place: how many side effects a record has there, if not one. */
+  readonly times?: ReadonlyMap<string, Readonly<Record<string, number>>>
   /** For each `topic-partition` the largest offset at which a group without a committed offset has begun to read. */
   readonly resets?: ReadonlyMap<string, number>
   /** Ids of records that have no side effect only because the trial has not waited for it. */
@@ -100,8 +102,15 @@ function owedRecords({
 /** The records that the services had to process, with the places that have their ids. */
 export function processedRecords(left: LeftTraces): readonly ProcessedRecord[] {
   const found = tracesById(left.traces, sentIds(left.history))
-  return owedRecords(left).map(([id, { topic }]) => ({ id, topic, places: new Set(found.get(id)?.keys()) }))
+  return owedRecords(left).map(([id, { topic }]) => {
+    const own = [...(found.get(id) ?? [])]
+    const incomplete = own.flatMap(([place, { length }]) => (length < timesOf(left, topic, place) ? [place] : []))
+    return { id, topic, places: new Set(own.map(([place]) => place)), incomplete }
+  })
 }
+
+const timesOf = ({ times }: LeftTraces, topic: string | undefined, place: string): number =>
+  times?.get(topic ?? '')?.[place] ?? 1
 
 export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
   const { log, history, traces, fed, isKept, undeclared, missed, resets, late } = left
@@ -118,7 +127,7 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
     if (lacking === undefined && (places.has(id) || late?.has(id) === true)) continue
     const beganAt = resets?.get(record.partition) ?? 0
     if (record.offset < beganAt) skipped.push(skippedByNewGroup(id, record, beganAt))
-    else if (lacking !== undefined) yield lostResult(id, record, [...(places.get(id)?.keys() ?? [])], lacking)
+    else if (lacking !== undefined) yield lostResult(id, record, places.get(id) ?? new Map(), lacking, left)
     else
       yield {
         anomaly: 'never-handled',
@@ -133,13 +142,15 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
   for (const [id, found] of places) {
     const record = records.get(id)
     for (const [place, same] of found) {
-      if (same.length < 2) continue
+      const expected = timesOf(left, record?.topic, place)
+      if (same.length <= expected) continue
       yield {
         anomaly: 'handled-twice',
-        title: `Record ${id} was handled ${times(same.length)}: ${place} has it ${times(same.length)}.`,
+        title: `Record ${id} was handled ${times(Math.ceil(same.length / expected))}: ${place} has it ${times(same.length)}.`,
         because:
-          `${record === undefined ? 'It' : `It is the record in ${record.name}, and`} must be there only once. If your service may ` +
-          `repeat work after a failure (at least once), accept it with \`allowed: ['handled-twice']\`.`,
+          `${record === undefined ? 'It' : `It is the record in ${record.name}, and`} must be there only ` +
+          `${times(expected)}. If your service may repeat work after a failure (at least once), accept it with ` +
+          "`allowed: ['handled-twice']`.",
         evidence: {
           id,
           record: record?.name ?? null,
@@ -183,13 +194,23 @@ function namedRecord({ topic, partition, offset }: FedRecord) {
   return { topic, partition: Number(partition.slice(topic.length + 1)), offset } satisfies NamedRecord
 }
 
-function lostResult(id: number, record: FedRecord, reached: readonly string[], missed: readonly string[]): UserFinding {
+function lostResult(
+  id: number,
+  record: FedRecord,
+  found: ReadonlyMap<string, readonly Trace[]>,
+  missed: readonly string[],
+  left: LeftTraces,
+): UserFinding {
   const { topic, name, value } = record
+  const reached = [...found.keys()]
+  const short = missed.find(place => found.has(place))
+  const lack =
+    short === undefined
+      ? `it is in ${listed(reached)}, but not in ${listed(missed, ' or ')}`
+      : `${short} has it ${times(found.get(short)!.length)}, not ${times(timesOf(left, topic, short))}`
   return {
     anomaly: 'never-handled',
-    title:
-      `Record ${id} of topic ${topic} was handled only in part: ` +
-      `it is in ${listed(reached)}, but not in ${listed(missed, ' or ')}.`,
+    title: `Record ${id} of topic ${topic} was handled only in part: ${lack}.`,
     because:
       `Kafka acknowledged it, in ${name}. Without faults, every record of ${topic} reaches ` +
       `${missed.length === 1 ? missed[0] : 'these places, or one of them if they exclude each other'}. ${OWN_CHECK}`,
@@ -257,7 +278,7 @@ export const undeclaredNote = (topics: readonly string[]): string =>
     : `The services also wrote to ${listed(topics)}, which the trial does not read: add ` +
       `${topics.length === 1 ? 'this topic' : 'these topics'} to \`writes\`. `
 
-const times = (count: number): string => (count === 2 ? 'twice' : `${count} times`)
+const times = (count: number): string => ['once', 'twice'][count - 1] ?? `${count} times`
 
 function listed(names: readonly string[], between = ', '): string {
   const named = names.slice(0, MAX_NAMED).join(between)

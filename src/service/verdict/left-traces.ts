@@ -24,6 +24,7 @@ export function leftTraces(
     traces: finalTraces(TRACES.in(outside), traffic.readTopics, sentIds(history)),
     fed: new Set(feeds.map(({ name }) => name)),
     unchecked: new Set(feeds.flatMap(({ name, checked }) => (checked === false ? [name] : []))),
+    times: new Map(feeds.map(({ name, times = {} }) => [name, times])),
     ...(traffic.groups === undefined ? {} : { resets: traffic.groups.resets }),
     isKept: !feeds.some(({ configs = {} }) => Object.keys(configs).some(config => REMOVES.test(config))),
     beginnings: traffic.beginnings,

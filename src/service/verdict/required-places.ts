@@ -9,6 +9,8 @@ export interface ProcessedRecord {
   readonly id: number
   readonly topic: string
   readonly places: ReadonlySet<string>
+  /** Those of them that have fewer side effects than the `times` of its feed. */
+  readonly incomplete?: readonly string[]
 }
 
 /** A record of `feed` must reach `place`, or instead a place that excludes it. */
@@ -49,9 +51,10 @@ export function requiredPlaces(baseline: readonly ProcessedRecord[]): readonly R
 
 export function missedPlaces(
   required: readonly RequiredPlace[],
-  { topic, places }: ProcessedRecord,
+  { topic, places, incomplete = [] }: ProcessedRecord,
 ): readonly string[] {
-  return required.filter(one => one.feed === topic && !isMet(one, places)).map(({ place }) => place)
+  const reached = new Set([...places].filter(place => !incomplete.includes(place)))
+  return required.filter(one => one.feed === topic && !isMet(one, reached)).map(({ place }) => place)
 }
 
 /** Calls count by their host, because paths may differ for each record. */

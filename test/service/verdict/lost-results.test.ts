@@ -60,13 +60,13 @@ describe('a place', () => {
   })
 })
 
-const service = (moods: string): Workload =>
+const service = (moods: string, times = 1): Workload =>
   defineService({
     name: 'permits',
     entry: '../programs/permits.cjs',
     env: { MOODS: moods },
     instances: 1,
-    feeds: [{ name: 'requests', partitions: 1 }],
+    feeds: [{ name: 'requests', partitions: 1, times: { 'topic permits': times } }],
     writes: [
       { name: 'permits', partitions: 1 },
       { name: 'refusals', partitions: 1 },
@@ -136,4 +136,10 @@ describe('a service with a table of processed events', LONG, () => {
     expect(placeCountsOf(results)).toEqual(counts(permits))
     expect(verdict).toBe('valid')
   })
+})
+
+it('finds the loss of one of two side effects in a place, and takes neither for a duplicate', LONG, async () => {
+  const workload = service('announces', 2)
+  const { findings } = await runTrial(crashPlan(workload), workload)
+  expect(findings).toMatchObject([{ anomaly: 'never-handled', evidence: { id: 1_000_001, missed: ['topic permits'] } }])
 })

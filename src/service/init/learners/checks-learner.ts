@@ -1,24 +1,19 @@
 /** Takes out of the check what a service does not do even without faults, so that no trial blames it for that. */
+import { quoted } from '../config-text.ts'
 import type { Draft, DraftFeed, Learner, Observed, Proposal } from '../draft.ts'
 import { isReading, workingTopics } from '../progress.ts'
+import { type Repetitions, repetitionsIn } from '../repetitions.ts'
 import { checked } from '../try-draft.ts'
 
 /** As long as a trial waits for work that comes late. */
 const PATIENT_MS = 200_000
 
-const repeats = ({ records }: Observed): readonly string[] => [
-  ...new Set(
-    records.flatMap(({ sideEffects }) =>
-      sideEffects.map(({ place }) => place).filter((place, at, all) => all.indexOf(place) < at),
-    ),
-  ),
-]
-
 export class ChecksLearner implements Learner {
   /** Topics whose side effects come later than a try waits. */
   private readonly late = new Set<string>()
   private readonly unfed: string[] = []
-  private hasWaited = false
+  /** The try that has waited for late work. */
+  private patient: Observed | undefined = undefined
 
   async propose(...[draft, observed, run]: Parameters<Learner['propose']>): Promise<Proposal | undefined> {
     if (!isReading(observed)) return undefined
@@ -32,9 +27,11 @@ export class ChecksLearner implements Learner {
       const out = [first!, ...(unknown.length + 1 < draft.feeds.length ? unknown : [])].map(({ topic }) => topic)
       return this.without(draft, out)
     }
-    if (lacking().length > 0 && !observed.isStuck && !this.hasWaited) {
-      this.hasWaited = true
-      const later = workingTopics(await run(draft, { settleMs: PATIENT_MS }))
+    // A series of side effects may go on for longer than a try, too.
+    const { times, duplicated } = repetitionsIn(observed)
+    if (lacking().length + times.size + duplicated.length > 0 && !observed.isStuck && this.patient === undefined) {
+      this.patient = await run(draft, { settleMs: PATIENT_MS })
+      const later = workingTopics(this.patient)
       for (const { topic } of lacking()) if (later.includes(topic)) this.late.add(topic)
     }
     // Records that go round in retries, or are handled in part, would be blamed on the faults.
@@ -75,25 +72,35 @@ export class ChecksLearner implements Learner {
       observed.records.some(one => one.topic === topic && one.sideEffects.length > 0)
     if (working.length === 0)
       return { ...draft, feeds: draft.feeds.map(feed => (leavesSomething(feed) ? feed : checked(feed))) }
-    const feeds = draft.feeds.map(feed =>
-      working.includes(feed.topic) ? checked(feed) : { ...feed, fields: { ...feed.fields, checked: 'false' } },
-    )
-    return {
-      ...draft,
-      feeds,
-      fields: { ...draft.fields, ...(repeats(observed).length > 0 && { allowed: "['handled-twice']" }) },
-    }
+    const { times, duplicated } = this.repetitions(observed)
+    const feeds = draft.feeds.map(feed => {
+      const counts = [...(times.get(feed.topic) ?? [])].map(([place, count]) => `${quoted(place)}: ${count}`)
+      const fields = working.includes(feed.topic) ? checked(feed).fields : { ...feed.fields, checked: 'false' }
+      return { ...feed, fields: { ...fields, ...(counts.length > 0 && { times: `{ ${counts.join(', ')} }` }) } }
+    })
+    const fields = { ...draft.fields, ...(duplicated.length > 0 && { allowed: "['handled-twice']" }) }
+    return { ...draft, feeds, fields }
+  }
+
+  private repetitions(observed: Observed): Repetitions {
+    return repetitionsIn(this.patient === undefined || this.patient.isStuck ? observed : this.patient)
   }
 
   tell({ feeds }: Draft, observed: Observed) {
     const unchecked = feeds.filter(({ fields }) => 'checked' in fields).map(({ topic }) => topic)
+    const { times, duplicated } = this.repetitions(observed)
     const line = (names: readonly string[], text: string) =>
       names.length > 0 ? [`unchecked ${names.join(', ')}: ${text}`] : []
     return {
       assumes: [
         ...line(unchecked, 'without faults, not all records have a side effect'),
         ...line(this.unfed, 'gets no records, since the service fails on those that were tried'),
-        ...line(repeats(observed), 'has each id more than once even without faults, so `handled-twice` is allowed'),
+        ...[...times].flatMap(([topic, counts]) =>
+          [...counts].map(
+            ([place, count]) => `expects   ${count} side effects in ${place} for each record of ${topic}`,
+          ),
+        ),
+        ...line(duplicated, 'has each id more than once even without faults, so `handled-twice` is allowed'),
       ],
     }
   }

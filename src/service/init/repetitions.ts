@@ -1,0 +1,29 @@
+/** Tells a record with several side effects, such as the two entries of a transfer, from one that is handled twice. */
+import type { Observed } from './draft.ts'
+
+/** A long series may differ a little from record to record. */
+const MIN_SHARE = 0.9
+
+export interface Repetitions {
+  /** By topic and place: how many different side effects each record has there at least. */
+  readonly times: ReadonlyMap<string, ReadonlyMap<string, number>>
+  /** Places in which a record has more than that. */
+  readonly duplicated: readonly string[]
+}
+
+export function repetitionsIn({ records }: Pick<Observed, 'records'>): Repetitions {
+  const times = new Map<string, Map<string, number>>()
+  const duplicated = new Set<string>()
+  for (const topic of new Set(records.map(record => record.topic))) {
+    const own = records.filter(record => record.topic === topic).map(({ sideEffects }) => sideEffects)
+    for (const place of new Set(own.flat().map(one => one.place))) {
+      const texts = own.map(all => all.filter(one => one.place === place).map(({ text }) => text))
+      const most = Math.max(...texts.map(({ length }) => length))
+      const least = Math.min(...texts.map(all => new Set(all).size))
+      const expected = least >= MIN_SHARE * most ? least : 1
+      if (expected > 1) times.set(topic, (times.get(topic) ?? new Map<string, number>()).set(place, expected))
+      if (most > expected) duplicated.add(place)
+    }
+  }
+  return { times, duplicated: [...duplicated] }
+}
