@@ -34,6 +34,7 @@ const GROUPS: OptionGroups = {
     '--faults',
     '--fault-rate',
     '--beyond-budget',
+    '--exotic',
     '--configuration',
     '--nodes',
     '--ops',
