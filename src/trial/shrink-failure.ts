@@ -132,6 +132,9 @@ export async function shrinkFailure(failed: FailedTrial, options: ShrinkFailureO
 /** Shrinking keeps the partitions of workloads with users' code, because scripts may name any of them. */
 const isNeededByScripts = ({ kind }: Element): boolean => kind === 'partition'
 
+/** A service fails by a kill, at most behind a held request. A third fault mostly only shifts the moment of another. */
+const FEW_FAULTS_OF_SERVICE = 2
+
 class ShrinkAttempt {
   executions = 0
   private readonly failed: FailedTrial
@@ -198,6 +201,7 @@ class ShrinkAttempt {
       fails: candidate => this.failsAlike(candidate),
       ...(onProgress === undefined ? {} : { progress: onProgress }),
       ...(isInterrupted === undefined ? {} : { isInterrupted }),
+      ...(this.failed.workload.isService === true ? { fewFaults: FEW_FAULTS_OF_SERVICE } : {}),
       keeps: element =>
         (this.sameFailure !== undefined && isNeededByScripts(element)) ||
         (this.options.keepsServers === true && element.kind === 'server'),

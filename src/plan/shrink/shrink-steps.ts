@@ -137,14 +137,15 @@ function partOf({ elements }: ShrinkingPlan, fault: number, isPart: (element: El
 }
 
 /**
- * Limit of executions for removing one more fault or choice: `most` if five or more are left; if four are left, also at
- * most twice the executions so far. 0 with three or fewer, which are few enough, and with more than `SOME_FAULTS`,
- * which have too many pairs.
+ * Limit of executions for removing one more fault or choice: 0 if they are few enough, and with more than
+ * `SOME_FAULTS`, which have too many pairs. Otherwise `most`; with only one too many, also at most twice the executions
+ * so far.
  */
 function executionLimit(shrinking: ShrinkingPlan, most: number): number {
   const { length } = faultsLeft(shrinking)
-  if (length <= FEW_FAULTS || length > SOME_FAULTS) return 0
-  return length > FEW_FAULTS + 1 ? most : Math.min(most, 2 * shrinking.executions)
+  const { fewFaults = FEW_FAULTS } = shrinking.options
+  if (length <= fewFaults || length > SOME_FAULTS) return 0
+  return length > fewFaults + 1 ? most : Math.min(most, 2 * shrinking.executions)
 }
 
 /** The halves, the quarters, and so on down to single elements. */

@@ -14,6 +14,8 @@ export interface ShrinkOptions {
   readonly extraExecutions?: () => number
   /** Called before each execution. True: stop with the smallest plan so far. */
   readonly isInterrupted?: () => boolean
+  /** So few faults are not worth a search for a way out of a local minimum; absent: 3. */
+  readonly fewFaults?: number
   /** True for elements that must stay; absent: none. */
   readonly keeps?: (element: Element) => boolean
   /** Called after each removal, with the number of elements left and of executions so far. */

@@ -230,6 +230,17 @@ describe('shrinking', () => {
     ])
   })
 
+  it('leaves a local minimum of three faults only if that is more than a few', async () => {
+    const plan: Plan = { ...BIG, faults: [0, 1, 2, 6].map(id => ({ ...BIG.faults[0]!, id, when: { at: id } })) }
+    const enough = [
+      [0, 1, 2],
+      [0, 6],
+    ].map(faults => needing({ operations: [5], faults }))
+    const fails = (candidate: Plan): boolean => enough.some(each => each(candidate))
+    expect(contents(await shrink(plan, { budget: 10_000, fails })).faults).toEqual([0, 1, 2])
+    expect(contents(await shrink(plan, { budget: 10_000, fails, fewFaults: 2 })).faults).toEqual([0, 6])
+  })
+
   it('says of a local minimum that nothing more can go, even if there was no budget to leave it', async () => {
     const fails = needing({ operations: [5], faults: [0, 1, 2, 3, 4] })
     const shrunk = await shrink(BIG, { budget: 150, fails })
