@@ -1,8 +1,8 @@
 /**
- * The faults of a typical plan. Each plan has a chain of faults that is aimed at the work of a service
- * (scenarios/services.ts). Many also have what a client sees of a cluster in operation: a broker restarts or fails, a
- * leader or the coordinator moves, connections are cut or fall silent. These wait for a request of the service too,
- * because a fault that meets an idle service tests nothing.
+ * The faults of a typical plan. Each plan has kills between a write and its commit (window-kills.ts), and a chain of
+ * faults that is aimed at the work of a service (scenarios/services.ts). Many also have what a client sees of a cluster
+ * in operation: a broker restarts or fails, a leader or the coordinator moves, connections are cut or fall silent.
+ * These wait for a request of the service too, because a fault that meets an idle service tests nothing.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../base/time.ts'
@@ -26,6 +26,7 @@ import {
 } from '../scenarios/services.ts'
 import { drawOne } from '../seed-random.ts'
 import { isFirstDeployment } from './deployment.ts'
+import { windowKills } from './window-kills.ts'
 
 /** Numbers of aimed chains, and of faults beside them. */
 const COUNTS: { readonly [R in FaultRate]: { readonly aimed: number; readonly beside: readonly number[] } } = {
@@ -74,66 +75,46 @@ export function drawTypicalFaults({ seed, options, shape, draft }: PlanBasis, ra
   }
   if (options.families.length === 0) return { faults: [], beside: [], longerUs: 0 }
 
-  // Another fault might end the process that is paused.
+  const kills = options.faultRate === 'low' ? [] : allowed(windowKills(bounds))
   const paused = drawOne(pauseBeyondSession(bounds), random)
   const [pause] = paused
-  if (pause?.action.kind === 'pause' && isAllowed(paused) && !bounds.isChaosFixed)
-    return { faults: numberChains([paused], 0).map(alsoInTransactions), beside: [], longerUs: pause.action.durationUs }
+  if (pause?.action.kind === 'pause' && isAllowed(paused) && !bounds.isChaosFixed) {
+    // Other faults might end the process that is paused. The kills cannot: they hit one that sends a request.
+    const faults = [...numberChains([paused], 0), ...numberChains(kills, 1).map(afterFirstFault)]
+    return { faults: faults.map(alsoInTransactions), beside: [], longerUs: pause.action.durationUs }
+  }
 
   const counts = COUNTS[options.faultRate]
-  const aimed = Array.from({ length: counts.aimed }, () => allowed(chainsAtWork(bounds, draft.written ?? []))).flat()
+  const aimed = Array.from({ length: counts.aimed }, () => allowed(chainsAtWork(bounds))).flat()
   const isFirst = isFirstDeployment(seed)
   if (isFirst) aimed.push(...allowed(fc.tuple(killedBeforeFirstCommit())))
   const count = Math.max(drawOne(fc.constantFrom(...counts.beside), random), aimed.length === 0 ? 1 : 0)
   const beside = Array.from({ length: count }, () => allowed(fc.tuple(operationalFault(bounds, [...fed])))).flat()
-  const faults = numberChains([...aimed, ...beside], 0).map(fault =>
-    drawOne(withPowerLoss(alsoInTransactions(fault), bounds), random),
-  )
+  const drawn = numberChains([...aimed, ...beside], 0).map(fault => drawOne(withPowerLoss(fault, bounds), random))
+  const faults = [...drawn, ...numberChains(kills, drawn.length)].map(alsoInTransactions)
   const isLong = (drawOne(fc.boolean(), random) || isFirst) && !bounds.isChaosFixed
-  return { faults, beside: faults.slice(aimed.flat().length), longerUs: isLong ? BEYOND_SESSION_US : 0 }
+  return { faults, beside: faults.slice(aimed.flat().length, drawn.length), longerUs: isLong ? BEYOND_SESSION_US : 0 }
 }
 
-function chainsAtWork(bounds: ServiceBounds, written: readonly string[]): Arbitrary<readonly Chain[]> {
+function chainsAtWork(bounds: ServiceBounds): Arbitrary<readonly Chain[]> {
   const { database } = bounds
-  const stores: Arbitrary<Target>[] = [
-    ...(database === undefined ? [] : [fc.constant({ host: database })]),
-    ...written.map(topic => pick.map((choice): Target => ({ role: 'leader', topic, partition: 0, pick: choice }))),
-  ]
   return fc.oneof(
     { weight: 8, arbitrary: aimedChains(bounds) },
-    ...(stores.length === 0 ? [] : [{ weight: 4, arbitrary: fc.tuple(killedBehindSlowWrite(fc.oneof(...stores))) }]),
     ...(database === undefined ? [] : [{ weight: 2, arbitrary: fc.tuple(databaseOutage(database)) }]),
     { weight: 1, arbitrary: fc.tuple(killedAtAnyTime(bounds)) },
   )
 }
 
-const COMMIT: TriggerEvent = { kind: 'request-sent', apiKey: ApiKey.OffsetCommit }
+function afterFirstFault(fault: Fault): Fault {
+  const { when } = fault
+  return 'at' in when ? fault : { ...fault, when: { since: 0, ...when } }
+}
 
 /** A service with transactions commits its offsets by another request. */
 function alsoInTransactions(fault: Fault): Fault {
   const { when } = fault
   if ('at' in when || when.on.apiKey !== ApiKey.OffsetCommit) return fault
   return { ...fault, when: { ...when, on: { ...when.on, orApiKey: ApiKey.TxnOffsetCommit } } }
-}
-
-/** The machine loses power while its writes are held, if possible after more commits: none may be ahead of them. */
-function killedBehindSlowWrite(store: Arbitrary<Target>): Arbitrary<Chain> {
-  return fc
-    .record({
-      to: store,
-      first: fc.integer({ min: 1, max: 3 }),
-      heldUs: micros(1_000, 3_000),
-      second: fc.integer({ min: 2, max: 5 }),
-      after: micros(5, 30),
-      durationUs: micros(1, 500),
-    })
-    .map(({ to, first, heldUs, second, after, durationUs }): Chain => [
-      { when: { on: COMMIT, nth: first, after: 0 }, action: { kind: 'clog', from: SENDER, to, durationUs: heldUs } },
-      {
-        when: { on: COMMIT, nth: second, after, since: 0, onStruck: true, within: Math.floor(0.8 * heldUs) },
-        action: { kind: 'crash', machine: true, target: { role: 'struck', pick: 0 }, durationUs },
-      },
-    ])
 }
 
 /** The group has no offset to come back to. */
@@ -195,7 +176,7 @@ function operationalFault(bounds: ServiceBounds, fed: readonly string[]): Arbitr
 }
 
 /**
- * One in four kills is a power loss: nothing that is on its way arrives, and nobody sees a connection close. Where
+ * One in four kills is a power loss: what waits at a blocked path is lost, and nobody sees a connection close. Where
  * services keep data on their machines, three in four are.
  */
 function withPowerLoss(fault: Fault, { database, hasSqlite }: ServiceBounds): Arbitrary<Fault> {

@@ -4,6 +4,7 @@ import { type GenerateFlags, generateOptionsOf } from '../../../src/cli/generate
 import { definitionOf } from '../../../src/nemesis/fault.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
+import { ApiKey } from '../../../src/protocol/api-keys.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { LONG } from '../../long.ts'
 
@@ -31,6 +32,19 @@ it('have a safe cluster, faults in each plan, and few first deployments', LONG, 
   expect([...kindsOf(all)].sort().join(' ')).toBe('break clog crash half-open move-leader partition pause restart')
   expect(all.filter(isFirst).length).toBeGreaterThan(5)
   expect(all.filter(isFirst).length).toBeLessThan(25)
+})
+
+it('hold a commit and kill its sender, also beside a long pause', () => {
+  const all = plans(20)
+  for (const { faults } of all) {
+    const [held, kill] = faults.slice(-2)
+    expect(held).toMatchObject({ when: { on: { apiKey: ApiKey.OffsetCommit }, after: 0 }, action: { kind: 'clog' } })
+    expect(kill).toMatchObject({ when: { since: held!.id }, action: { kind: 'crash', machine: true } })
+  }
+  const paused = all.filter(({ faults: [first] }) => first!.action.kind === 'pause' && first!.action.durationUs > 30e6)
+  expect(paused.length).toBeGreaterThan(0)
+  // A kill that came earlier might hit the process that is to be paused.
+  for (const { faults } of paused) for (const { when } of faults.slice(1)) expect(when).toHaveProperty('since')
 })
 
 it('keep to --nodes, --faults and --sim-time', () => {
