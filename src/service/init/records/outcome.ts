@@ -40,6 +40,7 @@ export interface Outcome {
 export const REPLIES = 'replies'
 const DEAD_LETTER = /dlq|dlt\b|dead|poison|quarantin|retr(?:y|ies)|parking|invalid|error/i
 const FAILURE = /fail|reject|declin|denied|insufficient|not.?found|out.?of.?stock|unavailable|compensat/i
+const MISSING_TABLE = /^(?:relation|schema) .* does not exist/
 /** In a row or a record: `"status":"FAILED"`, `"event_type":"PaymentFailed"`. */
 const FAILED_VALUE = new RegExp(String.raw`"\s*:\s*\\?"[\w.-]*(?:${FAILURE.source}|error|dead)[\w.-]*\\?"`, 'i')
 
@@ -68,7 +69,9 @@ export function rankOf(topic: string, outcome: Outcome): number {
   const regular = regularPlaces(topic, outcome)
   const countAt = (place: string): number => sideEffects.filter(one => one.place === place).length
   const hasFailed = sideEffects.some(({ place, text }) => !regular.includes(place) || FAILED_VALUE.test(text))
-  if (!hasEffect(topic, outcome)) return regular.length + (hasFailed ? 0 : Number(writes > 0 && error === undefined))
+  // A record that gets as far as a missing table is right, and the next try must show what the database lacks.
+  const isOnItsWay = error === undefined ? writes > 0 && !hasFailed : MISSING_TABLE.test(error)
+  if (!hasEffect(topic, outcome)) return regular.length + Number(isOnItsWay)
   // An id that a place gets twice would look like repeated work.
   const places = regular.reduce((sum, place) => sum + (countAt(place) === 1 ? 4 : 1), 0)
   return 1000 + places - (hasFailed ? 9 : 0) - (error === undefined ? 0 : 9)
