@@ -76,10 +76,14 @@ export function serviceSteps(
     })),
     ...reads.flatMap(read => afterRead(read, told, run)),
     ...lineSteps(told, run),
-    ...conclusion(told, run),
+    ...(isMissing(told, run) ? conclusion(told, run) : []),
   ]
   return steps.filter(({ step }, at) => steps.findIndex(other => isSameStep(other.step, step)) === at)
 }
+
+/** The check also finds ids where a story does not look, such as in headers. Its evidence then names the `copies`. */
+const isMissing = ({ writes }: Case, { finding: { evidence } }: ServiceRun): boolean =>
+  writes.every(({ isDone }) => !isDone) && !('copies' in Object(evidence))
 
 const isSameStep = (one: StoryStep, other: StoryStep): boolean => one.event === other.event && one.text === other.text
 
@@ -135,7 +139,6 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
   )
   const end = found < 0 ? Infinity : found
   const hasWritten = writes.some(({ index, event }) => event.host === host && index > read.index && index < end)
-  const isMissing = writes.every(({ isDone }) => !isDone)
   const isReadAgain = told.reads.some(({ index }) => index > end)
   const again = told.reads.find(({ index, event }) => index > read.index && event.host === host)
   const commit = commitAfter(read, record, timeline, trace, again?.index)
@@ -143,9 +146,9 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
   if (commit !== undefined) {
     const how = commit.data.source === null ? ' automatically' : ''
     const text = `${nameOf(host)} ${commitText(commit, `offset ${commit.offset} of ${record.partition}${how}`, name)}.`
-    steps.push({ step: stepAt(text, commit), worth: isMissing ? 9 : 5 })
+    steps.push({ step: stepAt(text, commit), worth: isMissing(told, run) ? 9 : 5 })
   }
-  const isLost = isMissing && !hasWritten && (commit?.mayCount === true || read === told.reads.at(-1))
+  const isLost = isMissing(told, run) && !hasWritten && (commit?.mayCount === true || read === told.reads.at(-1))
   const until = Math.min(end, endOfHandling(read, commit?.index ?? read.index, run))
   const failure = isLost ? failureStep(nameOf(host), { id, read, until, queries }, timeline, trace) : undefined
   if (failure !== undefined) steps.push({ step: failure, worth: 10 })

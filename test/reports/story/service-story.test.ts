@@ -309,6 +309,13 @@ describe('the story of a service', () => {
     ])
   })
 
+  it('claims no loss of a record whose copies the check has found', () => {
+    const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 4)
+    const title = 'Record 1000017 was handled twice.'
+    expect(told(run, title)).toHaveLength(2)
+    expect(told(run, title, { id: 1_000_017, copies: ['replies-0 at offset 1'] })).toHaveLength(1)
+  })
+
   it('speaks of no poll() when services read', () => {
     const run = new ServiceTrace().write(900_000, 'client-1', 'orders', 4, ORDER).read(1_000_000, 'client-3', 5)
     expect(told(run, 'Record 1000017 was never handled.')).toContain(
