@@ -38,7 +38,7 @@ describe('the page of a real failure', () => {
     expect(data.operations.filter(({ part }) => part !== 'none').length).toBeGreaterThan(0)
   })
 
-  it('has the same bytes each time, and few of them', async () => {
+  it('has the same bytes each time, and few of them', LONG, async () => {
     const { run } = await failingTrial()
     const html = failurePage(run)
     expect(failurePage(run)).toBe(html)

@@ -63,7 +63,7 @@ it.each([
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
 })
 
-it('says what to write for a service that subscribes to nothing, without the values of its .env', async () => {
+it('says what to write for a service that subscribes to nothing, without the values of its .env', LONG, async () => {
   const cwd = installed({
     '.env': 'API_TOKEN=hunter2-of-parcels\n',
     'main.js': "require('kafkajs'); console.log('settings:', require('node:fs').readFileSync('.env', 'utf8'))",
@@ -73,7 +73,7 @@ it('says what to write for a service that subscribes to nothing, without the val
   expect(stdout).toContain("feeds: [{ name: 'YOUR_TOPIC'")
   expect(stdout + stderr + configIn(cwd)).not.toMatch(/hunter2|next:/)
   expect(code).toBe(2)
-}, 480_000)
+})
 
 it('lists the consumers of a workspace, and takes the one that --service names', LONG, async () => {
   const cwd = installed({
