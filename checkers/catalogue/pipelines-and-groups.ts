@@ -289,7 +289,8 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
       'no committed offset: begins at the end, offset 1',
     ],
     falseAlarm:
-      "A service whose group has long had offsets, or that needs only new records: accept it with `allowed: ['skipped-by-new-group']`.",
+      'A service whose group has long had offsets, or that needs only new records: accept it with `allowed: ' +
+      "['skipped-by-new-group']`.",
   },
   {
     id: 'handled-twice',

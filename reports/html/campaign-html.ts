@@ -126,7 +126,9 @@ function resultsHtml({ totals, workloads, undecided, known, virtualSeconds, wall
   const speed =
     wallSeconds === null || wallSeconds <= 0
       ? ''
-      : ` in ${timeSpan(wallSeconds * 1000)}: ${count(Number((totals.trials / wallSeconds).toPrecision(2)), 'trial')} and ${Math.round(totals.events / wallSeconds)} events a second`
+      : ` in ${timeSpan(wallSeconds * 1000)}: ` +
+        `${count(Number((totals.trials / wallSeconds).toPrecision(2)), 'trial')} and ` +
+        `${Math.round(totals.events / wallSeconds)} events a second`
   return `<section id="results" class="block"><h2>Results by workload</h2>
 <table class="plain"><thead><tr><th scope="col">workload</th>${['trials', 'valid', 'invalid', 'unknown', 'known issues'].map(name => `<th scope="col" class="number">${name}</th>`).join('')}</tr></thead><tbody>
 ${[...rows, ...(rows.length === 1 ? [] : [['all', totals] as const])].map(([name, counts]) => `<tr><td>${escapeHtml(name)}</td>${RESULTS.map(result => `<td class="number">${counts[result]}</td>`).join('')}</tr>`).join('\n')}

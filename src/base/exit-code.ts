@@ -18,7 +18,9 @@ export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode]
 export const EXIT_CODE_MEANINGS: Readonly<Record<number, string>> = {
   0: 'every run was valid',
   1: 'a property was violated: safety, liveness, or an assertion or crash of a simulated server',
-  2: 'unknown: a checker reached its limit, the history has too little evidence, an expected witness was not found, or `init` has no config that works',
+  2:
+    'unknown: a checker reached its limit, the history has too little evidence, an expected witness was not ' +
+    'found, or `init` has no config that works',
   3: 'not deterministic: a replay differed, or a token did not reproduce its run',
   4: 'no trial was selected or run, a campaign did not reach its required marks, or merged reports lack trials',
   64: 'bad arguments, configuration or input',

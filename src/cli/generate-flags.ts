@@ -34,14 +34,16 @@ export function withGenerateFlags(command: Command): Command {
     .option('--nodes <N>', 'number of brokers; default: random, 3 to 5, and 3 for a service')
     .option(
       '--faults <LIST>',
-      `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none; default: all, and the typical ones for a service`,
+      `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none; default: all, and the ` +
+        `typical ones for a service`,
     )
     .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')
     .option('--sim-time <TIME>', 'length of the fault phase in virtual time, such as 10s; default: random, 3 to 9 s')
     .option('--ops <N>', 'client operations of each trial; default: random')
     .option(
       '--configuration <NAME>',
-      `configuration that is fixed instead of random: ${PROFILE_NAMES.join(', ')}; default: any, and safe for a service`,
+      `configuration that is fixed instead of random: ${PROFILE_NAMES.join(', ')}; default: any, and safe for ` +
+        `a service`,
     )
     .addOption(
       new ValueOption(

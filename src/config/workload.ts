@@ -97,8 +97,9 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         /** An empty topic that the application subscribes to beside its input. */
         readonly alsoSubscribes?: string
         /**
-         * Only of a user's service. `running`: its groups have committed offsets, at the first record of each partition.
-         * `first`: its groups are new. Absent in older plans: they are new, and the trial does not wait for late work.
+         * Only of a user's service. `running`: its groups have committed offsets, at the first record of each
+         * partition. `first`: its groups are new. Absent in older plans: they are new, and the trial does not wait for
+         * late work.
          */
         readonly deployment?: Deployment
         /** The trial waits for late work even if each record has had a side effect. */

@@ -50,7 +50,9 @@ export interface PlanTiming {
    * time, and the cluster is healthy.
    */
   readonly endsWhenIdle?: boolean
-  /** True: clients start as on a cluster in operation, where the internal topics exist and all brokers know all topics. */
+  /**
+   * True: clients start as on a cluster in operation, where the internal topics exist and all brokers know all topics.
+   */
   readonly warmsUp?: boolean
 }
 

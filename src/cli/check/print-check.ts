@@ -34,7 +34,9 @@ export function printCheck(request: CheckRequest, outcome: CheckOutcome, json: b
   }
   const judged = request.model === undefined ? `checker ${request.checkers.join(', ')}` : `model ${request.model}`
   output.line(
-    `${output.style(verdict === 'valid' ? 'green' : verdict === 'invalid' ? 'red' : 'yellow', verdict)}: ${count(operations, 'operation')}, ${ofKafka ? `guarantees ${verdict === 'unknown' ? 'owed' : 'enforced'}: ${owed.join(', ')}` : judged}${outcome.independent ? ', keys judged apart' : ''}`,
+    `${output.style(verdict === 'valid' ? 'green' : verdict === 'invalid' ? 'red' : 'yellow', verdict)}: ` +
+      `${count(operations, 'operation')}, ` +
+      `${ofKafka ? `guarantees ${verdict === 'unknown' ? 'owed' : 'enforced'}: ${owed.join(', ')}` : judged}${outcome.independent ? ', keys judged apart' : ''}`,
   )
   if (cut !== undefined)
     output.line(

@@ -176,7 +176,8 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<string[]> 
     `workload ${plan.workload}, seed ${plan.seed}; made by ${sameBuild === true ? 'this build' : 'another build'}`,
     `defects ${plan.defects.join(', ') || 'none'}; fixes ${plan.mends.join(', ') || 'none'}; wire ${plan.wire}`,
     `servers: ${plan.cluster.servers.map(({ host }) => host).join(', ')}`,
-    `topics: ${plan.topics.map(({ name, partitions, replicationFactor }) => `${name} (${count(partitions, 'partition')}, RF ${replicationFactor})`).join(', ')}`,
+    `topics: ` +
+      `${plan.topics.map(({ name, partitions, replicationFactor }) => `${name} (${count(partitions, 'partition')}, RF ${replicationFactor})`).join(', ')}`,
     `${count(plan.operations.length, 'client operation')} by ${plan.clients.map(({ host, kind }) => `${host} (${kind})`).join(', ')}`,
     ...plan.faults.map(fault => `fault: ${describeFault(fault)}`),
     ...(plan.choices.mode === 'explicit'

@@ -33,7 +33,8 @@ export function defineInit(command: Command): void {
     .option('--no-try', 'do not run the service: write only what its source plainly says')
     .addHelpText(
       'after',
-      '\nExisting files stay as they are. --config FILE writes the config file there.\nExit code 2: the config file does not work yet, or none could be written.\n',
+      '\nExisting files stay as they are. --config FILE writes the config file there.\n' +
+        'Exit code 2: the config file does not work yet, or none could be written.\n',
     )
     .action((flags: InitFlags) => runAction(flags, output => init(flags, output)))
 }

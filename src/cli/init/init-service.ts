@@ -120,7 +120,8 @@ async function confirmed(file: string, output: Output): Promise<boolean> {
     verdict === 'valid'
       ? `${start}: all ${records} records were processed`
       : works
-        ? `${start}: it works, but may do its work twice. ${finding!.title} If that is right, set \`allowed\` in ${file}`
+        ? `${start}: it works, but may do its work twice. ${finding!.title} If that is right, set \`allowed\` in ` +
+          `${file}`
         : `${start}, and it does not work yet: ${finding?.title ?? reason ?? verdict}`,
     ...(sideEffects === undefined ? [] : placeLines(sideEffects).map(line => `  ${line}`)),
     ...(works ? [] : logLines(log)),

@@ -50,7 +50,8 @@ export function listTrials(request: RunRequest, output: Output): ExitCode {
     const workload = workloads.find(({ name }) => name === job.workload)!
     const plan = planOfJob(job, { ...generate, workload: workload.name }, workload)
     output.line(
-      `${seed} ${workload.name}: ${count(plan.operations.length, 'operation')}, ${count(plan.faults.length, 'fault')}; ` +
+      `${seed} ${workload.name}: ${count(plan.operations.length, 'operation')}, ` +
+        `${count(plan.faults.length, 'fault')}; ` +
         `${plan.swarm.join(', ')}`,
     )
   }

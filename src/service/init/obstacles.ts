@@ -30,7 +30,9 @@ export const absentSystems = ({ connections }: Observed): readonly string[] => [
 const system = (name: string): Obstacle => ({
   kind: 'system',
   name,
-  text: `it needs ${name}, which a trial does not have. Its client can be replaced by \`standIns\`, or the service tested with \`trial serve\``,
+  text:
+    `it needs ${name}, which a trial does not have. Its client can be replaced by \`standIns\`, or the service ` +
+    `tested with \`trial serve\``,
 })
 
 export const nativeClient = (name: string): Obstacle => ({
@@ -53,7 +55,9 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
       return {
         kind: 'prisma-engine',
         name: '@prisma/client',
-        text: `Prisma's query engine is a native add-on, which a trial cannot run. Use Prisma 7, or \`engineType = "client"\`, with @prisma/adapter-pg, ${AGAIN}`,
+        text:
+          `Prisma's query engine is a native add-on, which a trial cannot run. Use Prisma 7, or \`engineType = ` +
+          `"client"\`, with @prisma/adapter-pg, ${AGAIN}`,
       }
     if (/did not initialize yet|Cannot find [^\n]*(?:\.prisma|generated)/.test(words))
       return {

@@ -1,7 +1,7 @@
 /**
  * Gives the groups of a running service their past. Their names are not known before the service asks for its offsets,
- * so nobody can commit any beforehand. Instead, where the coordinator has no offset for a partition, the service is told
- * offset 0: as if the group had committed the end of the log just before the trial's first record.
+ * so nobody can commit any beforehand. Instead, where the coordinator has no offset for a partition, the service is
+ * told offset 0: as if the group had committed the end of the log just before the trial's first record.
  *
  * Where a group gets no offset, this notes where it then begins to read.
  */

@@ -74,7 +74,9 @@ export class ServiceTraffic {
   private readonly reached = new Map<string, Map<string, number>>()
   /** By program and log, the smallest offset from which it has fetched. */
   private readonly firstFetched = new Map<string, Map<string, number>>()
-  /** Only in older plans: until when late work is awaited, counted from the moment at which the services seemed done. */
+  /**
+   * Only in older plans: until when late work is awaited, counted from the moment at which the services seemed done.
+   */
   private lateWorkUntil: Micros | undefined = undefined
   private readonly waitsLong: boolean
   /** Logs to which services have sent records. */

@@ -146,7 +146,9 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
       if (same.length <= expected) continue
       yield {
         anomaly: 'handled-twice',
-        title: `Record ${id} was handled ${times(Math.ceil(same.length / expected))}: ${place} has it ${times(same.length)}.`,
+        title:
+          `Record ${id} was handled ${times(Math.ceil(same.length / expected))}: ${place} has it ` +
+          `${times(same.length)}.`,
         because:
           `${record === undefined ? 'It' : `It is the record in ${record.name}, and`} must be there only ` +
           `${times(expected)}. If your service may repeat work after a failure (at least once), accept it with ` +

@@ -52,7 +52,8 @@ export const PRODUCER_WORDS: WordsFor<ProducerStateObservation> = {
     weight: 2,
     text:
       `rejects a batch of ${names.producer(event.producerId)} for ${placeOf(event)}: it begins with sequence ` +
-      `${event.firstSequence}${event.expected < 0 ? '' : ` instead of ${event.expected}`} (${errorName(event.errorCode)})`,
+      `${event.firstSequence}${event.expected < 0 ? '' : ` instead of ${event.expected}`} ` +
+      `(${errorName(event.errorCode)})`,
     label: label(`rejects sequence ${event.firstSequence}`, 'rejects a sequence'),
   }),
   'first-sequence-accepted': (event, names) => ({

@@ -216,7 +216,8 @@ export function missedThresholds(marks: MarkCounts, thresholds: MarkCounts): str
   return Object.entries(thresholds).flatMap(([mark, threshold]) =>
     (marks[mark] ?? 0) < threshold
       ? [
-          `coverage threshold missed: ${mark} was reached ${count(marks[mark] ?? 0, 'time')}, at least ${threshold} ${threshold === 1 ? 'is' : 'are'} required`,
+          `coverage threshold missed: ${mark} was reached ${count(marks[mark] ?? 0, 'time')}, at least ` +
+            `${threshold} ${threshold === 1 ? 'is' : 'are'} required`,
         ]
       : [],
   )

@@ -24,8 +24,8 @@ export interface LoggedRecord {
   /** For records of reference producers the id of the send, for others a description with the whole value. */
   readonly id: Json
   /**
-   * Key, value and headers as text; JSON where a schema has decoded them. A trial sets these fields and `record`; only records that users write to test their
-   * check may lack them.
+   * Key, value and headers as text; JSON where a schema has decoded them. A trial sets these fields and `record`; only
+   * records that users write to test their check may lack them.
    */
   readonly key?: string | null
   readonly value?: string | null

@@ -9,7 +9,8 @@ import type { Setting } from './session-state.ts'
 const RESTRICTED_ROLES = `
   select rolname from pg_roles r where not rolsuper and rolcanlogin and (
     exists (select from pg_auth_members where member = r.oid) or
-    exists (select from pg_shdepend where refobjid = r.oid and classid in ('pg_class'::regclass, 'pg_policy'::regclass)))`
+    exists (
+      select from pg_shdepend where refobjid = r.oid and classid in ('pg_class'::regclass, 'pg_policy'::regclass)))`
 const ROLE_SETTINGS = `
   select case when setrole = 0 then '' else pg_get_userbyid(setrole) end as role, unnest(setconfig) as setting
   from pg_db_role_setting order by setrole <> 0, setdatabase <> 0`

@@ -135,7 +135,8 @@ export class TablesLearner implements Learner {
     const near = sources.project.files.filter(file => isBelow(folder, file))
     const prisma = near.find(file => file.endsWith('schema.prisma'))
     const command = prisma
-      ? `npx prisma migrate diff --from-empty --to-schema ${prisma.slice(folder.length).replace(/^\//, '')} --script > schema.sql`
+      ? `npx prisma migrate diff --from-empty --to-schema ${prisma.slice(folder.length).replace(/^\//, '')} ` +
+        `--script > schema.sql`
       : near.some(file => /drizzle\.config\.\w+$/.test(file))
         ? 'npx drizzle-kit export > schema.sql'
         : 'pg_dump --schema-only --no-owner > schema.sql'

@@ -32,8 +32,8 @@ const wordsOf = (name: string): string =>
 const ending = (words: string): RegExp => new RegExp(`(?:^|-)(?:${words.replaceAll(' ', '|')})$`)
 const IDENTITY = ending('id uuid guid key no nr number ref reference sku code slug')
 const NUMBER = ending(
-  'amount price total subtotal quantity qty count cents cost fee tax balance size bytes age duration ms seconds score ' +
-    'weight width height seq sequence offset stock rate rating percent index latitude longitude lat lng lon points',
+  'amount price total subtotal quantity qty count cents cost fee tax balance size bytes age duration ms ' +
+    'seconds score weight width height seq sequence offset stock rate rating percent index latitude longitude lat lng lon points',
 )
 const TIME = ending('at date time timestamp ts on')
 const ENVELOPE = /^(?:data|payload|body|after|metadata|meta|details?|attributes|properties|context)$/

@@ -1,6 +1,6 @@
 /**
- * Adds calls of the watcher to the functions of a service's own modules, for what no proxy can see: comparisons, lookups,
- * caught errors, and which code has run. The code does what it did, and keeps its lines.
+ * Adds calls of the watcher to the functions of a service's own modules, for what no proxy can see: comparisons,
+ * lookups, caught errors, and which code has run. The code does what it did, and keeps its lines.
  */
 import { parseSync } from 'oxc-parser'
 

@@ -1,4 +1,6 @@
-/** Learns the records of each topic that a service reads, in one run with a probe, and tells what it could not learn. */
+/**
+ * Learns the records of each topic that a service reads, in one run with a probe, and tells what it could not learn.
+ */
 import { SERVICE_PROBE } from '../../probe.ts'
 import { idsIn } from '../../traces.ts'
 import { quoted } from '../config-text.ts'

@@ -1,6 +1,7 @@
 /**
  * The shape of a topic's records: a flat list of fields by their paths, below the roots `value`, `key`, `headers`,
- * `rows` (what the database must hold for each record, by table and column) and `responses` (of hosts outside, by call).
+ * `rows` (what the database must hold for each record, by table and column) and `responses` (of hosts outside, by
+ * call).
  */
 
 export type Constant = string | number | boolean | null
