@@ -13,6 +13,7 @@ const ROOMS = ['src', 'checkers', 'workloads', 'reports', 'bench', 'examples']
 
 const GROUND = ['base', 'env', 'config', 'protocol']
 const CLUSTER = [...GROUND, 'rpc', 'storage', 'metadata', 'raft', 'controller', 'coordinator', 'broker', 'client']
+const ZOOKEEPER_MODE = ['zookeeper', 'zk-metadata', 'zk-controller']
 const SERVICE_GROUND = [...GROUND, 'client', 'history', 'checkers', 'wire', 'workloads']
 const SERVICE_PARTS = ['service', 'service/traffic', 'service/databases']
 const DATABASE_ENGINES = ['service/databases/postgres', 'service/databases/sqlite']
@@ -31,8 +32,11 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   quota: [...GROUND, 'rpc', 'metadata'],
   raft: [...GROUND, 'rpc', 'storage', 'metadata'],
   controller: [...GROUND, 'rpc', 'storage', 'metadata', 'quota', 'raft'],
+  zookeeper: GROUND,
+  'zk-metadata': [...GROUND, 'metadata', 'zookeeper'],
+  'zk-controller': [...GROUND, 'rpc', 'metadata', 'zookeeper', 'zk-metadata'],
   coordinator: [...GROUND, 'rpc', 'storage', 'metadata'],
-  broker: [...GROUND, 'rpc', 'storage', 'metadata', 'quota', 'raft', 'controller', 'coordinator'],
+  broker: [...GROUND, 'rpc', 'storage', 'metadata', 'quota', 'raft', 'controller', 'coordinator', ...ZOOKEEPER_MODE],
   client: [...GROUND, 'rpc'],
   nemesis: ['base', 'env', 'config', 'protocol'],
   plan: ['base', 'config', 'protocol', 'trace', 'nemesis'],

@@ -96,7 +96,7 @@ export class KafkaServers {
 
   private format({ nodeId: broker, roles }: ServerSpec): void {
     const controller = `${LOOPBACK}:${this.ports.at(-1)}`
-    const listeners = {
+    const listeners: Record<string, string> = {
       broker: `PLAINTEXT://${LOOPBACK}:${this.portOf(broker)}`,
       controller: `CONTROLLER://${controller}`,
     }

@@ -4,13 +4,14 @@
  */
 import type { Millis } from '../base/time.ts'
 import type { ShareSettings } from './share.ts'
+import type { ZooKeeperSettings } from './zookeeper.ts'
 
 /** A server process: its id, host and roles. Node ids are unique across brokers and controllers (`node.id`). */
 export interface ServerSpec {
   readonly nodeId: number
-  /** Host name: `broker-1`, `controller-101`. A combined server is named after its broker role. */
+  /** Host name: `broker-1`, `controller-101`, `zookeeper-201`. A combined server is named after its broker role. */
   readonly host: string
-  readonly roles: readonly ('broker' | 'controller')[]
+  readonly roles: readonly ('broker' | 'controller' | 'zookeeper')[]
   readonly rack: string | null
 }
 
@@ -49,6 +50,8 @@ export interface ServerConfig {
   readonly metadataMaxRetentionMs: Millis
   /** Interval of the retention check for the metadata log (fixed at 60 s in Kafka). */
   readonly metadataLogCleanIntervalMs: Millis
+  /** Settings of ZooKeeper mode that differ from the defaults. */
+  readonly zookeeper?: Partial<ZooKeeperSettings>
   // broker lifecycle
   readonly brokerHeartbeatIntervalMs: Millis
   readonly brokerSessionTimeoutMs: Millis
@@ -281,8 +284,14 @@ export interface InitialVoter {
   readonly host: string
 }
 
+/** Where a cluster keeps its metadata: in KRaft, as Kafka 4.3 does, or in ZooKeeper, as Kafka 3.9 can. */
+export const METADATA_MODES = ['kraft', 'zookeeper'] as const
+export type MetadataMode = (typeof METADATA_MODES)[number]
+
 export interface ClusterConfig {
   readonly clusterId: string
+  /** Absent: `kraft`. In ZooKeeper mode no server has the role `controller`, since any broker may be elected. */
+  readonly metadata?: MetadataMode
   readonly servers: readonly ServerSpec[]
   readonly server: ServerConfig
   /** For a dynamic quorum (quorumKraftVersion 1). Set once the disks exist, because they have the directory ids. */
@@ -295,4 +304,8 @@ export function controllersOf(cluster: ClusterConfig): readonly ServerSpec[] {
 
 export function brokersOf(cluster: ClusterConfig): readonly ServerSpec[] {
   return cluster.servers.filter(server => server.roles.includes('broker'))
+}
+
+export function ensembleOf(cluster: ClusterConfig): readonly ServerSpec[] {
+  return cluster.servers.filter(server => server.roles.includes('zookeeper'))
 }

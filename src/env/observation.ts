@@ -16,6 +16,10 @@ import type { DeployObservation } from './observations/deploy.ts'
 import type { ServiceObservation } from './observations/service.ts'
 import type { SimulationObservation } from './observations/simulation.ts'
 import type { UserCallObservation } from './observations/user-call.ts'
+import type { ControlRequestObservation } from './observations/control-requests.ts'
+import type { EnsembleObservation } from './observations/ensemble.ts'
+import type { ZkControllerObservation } from './observations/zk-controller.ts'
+import type { ZkSessionObservation } from './observations/zk-session.ts'
 
 export type { BatchSummary, RemovedRecord } from './log-contents.ts'
 export type { RaftRole } from './observations/quorum.ts'
@@ -23,6 +27,10 @@ export type { RaftRole } from './observations/quorum.ts'
 export type Observation =
   | QuorumObservation
   | ControllerObservation
+  | EnsembleObservation
+  | ZkSessionObservation
+  | ZkControllerObservation
+  | ControlRequestObservation
   | CoordinatorObservation
   | BrokerObservation
   | LogObservation

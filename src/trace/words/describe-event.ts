@@ -6,8 +6,10 @@ import { duration } from '../../base/words.ts'
 import type { Observation } from '../../env/observation.ts'
 import type { TraceEvent } from '../columnar-trace.ts'
 import { CLIENT_WORDS } from './clients.ts'
+import { CONTROL_REQUEST_WORDS } from './control-requests.ts'
 import { CONTROLLER_WORDS } from './controller.ts'
 import { describeChoice } from './describe-choice.ts'
+import { ENSEMBLE_WORDS } from './ensemble.ts'
 import type { EventWords, Names } from './event-words.ts'
 import { EFFECT_WORDS } from './fault-effects.ts'
 import { FAULT_WORDS } from './faults.ts'
@@ -24,6 +26,8 @@ import { DEPENDENCY_WORDS } from './dependencies.ts'
 import { SERVICE_WORDS } from './services.ts'
 import { TRANSACTION_WORDS } from './transactions.ts'
 import { USER_CALL_WORDS } from './user-calls.ts'
+import { ZK_CONTROLLER_WORDS } from './zk-controller.ts'
+import { ZK_SESSION_WORDS } from './zk-sessions.ts'
 
 const WORDS: WordsFor<Observation> = {
   ...LOG_WORDS,
@@ -31,6 +35,10 @@ const WORDS: WordsFor<Observation> = {
   ...REPLICATION_WORDS,
   ...CONTROLLER_WORDS,
   ...QUORUM_WORDS,
+  ...ENSEMBLE_WORDS,
+  ...ZK_SESSION_WORDS,
+  ...ZK_CONTROLLER_WORDS,
+  ...CONTROL_REQUEST_WORDS,
   ...GROUP_WORDS,
   ...TRANSACTION_WORDS,
   ...CLIENT_WORDS,
