@@ -1,16 +1,24 @@
 /**
  * API keys, and the version ranges that a 4.3.1 broker supports: those of Kafka's message definitions, without the
- * newest version if it is unstable (ApiKeys).
+ * newest version if it is unstable (ApiKeys). Keys 4 to 7 exist only in ZooKeeper mode, and have the definitions of 3.9.
  */
 import { CHUNK } from '../env/network.ts'
-import type { ApiTypes } from './generated/api-types.ts'
+import type { ApiTypes as KRaftApiTypes } from './generated/api-types.ts'
 import { MESSAGE_TABLES } from './generated/tables.ts'
+import type { ApiTypes as ZooKeeperApiTypes } from './zookeeper/generated/api-types.ts'
+import { MESSAGE_TABLES as ZOOKEEPER_TABLES } from './zookeeper/generated/tables.ts'
+
+type ApiTypes = KRaftApiTypes & ZooKeeperApiTypes
 
 export const ApiKey = {
   Produce: 0,
   Fetch: 1,
   ListOffsets: 2,
   Metadata: 3,
+  LeaderAndIsr: 4,
+  StopReplica: 5,
+  UpdateMetadata: 6,
+  ControlledShutdown: 7,
   OffsetCommit: 8,
   OffsetFetch: 9,
   FindCoordinator: 10,
@@ -113,7 +121,7 @@ export interface ApiDescription {
 }
 
 const byKey: (ApiDescription | undefined)[] = []
-for (const table of MESSAGE_TABLES) {
+for (const table of [...MESSAGE_TABLES, ...ZOOKEEPER_TABLES]) {
   if (table.kind !== 'request') continue
   const name = table.name.slice(0, -'Request'.length)
   byKey[table.apiKey] = {
@@ -126,7 +134,7 @@ for (const table of MESSAGE_TABLES) {
   }
 }
 
-/** @throws RangeError for a key that Kafka 4.3.1 does not know */
+/** @throws RangeError for a key that neither Kafka 4.3.1 nor 3.9 knows */
 export function apiDescription(key: number): ApiDescription {
   const found = byKey[key]
   if (found === undefined) throw new RangeError(`no API with key ${key}`)
@@ -154,4 +162,15 @@ export function advertisedVersions(key: number): { readonly min: number; readonl
   return { min: key === ApiKey.Produce ? 0 : min, max }
 }
 
-export const ALL_API_KEYS: readonly number[] = byKey.flatMap((api, key) => (api === undefined ? [] : [key]))
+/** The APIs that Kafka 4.0 removed together with ZooKeeper mode. */
+export const ZOOKEEPER_API_KEYS: readonly number[] = [
+  ApiKey.LeaderAndIsr,
+  ApiKey.StopReplica,
+  ApiKey.UpdateMetadata,
+  ApiKey.ControlledShutdown,
+]
+
+/** The APIs of Kafka 4.3.1. */
+export const ALL_API_KEYS: readonly number[] = byKey.flatMap((api, key) =>
+  api === undefined || ZOOKEEPER_API_KEYS.includes(key) ? [] : [key],
+)

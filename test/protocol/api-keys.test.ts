@@ -6,11 +6,12 @@ import {
   apiDescription,
   apiName,
   apiVersions,
+  ZOOKEEPER_API_KEYS,
 } from '../../src/protocol/api-keys.ts'
 import { messageTable } from '../../src/protocol/codec.ts'
 
 it('names exactly the APIs that have tables, each with a request and a response of the same versions', () => {
-  expect(Object.values(ApiKey).sort((a, b) => a - b)).toEqual(ALL_API_KEYS)
+  expect(new Set(Object.values(ApiKey))).toEqual(new Set([...ALL_API_KEYS, ...ZOOKEEPER_API_KEYS]))
   for (const [name, key] of Object.entries(ApiKey)) {
     expect(apiName(key)).toBe(name)
     const { request, response } = apiDescription(key)
@@ -36,4 +37,9 @@ const RANGES = `
 it('knows every API of 4.3.1 in its versions', () => {
   const known = ALL_API_KEYS.map(key => `${key}:${apiVersions(key).min}-${apiVersions(key).max}`)
   expect(known).toEqual(RANGES.trim().split(/\s+/))
+})
+
+it('knows the four APIs of ZooKeeper mode in the versions of 3.9', () => {
+  const known = ZOOKEEPER_API_KEYS.map(key => `${key}:${apiVersions(key).min}-${apiVersions(key).max}`)
+  expect(known).toEqual(['4:0-7', '5:0-4', '6:0-8', '7:0-3'])
 })

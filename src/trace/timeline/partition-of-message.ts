@@ -4,7 +4,8 @@
  */
 import type { Frame } from '../../env/network.ts'
 import { partitionName } from '../../base/partition-name.ts'
-import { MESSAGE_TABLES } from '../../protocol/generated/tables.ts'
+import { apiDescription, isApiKey } from '../../protocol/api-keys.ts'
+import { messageTable } from '../../protocol/codec.ts'
 import type { FieldTable, MessageTable } from '../../protocol/schema.ts'
 import type { KnownNames } from '../words/known-names.ts'
 
@@ -66,9 +67,9 @@ function partitionOfTopic(topic: Fields, route: Route, names: KnownNames): strin
 }
 
 function routesOf(apiKey: number, isResponse: boolean): Route[] {
-  const kind = isResponse ? 'response' : 'request'
-  const table = MESSAGE_TABLES.find(one => one.kind === kind && one.apiKey === apiKey)
-  return table === undefined ? [] : routesFrom(table, table.fields, [])
+  if (!isApiKey(apiKey)) return []
+  const table = messageTable(apiDescription(apiKey)[isResponse ? 'response' : 'request'])
+  return routesFrom(table, table.fields, [])
 }
 
 function routesFrom(table: MessageTable, fields: readonly FieldTable[], lists: readonly string[]): Route[] {
