@@ -10,7 +10,7 @@ import { Command } from 'commander'
 import { PACKAGE } from '../src/base/package-folder.ts'
 import { TrialError } from '../src/base/trial-error.ts'
 import { duration, oneOf, wholeNumber } from '../src/cli/suggest.ts'
-import { type Defect, type DefectId, DEFECTS, HISTORICAL_DEFECTS, isDefectId } from '../src/config/defects.ts'
+import { type Defect, type DefectId, DEFECTS, historicalDefects, isDefectId } from '../src/config/defects.ts'
 import { FAULT_RATES, type FaultRate } from '../src/plan/generate-options.ts'
 import { isMeans, MEANS } from '../src/plan/leave-out.ts'
 import { buildId } from '../src/trial/build-id.ts'
@@ -76,7 +76,7 @@ function chosen(flags: Flags): readonly Defect[] {
     return DEFECTS.filter(({ id }) => flags.defect?.includes(id) === true)
   }
   const most = wholeNumber('--max-depth', flags.maxDepth, 1, 5)
-  const all = HISTORICAL_DEFECTS.filter(({ depth }) => depth <= most)
+  const all = historicalDefects('kraft').filter(({ depth }) => depth <= most)
   if (flags.subset === undefined) return all
   const deep = all.filter(({ depth }) => depth > 2)
   const turn = wholeNumber('--subset', flags.subset, 0, 1_000_000_000)
@@ -134,11 +134,16 @@ async function runSearches(flags: Flags, searches: Searches): Promise<number> {
 /** Of all saved searches by what clients see. For a defect that only monitors can see, their search counts. */
 function printSearchSummary(searches: Searches): void {
   const oracleOf = (defect: Defect): Oracle => ORACLE_CHOICES['fitting']!(defect)[0]!
-  const all = HISTORICAL_DEFECTS.map(defect => ({ defect, results: searches.savedFor(defect, oracleOf(defect)) }))
+  const all = historicalDefects('kraft').map(defect => ({
+    defect,
+    results: searches.savedFor(defect, oracleOf(defect)),
+  }))
   if (all.every(({ results }) => results.length === 0)) return
   const { seeds, search } = searches.effort
   console.log(`\nSaved searches of build ${buildId()}, ${search}\n${summaryOf(all, seeds).join('\n')}`)
-  const comparison = comparisonLines(HISTORICAL_DEFECTS.flatMap(defect => searches.pairsFor(defect, oracleOf(defect))))
+  const comparison = comparisonLines(
+    historicalDefects('kraft').flatMap(defect => searches.pairsFor(defect, oracleOf(defect))),
+  )
   if (comparison.length > 0) console.log(`\n${comparison.join('\n')}`)
 }
 

@@ -346,6 +346,15 @@ export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> =
     'missing-output',
     'unexpected-output',
   ]),
+  'ZOOKEEPER-4785': new Set(['no-progress', ...LOSS_OF_COMMITTED]),
+  'isr-ignores-broker-epoch': new Set(LOSS_OF_COMMITTED),
+  'last-replica-standing': new Set(LOSS_OF_COMMITTED),
+  'alter-partition-meets-own-write': new Set(['no-progress']),
+  'new-partition-meets-own-write': new Set(['no-progress']),
+  'KAFKA-14845': new Set(['no-progress']),
+  'unconditional-znode-write': new Set(['no-progress']),
+  'late-control-request': new Set(['no-progress', ...LOSS_OF_COMMITTED]),
+  'create-topic-meets-own-write': new Set(),
 }
 
 /** True if the known issue can make a log with fewer committed records replace another log. */

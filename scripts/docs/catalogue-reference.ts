@@ -6,6 +6,7 @@ import { markdownTable, type Row } from '../../src/cli/table.ts'
 import { BUGGIFY_SITES } from '../../src/config/buggify.ts'
 import { DEFECTS } from '../../src/config/defects.ts'
 import { KNOWN_ISSUES, type KnownIssue } from '../../src/config/known-issues/known-issues.ts'
+import { MODE_NAMES } from '../../src/config/metadata-modes.ts'
 import { definitionOf, FAULT_KINDS } from '../../src/nemesis/fault.ts'
 import { API_CATALOGUE } from '../../src/trial/api-catalogue.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
@@ -20,6 +21,7 @@ const AREAS: Readonly<Record<KnownIssue['area'], string>> = {
   controller: 'Controller and metadata quorum',
   transactions: 'Transactions',
   groups: 'Groups and share groups',
+  zookeeper: 'ZooKeeper mode',
 }
 
 function knownIssues(): string {
@@ -52,10 +54,11 @@ const ORACLES = { S: 'safety', L: 'liveness', W: 'monitors only' } as const
 function defects(): string {
   return [...new Set(DEFECTS.map(({ area }) => area))]
     .flatMap(area => [
-      `## ${area[0]!.toUpperCase()}${area.slice(1)}`,
+      area === 'zookeeper' ? '## ZooKeeper' : `## ${area[0]!.toUpperCase()}${area.slice(1)}`,
       DEFECTS.filter(defect => defect.area === area)
-        .map(({ id, depth, oracle, fixedIn, mechanism }) => {
+        .map(({ id, depth, oracle, fixedIn, mechanism, only }) => {
           const facts = [`depth ${depth}`, ORACLES[oracle], ...(fixedIn === '' ? [] : [`fixed in ${fixedIn}`])]
+          if (only !== undefined) facts.push(`only ${MODE_NAMES[only]}`)
           return `- **${id}** (${facts.join(', ')}). ${mechanism}`
         })
         .join('\n'),

@@ -4,7 +4,7 @@
  * generation of plans do not affect it.
  */
 import { describe, expect, test } from 'vitest'
-import { type DefectId, HISTORICAL_DEFECTS } from '../../src/config/defects.ts'
+import { type DefectId, historicalDefects } from '../../src/config/defects.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { expectationOf } from '../../src/cli/commands/corpus.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
@@ -84,10 +84,11 @@ test('every historical defect that costs clients of this workload their records 
       .map(({ defect }) => defect)
       .sort(),
   ).toEqual(
-    HISTORICAL_DEFECTS.filter(
-      ({ id, area, oracle }) =>
-        oracle === 'S' && !ELSEWHERE.includes(area) && ![...NOT_YET, ...COMPACTED, ...WATCHED].includes(id),
-    )
+    historicalDefects('kraft')
+      .filter(
+        ({ id, area, oracle }) =>
+          oracle === 'S' && !ELSEWHERE.includes(area) && ![...NOT_YET, ...COMPACTED, ...WATCHED].includes(id),
+      )
       .map(({ id }) => id)
       .sort(),
   )

@@ -4,7 +4,7 @@
  * seed.
  */
 import type { Command } from 'commander'
-import { HISTORICAL_DEFECTS } from '../../config/defects.ts'
+import { historicalDefects } from '../../config/defects.ts'
 import { detect } from '../../campaign/detect.ts'
 import { defaultJobs, runCampaign } from '../../campaign/campaign.ts'
 import { WorkerPool } from '../../campaign/executors/worker-pool.ts'
@@ -44,7 +44,11 @@ async function selftest(flags: SelftestFlags, output: Output): Promise<ExitCode>
   const defects =
     flags.defect !== undefined
       ? defectIds(flags.defect)
-      : defectIds(HISTORICAL_DEFECTS.filter(({ depth }) => flags.all === true || depth <= 2).map(({ id }) => id))
+      : defectIds(
+          historicalDefects('kraft')
+            .filter(({ depth }) => flags.all === true || depth <= 2)
+            .map(({ id }) => id),
+        )
   const totals = await runCampaign({
     generate: DEFAULT_GENERATE_OPTIONS,
     workloads: WORKLOADS.map(({ name }) => name),

@@ -43,6 +43,7 @@ export const CLIENT_DEFECTS = {
       'end of its transaction opens a transaction that never ends, or becomes part of the next one.',
   },
   'KAFKA-19954': {
+    only: 'kraft',
     area: 'group',
     depth: 3,
     oracle: 'S',
@@ -52,6 +53,7 @@ export const CLIENT_DEFECTS = {
       'Records that were acknowledged are delivered again, and the start offset goes back.',
   },
   'KAFKA-18575': {
+    only: 'kraft',
     area: 'transaction',
     depth: 3,
     oracle: 'S',
@@ -91,6 +93,7 @@ export const CLIENT_DEFECTS = {
       'twice. The second completion can hit the next transaction.',
   },
   'KAFKA-18464': {
+    only: 'kraft',
     area: 'transaction',
     depth: 2,
     oracle: 'L',
@@ -100,6 +103,7 @@ export const CLIENT_DEFECTS = {
       'commit, without records in between, therefore fences its own producer (with transaction.version 2).',
   },
   'KAFKA-18660': {
+    only: 'kraft',
     area: 'transaction',
     depth: 4,
     oracle: 'L',
@@ -110,6 +114,7 @@ export const CLIENT_DEFECTS = {
       'transaction with the old id and does not know the new id that the producer uses.',
   },
   'KAFKA-20031': {
+    only: 'kraft',
     area: 'transaction',
     depth: 2,
     oracle: 'S',
@@ -129,6 +134,7 @@ export const CLIENT_DEFECTS = {
       'therefore accepted after the marker (with transaction.version 1).',
   },
   'KAFKA-17754': {
+    only: 'kraft',
     area: 'transaction',
     depth: 3,
     oracle: 'S',

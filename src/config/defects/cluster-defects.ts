@@ -39,6 +39,7 @@ export const CLUSTER_DEFECTS = {
       'largest possible ISR. Records are committed that an electable replica lacks.',
   },
   'KAFKA-12619': {
+    only: 'kraft',
     area: 'raft',
     depth: 5,
     oracle: 'S',
@@ -66,6 +67,7 @@ export const CLUSTER_DEFECTS = {
       'they ask where their logs diverge.',
   },
   'KAFKA-15489': {
+    only: 'kraft',
     area: 'raft',
     depth: 2,
     oracle: 'L',
@@ -75,6 +77,7 @@ export const CLUSTER_DEFECTS = {
       'network partition use outdated metadata until the partition ends.',
   },
   'KAFKA-18345': {
+    only: 'kraft',
     area: 'raft',
     depth: 2,
     oracle: 'L',
@@ -84,6 +87,7 @@ export const CLUSTER_DEFECTS = {
       'again every time, and split the votes for ever.',
   },
   'KAFKA-14238': {
+    only: 'kraft',
     area: 'raft',
     depth: 3,
     oracle: 'W',
@@ -93,6 +97,7 @@ export const CLUSTER_DEFECTS = {
       'and a server that lags behind cannot catch up.',
   },
   'KAFKA-15312': {
+    only: 'kraft',
     area: 'raft',
     depth: 3,
     oracle: 'W',
@@ -102,6 +107,7 @@ export const CLUSTER_DEFECTS = {
       'is incomplete and the log that it replaces is already deleted.',
   },
   'KIP-903': {
+    only: 'kraft',
     area: 'replication',
     depth: 5,
     oracle: 'S',
@@ -111,6 +117,7 @@ export const CLUSTER_DEFECTS = {
       'therefore joins the ISR because of records that it had before.',
   },
   'KIP-966': {
+    only: 'kraft',
     area: 'controller',
     depth: 5,
     oracle: 'S',
@@ -120,6 +127,7 @@ export const CLUSTER_DEFECTS = {
       'had acknowledged.',
   },
   'KIP-841': {
+    only: 'kraft',
     area: 'replication',
     depth: 3,
     oracle: 'L',
@@ -129,6 +137,7 @@ export const CLUSTER_DEFECTS = {
       'broker has them.',
   },
   'KAFKA-16540': {
+    only: 'kraft',
     area: 'controller',
     depth: 4,
     oracle: 'S',
@@ -138,6 +147,7 @@ export const CLUSTER_DEFECTS = {
       'replica that lacks records that the smaller ISR has committed since.',
   },
   'KAFKA-19522': {
+    only: 'kraft',
     area: 'controller',
     depth: 3,
     oracle: 'L',
@@ -147,6 +157,7 @@ export const CLUSTER_DEFECTS = {
       'that is not running.',
   },
   'KIP-380': {
+    only: 'kraft',
     area: 'controller',
     depth: 3,
     oracle: 'L',
@@ -176,6 +187,7 @@ export const CLUSTER_DEFECTS = {
       'that do not know its epoch yet and may later truncate records that it has committed.',
   },
   'KAFKA-15221': {
+    only: 'kraft',
     area: 'replication',
     depth: 5,
     oracle: 'S',
@@ -185,6 +197,7 @@ export const CLUSTER_DEFECTS = {
       'the new state. A follower that has restarted with an empty log in between joins the ISR.',
   },
   'KAFKA-13790': {
+    only: 'kraft',
     area: 'replication',
     depth: 3,
     oracle: 'W',
@@ -194,6 +207,7 @@ export const CLUSTER_DEFECTS = {
       'start again, and replicas join the ISR later.',
   },
   'KAFKA-14296': {
+    only: 'kraft',
     area: 'replication',
     depth: 2,
     oracle: 'W',
@@ -222,6 +236,7 @@ export const CLUSTER_DEFECTS = {
       'end of a partition goes back.',
   },
   'KAFKA-15345': {
+    only: 'kraft',
     area: 'raft',
     depth: 3,
     oracle: 'W',

@@ -1,4 +1,5 @@
 /** Ids of all defects, and the fields of their entries in the catalogue. */
+import type { InModes } from '../metadata-modes.ts'
 
 /** Order is part of the token format: a new defect goes to the end. */
 export const DEFECT_IDS = [
@@ -54,17 +55,44 @@ export const DEFECT_IDS = [
   'KAFKA-10284',
   'KIP-447',
   'KAFKA-5829',
+  'KAFKA-6082',
+  'KAFKA-7235',
+  'KAFKA-9839',
+  'KAFKA-7165',
+  'KAFKA-14154',
+  'KAFKA-14144',
+  'KAFKA-14140',
+  'KAFKA-9539',
+  'KAFKA-13972',
+  'KAFKA-9212',
+  'KAFKA-5083',
+  'KAFKA-4443',
+  'KAFKA-3143',
+  'ZOOKEEPER-2845',
+  'ZOOKEEPER-3642',
+  'zab-without-fsync',
+  'zab-without-stored-epoch',
+  'lost-watch',
 ] as const
 export type DefectId = (typeof DEFECT_IDS)[number]
 
-export interface DefectDetails {
-  /** The affected part of Kafka. */
-  readonly area: 'replication' | 'raft' | 'log' | 'producer' | 'controller' | 'transaction' | 'group' | 'consumer'
+export interface DefectDetails extends InModes {
+  /** The affected part of Kafka, or ZooKeeper itself. */
+  readonly area:
+    | 'replication'
+    | 'raft'
+    | 'log'
+    | 'producer'
+    | 'controller'
+    | 'transaction'
+    | 'group'
+    | 'consumer'
+    | 'zookeeper'
   /** How hard the defect is to find: from 1 (any load finds it) to 5 (needs three or more faults in order). */
   readonly depth: 1 | 2 | 3 | 4 | 5
   /** S: clients see a safety violation, L: clients see no progress, W: only white-box invariants detect it. */
   readonly oracle: 'S' | 'L' | 'W'
-  /** The Kafka release that fixed the defect; empty if none has, and for mutations (see `isMutation`). */
+  /** The release that fixed the defect; empty if none has, and for mutations (see `isMutation`). */
   readonly fixedIn: string
   readonly mechanism: string
   /** Not a historical defect: disables a mechanism of the simulated cluster, to show that a guarantee depends on it. */

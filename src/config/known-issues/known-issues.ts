@@ -3,23 +3,10 @@
  * counts as `known` only if the trace shows the mechanism, and a replay with the fix removes the anomaly.
  * `npm run docs` writes docs/reference/known-issues.md from this list. Its order decides ties between suspects.
  */
+import type { KnownIssue } from './known-issue.ts'
+import { ZOOKEEPER_ISSUES } from './zookeeper-issues.ts'
 
-export interface KnownIssue {
-  readonly id: string
-  readonly area: 'producers' | 'logs' | 'controller' | 'transactions' | 'groups'
-  /** What a user of Kafka sees, in one sentence. */
-  readonly symptom: string
-  readonly mechanism: string
-  /** Further conditions and related issues. */
-  readonly notes?: string
-  readonly link: string
-  /** The deciding places in Kafka's source. */
-  readonly methods?: readonly string[]
-  /** Plans of test/corpus that show it. */
-  readonly plans?: readonly string[]
-  /** A test that shows it, where no plan does. */
-  readonly test?: string
-}
+export type { KnownIssue } from './known-issue.ts'
 
 const issues = [
   {
@@ -97,6 +84,7 @@ const issues = [
   },
   {
     id: 'pending-isr-overwritten',
+    only: 'kraft',
     area: 'logs',
     symptom: 'A replica that may be elected lacks committed records.',
     mechanism:
@@ -124,6 +112,7 @@ const issues = [
   },
   {
     id: 'fetch-without-broker-epoch',
+    only: 'kraft',
     area: 'logs',
     symptom: 'A broker with an empty disk joins the ISR, and acknowledged records are lost.',
     mechanism:
@@ -146,6 +135,7 @@ const issues = [
   },
   {
     id: 'min-isr-applied-late',
+    only: 'kraft',
     area: 'logs',
     symptom: 'Acknowledged records are lost after `min.insync.replicas` was changed.',
     mechanism:
@@ -160,6 +150,7 @@ const issues = [
   },
   {
     id: 'elr-outlives-replica',
+    only: 'kraft',
     area: 'controller',
     symptom: 'After a reassignment an empty replica is elected, or none can be.',
     mechanism:
@@ -172,6 +163,7 @@ const issues = [
   },
   {
     id: 'elr-cleared-without-leader',
+    only: 'kraft',
     area: 'controller',
     symptom: 'A partition stays offline or loses records after `min.insync.replicas` was changed.',
     mechanism:
@@ -184,6 +176,7 @@ const issues = [
   },
   {
     id: 'metadata-log-start-forgotten',
+    only: 'kraft',
     area: 'controller',
     symptom: 'A controller stops after a truncation of its metadata log.',
     mechanism:
@@ -197,6 +190,7 @@ const issues = [
   },
   {
     id: 'observer-ahead-of-leader',
+    only: 'kraft',
     area: 'controller',
     symptom: 'A healthy broker gets no metadata, even after a restart, and may be fenced.',
     mechanism:
@@ -276,6 +270,7 @@ const issues = [
   },
   {
     id: 'KAFKA-20434',
+    only: 'kraft',
     area: 'groups',
     symptom: 'A change of `group.remote.assignor` has no effect.',
     mechanism:
@@ -288,6 +283,7 @@ const issues = [
   },
   {
     id: 'KAFKA-20601',
+    only: 'kraft',
     area: 'groups',
     symptom: 'A static member of a full KIP-848 group cannot restart.',
     mechanism:
@@ -333,6 +329,7 @@ const issues = [
   },
   {
     id: 'former-member-commits',
+    only: 'kraft',
     area: 'groups',
     symptom: "A consumer that has left its KIP-848 group sets the group's offsets back.",
     mechanism:
@@ -354,6 +351,7 @@ const issues = [
   },
   {
     id: 'withdrawn-partitions-taken',
+    only: 'kraft',
     area: 'groups',
     symptom: '`onPartitionsAssigned` runs in two members for one partition.',
     mechanism:
@@ -515,6 +513,7 @@ const issues = [
   },
   {
     id: 'deposed-leader-delivers',
+    only: 'kraft',
     area: 'groups',
     symptom: 'A share group gets records again that it has acknowledged.',
     mechanism:
@@ -527,6 +526,7 @@ const issues = [
   },
   {
     id: 'lost-deliveries-count',
+    only: 'kraft',
     area: 'groups',
     symptom: 'A share group never gets a record.',
     mechanism:
@@ -555,6 +555,7 @@ const issues = [
   },
   {
     id: 'shorter-copy-replaces-log',
+    only: 'kraft',
     area: 'controller',
     symptom: 'A replica loses records when its broker stops during a move between log directories.',
     mechanism:
@@ -612,6 +613,7 @@ const issues = [
   },
   {
     id: 'last-leader-outlives-replica',
+    only: 'kraft',
     area: 'controller',
     symptom: 'Controllers resign one after another, and brokers cannot register.',
     mechanism:
@@ -690,6 +692,7 @@ const issues = [
   },
   {
     id: 'late-heartbeat-unfences',
+    only: 'kraft',
     area: 'controller',
     symptom: 'A broker that has shut down is elected as leader.',
     mechanism:
@@ -717,6 +720,7 @@ const issues = [
   },
   {
     id: 'late-initialization-resets',
+    only: 'kraft',
     area: 'groups',
     symptom: 'A share group gets acknowledged records again, or skips records.',
     mechanism:
@@ -729,6 +733,7 @@ const issues = [
   },
   {
     id: 'KAFKA-20742',
+    only: 'kraft',
     area: 'groups',
     symptom: 'A share group skips the first records of an added partition.',
     mechanism:
@@ -741,6 +746,7 @@ const issues = [
   },
   {
     id: 'static-member-locked-out',
+    only: 'kraft',
     area: 'groups',
     symptom: 'A static KIP-848 consumer stops with `UNRELEASED_INSTANCE_ID`.',
     mechanism:
@@ -833,6 +839,7 @@ const issues = [
     methods: ['UnifiedLog#rebuildProducerState', 'ProducerStateManager#isEmpty'],
     plans: ['known-empty-state-skips-replay'],
   },
+  ...ZOOKEEPER_ISSUES,
 ] as const satisfies readonly KnownIssue[]
 
 export type KnownIssueId = (typeof issues)[number]['id']

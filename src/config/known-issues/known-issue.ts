@@ -1,0 +1,19 @@
+/** The fields of an entry in the catalogue of known issues. */
+import type { InModes } from '../metadata-modes.ts'
+
+export interface KnownIssue extends InModes {
+  readonly id: string
+  readonly area: 'producers' | 'logs' | 'controller' | 'transactions' | 'groups' | 'zookeeper'
+  /** What a user of Kafka sees, in one sentence. */
+  readonly symptom: string
+  readonly mechanism: string
+  /** Further conditions and related issues. */
+  readonly notes?: string
+  readonly link: string
+  /** The deciding places in Kafka's source. */
+  readonly methods?: readonly string[]
+  /** Plans of test/corpus that show it. */
+  readonly plans?: readonly string[]
+  /** A test that shows it, where no plan does. */
+  readonly test?: string
+}

@@ -1,0 +1,132 @@
+/** Known issues that only ZooKeeper mode has: those of Kafka 3.9.1 and of ZooKeeper 3.8.4, which it ships. */
+import type { KnownIssue } from './known-issue.ts'
+
+export const ZOOKEEPER_ISSUES = [
+  {
+    id: 'ZOOKEEPER-4785',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'Committed metadata is lost: a topic, an ISR or the controller epoch steps back.',
+    mechanism:
+      'A follower of ZooKeeper 3.8.4 stores the new epoch and acknowledges NEWLEADER before the writes of its DIFF ' +
+      'are on disk. If it loses power just then, it can win the next election by its higher epoch and make the other ' +
+      'servers truncate committed writes.',
+    notes: 'Also ZOOKEEPER-4643 and ZOOKEEPER-4646. Fixed in ZooKeeper 3.8.5 and 3.9.2; Kafka 3.9.1 ships 3.8.4.',
+    link: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4785',
+    methods: ['Learner#syncWithLeader'],
+  },
+  {
+    id: 'isr-ignores-broker-epoch',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'A broker with an empty disk joins the ISR, and acknowledged records are lost.',
+    mechanism:
+      'A leader proposes a follower for the ISR, and the follower restarts without its records before the controller ' +
+      'gets the request. The restart does not change the partition state, and the controller ignores the broker ' +
+      'epochs of members, so the follower joins and may be elected. With the fix, the controller refuses a member ' +
+      'whose broker epoch differs from that of its fetches.',
+    notes: 'KIP-903 closed this only for KRaft.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/controller/KafkaController.scala',
+    methods: ['KafkaController#tryProcessAlterPartition', 'Partition#isReplicaIsrEligible'],
+  },
+  {
+    id: 'last-replica-standing',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'Acknowledged records are lost by one power failure, despite `acks=all` and `min.insync.replicas=2`.',
+    mechanism:
+      'The last member of an ISR stays in it when its broker dies, and is elected when it returns, even if it has ' +
+      'lost records that were not flushed, or its whole disk. Replicas that had left the ISR with all committed ' +
+      'records then truncate them. With the fix, such replicas stay eligible and a broker that did not shut down ' +
+      'cleanly does not.',
+    notes: 'The fix is what KIP-966 gave KRaft: eligible leader replicas.',
+    link: 'https://cwiki.apache.org/confluence/display/KAFKA/KIP-966%3A+Eligible+Leader+Replicas',
+    methods: [
+      'ZkReplicaStateMachine#doRemoveReplicasFromIsr',
+      'PartitionLeaderElectionAlgorithms#offlinePartitionLeaderElection',
+    ],
+  },
+  {
+    id: 'alter-partition-meets-own-write',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'An ISR no longer changes, and `acks=all` stalls if a member lags.',
+    mechanism:
+      'The controller loses its connection to ZooKeeper after an ISR change was written. The repeated write fails on ' +
+      'the version that the first has raised, so the controller responds with INVALID_UPDATE_VERSION and keeps the ' +
+      "old state in memory. The leader's change stays pending until the leader epoch rises. With the fix, the " +
+      'controller reads the znode and takes equal content as success.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/controller/KafkaController.scala',
+    methods: [
+      'KafkaController#tryProcessAlterPartition',
+      'KafkaZkClient#updateLeaderAndIsr',
+      'KafkaZkClient#retryRequestsUntilConnected',
+    ],
+  },
+  {
+    id: 'new-partition-meets-own-write',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'A new partition gets no leader until the controller changes.',
+    mechanism:
+      'The controller loses its connection to ZooKeeper after the state of a new partition was created. The repeated ' +
+      'write fails with NODEEXISTS, as does every later attempt, so the partition stays new and no broker is told to ' +
+      'lead it. With the fix, the controller reads the znode and takes its own state as success.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/controller/PartitionStateMachine.scala',
+    methods: ['ZkPartitionStateMachine#initializeLeaderAndIsrForPartitions'],
+  },
+  {
+    id: 'KAFKA-14845',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'A broker runs without being registered until it is restarted.',
+    mechanism:
+      "The response to a broker's registration is lost, and that session expires too. If its znode is still there " +
+      'when the next session registers, the broker does not recognize the owner as its own, gets NODEEXISTS and does ' +
+      'not try again. With the fix, it tries until the znode is gone.',
+    link: 'https://issues.apache.org/jira/browse/KAFKA-14845',
+    methods: ['KafkaZkClient#registerBroker', 'KafkaController#processRegisterBrokerAndReelect'],
+  },
+  {
+    id: 'unconditional-znode-write',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'An acknowledged change of a configuration, of the partition count or of an assignment is lost.',
+    mechanism:
+      'Brokers change the configuration of an entity, and the assignment of a topic, by reading the whole znode and ' +
+      'writing it back at any version. Of two changes that overlap, both are acknowledged and one is lost: ' +
+      'IncrementalAlterConfigs through two brokers, or CreatePartitions and a reassignment. With the fix, the write ' +
+      'names the version that was read.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/server/ZkAdminManager.scala',
+    methods: [
+      'ZkAdminManager#incrementalAlterConfigs',
+      'KafkaZkClient#setOrCreateEntityConfigs',
+      'AdminZkClient#createPartitionsWithAssignment',
+    ],
+  },
+  {
+    id: 'late-control-request',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'A broker names old leaders, or deletes the log of a topic that was created again.',
+    mechanism:
+      'After a timeout the controller sends a request again on a new connection, and the first copy may be handled ' +
+      'after later requests. A late UpdateMetadata puts old leaders into the metadata cache until the next change. A ' +
+      'late StopReplica for a deleted topic deletes the log of a new topic with that name. With the fix, the broker ' +
+      'compares epochs and topic ids.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/server/metadata/ZkMetadataCache.scala',
+    methods: ['RequestSendThread#doWork', 'ZkMetadataCache#updateMetadata', 'ReplicaManager#stopReplicas'],
+  },
+  {
+    id: 'create-topic-meets-own-write',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: '`CreateTopics` fails with `TOPIC_ALREADY_EXISTS` for the topic that it has just created.',
+    mechanism:
+      'A broker loses its connection to ZooKeeper after the znode of a topic was created. The repeated write fails ' +
+      'with NODEEXISTS, and the first attempt of the client gets TOPIC_ALREADY_EXISTS although it created the topic. ' +
+      'With the fix, the broker takes a znode with its own topic id as success.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/zk/AdminZkClient.scala',
+    methods: ['AdminZkClient#writeTopicPartitionAssignment', 'KafkaZkClient#createTopicAssignment'],
+  },
+] as const satisfies readonly KnownIssue[]
