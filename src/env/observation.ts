@@ -20,6 +20,7 @@ import type { ControlRequestObservation } from './observations/control-requests.
 import type { EnsembleObservation } from './observations/ensemble.ts'
 import type { ZkControllerObservation } from './observations/zk-controller.ts'
 import type { ZkSessionObservation } from './observations/zk-session.ts'
+import type { ZnodeObservation } from './observations/znodes.ts'
 
 export type { BatchSummary, RemovedRecord } from './log-contents.ts'
 export type { RaftRole } from './observations/quorum.ts'
@@ -29,6 +30,7 @@ export type Observation =
   | ControllerObservation
   | EnsembleObservation
   | ZkSessionObservation
+  | ZnodeObservation
   | ZkControllerObservation
   | ControlRequestObservation
   | CoordinatorObservation

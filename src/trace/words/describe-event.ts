@@ -28,6 +28,7 @@ import { TRANSACTION_WORDS } from './transactions.ts'
 import { USER_CALL_WORDS } from './user-calls.ts'
 import { ZK_CONTROLLER_WORDS } from './zk-controller.ts'
 import { ZK_SESSION_WORDS } from './zk-sessions.ts'
+import { ZNODE_WORDS } from './znodes.ts'
 
 const WORDS: WordsFor<Observation> = {
   ...LOG_WORDS,
@@ -37,6 +38,7 @@ const WORDS: WordsFor<Observation> = {
   ...QUORUM_WORDS,
   ...ENSEMBLE_WORDS,
   ...ZK_SESSION_WORDS,
+  ...ZNODE_WORDS,
   ...ZK_CONTROLLER_WORDS,
   ...CONTROL_REQUEST_WORDS,
   ...GROUP_WORDS,

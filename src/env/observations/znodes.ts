@@ -1,0 +1,16 @@
+/** Observations of what brokers write to ZooKeeper by themselves: registrations, topics and configs. */
+
+export type ZnodeObservation =
+  /**
+   * The znode of the broker's id belongs to another session: one of an earlier process (the new process exits), the one
+   * in which this process last registered, or one of this process whose registration got no response.
+   */
+  | {
+      readonly kind: 'zk-registration-refused'
+      readonly brokerId: number
+      readonly owner: 'earlier-process' | 'registered-session' | 'unknown-session'
+    }
+  /** A read, modify, write replaced a version of the znode that it had not read. `topic`: if the znode is about one. */
+  | { readonly kind: 'zk-update-overwritten'; readonly path: string; readonly topic?: string }
+  /** The creation of a topic is refused because its own first attempt, whose response was lost, has created it. */
+  | { readonly kind: 'zk-create-topic-met-own-write'; readonly topic: string }
