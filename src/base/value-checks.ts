@@ -84,8 +84,9 @@ export const isListOf = <T>(expected: Check<T>): Check<readonly T[]> =>
 
 /** Accepts an object if the named fields pass their checks; further fields are left alone. */
 export const isShaped = (shape: Readonly<Record<string, Check<unknown>>>): Check<Fields> => {
+  const fields = Object.entries(shape)
   const wrongField = (value: Fields): [string, Check<unknown>] | undefined =>
-    Object.entries(shape).find(([field, expected]) => !expected(value[field]))
+    fields.find(([field, expected]) => !expected(value[field]))
   return check(
     isFields.accepted,
     value => isFields(value) && wrongField(value) === undefined,

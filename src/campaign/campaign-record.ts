@@ -24,6 +24,7 @@ import { CampaignState } from './campaign-state.ts'
 import { CampaignTally } from './campaign-tally.ts'
 import { progressLine } from './progress-line.ts'
 import type { CampaignName, Ending, FoundFailure, TrialRecord } from './trial-record.ts'
+import { without } from '../base/without.ts'
 import { count } from '../base/words.ts'
 
 export interface TrialListener {
@@ -40,7 +41,7 @@ export type TrialKeeper = Pick<CampaignState, 'add' | 'close'>
 
 export interface CampaignOutput {
   line(text: string): void
-  progress(text: string): void
+  progress(line: () => string): void
   warn(sentence: string): void
   error(error: unknown, verbose: boolean): void
   /** Reports the error of `write` instead of throwing it. @returns false after an error */
@@ -92,23 +93,13 @@ export class CampaignRecord {
   }
 
   add(summary: TrialSummary): void {
-    const {
-      seed,
-      workload,
-      nondeterminism,
-      failure,
-      clusterBug,
-      isRepeated = false,
-      reported,
-      isHopeless,
-      ...trial
-    } = summary
+    const { seed, workload, nondeterminism, failure, clusterBug, isRepeated = false, reported, isHopeless } = summary
     if (isHopeless === true)
       this.hopeless ??= `stopped: ${workload} gets no record even without faults, so further trials would show nothing`
     this.shrinking.delete(summary.index)
     if (summary.verdict === 'unknown') this.printUnknown(summary)
     if (nondeterminism !== undefined) this.output.line(describeDifference(workload, seed, nondeterminism))
-    const record = { ...trial, seed, workload, ...(nondeterminism === undefined ? {} : { nondeterminism }) }
+    const record = without(summary, ['failure', 'clusterBug', 'isRepeated', 'reported', 'isHopeless'])
     if (failure !== undefined)
       this.pendingReports.push(this.keepFailing(record, 'failure', failure, isRepeated, reported))
     else if (clusterBug === undefined) this.keep(record)
@@ -178,7 +169,8 @@ export class CampaignRecord {
   }
 
   /** Counts a trial and passes it to the reporters; also used for the stored trials of a resumed campaign. */
-  private pass({ reached: _onlyForSearch, ...trial }: TrialRecord): void {
+  private pass(record: TrialRecord): void {
+    const trial = without(record, ['reached'])
     this.tally.add(trial)
     for (const reporter of this.reporters) reporter.onResult?.(trial, this.campaign)
   }
@@ -241,17 +233,18 @@ export class CampaignRecord {
 
   private printProgress(): void {
     const { stored, timeMs, shrinkBudget } = this.request
-    const text = progressLine({
-      totals: this.tally.totals,
-      earlier: this.earlier,
-      workers: this.workers,
-      planned: plannedTrials(this.request) ?? Number.POSITIVE_INFINITY,
-      elapsedMs: Date.now() - this.startedAt,
-      timeMs: Math.max(0, timeMs - (stored?.elapsedMs ?? 0)),
-      shrinking: [...this.shrinking.values()],
-      shrinkBudget,
-    })
-    this.output.progress(text)
+    this.output.progress(() =>
+      progressLine({
+        totals: this.tally.counts,
+        earlier: this.earlier,
+        workers: this.workers,
+        planned: plannedTrials(this.request) ?? Number.POSITIVE_INFINITY,
+        elapsedMs: Date.now() - this.startedAt,
+        timeMs: Math.max(0, timeMs - (stored?.elapsedMs ?? 0)),
+        shrinking: [...this.shrinking.values()],
+        shrinkBudget,
+      }),
+    )
   }
 }
 

@@ -1,8 +1,8 @@
 /** Adds up the trials of one or more campaigns: totals, failures that are equal counted together, and the exit code. */
-import { addToTotals, type CampaignTotals, emptyTotals, provesNothing } from './campaign.ts'
+import { addToTotals, addWithoutMarks, type CampaignTotals, emptyTotals, provesNothing } from './campaign.ts'
 import { ExitCode, strongest } from '../base/exit-code.ts'
 import type { CampaignOutcome, DistinctFailure, KnownIssueFinding, UnknownTrial } from './campaign-outcome.ts'
-import { addTotals, emptySums, type Sums } from './folded-trials.ts'
+import { addMarks, addTotals, addTotalsWithoutMarks, emptySums, type Sums } from './folded-trials.ts'
 import type { FoundFailure, TrialRecord } from './trial-record.ts'
 import { count } from '../base/words.ts'
 
@@ -12,7 +12,8 @@ type Tallied = Pick<
 >
 
 export class CampaignTally {
-  readonly totals = emptyTotals()
+  /** The totals without marks, which are added only by workload. */
+  readonly counts = emptyTotals()
   private readonly workloads = new Map<string, CampaignTotals>()
   /** The first error in the user's own workload. */
   mistake: TrialRecord['mistake']
@@ -37,7 +38,7 @@ export class CampaignTally {
 
   add(trial: TrialRecord): void {
     const { seed, workload, verdict, failure, reason = 'unknown', crash } = trial
-    addToTotals(this.totals, trial)
+    addWithoutMarks(this.counts, trial)
     addToTotals(this.totalsOf(workload), trial)
     const found = failure ?? trial.clusterBug
     if (found !== undefined) this.indices.set(found, trial.index)
@@ -59,8 +60,16 @@ export class CampaignTally {
   /** Call at most once. */
   addFolded(sums: Sums): void {
     this.folded = sums
-    for (const [workload, totals] of Object.entries(sums.totals))
-      for (const into of [this.totals, this.totalsOf(workload)]) addTotals(into, totals)
+    for (const [workload, totals] of Object.entries(sums.totals)) {
+      addTotalsWithoutMarks(this.counts, totals)
+      addTotals(this.totalsOf(workload), totals)
+    }
+  }
+
+  get totals(): CampaignTotals {
+    const totals = { ...this.counts, marks: {} }
+    for (const ofWorkload of this.workloads.values()) addMarks(totals, ofWorkload)
+    return totals
   }
 
   /** Puts the failures into the order of their trials, in which one thread finds them. */
@@ -89,7 +98,7 @@ export class CampaignTally {
 
   /** Problems other than failures and unknown verdicts, a sentence each. */
   get problems(): string[] {
-    const { trials, nondeterminism } = this.totals
+    const { trials, nondeterminism } = this.counts
     return [
       ...(trials === 0 && !this.mayBeEmpty ? ['no trial ran'] : []),
       ...this.idleServices.map(name => `no record had a side effect in any trial of ${name}, so nothing was checked`),
@@ -107,7 +116,7 @@ export class CampaignTally {
    * not reached, or merged reports lack trials.
    */
   exitCode(isIncomplete: boolean): ExitCode {
-    const { trials, invalid, unknown, nondeterminism } = this.totals
+    const { trials, invalid, unknown, nondeterminism } = this.counts
     if (this.mistake !== undefined && this.harnessError === ExitCode.Valid && invalid === 0) return ExitCode.Usage
     // A failure that did not occur again in a second run counts as nondeterminism, not as a violation.
     const unsteady = this.found.filter(({ error }) => error === ExitCode.Determinism).length

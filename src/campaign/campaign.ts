@@ -152,6 +152,8 @@ export interface CampaignOptions extends WorkerOptions {
   /** Called before each execution of a smaller plan, with the number of executions including this one. */
   readonly onShrinking?: (job: CampaignJob, executions: number) => void
   readonly onResult: (summary: TrialSummary, totals: CampaignTotals) => void
+  /** False: the totals get no marks, because the caller adds them up itself. */
+  readonly sumsMarks?: boolean
   /** Stops handing out seeds when aborted. */
   readonly signal?: AbortSignal
 }
@@ -207,18 +209,25 @@ export function emptyTotals(): CampaignTotals {
   }
 }
 
-export function addToTotals(totals: CampaignTotals, summary: Omit<TrialSummary, 'failure' | 'clusterBug'>): void {
+type CountedTrial = Omit<TrialSummary, 'failure' | 'clusterBug'>
+
+export function addToTotals(totals: CampaignTotals, summary: CountedTrial): void {
+  addWithoutMarks(totals, summary)
+  addCounts(totals.marks, summary.marks)
+  const atWork = summary.verdict === 'valid' ? faultsAtWorkIn(summary.marks) : undefined
+  if (atWork !== undefined) addCounts((totals.faultsAtWork ??= {}), atWork)
+}
+
+/** A trial has over a hundred marks, and adding them is the largest cost of a result for the starter of a fleet. */
+export function addWithoutMarks(totals: CampaignTotals, summary: CountedTrial): void {
   totals.trials++
   totals[summary.verdict === 'valid' && summary.known.length > 0 ? 'known' : summary.verdict]++
   totals.virtualUs += summary.virtualUs
   totals.events += summary.events
   if (summary.crash !== undefined) totals.crashes++
   if (summary.nondeterminism !== undefined) totals.nondeterminism++
-  addCounts(totals.marks, summary.marks)
   addCounts(totals.anomalies, summary.anomalies)
   if (summary.allowedOfUsers !== undefined) addCounts((totals.allowedOfUsers ??= {}), summary.allowedOfUsers)
-  const atWork = summary.verdict === 'valid' ? faultsAtWorkIn(summary.marks) : {}
-  if (Object.keys(atWork).length > 0) addCounts((totals.faultsAtWork ??= {}), atWork)
   if (summary.sideEffects !== undefined) totals.sideEffects = addPlaceCounts(totals.sideEffects, summary.sideEffects)
   if (summary.notes !== undefined) totals.notes = addNotes(totals.notes, summary.notes, summary.seed)
 }
@@ -238,6 +247,7 @@ export function defaultJobs(): number {
 export async function runCampaign(options: CampaignOptions): Promise<CampaignTotals> {
   const totals = emptyTotals()
   const seeds = new SeedQueue(options, totals)
+  const add = options.sumsMarks === false ? addWithoutMarks : addToTotals
   const host: CampaignHost = {
     nextJob: () => seeds.next(),
     isWanted: job => seeds.isWanted(job),
@@ -245,7 +255,7 @@ export async function runCampaign(options: CampaignOptions): Promise<CampaignTot
     onFailure: async summary => seeds.isNewFailure(summary),
     onShrinking: (job, executions) => options.onShrinking?.(job, executions),
     onResult: summary => {
-      addToTotals(totals, summary)
+      add(totals, summary)
       seeds.end(summary)
       options.onResult(summary, totals)
     },

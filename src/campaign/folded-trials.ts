@@ -1,5 +1,6 @@
 /** Trials of a long campaign of which only the sums are kept, so that its state does not grow with its length. */
 import { addCounts, type MarkCounts } from '../trial/coverage/coverage.ts'
+import { mergeNotes } from '../trial/users/notes.ts'
 import { addPlaceCounts } from '../trial/users/place-counts.ts'
 import { addToTotals, type CampaignTotals, emptyTotals } from './campaign.ts'
 import type { Recipe } from './search/knowledge.ts'
@@ -52,9 +53,19 @@ const NUMBERS = [
 ] as const
 
 export function addTotals(into: CampaignTotals, more: CampaignTotals): void {
-  for (const name of NUMBERS) into[name] += more[name]
+  addTotalsWithoutMarks(into, more)
+  addMarks(into, more)
+}
+
+export function addMarks(into: CampaignTotals, more: CampaignTotals): void {
   addCounts(into.marks, more.marks)
+  if (more.faultsAtWork !== undefined) addCounts((into.faultsAtWork ??= {}), more.faultsAtWork)
+}
+
+export function addTotalsWithoutMarks(into: CampaignTotals, more: CampaignTotals): void {
+  for (const name of NUMBERS) into[name] += more[name]
   addCounts(into.anomalies, more.anomalies)
   if (more.allowedOfUsers !== undefined) addCounts((into.allowedOfUsers ??= {}), more.allowedOfUsers)
   if (more.sideEffects !== undefined) into.sideEffects = addPlaceCounts(into.sideEffects, more.sideEffects)
+  if (more.notes !== undefined) into.notes = mergeNotes([...(into.notes ?? []), ...more.notes])
 }

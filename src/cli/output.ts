@@ -115,17 +115,18 @@ export class Output {
    * Prints a progress line: on a terminal it replaces the previous line, elsewhere a new line appears every 10 seconds.
    * `force`: prints it in any case.
    */
-  progress(text: string, force = false): void {
+  progress(line: string | (() => string), force = false): void {
     if (!this.showsProgress) return
+    const text = (): string => (typeof line === 'string' ? line : line())
     const now = Date.now()
     if (this.replacesProgress) {
       if (!force && now - this.lastLine < 100) return
       this.lastLine = now
-      process.stderr.write(`\r\u001b[2K${text.slice(0, (process.stderr.columns || 80) - 1)}`)
+      process.stderr.write(`\r\u001b[2K${text().slice(0, (process.stderr.columns || 80) - 1)}`)
       this.progressShown = true
     } else if (force || now - this.lastLine >= 10_000) {
       this.lastLine = now
-      process.stderr.write(`${text}\n`)
+      process.stderr.write(`${text()}\n`)
     }
   }
 

@@ -4,6 +4,7 @@
  * of equal failures is shrunk, and at which trial it stops.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { without } from '../../base/without.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
 import type { CampaignHost, Executor } from '../executors/executor.ts'
 import { lostTrial } from '../executors/thread-executor.ts'
@@ -189,7 +190,9 @@ class FleetRun implements JobListener {
     if (summaries === undefined) return
     this.line.shift()
     this.ahead -= summaries.length
-    for (const { isRepeated: _notAsked, ...summary } of summaries) {
+    for (const sent of summaries) {
+      // Only the campaign knows whether a failure equals an earlier one.
+      const summary = without(sent, ['isRepeated'])
       if (this.host.isWanted?.(summary) === false) return this.dropLine()
       if ((summary.failure ?? summary.clusterBug) === undefined) this.host.onResult(summary)
       else if (!(await this.host.onFailure(summary))) this.host.onResult({ ...summary, isRepeated: true })

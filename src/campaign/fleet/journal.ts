@@ -4,6 +4,7 @@
  * list. The starter has all fields in memory, so it can write them again when Redis has lost some.
  */
 import { check, isCount, isFields, isListOf, isShaped, isText } from '../../base/value-checks.ts'
+import { without } from '../../base/without.ts'
 import { shapeOf } from '../../trial/same-failure.ts'
 import { addSums, emptySums, type FoldedTrials, foldTrial, type Sums } from '../folded-trials.ts'
 import { BLOCK_TRIALS, placeInShard, type Search, type Shard } from '../search/blocks.ts'
@@ -95,8 +96,7 @@ export class Journal {
     const segment = this.segmentAt(trial.index)
     segment.count++
     segment.fresh.push(trial)
-    const { reached: _onlyForSearch, ...example } = trial
-    if (this.isExample(trial)) segment.examples.push(example)
+    if (this.isExample(trial)) segment.examples.push(without(trial, ['reached']))
     else foldTrial(segment.sums, trial)
   }
 
@@ -147,6 +147,8 @@ export class Journal {
   /** Counts the trial if it is one. */
   private isExample(trial: TrialRecord): boolean {
     const found = trial.failure ?? trial.clusterBug
+    const isPlain = (found ?? trial.nondeterminism) === undefined && trial.known.length === 0
+    if (isPlain && trial.verdict === 'valid') return false
     const kinds = [
       ...(found === undefined ? [] : [`failure ${found.reason}`]),
       ...(trial.verdict === 'unknown' ? [`unknown ${shapeOf(trial.reason ?? '')}`] : []),

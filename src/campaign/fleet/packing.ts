@@ -3,6 +3,8 @@ import { gunzipSync, gzipSync } from 'node:zlib'
 import { type Check, findWrongValue } from '../../base/value-checks.ts'
 
 const MAX_BYTES = 256 << 20
+/** Enough for most batches, so that their output is not made in pieces and joined. */
+const CHUNK_BYTES = 256 << 10
 
 /** Several of these, joined, unpack to all their values. */
 export const pack = (values: readonly unknown[]): Buffer =>
@@ -10,7 +12,8 @@ export const pack = (values: readonly unknown[]): Buffer =>
 
 /** @throws Error with the first problem */
 export function unpack<T>(bytes: Buffer, expected: Check<unknown>): T[] {
-  const lines = gunzipSync(bytes, { maxOutputLength: MAX_BYTES }).toString().split('\n').slice(0, -1)
+  const text = gunzipSync(bytes, { maxOutputLength: MAX_BYTES, chunkSize: CHUNK_BYTES }).toString()
+  const lines = text.split('\n').slice(0, -1)
   return lines.map(line => checked<T>(parsed(line), expected))
 }
 

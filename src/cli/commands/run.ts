@@ -225,6 +225,7 @@ async function runTrials(
       record.shrinks(job, executions)
     },
     onResult: summary => record.add(summary),
+    sumsMarks: false,
     // A campaign that accepts unknown trials would pass after them, with nothing checked.
     ...(request.unknown === 'fail' ? { onHopeless: (sentence: string) => record.givesUp(sentence) } : {}),
   })

@@ -7,7 +7,7 @@ import type { Output } from '../output.ts'
 const PARTS = 4
 const BAR_COLUMNS = 20
 
-type Screen = Pick<Output, 'progress' | 'replacesProgress'>
+type Screen = Pick<Output, 'replacesProgress'> & { progress(text: string, force?: boolean): void }
 
 export class RowProgress {
   private readonly rows: number

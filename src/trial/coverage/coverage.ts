@@ -208,8 +208,8 @@ function isMinutesOff(wallClockMs: number, time: number): boolean {
 }
 
 export function addCounts(into: MarkCounts, from: MarkCounts): void {
-  // The starter of a fleet adds thousands of these a second, so no pairs are made.
-  for (const mark of Object.keys(from)) into[mark] = (into[mark] ?? 0) + from[mark]!
+  // The starter of a fleet adds thousands of these a second, and `in` is the fastest loop.
+  for (const mark in from) into[mark] = (into[mark] ?? 0) + from[mark]!
 }
 
 /** One sentence for every mark below its required count. */

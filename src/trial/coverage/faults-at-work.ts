@@ -16,13 +16,12 @@ import type { MarkCounts } from './coverage.ts'
 
 const PREFIX = 'at-work '
 
-/** The counts among these marks, without their prefix. */
-export const faultsAtWorkIn = (marks: MarkCounts): MarkCounts =>
-  Object.fromEntries(
-    Object.keys(marks)
-      .filter(mark => mark.startsWith(PREFIX))
-      .map(mark => [mark.slice(PREFIX.length), marks[mark]!]),
-  )
+/** The counts among these marks, without their prefix; undefined if there are none. */
+export function faultsAtWorkIn(marks: MarkCounts): MarkCounts | undefined {
+  let counts: MarkCounts | undefined
+  for (const mark in marks) if (mark.startsWith(PREFIX)) (counts ??= {})[mark.slice(PREFIX.length)] = marks[mark]!
+  return counts
+}
 
 /** Broken values are no faults of the nemesis. A service that passes has read all that Kafka has acknowledged. */
 export function brokenValueMarks({ operations }: Plan, history: () => History): MarkCounts {

@@ -17,7 +17,11 @@ export const notesOf = (results: readonly CheckResult[]): readonly Note[] => res
 /** The sum does not depend on the order in which trials end. */
 export function addNotes(sum: readonly CampaignNote[] = [], notes: readonly Note[], seed: string): CampaignNote[] {
   const added = notes.map(note => (note.isOfBaseline ? { ...note, trials: 0 } : { ...note, trials: 1, seed }))
-  const all: readonly CampaignNote[] = [...sum, ...added]
+  return mergeNotes([...sum, ...added])
+}
+
+/** The worst note of each kind, with the trials of all. */
+export function mergeNotes(all: readonly CampaignNote[]): CampaignNote[] {
   return [...new Set(all.map(({ kind }) => kind))].sort().map(kind => {
     const same = all.filter(note => note.kind === kind)
     const [worst] = same.sort(

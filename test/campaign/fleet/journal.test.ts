@@ -14,7 +14,8 @@ function recordOf(place: number): TrialRecord {
     index: indexInCampaign(place, 'random', SHARD),
     seed: `s${place}`,
     workload: 'w',
-    marks: { m: place },
+    marks: { m: place, 'at-work kill': 1 },
+    notes: [{ kind: 'wait', amount: 6_000 - Math.abs(place - 1_001), text: 'waits' }],
   }
   const outcome = fails ? { verdict: 'invalid', failure: { isRepeated: place > 0 } } : { verdict: 'valid' }
   return readRecord({ ...trial, ...outcome }, 'test').trial
@@ -38,6 +39,7 @@ it('has no more records after twice the trials, also across a resume, and loses 
   resumed.addFolded(folded)
   for (const trial of trials) resumed.add(trial)
   expect(resumed.totals).toEqual(whole.totals)
+  expect(resumed.totals).toMatchObject({ faultsAtWork: { kill: 4_800 }, notes: [{ seed: 's1001', trials: 6_000 }] })
   expect(resumed.result.failures.map(({ seed }) => seed)).toEqual(['s0'])
   expect(trialsWith(resumed.result.failures)).toBe(1_200)
 })

@@ -39,7 +39,7 @@ it.each<[string, string, Observation[], string[]]>([
   ['no broker that is back by then', 'broker-1', [fault('crash'), fault('crash', 'stop'), GOT], []],
   ['no kill of a producer of the trial', 'client-1', [GOT, fault('crash')], []],
 ])('counts %s', (_, hit, events, tried) => {
-  const counts = Object.entries(faultsAtWorkIn(marksOf(hit, events)))
+  const counts = Object.entries(faultsAtWorkIn(marksOf(hit, events)) ?? {})
   expect(counts.filter(([, times]) => times > 0)).toEqual(tried.map(what => [what, 1]))
 })
 
