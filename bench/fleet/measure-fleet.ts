@@ -1,15 +1,15 @@
 /** What a fleet costs beside its trials, and how many results one Redis and one starter take. Needs Linux. */
 import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { PACKAGE } from '../../src/base/package-folder.ts'
 import { LocalFleet, MAIN, until } from './local-fleet.ts'
 
 const PERSISTENT = ['--appendonly', 'yes', '--appendfsync', 'everysec']
 const PRINTS_USAGE =
   "data:text/javascript,import { isMainThread } from 'node:worker_threads';" +
   "if (isMainThread) process.on('exit', () => console.log('usage', JSON.stringify(process.resourceUsage())))"
-/** The cost of a default trial, by `npm run bench -- trials`. */
-const TRIAL_MS = 200
-/** Two of these stand for 2 000 cores. */
-const INSTANT = { threads: 1_000, samples: 12, wallMs: TRIAL_MS }
+/** Two of these stand for 2 000 cores. The time that they report for a trial decides the size of batches. */
+const INSTANT = { threads: 1_000, samples: 12, wallMs: 200 }
 
 const round = (value: number): number => Number(value.toFixed(2))
 
@@ -69,6 +69,13 @@ export function measureOverhead(trials: number): Promise<unknown> {
   })
 }
 
+/** Processor seconds of a default trial in a process that has warmed up (`npm run bench -- trials`). */
+async function trialSeconds(fleet: LocalFleet): Promise<number> {
+  const run = fleet.start('trials', process.execPath, [join(PACKAGE, 'dist/bench/main.js'), 'trials'])
+  await run.ended
+  return 1 / (JSON.parse(run.output) as { trialsPerProcessorSecond: number }).trialsPerProcessorSecond
+}
+
 /** Campaigns of these sizes on workers whose trials return at once. */
 export function measureThroughput(sizes: readonly number[]): Promise<unknown> {
   return LocalFleet.with(PERSISTENT, async fleet => {
@@ -78,6 +85,8 @@ export function measureThroughput(sizes: readonly number[]): Promise<unknown> {
       const before = secondsOf(fleet.server.child.pid!)
       let [peakBytes, isOver] = [0, false]
       const run = measuredRun(fleet, 'starter', ['--seeds', `${trials}`, '--redis', fleet.url])
+      // Beside the campaign, so that both sides of the ratio are measured on an equally busy machine.
+      const ofTrial = trialSeconds(fleet)
       const watching = fleet.ask(client =>
         until(
           'the end',
@@ -99,7 +108,8 @@ export function measureThroughput(sizes: readonly number[]): Promise<unknown> {
         redis: { processorSeconds: redisSeconds, peakMemoryMB: round(peakBytes / 2 ** 20) },
         resultsPerWallSecond: Math.round(trials / starter.wallSeconds),
         resultsPerProcessorSecond,
-        coresKeptBusy: Math.round((resultsPerProcessorSecond * TRIAL_MS) / 1000),
+        trialSeconds: round(await ofTrial),
+        coresKeptBusy: Math.round(resultsPerProcessorSecond * (await ofTrial)),
       })
       console.error(JSON.stringify(rows.at(-1)))
     }
