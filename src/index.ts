@@ -8,9 +8,11 @@ export type {
   FedTopicDefinition,
   PostgresDefinition,
   ProgramDefinition,
+  RedisDefinition,
   ServiceDefinition,
   ServiceOptions,
   SqliteDefinition,
+  StoreDefinition,
 } from './service/definition.ts'
 export type {
   HttpCall,

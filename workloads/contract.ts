@@ -199,6 +199,8 @@ export interface Workload {
   restartsAfter?(end: EndOfClient): boolean
   /** Host of a client that serves the others: it is never busy, and starts again whenever it has ended by itself. */
   readonly database?: string
+  /** Further hosts like `database`. */
+  readonly stores?: readonly string[]
   /** The clients run `async` code through the edge. */
   readonly isAsync?: boolean
   /** Made by `defineService`: its plans have a typical cluster, unless the options ask for more. */

@@ -113,6 +113,8 @@ export type PlanOperation = { readonly id: number; readonly at: Micros; readonly
         readonly waitsLong?: true
         /** The process starts only when a fault adds an instance on this machine. */
         readonly isSpare?: true
+        /** Only of a store: that of the real server with which the plan was made, such as `Redis 7.0.15`. */
+        readonly version?: string
       }
     /** A transaction with several records. */
     | {

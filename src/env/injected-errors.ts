@@ -18,6 +18,10 @@ export const OPERATIONS = {
   produce: 'Produce request',
   'produce-all': 'Produce request with acks=all',
   'offset-commit': 'offset commit',
+  'store-connect': 'connection',
+  'store-statement': 'statement',
+  'store-write': 'write',
+  'store-commit': 'commit',
 } as const
 export type Operation = keyof typeof OPERATIONS
 
@@ -61,7 +65,23 @@ export const BROKER_ERRORS = {
   NOT_ENOUGH_REPLICAS: kind('NOT_ENOUGH_REPLICAS', 'produce-all'),
 } as const
 
-export const INJECTED_ERRORS = { ...SQL_ERRORS, ...HTTP_ERRORS, ...BROKER_ERRORS }
+/** Of Redis, MongoDB and MySQL. Each store responds with its own code for the condition. */
+export const STORE_ERRORS = {
+  /** BUSY; WriteConflict; a deadlock. */
+  conflict: kind('an error for a conflict with another client', 'store-write'),
+  /** LOADING; ExceededTimeLimit; a lock wait timeout. */
+  unavailable: kind('an error of a server that is not ready', 'store-statement', 'store-write'),
+  /** OOM; OutOfDiskSpace; a full table. */
+  full: kind('an error for lack of space', 'store-write'),
+  /** As after a failover. READONLY; NotWritablePrimary; `--read-only`. */
+  'read-only': kind('an error of a read-only server', 'store-write'),
+  'too-many-clients': kind('an error for too many clients', 'store-connect'),
+  closed: kind('a closed connection before the effect', 'store-statement', 'store-write', 'store-commit'),
+  'response-lost': kind('a closed connection after the effect', 'store-write', 'store-commit'),
+} as const
+export type StoreErrorName = keyof typeof STORE_ERRORS
+
+export const INJECTED_ERRORS = { ...SQL_ERRORS, ...STORE_ERRORS, ...HTTP_ERRORS, ...BROKER_ERRORS }
 export type InjectedErrorName = keyof typeof INJECTED_ERRORS
 
 export interface InjectedError {

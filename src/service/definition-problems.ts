@@ -11,11 +11,18 @@ import {
   isCount,
   type Refuse,
 } from '../../workloads/user/scripts/definition-problems.ts'
-import { EXTENSIONS, type PostgresDefinition, type ProgramDefinition, type ServiceDefinition } from './definition.ts'
+import {
+  EXTENSIONS,
+  type PostgresDefinition,
+  type ProgramDefinition,
+  type RedisDefinition,
+  type ServiceDefinition,
+} from './definition.ts'
 import { checkFeedOptions, OPTION_FIELDS } from './feeds/option-problems.ts'
 import { checkRecords, checkSurroundings } from './feeds/problems.ts'
 import { TopicSchemas } from './registry/topic-schemas.ts'
 import { checkRequests, REQUESTS_EXAMPLE } from './requests/problems.ts'
+import { STORE_NAMES, STORES, storesOf } from './stores.ts'
 import { checkFields } from './unknown-fields.ts'
 
 const PROGRAM_FIELDS = [
@@ -39,6 +46,7 @@ const FIELDS = [
   'writes',
   'records',
   'postgres',
+  ...STORE_NAMES,
   'sqlite',
   'seed',
   'registry',
@@ -52,6 +60,7 @@ const FIELDS = [
 ]
 const TOPIC_FIELDS = ['name', 'partitions', 'configs', 'schema', 'keySchema']
 const FEED_FIELDS = [...TOPIC_FIELDS, 'value', 'key', 'headers', 'seed', 'checked', 'times']
+const PROTOCOLS = ['kafka', 'postgres', ...STORE_NAMES, 'http']
 const RESTARTS = ['always', 'on-failure', 'never']
 const MAX_INSTANCES = 100
 /** A process that ignores SIGTERM must be gone well within the time that a trial gives its services to finish. */
@@ -108,6 +117,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   checkStandIns(standIns, folder, refuse)
   if (definition.postgres !== undefined && definition.postgres !== true) checkPostgres(definition.postgres, refuse)
   checkSqlite(definition, refuse)
+  checkStores(definition, refuse)
   if (check !== undefined && typeof check !== 'function')
     refuse(`has a check that is ${shown(check)}`, '`check` is a function that yields findings')
   const guarantees = GUARANTEES.map(({ id }) => id as string)
@@ -128,6 +138,32 @@ function checkSqlite({ sqlite }: ServiceDefinition, refuse: Refuse): void {
     refuse('has `sqlite` without a file', "give `true`, or { file: './data/app.db', migrations: './migrations' }")
   checkFields(sqlite, ['file', 'migrations'], ' in `sqlite`', refuse)
   checkMigrations(sqlite.migrations, refuse)
+}
+
+function checkStores(definition: ServiceDefinition, refuse: Refuse): void {
+  const stores = storesOf(definition)
+  const programs = { ...definition.services, [definition.name]: definition }
+  for (const store of STORE_NAMES) {
+    const isNamed = ({ env = {}, ports = {} }: ProgramDefinition): boolean =>
+      Object.values(env).includes(`{${store}}`) || Object.values(ports).includes(store)
+    if (!stores.includes(store) && Object.values(programs).some(isNamed))
+      refuse(`names ${store} in \`env\` or \`ports\`, but has no ${STORES[store].title}`, `add \`${store}: true\``)
+  }
+  for (const store of stores) {
+    if (store in programs) refuse(`has both \`${store}\` and a program of that name`, 'give the program another name')
+    const given = definition[store]!
+    if (given === true) continue
+    const own = store === 'redis' ? ['results', 'appendfsync'] : []
+    checkFields(given, ['server', 'migrations', ...own], ` in \`${store}\``, refuse)
+    const { server = store, migrations, results = [], appendfsync = 'always' }: RedisDefinition = given
+    if (typeof server !== 'string' || server === '' || server.includes('://'))
+      refuse(`has a \`server\` in \`${store}\` that is no program`, 'a trial starts its own server: name its file')
+    checkMigrations(migrations, refuse)
+    if (!Array.isArray(results) || !results.every(pattern => typeof pattern === 'string'))
+      refuse(`has results: ${shown(results)}`, "a list of patterns for keys, such as ['invoice:*']")
+    if (appendfsync !== 'always' && appendfsync !== 'everysec')
+      refuse(`has appendfsync: ${shown(appendfsync)}`, 'one of: always, everysec')
+  }
 }
 
 function checkOther(
@@ -168,9 +204,9 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
     )
   const { ports = {} } = program
   const isPort = ([port, protocol]: readonly [string, unknown]): boolean =>
-    isCount(Number(port), 1, 65_535) && ['kafka', 'postgres', 'http'].includes(protocol as string)
+    isCount(Number(port), 1, 65_535) && PROTOCOLS.includes(protocol as string)
   if (typeof ports !== 'object' || ports === null || !Object.entries(ports).every(isPort))
-    refuse(`has ports: ${shown(ports)}${place}`, "'kafka', 'postgres' or 'http' for each port: { 9097: 'kafka' }")
+    refuse(`has ports: ${shown(ports)}${place}`, `one of ${PROTOCOLS.join(', ')} for each port: { 9097: 'kafka' }`)
   if (!isCount(instances, 1, MAX_INSTANCES))
     refuse(`has instances: ${shown(instances)}${place}`, `a whole number from 1 to ${MAX_INSTANCES}`)
   if (!RESTARTS.includes(restart)) refuse(`has restart: ${shown(restart)}${place}`, `one of: ${RESTARTS.join(', ')}`)

@@ -13,7 +13,7 @@ import type { FeedOptions } from './feeds/options.ts'
 
 export type { FedTopicDefinition }
 
-export type PortProtocol = 'kafka' | 'postgres' | 'http'
+export type PortProtocol = 'kafka' | 'postgres' | 'redis' | 'mongodb' | 'mysql' | 'http'
 
 /** A program for Node, as a user would start it. */
 export interface ProgramDefinition {
@@ -36,13 +36,14 @@ export interface ProgramDefinition {
   readonly cwd?: string
   /**
    * Environment variables. `{kafka}` stands for the addresses of the brokers, `{postgres}` for the URL of the
-   * database, and `{registry}` for that of the schema registry.
-   * @default KAFKA_BROKERS, DATABASE_URL and SCHEMA_REGISTRY_URL with these
+   * database, `{redis}`, `{mongodb}` and `{mysql}` for those of the stores, and `{registry}` for that of the schema
+   * registry.
+   * @default KAFKA_BROKERS, DATABASE_URL, REDIS_URL, MONGODB_URI, MYSQL_URL and SCHEMA_REGISTRY_URL with these
    */
   readonly env?: Readonly<Record<string, string>>
   /**
-   * What the program finds at a port of any host, such as `{ 9097: 'kafka' }`: the brokers, the database, or a host
-   * outside. The usual ports of Kafka and PostgreSQL need no entry, and `http` is only needed for `localhost`.
+   * What the program finds at a port of any host, such as `{ 9097: 'kafka' }`: the brokers, a database, or a host
+   * outside. The usual ports of Kafka and the databases need no entry, and `http` is only needed for `localhost`.
    * @default {}
    */
   readonly ports?: Readonly<Record<number, PortProtocol>>
@@ -103,6 +104,33 @@ export interface PostgresDefinition {
   readonly extensions?: readonly string[]
 }
 
+/** A store whose real server the trial starts for itself, in a temporary folder. */
+export interface StoreDefinition {
+  /**
+   * The server's program: a name on the PATH, or a path relative to the file of the definition.
+   * @default its usual names on the PATH
+   */
+  readonly server?: string
+  /** As those of `postgres`. Text is in the language of the store. */
+  readonly migrations?: PostgresDefinition['migrations']
+}
+
+/** The Redis or Valkey of a service. */
+export interface RedisDefinition extends StoreDefinition {
+  /**
+   * Patterns, as for KEYS, of the keys that are results of the service. Only they count as side effects: a claim or a
+   * lock must not hide that a record was lost.
+   * @default []
+   * @example ['invoice:*']
+   */
+  readonly results?: readonly string[]
+  /**
+   * As your server has it. With `everysec` a Redis whose machine crashes loses up to its last second.
+   * @default 'always'
+   */
+  readonly appendfsync?: 'always' | 'everysec'
+}
+
 /** The SQLite database of a service. */
 export interface SqliteDefinition {
   /** The database that the service opens, relative to the file of the definition. */
@@ -145,6 +173,12 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
   readonly records?: readonly [number, number]
   /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`. */
   readonly postgres?: PostgresDefinition | true
+  /** Redis at host `redis`; needs the program `redis-server` or `valkey-server`. */
+  readonly redis?: RedisDefinition | true
+  /** MongoDB at host `mongodb`; needs the program `mongod`. */
+  readonly mongodb?: StoreDefinition | true
+  /** MySQL at host `mysql`; needs the program `mariadbd` or `mysqld`. */
+  readonly mysql?: StoreDefinition | true
   /** The service uses SQLite: faults also aim at its transactions. */
   readonly sqlite?: SqliteDefinition | true
   /**

@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { clientHost } from '../../workloads/draft-parts.ts'
 import type { PortProtocol, ProgramDefinition, ServiceDefinition } from './definition.ts'
 import { REGISTRY_URL } from './registry/addresses.ts'
+import { isStoreName, STORES } from './stores.ts'
 
 /** Host, user and name of the database that stands for `{postgres}`. */
 export const POSTGRES_URL = 'postgres://postgres:postgres@postgres:5432/postgres'
@@ -65,19 +66,22 @@ export interface StartOptions {
 
 /**
  * @param folder of the file with the definition
- * @param hasDatabase whether the trial has a PostgreSQL database
+ * @param databases hosts of those that the trial has; true: PostgreSQL
  */
 export function startOptions(
   { entry, args = [], preload = [], env = {}, cwd = '.' }: ProgramDefinition,
   folder: string,
   brokers: readonly string[],
-  hasDatabase: boolean,
+  databases: boolean | readonly string[],
   hasRegistry = false,
 ): StartOptions {
   const kafka = brokers.map(host => `${host}:9092`).join(',')
+  const hosts = databases === true ? ['postgres'] : databases || []
+  const stores = hosts.filter(isStoreName)
   const given = {
     KAFKA_BROKERS: '{kafka}',
-    ...(hasDatabase ? { DATABASE_URL: '{postgres}' } : {}),
+    ...Object.fromEntries(stores.map(store => [STORES[store].variable, `{${store}}`])),
+    ...(hosts.includes('postgres') ? { DATABASE_URL: '{postgres}' } : {}),
     ...(hasRegistry ? { SCHEMA_REGISTRY_URL: '{registry}' } : {}),
     ...env,
   }
@@ -92,6 +96,7 @@ export function startOptions(
         value
           .replaceAll('{kafka}', kafka)
           .replaceAll('{postgres}', POSTGRES_URL)
+          .replace(/\{(\w+)\}/g, (all, name: string) => (isStoreName(name) ? STORES[name].url : all))
           .replaceAll('{registry}', REGISTRY_URL),
       ]),
     ),
@@ -115,6 +120,10 @@ export class HostNames {
   /** What `ports` says to the program on the machine `node`. */
   protocolAt(node: string, port: number): PortProtocol | undefined {
     return programOn(this.programs, node)?.definition.ports?.[port]
+  }
+
+  has(name: string): boolean {
+    return this.programs.some(program => program.name === name)
   }
 
   /** @returns undefined for a name of no program */

@@ -2,6 +2,7 @@
 import { BROKER_PORT } from '../config/cluster.ts'
 import type { HostNames } from './programs.ts'
 import type { Address } from './runtime.ts'
+import { storeAt, type StoreName, STORES } from './stores.ts'
 
 const LOCAL: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1', '0.0.0.0'])
 const HOSTS = /^(?:broker|controller|client)-\d+$|^postgres$/
@@ -31,6 +32,13 @@ export const OTHER_PROTOCOLS = new Map([
   [27017, 'MongoDB'],
 ])
 
+interface Places {
+  readonly node: string
+  readonly programs: HostNames
+  readonly brokers: readonly string[]
+  readonly stores?: readonly StoreName[]
+}
+
 /**
  * Where a connection to this host name and port leads; undefined: to the world outside. An address in the code of a
  * service, such as `kafka:9092` or `localhost:5432`, stands for the cluster and the database of the trial.
@@ -38,11 +46,7 @@ export const OTHER_PROTOCOLS = new Map([
 export function routeOf(
   name: string,
   port: number,
-  {
-    node,
-    programs,
-    brokers,
-  }: { readonly node: string; readonly programs: HostNames; readonly brokers: readonly string[] },
+  { node, programs, brokers, stores = [] }: Places,
 ): Address | undefined {
   const [broker] = brokers
   const protocol = programs.protocolAt(node, port)
@@ -52,6 +56,9 @@ export function routeOf(
   // Compose files often give their containers these names, too, but other ports.
   if (name === POSTGRES.host && isPostgresPort(port)) return POSTGRES
   if (brokers.includes(name) && isKafkaPort(port)) return { host: name, port: BROKER_PORT }
+  const store = stores.find(one => one === (protocol ?? storeAt(port)))
+  if (store !== undefined && (protocol !== undefined || !programs.has(name)))
+    return { host: store, port: STORES[store].port }
   if (HOSTS.test(name)) return { host: name, port }
   const program = programs.find(name)
   if (program !== undefined) return { host: program, port }

@@ -46,7 +46,7 @@ const plainTable = (name: string): string => name.replace(/["`[\]]/g, '').toLowe
 
 /** `bills` of `table shop.Bills in a.db`; undefined for a place that is no table. */
 export function tableOf(place: string): string | undefined {
-  const name = /^table (?:\S+\.)?(\S+)/.exec(place)?.[1]
+  const name = /^(?:table|collection) (?:\S+\.)?(\S+)/.exec(place)?.[1]
   return name === undefined ? undefined : plainTable(name)
 }
 

@@ -102,7 +102,7 @@ export class ClientProcesses implements Observer {
   observe(event: Observation, node: string, incarnation: number): void {
     if (event.kind === 'fault') return void (this.hadFault = true)
     this.instances.stopped(node)
-    if (!this.busy.delete(node) && node !== this.workload.database) return
+    if (!this.busy.delete(node) && node !== this.workload.database && !this.workload.stores?.includes(node)) return
     this.history.abandon(node, 'the client process died')
     // After a crash, the nemesis restarts the client (`startClient`).
     if (event.kind !== 'process-stopped' || event.how !== 'halt' || this.workload.isAsync !== true) return

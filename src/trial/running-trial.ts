@@ -190,8 +190,8 @@ export class RunningTrial {
         : []
     const hosts = {
       // The database runs like a program, but never works on a record.
-      services: services.filter(host => host !== workload.database),
-      database: workload.database,
+      services: services.filter(host => host !== workload.database && !workload.stores?.includes(host)),
+      database: workload.database ?? workload.stores?.[0],
       hostsOf: (id: number) => this.nemesis?.injected.hostsOf(id) ?? [],
     }
     return [

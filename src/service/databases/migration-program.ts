@@ -1,14 +1,14 @@
 /** Runs a program that migrates the database, in a small simulation with the two machines that it needs. */
 import { TrialError } from '../../base/trial-error.ts'
 import { objectFrameCodec } from '../../protocol/frame-codec.ts'
+import type { Env } from '../../env/env.ts'
 import type { PostgresDatabase } from './postgres/database.ts'
 import { PostgresServer } from './postgres/server.ts'
 import { Simulation } from '../../sim/simulation.ts'
 import type { StartOptions } from '../programs.ts'
 import { POSTGRES } from '../routes.ts'
-import type { ServiceProcess, ServiceRuntime } from '../runtime.ts'
+import type { Address, ServiceProcess, ServiceRuntime } from '../runtime.ts'
 
-const DATABASE = 'postgres'
 const PROGRAM = 'migrations'
 const LONGEST_US = 600_000_000
 const SHOWN_LINES = 8
@@ -16,13 +16,26 @@ const SHOWN_LINES = 8
 /** The calls of a stack would push out the line that says what happened. */
 const isNoCall = (line: string): boolean => !/^\s+at /.test(line)
 
+/** A store that is migrated. */
+export interface MigratedStore {
+  readonly host: string
+  serve(env: Env): void
+  route(port: number): Address | undefined
+}
+
+const asStore = (database: PostgresDatabase | undefined): MigratedStore => ({
+  host: POSTGRES.host,
+  serve: env => void (database && new PostgresServer(env, database, false)),
+  route: () => POSTGRES,
+})
+
 /**
  * @param database undefined: the program migrates a file, which `starts` puts on its machine
  * @throws TrialError('config') when the program fails
  */
 export async function runMigrationProgram(
   runtime: ServiceRuntime,
-  database: PostgresDatabase | undefined,
+  database: PostgresDatabase | MigratedStore | undefined,
   name: string,
   options: StartOptions,
   starts?: (process: ServiceProcess) => void,
@@ -43,8 +56,9 @@ export async function runMigrationProgram(
     epochMs: START_MS,
     connectionsTimeOut: false,
   })
-  for (const host of [DATABASE, PROGRAM]) simulation.addMachine(host)
-  if (database !== undefined) simulation.machine(DATABASE).start(env => void new PostgresServer(env, database, false))
+  const store = database !== undefined && 'serve' in database ? database : asStore(database)
+  for (const host of [store.host, PROGRAM]) simulation.addMachine(host)
+  if (database !== undefined) simulation.machine(store.host).start(store.serve)
   simulation.machine(PROGRAM).start(env => {
     const process = runtime.start(
       {
@@ -52,7 +66,7 @@ export async function runMigrationProgram(
         trial: simulation,
         touched: drained => simulation.edge.touched(drained),
         hold: work => simulation.edge.hold(work),
-        route: () => POSTGRES,
+        route: (_name, port) => store.route(port),
         followBroker: () => undefined,
         wrote: text => void lines.push(...text.split('\n')),
         ended: reason => void (end = reason),

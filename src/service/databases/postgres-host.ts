@@ -29,6 +29,7 @@ export const POSTGRES_DATABASE = optionalKey<PostgresDatabase>('postgres')
 export const POSTGRES_SEEDS = optionalKey<PostgresSeeds>('postgres-seeds')
 
 export class PostgresHost {
+  readonly name = POSTGRES_HOST
   private readonly definition: PostgresDefinition
   private readonly service: ProgramDefinition
   private readonly folder: string

@@ -1,4 +1,5 @@
 /** Rejects feeds, schemas, seeds and responses that cannot work. Calls the user's functions to find out. */
+import { ADD_DATABASE, takesSeeds } from '../stores.ts'
 import { existsSync } from 'node:fs'
 import { extname, resolve } from 'node:path'
 import { shownValue as shown } from '../../base/shown-value.ts'
@@ -85,12 +86,12 @@ function checkSchema(schema: SchemaDefinition, of: string, folder: string, refus
   }
 }
 
-function checkSeeds({ seed, feeds, postgres, sqlite }: ServiceDefinition, refuse: Refuse): void {
+function checkSeeds(definition: ServiceDefinition, refuse: Refuse): void {
+  const { seed, feeds } = definition
   if (seed !== undefined && !isSeed(seed))
     refuse(`has seed: ${shown(seed)}`, "give SQL, or rows by table: { customers: [{ id: 1, name: 'Ada' }] }")
   const hasSeeds = seed !== undefined || feeds.some(feed => feed.seed !== undefined)
-  if (hasSeeds && postgres === undefined && typeof sqlite !== 'object')
-    refuse('has a seed, but no database for it', 'add `postgres`, or `sqlite` with its `file`')
+  if (hasSeeds && !takesSeeds(definition)) refuse('has a seed, but no database for it', ADD_DATABASE)
 }
 
 /** Without its id in the record, the default check would miss every record. */

@@ -62,7 +62,7 @@ export function withoutSeeds(
       if (value === old) return []
       const word = WORD.test(String(value)) ? `=${value}` : ''
       const trace = {
-        place: place.replace(/^table \S+/, table => `${table}.${column}${word}`),
+        place: place.replace(/^(?:table|collection|key) \S+/, table => `${table}.${column}${word}`),
         text: `${row.text} ${now.text}`,
         name: `${now.name ?? now.text}: ${column} from ${old} to ${value}`,
       }

@@ -3,6 +3,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import type { ServiceDefinition } from '../definition.ts'
 import { routeNames } from '../requests/http-messages.ts'
+import { type StoreName, storesOf } from '../stores.ts'
 import { FIRST_ID } from '../traces.ts'
 import type { Seed, SeedRow } from './definition.ts'
 
@@ -16,7 +17,9 @@ export type SeedStep = { readonly source: string } & (
 const FIRST_DECOY = 1_987_000
 
 export interface Seeds {
+  /** For PostgreSQL and SQLite. */
   readonly steps: readonly SeedStep[]
+  readonly ofStores: { readonly [Name in StoreName]?: readonly SeedStep[] }
   /** Ids that have rows, but no record. What happens to these rows does not show that a record was handled. */
   readonly decoys: ReadonlySet<number>
   /** With the decoys. */
@@ -48,7 +51,23 @@ export function seedsOf(definition: ServiceDefinition, plan: readonly PlanOperat
       steps.push(...stepsOf(rowsOf(id), `the seed of ${index < feeds.length ? 'topic' : 'request'} '${name}'`))
     }
   }
-  return { steps, decoys, ids }
+  return { ...byDatabase(definition, steps), decoys, ids }
+}
+
+/** A table or a text may begin with its store: `redis:user:7`. Others go to the service's main database. */
+function byDatabase(definition: ServiceDefinition, all: readonly SeedStep[]): Pick<Seeds, 'steps' | 'ofStores'> {
+  const stores = storesOf(definition)
+  const main = definition.postgres !== undefined || typeof definition.sqlite === 'object' ? undefined : stores[0]
+  const steps: SeedStep[] = []
+  const ofStores: { [Name in StoreName]?: SeedStep[] } = {}
+  for (const step of all) {
+    const text = 'sql' in step ? step.sql : step.table
+    const named = stores.find(name => text.startsWith(`${name}:`))
+    const [store, rest] = [named ?? main, named === undefined ? text : text.slice(named.length + 1)]
+    if (store === undefined) steps.push(step)
+    else (ofStores[store] ??= []).push('sql' in step ? { ...step, sql: rest } : { ...step, table: rest })
+  }
+  return { steps, ofStores }
 }
 
 /** `billing.Invoice` -> `"billing"."Invoice"` */

@@ -7,6 +7,7 @@ import type { ServiceDefinition } from '../definition.ts'
 import { isText, textOfBytes } from '../feeds/encoded-ids.ts'
 import { toJson } from '../feeds/fed-records.ts'
 import { FIRST_ID, idsIn } from '../traces.ts'
+import { ADD_DATABASE, takesSeeds } from '../stores.ts'
 import { checkFields } from '../unknown-fields.ts'
 import type { RequestDefinition } from './definition.ts'
 import { encodeRequest, requestOf } from './http-messages.ts'
@@ -34,7 +35,7 @@ const PARTS = {
 } as const
 
 export function checkRequests(definition: ServiceDefinition, refuse: Refuse): void {
-  const { requests = [], name, services = {}, postgres, sqlite } = definition
+  const { requests = [], name, services = {} } = definition
   if (!Array.isArray(requests)) refuse(`has requests: ${shown(requests)}`, `give a list: ${REQUESTS_EXAMPLE}`)
   for (const [index, request] of (requests as readonly RequestDefinition[]).entries()) {
     const place = ` in requests[${index}]`
@@ -49,8 +50,8 @@ export function checkRequests(definition: ServiceDefinition, refuse: Refuse): vo
     if (!isObject(times) || !Object.values(times).every(count => Number.isInteger(count) && count > 0))
       refuse(`has times: ${shown(times)}${place}`, "give counts by place: { 'table entries': 2 }")
     for (const part of ['path', 'headers', 'body', 'seed'] as const) checkPart(request, part, place, refuse)
-    if (request.seed !== undefined && postgres === undefined && typeof sqlite !== 'object')
-      refuse(`has a seed${place}, but no database for it`, 'add `postgres`, or `sqlite` with its `file`')
+    if (request.seed !== undefined && !takesSeeds(definition))
+      refuse(`has a seed${place}, but no database for it`, ADD_DATABASE)
     checkMessage(request, place, refuse)
   }
 }

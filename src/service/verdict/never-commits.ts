@@ -5,18 +5,19 @@
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../base/partition-name.ts'
 import type { ServiceDefinition } from '../definition.ts'
+import { type StoreName, storesOf } from '../stores.ts'
 import type { Rereads } from '../traffic/rereads.ts'
 
 /** Without that allowance the duplicates fail the trial themselves, and their cause says the same. */
 export function withNeverCommits(
   findings: readonly UserFinding[],
   { keepsOffsets, rewinds }: Pick<Rereads, 'keepsOffsets' | 'rewinds'>,
-  { allowed = [], postgres, sqlite }: Pick<ServiceDefinition, 'allowed' | 'postgres' | 'sqlite'>,
+  { allowed = [], postgres, sqlite, ...stores }: Pick<ServiceDefinition, 'allowed' | 'postgres' | 'sqlite' | StoreName>,
 ): readonly UserFinding[] {
   if (keepsOffsets || !allowed.includes('handled-twice')) return findings
   for (const [partition, { passed, passedLongAgo }] of rewinds) {
     // With a database it may keep its offsets there, and have been stopped before it stored the first.
-    const end = postgres === undefined && sqlite === undefined ? passed : passedLongAgo
+    const end = postgres === undefined && sqlite === undefined && storesOf(stores).length === 0 ? passed : passedLongAgo
     const repeated = new Map(
       findings.flatMap(finding => {
         const record = finding.anomaly === 'handled-twice' ? finding.records?.[0] : undefined

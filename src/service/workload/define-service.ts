@@ -3,7 +3,7 @@
  * reads, and a check judges what it left behind.
  */
 import { resolve } from 'node:path'
-import type { Arbitrary } from 'fast-check'
+import fc, { type Arbitrary } from 'fast-check'
 import { OUTSIDE_CLIENT_SETTINGS } from '../../config/cluster.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../config/workload.ts'
 import type { Task } from '../../base/task.ts'
@@ -36,6 +36,8 @@ import { drainServices } from './drain-services.ts'
 import { allowedBy, judgeService } from '../verdict/judge-service.ts'
 import { LostResults } from '../verdict/lost-results.ts'
 import { POSTGRES_DATABASE, POSTGRES_HOST, POSTGRES_SEEDS, PostgresHost } from '../databases/postgres-host.ts'
+import { STORE_TRIALS, StoreHost } from '../databases/store-host.ts'
+import { STORES, storesOf } from '../stores.ts'
 import { HostNames, type Program, programsOf, startOptions } from '../programs.ts'
 import { runService } from './run-service.ts'
 import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
@@ -46,7 +48,7 @@ import { restartsAfter } from './supervisor.ts'
 import type { ServiceRuntime } from '../runtime.ts'
 import { inProcessNode } from '../node/in-process-node.ts'
 import type { ServiceDatabases } from '../../../workloads/user/scripts/finished-trial.ts'
-import type { ReadonlyOutside } from '../../../workloads/outside.ts'
+import type { Outside, ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { SqlRow } from '../../../workloads/clients/sql-database.ts'
 
 const runtime: ServiceRuntime = inProcessNode
@@ -81,6 +83,8 @@ export function defineService(options: ServiceOptions): Workload {
   const programs = programsOf(definition, FEEDERS)
   const postgres =
     definition.postgres === undefined ? undefined : new PostgresHost(definition.postgres, definition, folder)
+  const stores = StoreHost.allOf(definition, folder)
+  const databases = [...(postgres === undefined ? [] : [postgres]), ...stores]
   const sqlite = SqliteStart.of(definition, folder)
   const entries = new Map(programs.map(program => [program.name, resolve(folder, program.definition.entry)]))
   const codecs = readableCodecs([...entries.values()])
@@ -91,28 +95,33 @@ export function defineService(options: ServiceOptions): Workload {
     name,
     describes: definition.describes ?? 'a service of your own',
     draw: shape =>
-      withRequests(draw(definition, programs, postgres, shape), definition, shape).map(drawn => ({ ...drawn, codecs })),
+      withRequests(draw(definition, programs, databases, shape), definition, shape).map(drawn => ({
+        ...drawn,
+        codecs,
+      })),
     async prepare() {
-      await postgres?.prepare(runtime)
-      await sqlite?.prepare(runtime)
+      for (const database of [...databases, sqlite]) await database?.prepare(runtime)
     },
-    ended: () => runtime.ended(),
+    ended() {
+      runtime.ended()
+      StoreHost.throwFailures(stores)
+    },
     *client(context) {
       const surroundings = TrialFeeds.of(definition, schemas, context.allOperations, context.outside)
+      const database = databases.find(({ name: host }) => host === context.env.node)
       if (context.env.node === CALLER_HOST) yield* runCaller(context, definition)
       else if (!context.operations.some(({ f }) => f === 'run')) {
         checkSends(definition, context)
         const values = withBrokenValues(payload, context.operations)
         if (context.env.isTraced) surroundings.observeSends(context.env, context.operations, values)
         yield* runClient(context, values)
-      } else if (context.env.node === POSTGRES_HOST) postgres?.run(context, surroundings.seeds)
+      } else if (database !== undefined) database.run(context, surroundings.seeds)
       else yield* runProgram(definition, programs, folder, context, sqlite)
     },
     drain(context) {
       const surroundings = TrialFeeds.of(definition, schemas, context.operations, context.outside)
       surroundings.throwFailure()
-      postgres?.leaveTraces(context.outside)
-      SQLITE_DATABASES.in(context.outside).leaveTraces(context.outside)
+      leaveRows(postgres, context.outside)
       return drainServices(context, withBrokenValues(payload, context.operations), definition, surroundings)
     },
     checkers: ['kafka-log'],
@@ -122,16 +131,23 @@ export function defineService(options: ServiceOptions): Workload {
     serviceDefinition: definition,
     userCode: { folder, hosts: hostLabelsOf(programs), firstId: FIRST_ID },
     ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
+    stores: storesOf(definition),
     restartsAfter: end => restartsAfter(programs, end),
     async compare(trial, runs) {
       if (definition.check === undefined) await repeatedUpdates.compare(trial, runs)
       await lostResults.compare(trial, runs)
     },
     check: (history, context, outside) =>
-      POSTGRES_SEEDS.in(outside)?.wasLate === true
+      [POSTGRES_SEEDS.in(outside), ...STORE_TRIALS.in(outside).values()].some(one => one?.wasLate)
         ? { checker: name, verdict: 'unknown', findings: [], counts: {}, reason: SEEDED_LATE }
         : judgeService(definition, history, context, outside, { entries, databases: databasesIn(outside) }),
   }
+}
+
+function leaveRows(postgres: PostgresHost | undefined, outside: Outside): void {
+  postgres?.leaveTraces(outside)
+  for (const store of STORE_TRIALS.in(outside).values()) store.leaveEffects(outside)
+  SQLITE_DATABASES.in(outside).leaveTraces(outside)
 }
 
 function hostLabelsOf(programs: readonly Program[]): UserCode['hosts'] {
@@ -146,6 +162,11 @@ function databasesIn(outside: ReadonlyOutside): ServiceDatabases {
   return {
     sql: (...query) => (postgres?.query(...query) as readonly SqlRow[] | undefined) ?? sqlite.only?.sql(...query),
     sqlite: sqlite.all,
+    store(name, args) {
+      const store = STORE_TRIALS.in(outside).get(name)
+      if (store === undefined) throw new Error(`the service has no ${STORES[name].title}: add \`${name}: true\``)
+      return store.query(args)
+    },
   }
 }
 
@@ -173,9 +194,12 @@ function runProgram(
   if (program === undefined)
     throw new TrialError('config', `service '${definition.name}' has no program '${run.script}'`, OTHER_VERSION)
   const brokers = spec.config.bootstrapServers ?? []
+  const stores = storesOf(definition)
+  const databases = [...(definition.postgres === undefined ? [] : [POSTGRES_HOST]), ...stores]
   return runService(runtime, context, {
     name: program.name,
-    ...startOptions(program.definition, folder, brokers, definition.postgres !== undefined, hasRegistry(definition)),
+    ...startOptions(program.definition, folder, brokers, databases, hasRegistry(definition)),
+    stores,
     root: folder,
     hosts: new HostNames(programs, host => context.orchestrator.isServing(host)),
     gracePeriodMs: program.definition.gracePeriodMs,
@@ -215,7 +239,7 @@ function withCheckedFeed(sends: readonly OperationDraft[], { feeds }: ServiceDef
 function draw(
   definition: ServiceDefinition,
   programs: readonly Program[],
-  postgres: PostgresHost | undefined,
+  databases: readonly (PostgresHost | StoreHost)[],
   shape: WorkloadShape,
 ): Arbitrary<WorkloadDraft> {
   const { feeds, records = [20, 60] } = definition
@@ -223,9 +247,9 @@ function draw(
   const starts = programs.flatMap(({ name, hosts }) =>
     hosts.map((client): OperationDraft => ({ at: 0, client, f: 'run', script: name })),
   )
-  const database = postgres === undefined ? [] : [postgres.draft(shape)]
+  const database = databases.map(one => one.draft(shape))
   const fed = feeds.map((topic, size) => ({ name: topic.name, size }))
-  return drawSends(shape, feeders, fed, records).map(sends => ({
+  const drafts = drawSends(shape, feeders, fed, records).map(sends => ({
     topics: [...feeds, ...writtenTopics(definition)].map(topic => userTopicSpec(shape, withUsualSegments(topic))),
     clients: [
       ...feeders.map(host => feederSpec(shape, host)),
@@ -238,9 +262,12 @@ function draw(
     programs: programs.map(({ hosts, spares }) => ({ hosts, spares })),
     feeding: feedingOf(definition, records[1]),
     written: (definition.writes ?? []).map(({ name }) => name),
-    ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
+    ...(databases.length === 0 ? {} : { database: databases[0]!.name }),
     ...(definition.sqlite === undefined ? {} : { hasSqlite: true }),
     // A rebalance may wait for one dead member to join, and then for another to assign the partitions.
     settleMs: 200_000 + LATE_WORK_MS,
   }))
+  if (databases.length < 2) return drafts
+  // The faults of one plan aim at one of them.
+  return fc.tuple(drafts, fc.constantFrom(...databases)).map(([draft, { name }]) => ({ ...draft, database: name }))
 }

@@ -9,6 +9,7 @@ import type { ClientContext } from '../../../workloads/contract.ts'
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import { observeSqlite } from '../databases/observed-sqlite.ts'
 import { ObservedStatements } from '../databases/observed-statements.ts'
+import { STORE_TRIALS } from '../databases/store-host.ts'
 import { type EndedStatement, SERVICE_PROBE } from '../probe.ts'
 import { noteProduced, probeSqlite } from './probed-effects.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
@@ -52,15 +53,12 @@ export function observeService(
       if (probe !== undefined) tap.subscribe(undefined, noteProduced(probe, topicOf))
       return requested === undefined ? tap : tap.subscribe(undefined, noteTopics(requested, topicOf))
     },
-    followBytes: ({ port }: Address): ByteTap | undefined =>
-      (env.isTraced || watch !== undefined) && port === POSTGRES_PORT
-        ? new ObservedStatements(
-            env,
-            () => (env.isTraced ? line() : null),
-            () => ++statements,
-            watch && ended,
-          )
-        : undefined,
+    followBytes({ host, port }: Address): ByteTap | undefined {
+      if (!env.isTraced && watch === undefined) return undefined
+      const own = { env, line: () => (env.isTraced ? line() : null), number: () => ++statements, onEnd: watch && ended }
+      if (port === POSTGRES_PORT) return new ObservedStatements(env, own.line, own.number, own.onEnd)
+      return STORE_TRIALS.in(outside).get(host)?.follow(own)
+    },
     followSqlite: () => (env.isTraced ? observeSqlite(env, line, () => ++statements) : probe && probeSqlite(probe)),
     wrote(text: string): void {
       watch?.log.push(text)

@@ -18,6 +18,8 @@ import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { type Expectations, ServiceTraffic } from '../traffic/service-traffic.ts'
 import { POSTGRES_PORT } from '../databases/postgres/server.ts'
 import { POSTGRES_SEEDS } from '../databases/postgres-host.ts'
+import { STORE_TRIALS } from '../databases/store-host.ts'
+import type { StoreName } from '../stores.ts'
 import { TRIAL_FEEDS, type TrialFeeds } from '../feeds/trial-feeds.ts'
 import type { Subscriber } from '../../wire/tap/tap.ts'
 import { SQLITE_DATABASES } from '../databases/sqlite-databases.ts'
@@ -44,6 +46,7 @@ export interface ServiceProgram extends StartOptions {
   readonly feeders: readonly string[]
   /** Topics that the trial fills. */
   readonly reads: ReadonlySet<string>
+  readonly stores: readonly StoreName[]
   readonly sqlite: SqliteStart | undefined
   readonly expected: Expectations
 }
@@ -52,9 +55,15 @@ export interface ServiceProgram extends StartOptions {
 const seeding = ({ outside }: ClientContext, surroundings: TrialFeeds): Subscriber<undefined> => ({
   read({ onResponse }) {
     const seeds = POSTGRES_SEEDS.in(outside)
-    if (seeds === undefined || seeds.rows !== undefined) return
+    const stores = [...STORE_TRIALS.in(outside).values()].filter(store => store.awaitsSeeds && !store.wasLate)
+    if ((seeds === undefined || seeds.rows !== undefined) && stores.length === 0) return
     onResponse(({ fetched }) => {
-      if (seeds.wasLate || !fetched.some(({ data }) => (data.records?.length ?? 0) > 0)) return
+      if (!fetched.some(({ data }) => (data.records?.length ?? 0) > 0)) return
+      for (const store of stores) {
+        store.insertSeeds(true)
+        store.wasLate ||= store.awaitsSeeds
+      }
+      if (seeds === undefined || seeds.wasLate) return
       surroundings.guarded(() => seeds.insert(true))
       seeds.wasLate = seeds.rows === undefined
     })
@@ -97,7 +106,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
       route: (name, port) =>
         surroundings.serves(name, port)
           ? undefined
-          : routeOf(name, port, { node: env.node, programs: program.hosts, brokers }),
+          : routeOf(name, port, { node: env.node, programs: program.hosts, brokers, stores: program.stores }),
       followBroker: (host, port) =>
         port === BROKER_PORT && brokers.includes(host)
           ? observed.follow(host, traffic.follow(program.name, env, host).subscribe(undefined, ...subscribers))
@@ -126,7 +135,9 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   yield* stop.wait()
   const mustGoOn = (): boolean => program.feeders.some(isBusy) || orchestrator.inDeploy.length > 0
   const mayResume = (): boolean => activity.isRecovering(env.now()) || DELAYED_CALLS.in(outside).areAwaited
-  while (traffic.livelock === undefined && (mustGoOn() || !traffic.isDone(program.reads, settleUs, mayResume())))
+  const isLost = (): boolean =>
+    traffic.livelock !== undefined || [...STORE_TRIALS.in(outside).values()].some(({ host }) => host.failure)
+  while (!isLost() && (mustGoOn() || !traffic.isDone(program.reads, settleUs, mayResume())))
     yield* env.sleep(msToUs(LOOK_EVERY_MS)).wait()
   activity.concludes(env.now())
   process.stop('SIGTERM')

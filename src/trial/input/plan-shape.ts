@@ -112,6 +112,7 @@ const OPERATIONS: Readonly<Record<PlanOperation['f'], Readonly<Record<string, Ch
     deployment: isOneOf(undefined, 'running', 'first'),
     waitsLong: isTrueOrAbsent,
     isSpare: isTrueOrAbsent,
+    version: isOptional(isText),
     busy: isOptional(isShaped({ at: isTime, forUs: isTime })),
     elsewhere: isOptional(isShaped({ at: isTime, forUs: isTime })),
   },

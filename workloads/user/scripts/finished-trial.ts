@@ -50,6 +50,12 @@ export interface FinishedTrial {
 export interface JudgedTrial extends FinishedTrial {
   /** Queries the database of `context.sql`, or the PostgreSQL of a service, or else its only SQLite file. */
   sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]
+  /** Runs a command in the Redis of a service: `trial.redis('HGETALL', 'totals')`. Replies are those of RESP2. */
+  redis(...command: readonly (string | number)[]): Json
+  /** The documents of a collection in the MongoDB of a service: `trial.mongodb('shop.orders', { paid: true })`. */
+  mongodb(collection: string, filter?: object): readonly { readonly [field: string]: unknown }[]
+  /** Queries the MySQL of a service. */
+  mysql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[]
   /** The HTTP requests that the trial has sent to a service, in order, with their responses. */
   readonly requests: readonly SentRequest[]
   /** The HTTP calls of services, in order, without telemetry and those that a schema registry has answered. */
@@ -154,6 +160,7 @@ export interface ServiceDatabases {
   /** Undefined: the service has none. */
   sql(statement: string, values?: readonly SqlValue[]): readonly SqlRow[] | undefined
   readonly sqlite: readonly SqliteDatabase[]
+  store?(name: 'redis' | 'mongodb' | 'mysql', args: readonly unknown[]): unknown
 }
 
 export interface Judging {
@@ -202,6 +209,13 @@ export function judgeByUser(
   const log = DRAINED_LOG.in(outside).records
   let hasSeenLog = false
   let hasSeenDatabase = false
+  const store =
+    (kind: 'redis' | 'mongodb' | 'mysql') =>
+    (...args: readonly unknown[]) => {
+      hasSeenDatabase = true
+      if (databases?.store === undefined) throw new Error(`only a service can have \`${kind}\``)
+      return databases.store(kind, args) as never
+    }
   const trial: JudgedTrial = {
     // A copy: the check may sort or change it, and the report is made from the history.
     get history() {
@@ -219,6 +233,9 @@ export function judgeByUser(
       hasSeenDatabase = true
       return databases?.sql(statement, values) ?? sqlDatabaseIn(outside).all(statement, values)
     },
+    redis: store('redis'),
+    mongodb: store('mongodb'),
+    mysql: store('mysql'),
     requests: judging.requests ?? [],
     get calls() {
       hasSeenDatabase = true

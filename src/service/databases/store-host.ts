@@ -1,0 +1,220 @@
+/** A store of a service: a machine of the plan, which faults can hit like any client, with a real server behind it. */
+import { TrialError } from '../../base/trial-error.ts'
+import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
+import type { Env } from '../../env/env.ts'
+import type { ClientContext } from '../../../workloads/contract.ts'
+import { consumerSpec } from '../../../workloads/draft-parts.ts'
+import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
+import type { ServiceDefinition, StoreDefinition } from '../definition.ts'
+import { INCREMENTS, withoutSeeds } from '../feeds/seeded-rows.ts'
+import { refusedSeed, type Seeds } from '../feeds/seeds.ts'
+import { startOptions } from '../programs.ts'
+import type { ByteTap, ServiceRuntime } from '../runtime.ts'
+import { storeAt, type StoreName, STORES, storesOf } from '../stores.ts'
+import { type Trace, TRACES } from '../traces.ts'
+import { runMigrationProgram } from './migration-program.ts'
+import { readMigrations } from './migrations.ts'
+import { ENGINES } from './store-engines.ts'
+import { StatementRefused, type StoreEngine, type StoreServer } from './stores/engine.ts'
+import { findProgram, type FoundProgram } from './stores/find-program.ts'
+import { observeStore, type StatementObserver } from './stores/observed-store.ts'
+import { StoreMachine } from './stores/store-machine.ts'
+
+/** The stores of the trial that have started, by their hosts. */
+export const STORE_TRIALS = new OutsideKey('service-stores', () => new Map<string, StoreTrial>())
+
+/** Those of this thread, by the paths of their programs. */
+const servers = new Map<string, StoreServer>()
+
+export class StoreHost {
+  readonly name: StoreName
+  readonly engine: StoreEngine
+  /** The first error of server or engine in this trial. Code of a service must not catch it. */
+  failure: TrialError | undefined = undefined
+  private readonly definition: StoreDefinition
+  private readonly service: ServiceDefinition
+  private readonly folder: string
+  private found: FoundProgram | undefined = undefined
+  private migrated: { readonly snapshot: unknown } | undefined = undefined
+
+  /** @param folder that of the file with the definition */
+  static allOf(service: ServiceDefinition, folder: string): readonly StoreHost[] {
+    return storesOf(service).map(name => new StoreHost(name, service, folder))
+  }
+
+  private constructor(name: StoreName, service: ServiceDefinition, folder: string) {
+    const [given, engine] = [service[name]!, ENGINES[name]]
+    if (engine === undefined) throw new TrialError('config', `this version cannot run ${STORES[name].title}`)
+    this.name = name
+    this.engine = engine
+    this.definition = given === true ? {} : given
+    this.service = service
+    this.folder = folder
+  }
+
+  /** Looked for late: a config with this store also serves workloads that run without it. */
+  get program(): FoundProgram {
+    return (this.found ??= findProgram(this.name, this.engine.program, this.definition.server, this.folder))
+  }
+
+  get server(): StoreServer {
+    const { program } = this
+    if (!servers.has(program.path)) servers.set(program.path, this.engine.start(program))
+    return servers.get(program.path)!
+  }
+
+  /** The store's part of a plan. */
+  draft(shape: WorkloadShape): { readonly client: ClientSpec; readonly start: OperationDraft } {
+    const { name } = this
+    const start = { at: 0, client: name, f: 'run', script: name, version: this.program.version } as const
+    return { client: consumerSpec(shape, name), start }
+  }
+
+  /** Before each trial. The migrations run only before the first. */
+  async prepare(runtime: ServiceRuntime): Promise<void> {
+    try {
+      this.migrated ??= await this.migrate(runtime)
+      this.server.reset(this.definition, this.migrated.snapshot)
+    } catch (error) {
+      this.fail(error)
+    }
+    StoreHost.throwFailures([this])
+  }
+
+  /** Starts the store's process. It has no end of its own. */
+  run({ env, outside }: Pick<ClientContext, 'env' | 'outside'>, seeds: Seeds | undefined): void {
+    const trials = STORE_TRIALS.of(outside)
+    const isFirst = !trials.has(this.name)
+    if (isFirst) trials.set(this.name, new StoreTrial(this, seeds))
+    this.serve(env, outside, isFirst)
+    if (isFirst) trials.get(this.name)!.insertSeeds(true)
+  }
+
+  /** After each run, so that none whose store has failed gets a verdict. The next one gets a new server. */
+  static throwFailures(hosts: readonly StoreHost[]): void {
+    const failed = hosts.filter(({ failure }) => failure !== undefined)
+    const first = failed[0]?.failure
+    for (const host of failed) {
+      const path = host.found?.path ?? ''
+      host.failure = undefined
+      servers.get(path)?.stop()
+      servers.delete(path)
+    }
+    if (first !== undefined) throw first
+  }
+
+  readonly guarded = (work: () => void): void => {
+    try {
+      if (this.failure === undefined) work()
+    } catch (error) {
+      this.fail(error)
+    }
+  }
+
+  private fail(error: unknown): void {
+    const what = `the harness has failed in its work with ${STORES[this.name].title}: ${String(error)}`
+    const stack = error instanceof Error ? error.stack?.split('\n').slice(1, 4).join('\n') : undefined
+    this.failure ??= error instanceof TrialError ? error : new TrialError('internal', what, stack)
+  }
+
+  private serve(env: Env, outside: Outside, isFirst: boolean): void {
+    const { name: store, guarded } = this
+    guarded(() => this.server.serve(new StoreMachine({ store, env, outside, isFirst, guarded })))
+  }
+
+  private async migrate(runtime: ServiceRuntime): Promise<{ readonly snapshot: unknown }> {
+    const { folder, definition, name: host } = this
+    const options = startOptions(this.service, folder, ['broker-1'], [host])
+    const migrations = readMigrations(folder, definition.migrations, options.folder)
+    if (migrations.length === 0) return { snapshot: undefined }
+    this.server.reset(definition, undefined)
+    let runs = 0
+    const database = {
+      // Other stores would answer in another protocol.
+      route: (port: number) => ((storeAt(port) ?? host) === host ? { host, port: STORES[host].port } : undefined),
+      host,
+      serve: (env: Env) => this.serve(env, new Map(), runs++ === 0),
+    }
+    for (const migration of migrations) {
+      if ('sql' in migration) this.apply(migration)
+      else {
+        const { name, program, args = [] } = migration
+        await runMigrationProgram(runtime, database, name, { ...options, entry: program, args })
+      }
+    }
+    if (this.failure !== undefined) throw this.failure
+    return { snapshot: this.server.snapshot() }
+  }
+
+  private apply({ name, sql }: { readonly name: string; readonly sql: string }): void {
+    try {
+      this.server.execute(sql)
+    } catch (error) {
+      if (!(error instanceof StatementRefused)) throw error
+      const hint = `see \`migrations\` of \`${this.name}\``
+      throw new TrialError('config', `${STORES[this.name].title} refused ${name}: ${error.message}`, hint)
+    }
+  }
+}
+
+/** A store in one trial. */
+export class StoreTrial {
+  readonly host: StoreHost
+  /** A service got a record before the seeded rows were there. */
+  wasLate = false
+  private readonly seeds: Seeds | undefined
+  /** All rows after the seeding; undefined: it is still to come. */
+  private seeded: readonly Trace[] | undefined = undefined
+
+  constructor(host: StoreHost, seeds: Seeds | undefined) {
+    this.host = host
+    this.seeds = seeds?.ofStores[host.name] === undefined ? undefined : seeds
+  }
+
+  get awaitsSeeds(): boolean {
+    return this.seeds !== undefined && this.seeded === undefined
+  }
+
+  /** @param mayWait a missing table is no error yet */
+  insertSeeds(mayWait: boolean): void {
+    const { host } = this
+    if (!this.awaitsSeeds) return
+    const steps = this.seeds!.ofStores[host.name]!
+    host.guarded(() => {
+      try {
+        host.server.seed(steps)
+        this.seeded = host.server.effects()
+      } catch (error) {
+        if (!(error instanceof StatementRefused)) throw error
+        if (!mayWait || !error.mayPass)
+          throw refusedSeed(STORES[host.name].title, error.step ?? steps[0]!, error.message)
+      }
+    })
+  }
+
+  follow(observer: StatementObserver): ByteTap {
+    const { engine, guarded } = this.host
+    return observeStore(begin => engine.follow(begin), observer, guarded)
+  }
+
+  /** Leaves the side effects for the default check. */
+  leaveEffects(outside: Outside): void {
+    const { host } = this
+    if (this.wasLate) this.insertSeeds(false)
+    host.guarded(() => {
+      const rows = host.server.effects()
+      const effects = this.seeded ? withoutSeeds(this.seeded, rows, this.seeds!.ids, INCREMENTS.of(outside)) : rows
+      for (const effect of effects) TRACES.of(outside).push(effect)
+    })
+  }
+
+  /** For a user's check, which may catch what the store refuses, but not the failure of its server. */
+  query(args: readonly unknown[]): unknown {
+    try {
+      return this.host.server.query(...args)
+    } catch (error) {
+      if (error instanceof TrialError && error.code === 'internal') this.host.failure ??= error
+      throw error
+    }
+  }
+}

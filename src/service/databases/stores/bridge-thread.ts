@@ -1,0 +1,89 @@
+/**
+ * The bridge: a thread that owns the real processes and sockets, so that the thread of the trials can wait for them
+ * without its event loop. Each folder and server is kept by a shell that reads from a pipe of this thread. The system
+ * closes that pipe however the harness ends, and the shell then cleans up.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { connect } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { workerData } from 'node:worker_threads'
+import type { BridgeData, Order, Report } from './bridge-messages.ts'
+
+/** Servers inherit its pipe, so the folder is removed only when the last of them is gone. */
+const KEEP_FOLDER = `trap '' HUP INT TERM PIPE; PATH=$PATH:/bin:/usr/bin
+mkdir -m 700 "$1" || exit; echo; read _; rm -rf "$1"`
+/** It has a process group of its own, which also holds whatever the server starts. */
+const KEEP_SERVER = `exec 4<&0
+(trap '' HUP INT TERM; read _ <&4; kill -s KILL 0) &
+"$@" </dev/null 4<&- 2>&1
+status=$?; trap '' PIPE; echo "exit status $status"; kill -s KILL 0`
+const KEPT_OUTPUT = 4_000
+
+const { port, signal } = workerData as BridgeData
+/** What ends each thing when it is destroyed. */
+const streams = new Map<number, Duplex>()
+const paths = new Map<number, string>()
+
+function report(message: Report): void {
+  port.postMessage(message)
+  Atomics.add(signal, 0, 1)
+  Atomics.notify(signal, 0)
+}
+
+function ended(id: number, text: string): void {
+  streams.get(id)?.destroy()
+  streams.delete(id)
+  paths.delete(id)
+  report({ kind: 'ended', id, text })
+}
+
+function keep(id: number, shell: ChildProcess): void {
+  let output = ''
+  const note = (text: unknown): void => void (output = `${output}${text}`.slice(-KEPT_OUTPUT))
+  shell.on('error', note).on('close', () => ended(id, output))
+  shell.stdin?.on('error', () => {})
+  for (const stream of [shell.stdout, shell.stderr]) stream?.on('data', note)
+  shell.stdout?.once('data', () => report({ kind: 'opened', id }))
+  streams.set(id, shell.stdin as Duplex)
+}
+
+function carryOut(order: Order): void {
+  const { id } = order
+  switch (order.kind) {
+    case 'folder':
+      paths.set(id, order.path)
+      return keep(id, spawn('/bin/sh', ['-c', KEEP_FOLDER, 'trial-folder', order.path], { detached: true, cwd: '/' }))
+    case 'spawn': {
+      // Variables such as MYSQL_HOST or MYSQL_HOME belong to the user's own servers.
+      const { PATH, LD_LIBRARY_PATH } = process.env
+      const cwd = paths.get(order.folder)!
+      const shell = spawn('/bin/sh', ['-c', KEEP_SERVER, 'trial-server', ...order.command], {
+        cwd,
+        detached: true,
+        env: { PATH, LD_LIBRARY_PATH, HOME: cwd, TMPDIR: cwd, TZ: 'UTC', LC_ALL: 'C' },
+        stdio: ['pipe', 'pipe', 'pipe', streams.get(order.folder)!],
+      })
+      return keep(id, shell)
+    }
+    case 'connect': {
+      let text = 'the server has closed the connection'
+      const socket = connect(order.path, () => report({ kind: 'opened', id }))
+      // A copy: a view would be sent with all of its buffer.
+      socket.on('data', (bytes: Buffer) => report({ kind: 'data', id, bytes: new Uint8Array(bytes) }))
+      socket.on('error', error => (text = error.message)).on('close', () => ended(id, text))
+      return void streams.set(id, socket)
+    }
+    case 'write':
+      return void streams.get(id)?.write(order.bytes)
+    case 'close':
+      return void streams.get(id)?.destroy()
+  }
+}
+
+port.on('message', (order: Order) => {
+  try {
+    carryOut(order)
+  } catch (error) {
+    ended(order.id, String(error))
+  }
+})

@@ -1,0 +1,64 @@
+/** Finds the program of a store's server, which the user has installed, and asks it for its version. */
+import { spawnSync } from 'node:child_process'
+import { accessSync, constants, statSync } from 'node:fs'
+import { delimiter, resolve } from 'node:path'
+import { TrialError } from '../../../base/trial-error.ts'
+import { type StoreName, STORES } from '../../stores.ts'
+
+export interface ServerProgram {
+  /** In the order of preference. */
+  readonly names: readonly string[]
+  /** Commands that install it. */
+  readonly install: string
+  /** `Redis 7.0.15` from the output of `--version`; undefined: it is another program. */
+  versionIn(output: string): string | undefined
+}
+
+export interface FoundProgram {
+  readonly path: string
+  readonly version: string
+}
+
+/** Debian has servers there, but only root has them on the PATH. */
+const SYSTEM_FOLDERS = ['/usr/local/sbin', '/usr/sbin']
+const VERSION_WITHIN_MS = 60_000
+
+function isProgram(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK)
+    return statSync(path).isFile()
+  } catch {
+    return false
+  }
+}
+
+/** The first of these programs on the PATH. */
+export function onPath(names: readonly string[]): string | undefined {
+  const folders = [...(process.env['PATH'] ?? '').split(delimiter).filter(Boolean), ...SYSTEM_FOLDERS]
+  return folders.flatMap(folder => names.map(name => resolve(folder, name))).find(isProgram)
+}
+
+/**
+ * @param given `server` of the definition: a name on the PATH, or a path that begins at `folder`
+ * @throws TrialError('config')
+ */
+export function findProgram(
+  store: StoreName,
+  { names, install, versionIn }: ServerProgram,
+  given: string | undefined,
+  folder: string,
+): FoundProgram {
+  const { title } = STORES[store]
+  if (process.platform === 'win32')
+    throw new TrialError('config', `a trial with ${title} needs Linux or macOS`, 'run it in WSL or in a container')
+  const hint = `install it (${install}), or name its file: ${store}: { server: '/path/to/${names[0]}' }`
+  const wanted = given === undefined ? names : [given]
+  const path = given?.includes('/') === true ? [resolve(folder, given)].find(isProgram) : onPath(wanted)
+  if (path === undefined)
+    throw new TrialError('config', `a trial with ${title} needs the program ${wanted.join(' or ')}`, hint)
+  const { stdout, stderr, error } = spawnSync(path, ['--version'], { encoding: 'utf8', timeout: VERSION_WITHIN_MS })
+  const version = versionIn(stdout ?? '')
+  if (version !== undefined) return { path, version }
+  const said = error?.message ?? (`${stdout}${stderr}`.trim().split('\n')[0] || 'nothing')
+  throw new TrialError('config', `${path} is no server of ${title} that runs here: --version gave ${said}`, hint)
+}

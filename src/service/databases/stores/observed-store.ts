@@ -1,0 +1,52 @@
+/** Observes the statements that a service sends over one connection to a store, with their results. */
+import type { Env } from '../../../env/env.ts'
+import type { EndedStatement } from '../../probe.ts'
+import type { ByteTap } from '../../runtime.ts'
+import type { BeginStatement, Transcript } from './engine.ts'
+import { Framer } from './framer.ts'
+
+const MAX_TEXT = 400
+
+export interface StatementObserver {
+  readonly env: Env
+  /** The user's line that runs now. */
+  line(): string | null
+  /** Numbers the statements and connections of the process. */
+  number(): number
+  readonly onEnd: ((statement: EndedStatement) => void) | undefined
+}
+
+/** @param guarded keeps errors of the transcript from the service */
+export function observeStore(
+  follow: (begin: BeginStatement) => Transcript,
+  { env, line, number, onEnd }: StatementObserver,
+  guarded: (work: () => void) => void,
+): ByteTap {
+  const connection = number()
+  const transcript = follow(text => {
+    const [id, source, sql] = [number(), line(), text.replace(/\s+/g, ' ').trim().slice(0, MAX_TEXT)]
+    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, source })
+    return ({ result, rows, error, isOpen = false }) => {
+      const fields = error && new Map(Object.entries({ C: error.code, M: error.message }))
+      onEnd?.({ sql: text, rows, error: fields })
+      const shown = error === undefined ? null : `${error.code} ${error.message}`.trim().slice(0, MAX_TEXT)
+      env.observe({ kind: 'service-query-ended', id, result: result.slice(0, MAX_TEXT), error: shown, isOpen, source })
+    }
+  })
+  const requests = new Framer(bytes => transcript.sizeOfRequest(bytes))
+  const responses = new Framer(bytes => transcript.sizeOfResponse(bytes))
+  const read = (framer: Framer, bytes: Uint8Array, take: (message: Buffer) => void): void =>
+    guarded(() => {
+      framer.push(bytes)
+      for (let message; (message = framer.next()) !== undefined;) take(message)
+    })
+  return {
+    sends(bytes, send) {
+      const { cause } = env
+      read(requests, bytes, message => transcript.request(message))
+      send()
+      env.cause = cause
+    },
+    received: bytes => read(responses, bytes, message => transcript.response(message)),
+  }
+}

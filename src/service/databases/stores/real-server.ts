@@ -1,0 +1,167 @@
+/**
+ * A real server in a private temporary folder, and synchronous connections to its Unix socket. No process and no folder
+ * outlives the thread. A server that dies or hangs is an error of the harness.
+ */
+import { randomBytes } from 'node:crypto'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { TrialError } from '../../../base/trial-error.ts'
+import { Bridge, type Handle } from './bridge.ts'
+import { Framer, type SizeOf } from './framer.ts'
+
+const WATCHDOG_MS = 60_000
+/** The path of a Unix socket has about 100 bytes at most. */
+const MAX_TEMPORARY_PATH = 50
+const RETRY_MS = 5
+/** The end of a process is reported a moment after that of its sockets. */
+const LAST_WORDS_MS = 200
+const SHOWN_LINES = 6
+
+export class RealServer {
+  /** Only this user can enter it. It is the working directory of the programs. */
+  readonly folder: string
+  private readonly title: string
+  private readonly watchdogMs: number
+  private readonly bridge = Bridge.ofThread
+  private readonly keeper: Handle
+  private process: Handle | undefined = undefined
+
+  /** Creates the folder. @param title for messages, such as `Redis 7.0.15` */
+  constructor(title: string, watchdogMs = WATCHDOG_MS) {
+    this.title = title
+    this.watchdogMs = watchdogMs
+    const temporary = resolve(tmpdir())
+    const parent = Buffer.byteLength(temporary) > MAX_TEMPORARY_PATH ? '/tmp' : temporary
+    const path = (this.folder = join(parent, `trial-store-${randomBytes(6).toString('hex')}`))
+    const keeper = (this.keeper = this.bridge.open(id => ({ kind: 'folder', id, path })))
+    this.bridge.until(() => keeper.isOpened || keeper.end !== undefined, WATCHDOG_MS)
+    if (!keeper.isOpened || keeper.end !== undefined)
+      throw new TrialError('output', `the folder for ${title} could not be created in ${parent}`, keeper.end?.trim())
+  }
+
+  /** Starts the server, which must stay in the foreground. What it prints goes into errors. */
+  start(path: string, args: readonly string[]): void {
+    this.kill()
+    this.process = this.bridge.open(id => ({ kind: 'spawn', id, folder: this.keeper.id, command: [path, ...args] }))
+  }
+
+  /** Runs a program to its end, such as one that initializes the data. @returns its last output */
+  run(path: string, args: readonly string[]): string {
+    this.start(path, args)
+    const process = this.process!
+    if (!this.bridge.until(() => process.end !== undefined, this.watchdogMs)) this.fail(`has not ended ${path}`)
+    if (!process.end!.endsWith('exit status 0\n')) this.fail(`could not run ${path}`)
+    this.process = undefined
+    return process.end!
+  }
+
+  /** Waits until the server listens. @param socket its name in the folder */
+  connect(socket: string, sizeOf: SizeOf): Wire {
+    const path = resolve(this.folder, socket)
+    for (let waited = 0; waited < this.watchdogMs; waited += RETRY_MS) {
+      const handle = this.bridge.open(id => ({ kind: 'connect', id, path }))
+      const wire = new Wire(this, handle, sizeOf)
+      this.waitFor(() => handle.isOpened || handle.end !== undefined)
+      if (handle.isOpened) return wire
+      this.waitAtMost(RETRY_MS, () => false)
+    }
+    return this.fail(`does not listen after ${this.watchdogMs / 1_000} s`)
+  }
+
+  /** Waits for what arrives on its connections, under the watchdog. */
+  waitFor(condition: () => boolean): void {
+    if (!this.waitAtMost(this.watchdogMs, condition)) this.fail(`has not responded for ${this.watchdogMs / 1_000} s`)
+  }
+
+  /** Asks the server again and again, under the watchdog: `isDone` may use its connections. */
+  poll(isDone: () => boolean, everyMs = 1): void {
+    for (let waited = 0; !isDone(); waited += everyMs) {
+      if (waited >= this.watchdogMs) this.fail(`has not come to rest for ${this.watchdogMs / 1_000} s`)
+      this.waitAtMost(everyMs, () => false)
+    }
+  }
+
+  /** @returns whether the condition, which must not send anything, has come to hold in this real time */
+  waitAtMost(ms: number, condition: () => boolean): boolean {
+    let holds = false
+    this.bridge.until(() => (holds = condition()) || this.process?.end !== undefined, ms)
+    if (!holds && this.process?.end !== undefined) this.fail('has ended')
+    return holds
+  }
+
+  /** Ends the server. @throws TrialError('internal') */
+  fail(what: string): never {
+    const { process } = this
+    const hasEnded = this.bridge.until(() => process?.end !== undefined, LAST_WORDS_MS)
+    this.kill()
+    const lines = process?.end?.trim().split('\n').slice(-SHOWN_LINES).join('\n')
+    throw new TrialError(
+      'internal',
+      `the server of the trial, ${this.title}, ${hasEnded ? 'has ended' : what}`,
+      `this says nothing about your service${lines ? `; the server wrote: ${lines}` : ''}`,
+    )
+  }
+
+  /** SIGKILL. The folder stays. */
+  kill(): void {
+    if (this.process !== undefined) this.end(this.process)
+    this.process = undefined
+  }
+
+  /** Ends the server and removes the folder. */
+  remove(): void {
+    this.kill()
+    this.end(this.keeper)
+  }
+
+  private end(handle: Handle): void {
+    this.bridge.send({ kind: 'close', id: handle.id })
+    this.bridge.until(() => handle.end !== undefined, WATCHDOG_MS)
+  }
+}
+
+/** One connection to a real server. */
+export class Wire {
+  private readonly server: RealServer
+  private readonly handle: Handle
+  private readonly framer: Framer
+  private message: Buffer | undefined = undefined
+
+  constructor(server: RealServer, handle: Handle, sizeOf: SizeOf) {
+    this.server = server
+    this.handle = handle
+    this.framer = new Framer(sizeOf)
+    handle.onData = bytes => this.framer.push(bytes)
+  }
+
+  /** Never blocks. */
+  write(bytes: Uint8Array): void {
+    Bridge.ofThread.send({ kind: 'write', id: this.handle.id, bytes: new Uint8Array(bytes) })
+  }
+
+  /** A whole message has arrived by the end of the latest wait, on any connection. For conditions of waits. */
+  get hasMessage(): boolean {
+    return (this.message ??= this.framer.next()) !== undefined
+  }
+
+  get isClosed(): boolean {
+    return this.handle.end !== undefined
+  }
+
+  /** Waits for the next whole message. */
+  read(): Buffer {
+    return this.readUnlessClosed() ?? this.server.fail('has closed a connection')
+  }
+
+  readUnlessClosed(): Buffer | undefined {
+    if (!this.hasMessage) this.server.waitFor(() => this.hasMessage || this.isClosed)
+    const { message } = this
+    this.message = undefined
+    return message
+  }
+
+  /** The server notices it a little later, so release locks before. */
+  close(): void {
+    Bridge.ofThread.send({ kind: 'close', id: this.handle.id })
+  }
+}

@@ -1,0 +1,210 @@
+/** One incarnation of a store's process in the simulation: it accepts clients, and hands their requests to an engine. */
+import type { Micros } from '../../../base/time.ts'
+import { TrialError } from '../../../base/trial-error.ts'
+import type { Env, Timer } from '../../../env/env.ts'
+import type { Operation, StoreErrorName } from '../../../env/injected-errors.ts'
+import { type Chunk, chunkFrame, type Connection } from '../../../env/network.ts'
+import type { Outside } from '../../../../workloads/outside.ts'
+import { DEPENDENCIES } from '../../dependencies/dependencies.ts'
+import { ROW_WRITES, type RowWrites } from '../../row-writes.ts'
+import { type StoreName, STORES } from '../../stores.ts'
+import { idsIn } from '../../traces.ts'
+import { TRAFFIC } from '../../traffic/service-traffic.ts'
+import { Framer, type SizeOf } from './framer.ts'
+
+/** From when a request has run until its response leaves, so that a fault can fall between them. */
+const RESPOND_US = { least: 50, range: 500 }
+const COMMIT_US = 20
+/** As operators set it: the locks of a client without power are free soon. */
+const IDLE_US = 10_000_000
+const MAX_SUBJECT = 400
+
+/** What an engine does for one client. */
+export interface StoreSession {
+  /** The next whole request. It is a copy, and may be changed. */
+  request(bytes: Buffer): void
+  /** Either side has closed the connection. Not called when the store's process ends. */
+  closed(): void
+}
+
+export interface MachineOptions {
+  readonly store: StoreName
+  readonly env: Env
+  readonly outside: Outside
+  readonly isFirst: boolean
+  /** Runs code of the engine. An error in it ends the trial, and no more of it runs. */
+  guarded(work: () => void): void
+}
+
+export class StoreMachine {
+  /** For clocks, draws and observations. Use `timer` and `listen` of this class, whose errors are no verdicts. */
+  readonly env: Env
+  /** No process of this trial has served before. */
+  readonly isFirst: boolean
+  readonly options: MachineOptions
+  private clients = 0
+  private responses = 0
+
+  constructor(options: MachineOptions) {
+    this.options = options
+    this.env = options.env
+    this.isFirst = options.isFirst
+  }
+
+  /** @param sizeOf of requests */
+  listen(sizeOf: SizeOf, accept: (client: StoreClient) => StoreSession): void {
+    this.env.network.listen(STORES[this.options.store].port, connection => {
+      connection.keepAlive?.(IDLE_US)
+      this.options.guarded(() => new StoreClient(this, ++this.clients, connection, sizeOf).open(accept))
+    })
+  }
+
+  timer(delay: Micros, callback: () => void): Timer {
+    return this.env.timer(delay, () => this.options.guarded(callback))
+  }
+
+  /**
+   * Ends the trial without a verdict. The service gets no error that it could swallow.
+   * @param what such as `$sample`
+   */
+  refuse(what: string, hint: string): never {
+    const { title } = STORES[this.options.store]
+    throw new TrialError('config', `a service uses ${what} of ${title}, which a trial cannot repeat`, hint)
+  }
+
+  /** Tell it what has been written, so that the order of updates can be checked. */
+  get rowWrites(): RowWrites {
+    return ROW_WRITES.of(this.options.outside)
+  }
+
+  drawResponseDelay(): Micros {
+    const { env } = this
+    return RESPOND_US.least + (env.draw('store-response', env.incarnation, ++this.responses) % RESPOND_US.range)
+  }
+}
+
+/** One connection of a service. */
+export class StoreClient {
+  /** From 1, in each incarnation of the store. */
+  readonly id: number
+  readonly peer: string
+  isClosed = false
+  private readonly machine: StoreMachine
+  private readonly connection: Connection
+  private readonly framer: Framer
+  private session: StoreSession | undefined = undefined
+  private isHeld = false
+  private losesResponse = false
+  /** When the latest response leaves. */
+  private due: Micros = 0
+
+  constructor(machine: StoreMachine, id: number, connection: Connection, sizeOf: SizeOf) {
+    this.machine = machine
+    this.id = id
+    this.peer = connection.peer
+    this.connection = connection
+    this.framer = new Framer(sizeOf)
+  }
+
+  open(accept: (client: StoreClient) => StoreSession): void {
+    const { guarded } = this.machine.options
+    this.connection.onClose = () => guarded(() => this.close())
+    this.connection.onFrame = ({ body }) =>
+      guarded(() => {
+        const { bytes } = body as Chunk
+        if (bytes.length === 0) return this.close()
+        this.framer.push(bytes)
+        this.work()
+      })
+    this.session = accept(this)
+    if (this.isClosed) this.session.closed()
+  }
+
+  /** Responses leave a little later, and in order. */
+  send(bytes: Uint8Array): void {
+    if (this.losesResponse) this.close()
+    if (!this.isClosed) this.afterResponses(() => this.connection.send(chunkFrame(bytes)))
+  }
+
+  /** What was sent before still leaves. */
+  close(): void {
+    if (this.isClosed) return
+    this.isClosed = true
+    this.afterResponses(() => this.connection.close())
+    this.session?.closed()
+  }
+
+  /** The current request waits: no further one is handed over until `release`. */
+  hold(): void {
+    this.isHeld = true
+  }
+
+  release(): void {
+    this.isHeld = false
+    this.machine.timer(0, () => this.work())
+  }
+
+  /**
+   * Call it before a statement runs, and with `store-connect` for a new session.
+   * @param operations all that apply: a write outside a transaction is a statement, a write and a commit
+   * @returns the error with which the engine must respond instead. `closed`: the connection is gone, do nothing. For a
+   * fault that loses the response it is undefined, and the next `send` closes the connection.
+   */
+  injected(
+    operations: readonly Operation[],
+    text: string,
+    ids: Iterable<number> = idsIn(text),
+  ): Exclude<StoreErrorName, 'response-lost'> | undefined {
+    const { env, outside } = this.machine.options
+    const use = { client: this.peer, operations, subject: text.slice(0, MAX_SUBJECT), ids }
+    const error = DEPENDENCIES.of(outside).use(env, use)?.error as StoreErrorName | undefined
+    if (error === 'closed') this.close()
+    if (error !== 'response-lost') return error
+    this.losesResponse = true
+    return undefined
+  }
+
+  /** Runs a commit, or a write outside a transaction, a moment later: a crash in between undoes it. */
+  beginCommit(run: () => void): void {
+    this.machine.env.observe({ kind: 'database-commit', phase: 'begun', client: this.peer })
+    this.hold()
+    this.machine.timer(COMMIT_US, () => {
+      this.isHeld = false
+      if (!this.isClosed) run()
+      this.work()
+    })
+  }
+
+  /** A change has become durable, and its response is not sent yet. Faults aim at this moment. */
+  committed(): void {
+    this.machine.env.observe({ kind: 'database-commit', phase: 'durable', client: this.peer })
+  }
+
+  /** A statement has changed data, so the services are at work. @param results ids in what may be side effects */
+  changed(results: Iterable<number>): void {
+    const traffic = TRAFFIC.in(this.machine.options.outside)
+    traffic?.works()
+    traffic?.lateWork?.left('database', results)
+  }
+
+  /** For the trace. `describe` is only called if there is one. */
+  ran(describe: () => { readonly sql: string; readonly result: string }): void {
+    const { env } = this.machine
+    if (env.isTraced) env.observe({ kind: 'database-statement', client: this.peer, ...describe() })
+  }
+
+  private work(): void {
+    while (!this.isHeld && !this.isClosed) {
+      const request = this.framer.next()
+      if (request === undefined) return
+      this.session!.request(request)
+    }
+  }
+
+  private afterResponses(send: () => void): void {
+    const { machine } = this
+    const now = machine.env.now()
+    this.due = Math.max(this.due + 1, now + machine.drawResponseDelay())
+    machine.timer(this.due - now, send)
+  }
+}
