@@ -13,6 +13,7 @@ import type { LogManager } from '../storage/log-manager.ts'
 import type { AddPartitionsSender } from './add-partitions-sender.ts'
 import type { ClientInstances } from './client-instances.ts'
 import type { ClientQuotas } from './client-quotas.ts'
+import type { ControlPlane } from './control-plane/control-plane.ts'
 import type { TopicCreation } from './topic-creation.ts'
 import type { FetchSessionCache } from './fetch-session-cache.ts'
 import type { MetadataResponses } from './metadata-responses.ts'
@@ -50,7 +51,8 @@ export interface BrokerContext {
   readonly clientInstances: ClientInstances
   readonly sharePersister: SharePersister
   readonly latestOffsets: Pick<LatestOffsets, 'find'>
-  readonly topicCreation: Pick<TopicCreation, 'create' | 'createFor'>
+  readonly topicCreation: TopicCreation
+  readonly controlPlane: Pick<ControlPlane, 'controllerIdFor' | 'offlineReplicas'>
   topicConfig(topic: string): TopicConfig
   /** The settings in server.properties. */
   properties(): ReadonlyMap<string, string>

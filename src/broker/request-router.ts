@@ -1,15 +1,14 @@
 /**
- * Selects the handler for each API on the broker's port (Kafka: KafkaApis#handle). Handlers that never wait run at
- * once. The others run as separate tasks, like Kafka's request handler threads.
+ * The handlers of the broker's port that do not depend on the control plane, which adds its own (Kafka:
+ * KafkaApis#handle). Handlers that never wait run at once. The others run as separate tasks, like Kafka's request
+ * handler threads.
  */
 import type { Task } from '../base/task.ts'
 import { ApiKey, type ApiName } from '../protocol/api-keys.ts'
 import type { RpcRequest } from '../rpc/rpc-server.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { handleAddOffsetsToTxn, handleAddPartitionsToTxn } from './handlers/add-partitions-to-txn.ts'
-import { handleAlterConfigs } from './handlers/alter-configs.ts'
 import { handleAlterReplicaLogDirs } from './handlers/alter-replica-log-dirs.ts'
-import { type ApisOfBroker, handleApiVersions } from './handlers/api-versions.ts'
 import { handleDeleteRecords } from './handlers/delete-records.ts'
 import { handleDescribeClientQuotas } from './handlers/describe-client-quotas.ts'
 import { handleDescribeConfigs } from './handlers/describe-configs.ts'
@@ -21,7 +20,6 @@ import { handleEndTxn } from './handlers/end-txn.ts'
 import { handleFetch } from './handlers/fetch.ts'
 import { handleFetchProducers } from './handlers/fetch-producers.ts'
 import { handleFindCoordinator } from './handlers/find-coordinator.ts'
-import { handleForwarded } from './handlers/forwarded.ts'
 import {
   handleConsumerGroupHeartbeat,
   handleHeartbeat,
@@ -77,44 +75,27 @@ import { handleStreamsGroupDescribe, handleStreamsGroupHeartbeat } from './handl
 import { handleGetTelemetrySubscriptions, handlePushTelemetry } from './handlers/telemetry.ts'
 import { handleWriteTxnMarkers } from './handlers/write-txn-markers.ts'
 
-type Handler<Api extends ApiName = ApiName, Result = void> = (
+export type Handler<Api extends ApiName = ApiName, Result = void> = (
   context: BrokerContext,
   request: RpcRequest<Api>,
 ) => Result
 
 /** Each handler must accept the requests of the API that it is listed under. */
-function byKey(handlers: { readonly [Api in ApiName]?: Handler<Api> }): [apiKey: number, handle: Handler][] {
+export function byKey(handlers: { readonly [Api in ApiName]?: Handler<Api> }): [apiKey: number, handle: Handler][] {
   return Object.entries(handlers).map(([name, handle]) => [ApiKey[name as ApiName], handle as Handler])
 }
 
 /** Runs a handler that may wait as a separate task. `name`: name of the task. */
-function asTask<Api extends ApiName>(name: string, handle: Handler<Api, Task<void>>): Handler<Api> {
+export function asTask<Api extends ApiName>(name: string, handle: Handler<Api, Task<void>>): Handler<Api> {
   return (context, request) => context.env.spawn(name, handle(context, request))
 }
 
-/** APIs that the broker forwards to the active controller. */
-const FORWARDED: readonly number[] = [
-  ApiKey.CreateTopics,
-  ApiKey.DeleteTopics,
-  ApiKey.CreatePartitions,
-  ApiKey.ElectLeaders,
-  ApiKey.AlterPartitionReassignments,
-  ApiKey.ListPartitionReassignments,
-  ApiKey.UnregisterBroker,
-  ApiKey.DescribeQuorum,
-  ApiKey.AlterClientQuotas,
-  ApiKey.UpdateFeatures,
-  ApiKey.AddRaftVoter,
-  ApiKey.RemoveRaftVoter,
-]
-
-const OWN_HANDLERS = byKey({
+export const OWN_HANDLERS = byKey({
   Produce: asTask('produce', handleProduce),
   Fetch: asTask('fetch', handleFetch),
   ListOffsets: handleListOffsets,
   Metadata: handleMetadata,
   OffsetForLeaderEpoch: handleOffsetForLeaderEpoch,
-  ApiVersions: (context, request) => handleApiVersions(context, request, APIS),
   InitProducerId: handleInitProducerId,
   DeleteRecords: asTask('delete-records', handleDeleteRecords),
   AddPartitionsToTxn: asTask('add-partitions-to-txn', handleAddPartitionsToTxn),
@@ -125,8 +106,6 @@ const OWN_HANDLERS = byKey({
   WriteTxnMarkers: asTask('write-txn-markers', handleWriteTxnMarkers),
   DescribeProducers: handleDescribeProducers,
   DescribeConfigs: handleDescribeConfigs,
-  AlterConfigs: asTask('forward', handleAlterConfigs),
-  IncrementalAlterConfigs: asTask('forward', handleAlterConfigs),
   DescribeCluster: handleDescribeCluster,
   DescribeTopicPartitions: handleDescribeTopicPartitions,
   DescribeLogDirs: handleDescribeLogDirs,
@@ -162,12 +141,11 @@ const OWN_HANDLERS = byKey({
 })
 
 /** APIs that only clients outside the simulation use. */
-const HANDLERS_FOR_OUTSIDE = byKey({
+export const HANDLERS_FOR_OUTSIDE = byKey({
   DescribeAcls: handleDescribeAcls,
   CreateAcls: handleCreateAcls,
   DeleteAcls: handleDeleteAcls,
   DescribeUserScramCredentials: handleDescribeUserScramCredentials,
-  AlterUserScramCredentials: asTask('forward', handleForwarded),
   SaslHandshake: handleSasl,
   SaslAuthenticate: handleSasl,
   CreateDelegationToken: handleCreateDelegationToken,
@@ -180,26 +158,9 @@ const HANDLERS_FOR_OUTSIDE = byKey({
   StreamsGroupDescribe: handleStreamsGroupDescribe,
 })
 
-const SIMULATED_APIS: ReadonlySet<number> = new Set([...OWN_HANDLERS.map(([apiKey]) => apiKey), ...FORWARDED])
-export const SERVED_APIS: ReadonlySet<number> = new Set([
-  ...SIMULATED_APIS,
-  ...HANDLERS_FOR_OUTSIDE.map(([apiKey]) => apiKey),
-])
-const APIS: ApisOfBroker = { simulated: SIMULATED_APIS, all: SERVED_APIS }
-
-const forward = asTask('forward', handleForwarded)
-const HANDLERS: ReadonlyMap<number, Handler> = new Map([
-  ...OWN_HANDLERS,
-  ...HANDLERS_FOR_OUTSIDE,
-  ...FORWARDED.map((apiKey): [number, Handler] => [apiKey, forward]),
-  // With `--fix producer-state-behind-log-start`, replicas fetch the producer state of a partition from its leader.
-  // They borrow FetchSnapshot for this, which Kafka's brokers do not serve. Since only replicas use it, ApiVersions
-  // does not list it.
-  ...byKey({ FetchSnapshot: handleFetchProducers }),
-])
-
-export function routeRequest(context: BrokerContext, request: RpcRequest): void {
-  const handle = HANDLERS.get(request.apiKey)
-  if (handle === undefined) request.close()
-  else handle(context, request)
-}
+/**
+ * With `--fix producer-state-behind-log-start`, replicas fetch the producer state of a partition from its leader. They
+ * borrow FetchSnapshot for this, which Kafka's brokers do not serve. Since only replicas use it, ApiVersions does not
+ * list it.
+ */
+export const UNLISTED_HANDLERS = byKey({ FetchSnapshot: handleFetchProducers })

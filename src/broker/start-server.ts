@@ -12,7 +12,8 @@ import type { Env } from '../env/env.ts'
 import { SnapshotGenerator } from '../raft/snapshot-generator.ts'
 import { RaftClient } from '../raft/raft-client.ts'
 import { Broker } from './broker.ts'
-import { formatQuorum } from './format-storage.ts'
+import { formatQuorum } from './control-plane/kraft/format-storage.ts'
+import { KRaftControlPlane } from './control-plane/kraft/kraft-control-plane.ts'
 import { ensureMetaProperties, readMetaProperties } from './meta-properties.ts'
 import type { MetaProperties } from './meta-properties.ts'
 
@@ -36,6 +37,12 @@ function* formatDirectory(env: Env, disk: Disk, own: MetaProperties): Task<void>
   }
 }
 
+function createKRaftBroker(env: Env, cluster: ClusterConfig, spec: ServerSpec, raft: RaftClient): Broker {
+  // On a node with both roles, the controller writes the metadata snapshots.
+  const snapshots = spec.roles.includes('controller') ? undefined : new SnapshotGenerator(env, cluster.server, raft)
+  return new Broker(env, cluster, spec, broker => new KRaftControlPlane(broker, raft, snapshots))
+}
+
 export function startServer(env: Env, cluster: ClusterConfig, spec: ServerSpec): ServerHandle {
   let broker: Broker | undefined
   let raft: RaftClient | undefined
@@ -53,18 +60,10 @@ export function startServer(env: Env, cluster: ClusterConfig, spec: ServerSpec):
       isVoter: spec.roles.includes('controller'),
       config: cluster.server,
     })
-    // On a node with both roles, the controller writes the metadata snapshots.
-    if (spec.roles.includes('broker'))
-      broker = new Broker(
-        env,
-        cluster,
-        spec,
-        raft,
-        spec.roles.includes('controller') ? undefined : new SnapshotGenerator(env, cluster.server, raft),
-      )
+    if (spec.roles.includes('broker')) broker = createKRaftBroker(env, cluster, spec, raft)
     if (spec.roles.includes('controller')) startController(env, cluster, spec, raft)
     raft.start()
-    if (broker !== undefined) yield* broker.start()
+    if (broker !== undefined) yield* broker.controlPlane.start()
   }
   const stop = function* (): Task<void> {
     if (raft !== undefined) yield* raft.shutdown()
@@ -74,7 +73,7 @@ export function startServer(env: Env, cluster: ClusterConfig, spec: ServerSpec):
   return {
     shutdown() {
       if (broker === undefined) env.spawn('shutdown', stop())
-      else broker.shutdown()
+      else broker.controlPlane.shutdown()
     },
   }
 }

@@ -170,6 +170,10 @@ export class LogManager {
     return this.byId.get(partitionName(topicId, partition))
   }
 
+  getNamed(topic: string, partition: number): Log | undefined {
+    return this.byName.get(partitionDirectoryName(topic, partition))
+  }
+
   /** In the order of loading and creation. */
   logs(): Iterable<Log> {
     return this.byId.values()

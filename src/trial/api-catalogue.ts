@@ -3,7 +3,7 @@
  * running cluster, and compares the APIs that are served with this list.
  */
 import { CONTROLLER_SERVED_APIS } from '../controller/controller-apis.ts'
-import { SERVED_APIS } from '../broker/request-router.ts'
+import { SERVED_APIS } from '../broker/control-plane/kraft/kraft-apis.ts'
 import { ALL_API_KEYS, apiName, apiVersions } from '../protocol/api-keys.ts'
 
 export interface ApiEntry {

@@ -4,7 +4,7 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import type { RootKey } from '../../src/base/random.ts'
-import { formatQuorum } from '../../src/broker/format-storage.ts'
+import { formatQuorum } from '../../src/broker/control-plane/kraft/format-storage.ts'
 import { ensureMetaProperties, readMetaProperties } from '../../src/broker/meta-properties.ts'
 import {
   CONTROLLER_PORT,

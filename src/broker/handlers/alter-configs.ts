@@ -26,7 +26,7 @@ import type {
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { checkNodeId } from './describe-configs.ts'
-import { forward, handleForwarded } from './forwarded.ts'
+import { forward, handleForwarded } from '../control-plane/kraft/forwarded.ts'
 
 type Resource = IncrementalAlterConfigsRequestAlterConfigsResource | AlterConfigsRequestAlterConfigsResource
 /** Both requests have the same fields, apart from the operations. */

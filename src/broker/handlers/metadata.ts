@@ -1,8 +1,7 @@
 /**
- * Metadata and DescribeCluster, from this broker's image, which may be outdated (KafkaApis, KRaftMetadataCache).
+ * Metadata and DescribeCluster, from this broker's image, which may be outdated (KafkaApis, MetadataCache).
  * Metadata creates missing topics if the settings allow it.
  */
-import { below } from '../../base/random.ts'
 import { topicNameProblem } from '../../config/topic.ts'
 import { isInternalTopic } from '../../coordinator/internal-topics.ts'
 import { describeBrokers } from '../../metadata/describe-cluster.ts'
@@ -33,8 +32,8 @@ export function handleMetadata(context: BrokerContext, request: RpcRequest<'Meta
     return
   }
   const requested = requestedTopics(context, request)
-  createMissing(context, request, requested)
-  const controllerId = anyBroker(context, request)
+  const created = createMissing(context, request, requested)
+  const controllerId = context.controlPlane.controllerIdFor(request)
   const names = JSON.stringify(requested?.map(({ topicId, name }) => (topicId === ZERO_UUID ? name : [topicId, name])))
   const operations = body.includeTopicAuthorizedOperations ? TOPIC_OPERATIONS : NO_AUTHORIZED_OPERATIONS
   const clusterAuthorizedOperations = body.includeClusterAuthorizedOperations
@@ -43,7 +42,7 @@ export function handleMetadata(context: BrokerContext, request: RpcRequest<'Meta
   // Equal requests share a response until this broker's metadata changes.
   request.respond(
     context.metadataResponses.getOrCreate(
-      `${controllerId} ${operations} ${clusterAuthorizedOperations} ${names}`,
+      `${controllerId} ${operations} ${clusterAuthorizedOperations} ${created.length} ${names}`,
       () => ({
         brokers: aliveBrokers(context).map(({ brokerId, host, port, rack }) => ({
           nodeId: brokerId,
@@ -56,7 +55,7 @@ export function handleMetadata(context: BrokerContext, request: RpcRequest<'Meta
         clusterAuthorizedOperations,
         topics: (requested === undefined
           ? [...context.image.topics.values()].map(topic => describeTopic(context, topic))
-          : requested.map(topic => describeRequested(context, topic))
+          : requested.map(topic => describeRequested(context, topic, created))
         ).map(topic =>
           topic.errorCode === ErrorCode.UNKNOWN_TOPIC_ID ? topic : { ...topic, topicAuthorizedOperations: operations },
         ),
@@ -81,25 +80,27 @@ function requestedTopics(context: BrokerContext, { apiVersion, body }: RpcReques
   return [...new Map(topics.map(topic => [topic.name, topic])).values()]
 }
 
-/** Creates the requested topics that do not exist. The response to this request still says that they are unknown. */
+/** Creates the requested topics that do not exist. Returns their names; the response has an error for them. */
 function createMissing(
   context: BrokerContext,
   { clientId, body }: RpcRequest<'Metadata'>,
   requested: RequestedTopics,
-): void {
+): string[] {
   const { image, cluster, topicCreation } = context
-  if (cluster.server.autoCreateTopicsEnable !== true || !body.allowAutoTopicCreation) return
+  if (cluster.server.autoCreateTopicsEnable !== true || !body.allowAutoTopicCreation) return []
   const missing = (requested ?? []).flatMap(({ topicId, name }) =>
     topicId !== ZERO_UUID || name === null || image.topicIds.has(name) || topicNameProblem(name) !== undefined
       ? []
       : [name],
   )
   if (missing.length > 0) topicCreation.createFor(clientId, missing)
+  return missing
 }
 
 export function handleDescribeCluster(context: BrokerContext, request: RpcRequest<'DescribeCluster'>): void {
   const { includeClusterAuthorizedOperations } = request.body
-  const described = describeBrokers(request, context.cluster.clusterId, context.image, anyBroker(context, request))
+  const controllerId = context.controlPlane.controllerIdFor(request)
+  const described = describeBrokers(request, context.cluster.clusterId, context.image, controllerId)
   const hasOperations = includeClusterAuthorizedOperations && !('errorCode' in described)
   request.respond(hasOperations ? { ...described, clusterAuthorizedOperations: CLUSTER_OPERATIONS } : described)
 }
@@ -110,22 +111,20 @@ function aliveBrokers(
   return [...context.image.brokers.values()].filter(broker => !broker.fenced)
 }
 
-/**
- * Returns the id of any live broker as the controller, because brokers forward controller requests (KIP-590); -1 when
- * no live broker is known.
- */
-function anyBroker(context: BrokerContext, request: RpcRequest): number {
-  const alive = aliveBrokers(context)
-  if (alive.length === 0) return -1
-  return alive[below(context.env.draw('metadata-controller', request.peer, context.env.now()), alive.length)]!.brokerId
-}
-
-function describeRequested(context: BrokerContext, requested: MetadataRequestMetadataRequestTopic): DescribedTopic {
+function describeRequested(
+  context: BrokerContext,
+  requested: MetadataRequestMetadataRequestTopic,
+  created: readonly string[],
+): DescribedTopic {
   const { topicId, name } = requested
   const isById = topicId !== ZERO_UUID
   const topic = isById ? context.image.topics.get(topicId) : context.image.topicByName(name ?? '')
   if (topic !== undefined) return describeTopic(context, topic)
-  const unknown = { errorCode: unknownTopicError(context, isById, name ?? ''), name, topicId, partitions: [] }
+  const errorCode =
+    !isById && created.includes(name ?? '')
+      ? context.topicCreation.errorWhileCreating
+      : unknownTopicError(context, isById, name ?? '')
+  const unknown = { errorCode, name, topicId, partitions: [] }
   return isExact(context)
     ? { ...unknown, name: isById ? null : name, isInternal: !isById && isInternalTopic(name ?? '') }
     : unknown
@@ -160,6 +159,6 @@ function describePartition(context: BrokerContext, partitionIndex: number, parti
     leaderEpoch: partition.leaderEpoch,
     replicaNodes: partition.replicas,
     isrNodes: partition.isr,
-    offlineReplicas: partition.replicas.filter(id => brokers.get(id)?.fenced !== false),
+    offlineReplicas: context.controlPlane.offlineReplicas(partition),
   }
 }

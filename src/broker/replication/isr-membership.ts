@@ -24,13 +24,14 @@ export function canAddReplicaToIsr(partition: Partition, follower: RemoteReplica
 
 /**
  * True if the follower is unfenced, not shutting down, and still the incarnation that fetched (KIP-841, KIP-903). A
- * fetch without a broker epoch (-1) cannot be checked, and counts as a fetch of the current incarnation.
+ * fetch without a broker epoch (-1) cannot be checked, and counts as a fetch of the current incarnation. So
+ * does every fetch if the metadata has no broker epochs, as UpdateMetadata.
  */
 export function isReplicaIsrEligible({ host }: Partition, follower: RemoteReplica): boolean {
   const broker = host.image.brokers.get(follower.brokerId)
   if (broker === undefined || !mayJoinIsr(host.env.defects, broker)) return false
   const { brokerEpoch } = follower.state
-  return brokerEpoch === -1 || brokerEpoch === broker.brokerEpoch
+  return brokerEpoch === -1 || broker.brokerEpoch === -1 || brokerEpoch === broker.brokerEpoch
 }
 
 /**

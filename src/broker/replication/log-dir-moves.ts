@@ -22,7 +22,6 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { Log } from '../../storage/log.ts'
 import type { LogManager } from '../../storage/log-manager.ts'
 import { makeRoomForCutBatch } from './append-fetched.ts'
-import type { DirectoryAssignments } from '../directory-assignments.ts'
 import { divergence } from './partition-reads.ts'
 import type { Partition } from './partition.ts'
 import { truncationPoint } from './truncation-point.ts'
@@ -41,19 +40,27 @@ interface Move {
   state: 'copying' | 'queued' | 'accepted'
 }
 
+/** Tells the controller in which log directory a replica is. */
+export interface DirectoryReports {
+  /** `onAccepted` is called when the controller knows it. */
+  assign(topicId: string, partition: number, directoryId: string, onAccepted?: () => void): void
+}
+
+/** For a broker whose controller need not know, or keeps no directories. */
+export const NO_DIRECTORY_REPORTS: DirectoryReports = {
+  assign: (_topicId, _partition, _directoryId, onAccepted) => onAccepted?.(),
+}
+
 export class LogDirMoves {
   private readonly env: Env
   private readonly server: ServerConfig
   private readonly logs: LogManager
-  private readonly assignments: Pick<DirectoryAssignments, 'assign'>
+  private readonly assignments: DirectoryReports
   /** By partition key. The first move is completed before the next begins. */
   private readonly moves = new Map<string, Move>()
   private isRunning = false
 
-  constructor(
-    env: Env,
-    o: { server: ServerConfig; logs: LogManager; assignments: Pick<DirectoryAssignments, 'assign'> },
-  ) {
+  constructor(env: Env, o: { server: ServerConfig; logs: LogManager; assignments: DirectoryReports }) {
     this.env = env
     this.server = o.server
     this.logs = o.logs

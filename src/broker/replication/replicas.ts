@@ -1,7 +1,7 @@
 /**
  * The partitions hosted by this broker; applies metadata changes to them (Kafka: ReplicaManager#applyDelta).
  *
- * Only one task, the metadata publisher, changes roles, but request handlers and fetchers may look up a partition at
+ * Only one task of the control plane at a time changes roles, but handlers and fetchers may look up a partition at
  * any time. They can therefore see a change that is only partly applied (role, fetcher, parked requests), as in Kafka.
  *
  * A replica in a failed log directory is offline until the broker restarts. It is not hosted, and requests for it get
@@ -20,8 +20,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import { isStorageError } from '../../storage/guarded-disk.ts'
 import type { LogManager } from '../../storage/log-manager.ts'
 import type { LogDirectory } from '../../storage/log-directory.ts'
-import type { DirectoryAssignments } from '../directory-assignments.ts'
-import type { LogDirMoves } from './log-dir-moves.ts'
+import type { DirectoryReports, LogDirMoves } from './log-dir-moves.ts'
 import { maybeShrinkIsr } from './isr-changes.ts'
 import { Partition } from './partition.ts'
 import type { PartitionHost } from './partition-host.ts'
@@ -33,12 +32,13 @@ export type HostedLogs = Pick<LogManager, 'getOrCreate' | 'delete' | 'logs'>
 export interface DirectoryKeeping {
   readonly logs: Pick<LogManager, 'futures' | 'prefer'>
   /** Reports the directories of replicas to the controller. */
-  readonly assignments: Pick<DirectoryAssignments, 'assign'>
+  readonly assignments: DirectoryReports
   readonly moves: Pick<LogDirMoves, 'start' | 'cancel'>
 }
 
-interface LocalChange {
-  readonly topic: TopicImage
+/** The new state of a partition that has a replica on this broker. */
+export interface LocalChange {
+  readonly topic: Pick<TopicImage, 'id' | 'name'>
   readonly index: number
   readonly registration: PartitionImage
 }
@@ -57,11 +57,8 @@ export class Replicas {
   private readonly directories: DirectoryKeeping | undefined
   /** The log directory that the metadata last named for this broker's replica, by partition key. */
   private readonly namedDirectories = new Map<string, string>()
-  /**
-   * True after the broker has begun to shut down. A replica then stops fetching when new metadata has no leader for it,
-   * or does not have it in the ISR.
-   */
-  isInControlledShutdown = false
+  /** Set when the broker begins to shut down: whether a follower stops fetching when it gets this new state. */
+  stopsFetching: ((registration: PartitionImage) => boolean) | undefined = undefined
 
   constructor(
     host: PartitionHost,
@@ -92,6 +89,14 @@ export class Replicas {
     return this.partitions.get(partitionName(topicId, partition))
   }
 
+  findNamed(topic: string, partition: number): Partition | undefined {
+    return this.byName.get(partitionName(topic, partition))
+  }
+
+  isOffline(topic: string, partition: number): boolean {
+    return this.offline.has(partitionName(topic, partition))
+  }
+
   /**
    * Returns the hosted partition. Otherwise throws ApiError:
    * - NOT_LEADER_OR_FOLLOWER when only other brokers host the partition
@@ -112,9 +117,7 @@ export class Replicas {
   absence(topicId: string, partition: number): number {
     const topic = this.host.image.topics.get(topicId)
     if (topic?.partitions.has(partition) !== true) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    return this.offline.has(partitionName(topic.name, partition))
-      ? ErrorCode.KAFKA_STORAGE_ERROR
-      : ErrorCode.NOT_LEADER_OR_FOLLOWER
+    return this.isOffline(topic.name, partition) ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.NOT_LEADER_OR_FOLLOWER
   }
 
   /**
@@ -122,9 +125,9 @@ export class Replicas {
    * Throws like `require`, except `onMismatch`.
    */
   requireNamed(topic: string, partition: number): Partition {
-    const found = this.byName.get(partitionName(topic, partition))
+    const found = this.findNamed(topic, partition)
     if (found !== undefined) return found
-    if (this.offline.has(partitionName(topic, partition))) throw new ApiError(ErrorCode.KAFKA_STORAGE_ERROR)
+    if (this.isOffline(topic, partition)) throw new ApiError(ErrorCode.KAFKA_STORAGE_ERROR)
     const exists = this.host.image.topicByName(topic)?.partitions.has(partition) === true
     throw new ApiError(exists ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   }
@@ -155,9 +158,13 @@ export class Replicas {
       }
     }
     if (deleted.length > 0) yield* this.delete(deleted)
+    if (deleted.length + leaders.length + followers.length > 0) yield* this.takeRoles(leaders, followers)
+  }
+
+  *takeRoles(leaders: readonly LocalChange[], followers: readonly LocalChange[]): Task<void> {
     if (leaders.length > 0) yield* this.becomeLeaders(leaders)
-    if (followers.length > 0) yield* this.becomeFollowers(followers, image)
-    if (deleted.length + leaders.length + followers.length > 0) this.fetchers.shutdownIdle()
+    if (followers.length > 0) yield* this.becomeFollowers(followers, this.host.image)
+    this.fetchers.shutdownIdle()
     if (this.directories !== undefined)
       for (const change of leaders.concat(followers)) this.keepDirectory(change, this.directories)
   }
@@ -245,7 +252,8 @@ export class Replicas {
     for (const partition of this.partitions.values()) partition.close()
   }
 
-  private *delete(partitions: readonly Partition[]): Task<void> {
+  /** Deletes hosted replicas with their logs. */
+  *delete(partitions: readonly Partition[]): Task<void> {
     yield* this.fetchers.remove(partitions.map(partition => partition.key))
     for (const partition of partitions) {
       partition.close()
@@ -277,8 +285,7 @@ export class Replicas {
       if (partition === undefined) continue
       const previousLeader = partition.leaderId
       const isNewEpoch = partition.makeFollower(registration)
-      if (this.isInControlledShutdown && (registration.leader === -1 || !registration.isr.includes(this.host.brokerId)))
-        stop.push(partition.key)
+      if (this.stopsFetching?.(registration) === true) stop.push(partition.key)
       else if (this.mustRestartFetcher(isNewEpoch, registration.leader !== previousLeader)) restart.push(partition)
       else this.fetchers.keepFetching(partition)
     }
@@ -300,7 +307,7 @@ export class Replicas {
   }
 
   /** Returns undefined if the replica is offline, or a storage error takes it offline. */
-  private withLog<T>(change: LocalChange, use: (partition: Partition) => T): T | undefined {
+  withLog<T>(change: LocalChange, use: (partition: Partition) => T): T | undefined {
     const { topic, index } = change
     if (this.offline.get(partitionName(topic.name, index)) === topic.id) return undefined
     try {

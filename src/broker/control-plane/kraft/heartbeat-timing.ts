@@ -2,10 +2,10 @@
  * How long a broker waits for the response to a heartbeat or registration, and for its next attempt. Since KAFKA-19294
  * both take one interval, so that several heartbeats fit into a session.
  */
-import { unit } from '../base/random.ts'
-import type { Millis } from '../base/time.ts'
-import type { ServerConfig } from '../config/cluster.ts'
-import type { Env } from '../env/env.ts'
+import { unit } from '../../../base/random.ts'
+import type { Millis } from '../../../base/time.ts'
+import type { ServerConfig } from '../../../config/cluster.ts'
+import type { Env } from '../../../env/env.ts'
 
 /** With `backsOffHeartbeats` the delay doubles from this value up to broker.session.timeout.ms. */
 const FIRST_BACKOFF_MS = 100

@@ -4,13 +4,13 @@
  * later is formatted without this snapshot (`--no-initial-controllers`): its controller is an observer until it is
  * added as a voter.
  */
-import type { Task } from '../base/task.ts'
-import type { InitialVoter } from '../config/cluster.ts'
-import type { Env } from '../env/env.ts'
-import { METADATA_DIRECTORY } from '../raft/metadata-directory.ts'
-import { BOOTSTRAP_SNAPSHOT, encodeSnapshot } from '../raft/snapshot-content.ts'
-import { SnapshotStore } from '../raft/snapshot-store.ts'
-import { VoterSet } from '../raft/voter-set.ts'
+import type { Task } from '../../../base/task.ts'
+import type { InitialVoter } from '../../../config/cluster.ts'
+import type { Env } from '../../../env/env.ts'
+import { METADATA_DIRECTORY } from '../../../raft/metadata-directory.ts'
+import { BOOTSTRAP_SNAPSHOT, encodeSnapshot } from '../../../raft/snapshot-content.ts'
+import { SnapshotStore } from '../../../raft/snapshot-store.ts'
+import { VoterSet } from '../../../raft/voter-set.ts'
 
 export function* formatQuorum(env: Env, voters: readonly InitialVoter[]): Task<void> {
   if (!voters.some(({ directoryId }) => directoryId === env.disk.id)) return

@@ -13,15 +13,15 @@
  * it contains this broker's own registration. An earlier image could lack topics, and their logs would be deleted as
  * stray logs.
  */
-import { below } from '../base/random.ts'
-import { Future, Signal } from '../base/task.ts'
-import type { Task } from '../base/task.ts'
-import type { Micros } from '../base/time.ts'
-import type { Env } from '../env/env.ts'
-import { MetadataDelta } from '../metadata/metadata-delta.ts'
-import { MetadataImage } from '../metadata/metadata-image.ts'
-import type { MetadataBatch, MetadataSnapshot } from '../raft/raft-client.ts'
-import type { SnapshotGenerator } from '../raft/snapshot-generator.ts'
+import { below } from '../../../base/random.ts'
+import { Future, Signal } from '../../../base/task.ts'
+import type { Task } from '../../../base/task.ts'
+import type { Micros } from '../../../base/time.ts'
+import type { Env } from '../../../env/env.ts'
+import { MetadataDelta } from '../../../metadata/metadata-delta.ts'
+import { MetadataImage } from '../../../metadata/metadata-image.ts'
+import type { MetadataBatch, MetadataSnapshot } from '../../../raft/raft-client.ts'
+import type { SnapshotGenerator } from '../../../raft/snapshot-generator.ts'
 
 const LONGEST_LINGER_US: Micros = 200_000
 

@@ -3,12 +3,12 @@
  * time, or rejects the envelope, the broker closes the connection instead of responding: the request may have been
  * executed.
  */
-import type { Task } from '../../base/task.ts'
-import type { Millis } from '../../base/time.ts'
-import { decodeEnvelopeResponse, encodeEnvelope } from '../../controller/envelope.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
-import type { RpcRequest } from '../../rpc/rpc-server.ts'
-import type { BrokerContext } from '../broker-context.ts'
+import type { Task } from '../../../base/task.ts'
+import type { Millis } from '../../../base/time.ts'
+import { decodeEnvelopeResponse, encodeEnvelope } from '../../../controller/envelope.ts'
+import { ApiKey } from '../../../protocol/api-keys.ts'
+import type { RpcRequest } from '../../../rpc/rpc-server.ts'
+import type { BrokerContext } from '../../broker-context.ts'
 
 export function* handleForwarded(context: BrokerContext, request: RpcRequest): Task<void> {
   const response = yield* forward(context, request)

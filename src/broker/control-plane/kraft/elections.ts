@@ -3,9 +3,9 @@
  * (BrokerMetadataPublisher#updateCoordinator): which partitions of their internal topic this broker now leads, and
  * which it no longer leads.
  */
-import type { ElectedCoordinator } from '../coordinator/elected-coordinator.ts'
-import type { MetadataDelta } from '../metadata/metadata-delta.ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
+import type { ElectedCoordinator } from '../../../coordinator/elected-coordinator.ts'
+import type { MetadataDelta } from '../../../metadata/metadata-delta.ts'
+import type { MetadataImage } from '../../../metadata/metadata-image.ts'
 
 export function tellCoordinator(
   coordinator: ElectedCoordinator,

@@ -9,19 +9,19 @@
  * The broker registers first, then sends heartbeats, one request at a time. The registration returns `brokerEpoch`,
  * which identifies this incarnation of the broker and never changes afterwards.
  */
-import { Future } from '../base/task.ts'
-import type { Task } from '../base/task.ts'
-import { msToUs } from '../base/time.ts'
-import type { Millis } from '../base/time.ts'
-import { BROKER_PORT } from '../config/cluster.ts'
-import type { ClusterConfig, ServerSpec } from '../config/cluster.ts'
-import type { ControllerChannel, ControllerReply } from '../controller/controller-channel.ts'
-import type { Env, Timer } from '../env/env.ts'
-import { supportedFeatures } from '../metadata/features.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
-import { ErrorCode } from '../protocol/errors.ts'
-import type { BrokerHeartbeatResponse } from '../protocol/generated/types.ts'
-import { uuidFromDraws } from '../protocol/uuid.ts'
+import { Future } from '../../../base/task.ts'
+import type { Task } from '../../../base/task.ts'
+import { msToUs } from '../../../base/time.ts'
+import type { Millis } from '../../../base/time.ts'
+import { BROKER_PORT } from '../../../config/cluster.ts'
+import type { ClusterConfig, ServerSpec } from '../../../config/cluster.ts'
+import type { ControllerChannel, ControllerReply } from '../../../controller/controller-channel.ts'
+import type { Env, Timer } from '../../../env/env.ts'
+import { supportedFeatures } from '../../../metadata/features.ts'
+import { ApiKey } from '../../../protocol/api-keys.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
+import type { BrokerHeartbeatResponse } from '../../../protocol/generated/types.ts'
+import { uuidFromDraws } from '../../../protocol/uuid.ts'
 import { heartbeatRetryDelayMs } from './heartbeat-timing.ts'
 
 /**

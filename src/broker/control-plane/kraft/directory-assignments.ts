@@ -3,16 +3,16 @@
  * assignments are batched, with one AssignReplicasToDirs request in flight at a time. Rejected and failed assignments
  * are sent again, unless the replica has left this broker.
  */
-import { unit } from '../base/random.ts'
-import type { Task } from '../base/task.ts'
-import { msToUs } from '../base/time.ts'
-import type { Millis } from '../base/time.ts'
-import { partitionName } from '../base/partition-name.ts'
-import type { ControllerChannel } from '../controller/controller-channel.ts'
-import type { Env, Timer } from '../env/env.ts'
-import type { MetadataImage } from '../metadata/metadata-image.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
-import { ErrorCode } from '../protocol/errors.ts'
+import { unit } from '../../../base/random.ts'
+import type { Task } from '../../../base/task.ts'
+import { msToUs } from '../../../base/time.ts'
+import type { Millis } from '../../../base/time.ts'
+import { partitionName } from '../../../base/partition-name.ts'
+import type { ControllerChannel } from '../../../controller/controller-channel.ts'
+import type { Env, Timer } from '../../../env/env.ts'
+import type { MetadataImage } from '../../../metadata/metadata-image.ts'
+import { ApiKey } from '../../../protocol/api-keys.ts'
+import { ErrorCode } from '../../../protocol/errors.ts'
 
 /**
  * Delay after a failed request, like Kafka's ExponentialBackoff(100, 2, 10000, 0.02). Without failures,
