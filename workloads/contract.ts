@@ -9,6 +9,7 @@ import type { GuaranteeId } from '../checkers/guarantees.ts'
 import type { Subjects } from '../checkers/known-issues/subjects.ts'
 import type { Future, Task } from '../src/base/task.ts'
 import type { Micros } from '../src/base/time.ts'
+import type { InModes } from '../src/config/metadata-modes.ts'
 import type { ClientSpec, PlanOperation, TopicSpec, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
 import type { Env } from '../src/env/env.ts'
 import type { History, Json } from '../src/history/operation.ts'
@@ -167,7 +168,7 @@ export interface UserCode {
 }
 
 /** What runs in a trial, and how it is checked. Users make one with `defineService` or `defineWorkload`. */
-export interface Workload {
+export interface Workload extends InModes {
   readonly name: string
   readonly describes: string
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>

@@ -65,11 +65,13 @@ function allUncleanStops({ cluster, faults }: Plan): number {
 /**
  * Number of brokers that may have lost unsynced data at the same time without the loss of an acknowledged record: one
  * less than min.insync.replicas with ELR. Without ELR it is 0, because the last ISR member stays in the ISR, and may
- * become leader again without the lost records.
+ * become leader again without the lost records. ZooKeeper mode has no ELR, but gets its budget: what is lost there
+ * must be attributed to the known issue `last-replica-standing`.
  */
 export function lossyBudget(plan: Plan): number {
   const minIsr = plan.topics.map(topic => Math.min(topic.replicationFactor, smallestMinIsr(plan, topic)))
-  return plan.cluster.server.eligibleLeaderReplicasEnable ? Math.max(0, Math.min(...minIsr) - 1) : 0
+  const { metadata, server } = plan.cluster
+  return server.eligibleLeaderReplicasEnable || metadata === 'zookeeper' ? Math.max(0, Math.min(...minIsr) - 1) : 0
 }
 
 /** The smallest value in force at any time of the trial. */

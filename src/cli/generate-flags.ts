@@ -13,10 +13,12 @@ import {
   PROFILE_NAMES,
 } from '../plan/generate-options.ts'
 import { TrialError } from '../base/trial-error.ts'
+import { metadataMode, metadataOption } from './metadata-option.ts'
 import { amongNames, ValueOption } from './value-option.ts'
 import { duration, oneOf, wholeNumber } from './suggest.ts'
 
 export interface GenerateFlags {
+  readonly metadata?: string
   readonly nodes?: string
   readonly faults?: string
   readonly faultRate?: string
@@ -32,6 +34,7 @@ export interface GenerateFlags {
 
 export function withGenerateFlags(command: Command): Command {
   return command
+    .addOption(metadataOption())
     .option('--nodes <N>', 'number of brokers; default: random, 3 to 5, and 3 for a service')
     .option(
       '--faults <LIST>',
@@ -123,6 +126,7 @@ export function generateOptionsOf(flags: GenerateFlags, workload: string, hasSer
     beyondBudget: flags.beyondBudget === true,
     brokers: flags.nodes === undefined ? 0 : wholeNumber('--nodes', flags.nodes, 1, 9),
     ...(hasServices && (flags.exotic === true || asksForAll) ? { exotic: true } : {}),
+    ...(flags.metadata === undefined ? {} : { metadata: metadataMode(String(flags.metadata)) }),
   }
 }
 

@@ -32,6 +32,7 @@ export function mergeSettings<F extends object>(
   const merged: Record<string, unknown> = { ...(flags as Record<string, unknown>) }
   const profile = profileOf((flags as { readonly profile?: string }).profile ?? environment['TRIAL_PROFILE'], config)
   for (const settings of [config.run ?? {}, profile]) checkNames(command, settings)
+  const defaults = { ...(config.metadata === undefined ? {} : { metadata: config.metadata }), ...config.run }
   for (const option of command.options) {
     const name = option.attributeName()
     const source = command.getOptionValueSource(name)
@@ -39,7 +40,7 @@ export function mergeSettings<F extends object>(
     const variable = variableOf(name)
     const alias = ALIASES[name] ?? name
     const among = (settings: Settings = {}) => settings[alias] ?? settings[name]
-    const value = environment[variableOf(alias)] ?? environment[variable] ?? among(profile) ?? among(config.run)
+    const value = environment[variableOf(alias)] ?? environment[variable] ?? among(profile) ?? among(defaults)
     if (value === undefined) continue
     merged[name] = option.variadic
       ? String(value).split(',')

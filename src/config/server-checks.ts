@@ -14,6 +14,7 @@ import {
 } from '../base/value-checks.ts'
 import { DEFAULT_SERVER_CONFIG, type ServerConfig } from './cluster.ts'
 import { DEFAULT_SHARE_SETTINGS, type ShareSettings } from './share.ts'
+import { DEFAULT_ZOOKEEPER_SETTINGS } from './zookeeper.ts'
 
 type Ranges<C> = { readonly [N in keyof C]?: Check<unknown> }
 
@@ -114,6 +115,14 @@ const optional = (checks: Readonly<Record<string, Check<unknown>>>): Record<stri
 /** By field. */
 export const SHARE_CHECKS = checksOf(DEFAULT_SHARE_SETTINGS, SHARE_RANGES)
 
+/** By field. With 0 for any other, a wait is over before it has begun, or nothing may be sent. */
+export const ZOOKEEPER_CHECKS: Readonly<Record<string, Check<unknown>>> = {
+  ...Object.fromEntries(Object.keys(DEFAULT_ZOOKEEPER_SETTINGS).map(name => [name, isPositive])),
+  snapCount: isWholeWithin(2),
+  controlledShutdownMaxRetries: isCount,
+  leaderImbalancePerBrokerPercentage: isWholeWithin(0, 100),
+}
+
 /** Settings without an entry in DEFAULT_SERVER_CONFIG; ServerConfig describes what applies when they are absent. */
 const OPTIONAL = optional({
   quotaWindowNum: isPositive,
@@ -129,6 +138,7 @@ const OPTIONAL = optional({
   groupConsumerAssignmentIntervalMs: isCount,
   offsetMetadataMaxBytes: isCount,
   share: isShaped(optional(SHARE_CHECKS)),
+  zookeeper: isShaped(optional(ZOOKEEPER_CHECKS)),
   controllerRegistration: isFlag,
   backsOffHeartbeats: isFlag,
   autoCreateTopicsEnable: isFlag,

@@ -99,6 +99,7 @@ const WITHOUT_NAME: ReadonlySet<string> = new Set<Field>([
   'backsOffHeartbeats',
   'exactResponses',
   'share',
+  'zookeeper',
 ])
 
 interface Setting {

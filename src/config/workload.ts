@@ -197,6 +197,8 @@ export interface PinnedClientConfig {
   readonly withoutGroupMetadata?: boolean
   /** The workload includes a reader with isolation.level=read_uncommitted. */
   readonly uncommittedReader?: boolean
+  /** The cluster does not serve the group protocol of KIP-848. */
+  readonly groupProtocol?: 'classic'
 }
 
 /** Input for a workload that draws its part of a plan. */

@@ -5,6 +5,7 @@
  * VotersRecord, and from then on those in the newest VotersRecord.
  */
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../env/observation.ts'
+import { ObservedEnsemble } from './ensemble-view.ts'
 import type { ClusterView } from './ports.ts'
 
 interface PartitionState {
@@ -27,6 +28,7 @@ export class ObservedCluster implements ClusterView, Observer {
   voters: ReadonlySet<string>
   activeController: string | undefined = undefined
   quorumLeaders: readonly string[] = []
+  readonly ensemble: ObservedEnsemble
   private readonly hosts: ReadonlyMap<number, string>
   private readonly states = new Map<string, PartitionState>()
   /** By partition: the last leader, and the other broker that led before it; -1: none. */
@@ -48,6 +50,9 @@ export class ObservedCluster implements ClusterView, Observer {
     this.brokers = servers.filter(server => server.roles.includes('broker')).map(server => server.host)
     this.controllers = servers.filter(server => server.roles.includes('controller')).map(server => server.host)
     this.voters = new Set(this.controllers)
+    this.ensemble = new ObservedEnsemble(
+      servers.flatMap(({ host, roles }) => (roles.includes('zookeeper') ? host : [])),
+    )
   }
 
   wants(kind: ObservationKind): boolean {
@@ -120,6 +125,7 @@ export class ObservedCluster implements ClusterView, Observer {
         this.unfenced.delete(this.hostOf(event.brokerId) ?? '')
         break
       default:
+        if (this.ensemble.hosts.length > 0) this.ensemble.observe(event, node)
     }
   }
 

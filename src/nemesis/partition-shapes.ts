@@ -11,6 +11,8 @@ export type Direction = (typeof DIRECTIONS)[number]
 interface Roles {
   readonly brokers: readonly string[]
   readonly controllers: readonly string[]
+  /** ZooKeeper's servers; absent: none. */
+  readonly ensemble?: readonly string[]
   readonly clients: readonly string[]
   /** Leaders of any partition. */
   readonly leaders: readonly string[]
@@ -117,12 +119,33 @@ const SHAPES = {
       return [one.length === 0 ? [] : without(others, choice.controllers), [...one, ...choice.controllers]]
     },
   },
+  /** The broker still reaches the other brokers, the controller among them. */
+  'zookeeper-only': {
+    group: target => target,
+    from: 'ZooKeeper',
+    cut: ({ brokers, ensemble = [], target }) => [brokers.includes(target) ? [target] : brokers, ensemble],
+  },
+  /** Brokers still reach all servers of the ensemble. */
+  'ensemble-only': {
+    group: target => target,
+    from: 'the other ZooKeeper servers',
+    cut: choice => oneOf(choice.ensemble ?? [], choice),
+  },
+  /** `survivor` in ZooKeeper mode: only one broker keeps its session. */
+  'registered-survivor': {
+    group: target => `every broker but ${target}`,
+    from: 'that broker and ZooKeeper',
+    cut: choice => {
+      const [one, others] = oneOf(choice.brokers, choice)
+      return [others, [...one, ...(choice.ensemble ?? [])]]
+    },
+  },
 } as const satisfies Record<string, Shape>
 
 export type PartitionShape = keyof typeof SHAPES
 export const PARTITION_SHAPES = Object.keys(SHAPES) as readonly PartitionShape[]
-/** Shapes of the general schedule. The others are drawn only for a certain broker. */
-export const COMMON_SHAPES = PARTITION_SHAPES.filter(shape => shape !== 'brokers-only' && shape !== 'survivor')
+/** Shapes of the general schedule. The others are drawn only for a certain broker, or in ZooKeeper mode. */
+export const COMMON_SHAPES = PARTITION_SHAPES.slice(0, PARTITION_SHAPES.indexOf('brokers-only'))
 
 /** The hosts to cut off, and the paths to block. */
 export interface Cut {
@@ -136,7 +159,7 @@ export function cutOf(
   aim: { readonly target: string; readonly pick: number },
   roles: Roles,
 ): Cut {
-  const servers = [...new Set([...roles.brokers, ...roles.controllers])]
+  const servers = [...new Set([...roles.brokers, ...roles.controllers, ...(roles.ensemble ?? [])])]
   const [group, from] = SHAPES[shape].cut({ ...roles, ...aim, servers })
   if (shape === 'majorities-ring') return { group, pairs: ringPairs(rotated(servers, aim.pick)) }
   return { group, pairs: between(group, from, direction) }

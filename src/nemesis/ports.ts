@@ -185,10 +185,24 @@ export interface CommonPort {
   disturb?<T>(node: string, effect: FaultEffect, change: () => T): T
 }
 
+/** The ZooKeeper ensemble as its observations show it. */
+export interface EnsembleView {
+  /** Empty with KRaft. */
+  readonly hosts: readonly string[]
+  readonly leader: string | undefined
+  /** Is it the leader, or does it follow that leader? */
+  isServing(host: string): boolean
+  /** The server to which the session of a broker is connected. */
+  serverOf(client: string): string | undefined
+  clientOf(sessionId: number): string | undefined
+}
+
 /** The cluster as its observations show it, like a dashboard for an operator. */
 export interface ClusterView {
   readonly brokers: readonly string[]
+  /** Empty in ZooKeeper mode, where `activeController` is a broker. */
   readonly controllers: readonly string[]
+  readonly ensemble: EnsembleView
   /** Current voters of the metadata quorum. A controller may have been removed from it (KIP-853). */
   readonly voters: ReadonlySet<string>
   readonly activeController: string | undefined

@@ -23,13 +23,14 @@ export interface Scene {
 export interface Cause {
   /** The node that reported the event. */
   readonly node: string
-  /** The receiver of a request, the broker that was registered, or the client of a database that commits. */
+  /** The receiver of a request, the broker that was registered, the client of a commit, or a follower to synchronize. */
   readonly other: string | undefined
 }
 
 interface Search extends Scene {
   readonly topic: string
   readonly partition: number
+  readonly namesPartition: boolean
   readonly leader: string | undefined
   /** One of several hosts, by the `pick` of the target. */
   readonly choose: (hosts: readonly string[]) => string | undefined
@@ -45,6 +46,9 @@ const OTHER_ENDS: Partial<Record<TriggerEvent['kind'], string>> = {
   'broker-registered': 'that broker',
   'message-held': 'the receiver of that message',
   'database-commit': 'the client of that commit',
+  'zk-committed': 'the client of that write',
+  'zk-session-expired': 'the client of that session',
+  'zk-sync': 'that follower',
 }
 
 const ROLES = {
@@ -106,6 +110,17 @@ const ROLES = {
     find: ({ view, choose }) => choose(view.controllers.filter(host => !view.quorumLeaders.includes(host))),
   },
   'any-client': { describe: () => 'a client', find: ({ clients, choose }) => choose(clients) },
+  'ensemble-leader': { describe: () => 'the leader of the ensemble', find: ({ view }) => view.ensemble.leader },
+  'ensemble-follower': {
+    describe: () => 'a follower in the ensemble',
+    find: ({ view: { ensemble }, choose }) => choose(ensemble.hosts.filter(host => host !== ensemble.leader)),
+  },
+  /** That of the leader if the target names a partition, otherwise that of the controller. */
+  'session-server': {
+    describe: where => `the ZooKeeper server of the ${where === '' ? 'controller' : `leader${where}`}`,
+    find: ({ view, leader, namesPartition }) =>
+      view.ensemble.serverOf((namesPartition ? leader : view.activeController) ?? ''),
+  },
 } as const satisfies Record<string, RoleDefinition>
 
 export type Role = keyof typeof ROLES
@@ -152,6 +167,7 @@ export function findTarget(target: Target, scene: Scene): string | undefined {
     ...scene,
     topic,
     partition,
+    namesPartition: target.topic !== undefined,
     leader: view.leaderOf(topic, partition),
     choose: among => among[target.pick % Math.max(1, among.length)],
   })

@@ -17,6 +17,7 @@ interface Details extends TriggerEvent {
 }
 
 const words = (event: string, deed: string): EventWords => ({ event, deed })
+const at = (path: string | undefined): string => (path === undefined ? '' : ` at ${path}`)
 const withArticle = (noun: string): string => `${/^[AEIOU]/i.test(noun) ? 'an' : 'a'} ${noun}`
 
 const MARKS: Readonly<Record<string, EventWords>> = {
@@ -64,6 +65,21 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
     words(`write to the metadata log${asLeader === false ? ' of a follower' : ''}`, 'appended to its metadata log'),
   'raft-high-watermark': () => words('commit in the metadata log', 'committed in the metadata log'),
   'raft-snapshot': () => words('snapshot of the metadata', 'taken a snapshot of the metadata'),
+  'zk-role': ({ role = 'leading' }) =>
+    role === 'looking'
+      ? words('start of an election in the ensemble', 'begun to look for a leader')
+      : words(`ZooKeeper server that begins ${role}`, `begun ${role}`),
+  'zk-sync': ({ mode }) => {
+    const by = mode === undefined ? '' : ` by ${mode}`
+    return words(`synchronization of a ZooKeeper follower${by}`, `begun to synchronize a follower${by}`)
+  },
+  'zk-committed': ({ path }) => words(`write to ZooKeeper${at(path)}`, `committed a write${at(path)}`),
+  'zk-session-expired': () => words('expiry of a ZooKeeper session', 'let a session expire'),
+  'zk-session-state': ({ state = 'changed' }) =>
+    words(`ZooKeeper session that is ${state}`, `seen its session ${state}`),
+  'zk-watch-fired': ({ path }) => words(`notification of a watch${at(path)}`, `been notified of a change${at(path)}`),
+  'zk-write-repeated': ({ path }) => words(`repeated write to ZooKeeper${at(path)}`, `repeated a write${at(path)}`),
+  'broker-bounced': () => words('bounce of a broker', 'seen that a broker has bounced'),
   'request-sent': ({ apiKey, orApiKey, host }) => {
     const other = orApiKey === undefined ? '' : ` or ${apiName(orApiKey)}`
     const request = apiKey === undefined ? 'request' : `${apiName(apiKey)}${other} request`

@@ -4,7 +4,7 @@
  */
 import type { Micros } from '../base/time.ts'
 import { isCount, isFlag, isOptional, isShaped, isShapedBy, isText, isWholeWithin } from '../base/value-checks.ts'
-import type { Observation, ObservationKind, RaftRole } from '../env/observation.ts'
+import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../env/observation.ts'
 
 /**
  * An event that a fault waits for. Every field but `kind` narrows it: an observation without the field does not match.
@@ -28,16 +28,22 @@ export interface TriggerEvent {
   readonly asLeader?: boolean
   /** For mark the name of the coverage mark, for dependency-used that of the operation. */
   readonly name?: string
-  /** Only for raft-role: the new role. */
-  readonly role?: RaftRole
+  /** Only for raft-role and zk-role: the new role. */
+  readonly role?: RaftRole | ObservationOf<'zk-role'>['role']
   /** Only for client-transaction and database-commit. */
   readonly phase?: string
-  /** Only for transaction-state: the new state. */
+  /** Only for transaction-state and zk-session-state: the new state. */
   readonly state?: string
   /** Only for client-rebalance and isr-proposed. */
   readonly change?: string
   /** Only for thread-stalled: the pause point. */
   readonly point?: string
+  /** Only for events of znodes: a part of the path, such as `/brokers/ids/` or `/state`. */
+  readonly path?: string
+  /** Only for zk-committed. */
+  readonly operation?: string
+  /** Only for zk-sync: DIFF, TRUNC or SNAP. */
+  readonly mode?: string
 }
 
 export interface Occurrence {
@@ -72,6 +78,9 @@ export const isOccurrence = isShaped({
     state: isOptional(isText),
     change: isOptional(isText),
     point: isOptional(isText),
+    path: isOptional(isText),
+    operation: isOptional(isText),
+    mode: isOptional(isText),
   }),
   nth: isWholeWithin(1),
   after: isCount,
@@ -82,6 +91,11 @@ export const isOccurrence = isShaped({
 
 export const isTrigger = isShapedBy<Trigger>(when => ('on' in when && !('at' in when) ? isOccurrence : isTime))
 
+function pathsOf(event: Observation): readonly string[] {
+  if (event.kind === 'zk-committed') return event.paths
+  return event.kind === 'zk-watch-fired' || event.kind === 'zk-write-repeated' ? [event.path] : []
+}
+
 /** Is this observation of `node` the event that the trigger waits for? The caller has already compared `kind`. */
 export function matches(on: TriggerEvent, event: Observation, node: string): boolean {
   if (on.host !== undefined && on.host !== node) return false
@@ -90,11 +104,14 @@ export function matches(on: TriggerEvent, event: Observation, node: string): boo
   if (event.kind === 'mark' && on.name !== undefined) return on.name === event.name
   if (event.kind === 'dependency-used' && on.name !== undefined) return event.operations.some(one => one === on.name)
   if (on.asLeader !== undefined && (!('asLeader' in event) || event.asLeader !== on.asLeader)) return false
-  if (on.role !== undefined && (event.kind !== 'raft-role' || event.role !== on.role)) return false
+  if (on.role !== undefined && (!('role' in event) || event.role !== on.role)) return false
   if (on.phase !== undefined && (!('phase' in event) || event.phase !== on.phase)) return false
-  if (on.state !== undefined && (event.kind !== 'transaction-state' || event.state !== on.state)) return false
+  if (on.state !== undefined && (!('state' in event) || event.state !== on.state)) return false
   if (on.change !== undefined && (!('change' in event) || event.change !== on.change)) return false
   if (on.point !== undefined && (event.kind !== 'thread-stalled' || event.point !== on.point)) return false
+  if (on.mode !== undefined && (event.kind !== 'zk-sync' || event.mode !== on.mode)) return false
+  if (on.operation !== undefined && (event.kind !== 'zk-committed' || event.operation !== on.operation)) return false
+  if (on.path !== undefined && !pathsOf(event).some(path => path.includes(on.path!))) return false
   if (on.topic !== undefined && (!('topic' in event) || event.topic !== on.topic)) return false
   return on.partition === undefined || ('partition' in event && event.partition === on.partition)
 }

@@ -2,8 +2,15 @@
  * The servers of a plan and their configuration. All timeouts are Kafka's, scaled down, so that seconds are enough for
  * what otherwise takes minutes.
  */
-import { type ClusterConfig, DEFAULT_SERVER_CONFIG, type ServerConfig, type ServerSpec } from '../config/cluster.ts'
+import {
+  brokersOf,
+  type ClusterConfig,
+  DEFAULT_SERVER_CONFIG,
+  type ServerConfig,
+  type ServerSpec,
+} from '../config/cluster.ts'
 import type { ShareSettings } from '../config/share.ts'
+import type { ZooKeeperSettings } from '../config/zookeeper.ts'
 import type { Swarm } from './swarm.ts'
 
 const RACKS = ['a', 'b', 'c']
@@ -21,10 +28,51 @@ export function scaledMs({ scale }: Swarm, ms: number): number {
 }
 
 export function clusterOf(features: Swarm, replication: Replication, share: Partial<ShareSettings>): ClusterConfig {
+  const clusterId = 'kafkaTrialClusterAAAAA'
+  const servers = serversOf(features)
+  const server = serverConfigOf(features, replication)
+  if (features.hasZooKeeper !== true) return { clusterId, servers, server: { ...server, share } }
+  const zookeeper = scaledZooKeeper(ms => scaledMs(features, ms))
+  return inZooKeeperMode({ clusterId, servers, server: { ...server, share: {} } }, features.controllers, zookeeper)
+}
+
+/** The same brokers as Kafka 3.9 runs them, with an ensemble of `size` servers in place of the controllers. */
+export function inZooKeeperMode(
+  cluster: ClusterConfig,
+  size: number,
+  zookeeper: Partial<ZooKeeperSettings>,
+): ClusterConfig {
+  const brokers = brokersOf(cluster).map((broker): ServerSpec => ({ ...broker, roles: ['broker'] }))
+  const ensemble = Array.from({ length: size }, (_, index) => 201 + index).map((nodeId): ServerSpec => ({
+    nodeId,
+    host: `zookeeper-${nodeId}`,
+    roles: ['zookeeper'],
+    rack: null,
+  }))
   return {
-    clusterId: 'kafkaTrialClusterAAAAA',
-    servers: serversOf(features),
-    server: { ...serverConfigOf(features, replication), share },
+    clusterId: cluster.clusterId,
+    metadata: 'zookeeper',
+    servers: [...brokers, ...ensemble],
+    server: { ...cluster.server, transactionVersion: 1, eligibleLeaderReplicasEnable: false, zookeeper },
+  }
+}
+
+/**
+ * A session lasts as long as one with KRaft, and well beyond `syncLimit` ticks, so that the clients of a server that is
+ * cut off can reach another. A request of the controller outlasts a session.
+ */
+export function scaledZooKeeper(scaled: (ms: number) => number): Partial<ZooKeeperSettings> {
+  return {
+    tickTimeMs: scaled(120),
+    electionFinalizeWaitMs: 20,
+    minNotificationIntervalMs: 20,
+    maxNotificationIntervalMs: scaled(400),
+    sessionTimeoutMs: scaled(1_100),
+    maxReconnectDelayMs: scaled(60),
+    controllerSocketTimeoutMs: scaled(1_200),
+    controlRequestBackoffMs: 10,
+    controlledShutdownRetryBackoffMs: scaled(200),
+    firstLeaderImbalanceCheckMs: scaled(300),
   }
 }
 

@@ -1,5 +1,6 @@
 /** Options that a user may fix before plans are drawn. Together with the seed they decide a plan. */
 import { TrialError } from '../base/trial-error.ts'
+import type { MetadataMode } from '../config/cluster.ts'
 import type { DefectId } from '../config/defects.ts'
 import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { PinnedClientConfig } from '../config/workload.ts'
@@ -185,6 +186,12 @@ export interface GenerateOptions {
    * @default false
    */
   readonly exotic?: boolean
+  /**
+   * Where the cluster keeps its metadata: `kraft`, as Kafka 4.3 does, or `zookeeper`, as Kafka 3.9 can. A defect of
+   * ZooKeeper mode implies that mode.
+   * @default 'kraft'
+   */
+  readonly metadata?: MetadataMode
 }
 
 export const ALL_FAMILIES = Object.keys(FAULT_FAMILIES) as readonly FaultFamily[]

@@ -9,10 +9,12 @@ import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../base/time.ts'
 import { BUGGIFY_SITES, type BuggifySite } from '../config/buggify.ts'
 import type { ServerConfig } from '../config/cluster.ts'
+import { zookeeperSettings } from '../config/zookeeper.ts'
+import { faultFor } from '../nemesis/in-zookeeper-mode.ts'
 import { type AllScenarios, generateScenarios, NO_SCENARIOS } from './scenarios/generate-scenarios.ts'
 import { compression } from './scenarios/cluster/compression.ts'
 import { drawSchedule, type Schedule } from './scenarios/schedule.ts'
-import { type DrawnPlan, withPrelude } from './scenarios/prelude.ts'
+import { type DrawnPlan, withFaultsChanged, withPrelude } from './scenarios/prelude.ts'
 import type { GenerateOptions } from './generate-options.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan, type PlanTiming } from './plan.ts'
 import { drawBasis, type PlanBasis, type WorkloadGenerator } from './plan-basis.ts'
@@ -80,7 +82,8 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
     ],
   }
   const deployed = workload.isService === true ? withDeployment(withFeeding(plan, basis), basis) : plan
-  return scenarios.preludes.reduce(withPrelude, { plan: deployed, schedule })
+  const drawn = scenarios.preludes.reduce(withPrelude, { plan: deployed, schedule })
+  return withFaultsChanged(drawn, fault => faultFor(cluster, fault))
 }
 
 interface DrawnFaults {
@@ -157,12 +160,25 @@ function timingOf({ workload, options, cluster, shape, draft }: PlanBasis, scena
 }
 
 /**
+ * Two elections of the ensemble, after which every session has its full time again; the expiry of the controller's
+ * session; and the timeout of a request that its queue has dropped.
+ */
+function zookeeperFailoverMs(server: ServerConfig): number {
+  const { tickTimeMs, initLimit, syncLimit, maxNotificationIntervalMs, sessionTimeoutMs, controllerSocketTimeoutMs } =
+    zookeeperSettings(server)
+  const election = (syncLimit + initLimit) * tickTimeMs + maxNotificationIntervalMs
+  return 2 * election + sessionTimeoutMs + 2 * tickTimeMs + controllerSocketTimeoutMs
+}
+
+/**
  * Longest time from the end of the faults until the cluster has settled and all its records have been read: the sum of
  * the timeouts that may have to expire one after another.
  */
 export function settleBoundMs(server: ServerConfig, deliveryTimeoutMs: number, requestTimeoutMs: number): number {
   const election =
-    4 * (server.quorumElectionTimeoutMs + server.quorumFetchTimeoutMs + server.quorumElectionBackoffMaxMs)
+    server.zookeeper === undefined
+      ? 4 * (server.quorumElectionTimeoutMs + server.quorumFetchTimeoutMs + server.quorumElectionBackoffMaxMs)
+      : zookeeperFailoverMs(server)
   const registration = 2 * server.brokerSessionTimeoutMs + 4 * server.brokerHeartbeatIntervalMs
   const replication = 4 * server.replicaLagTimeMaxMs + 2 * server.replicaSocketTimeoutMs
   return 5_000 + election + registration + replication + deliveryTimeoutMs + 4 * requestTimeoutMs

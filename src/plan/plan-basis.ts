@@ -3,6 +3,7 @@ import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { brokersOf, type ClusterConfig } from '../config/cluster.ts'
+import type { InModes } from '../config/metadata-modes.ts'
 import type { WorkloadDraft, WorkloadShape } from '../config/workload.ts'
 import type { Coordinators } from '../nemesis/draw-action.ts'
 import { clusterOf, type Replication, scaledMs } from './cluster-of.ts'
@@ -10,11 +11,12 @@ import { coordinatorsOf } from './coordinators-of.ts'
 import { checkDraft } from './draft-problems.ts'
 import { drawShares } from './scenarios/groups/shares.ts'
 import { checkFamilies, type GenerateOptions, type PinnedConfig, PROFILES } from './generate-options.ts'
+import { checkMetadata, metadataOf, pinnedIn } from './metadata-mode.ts'
 import { drawOne, rootOf } from './seed-random.ts'
-import { allowsTypical, TYPICAL_SETTINGS, typicalFeatures } from './service/typical-cluster.ts'
-import { type Swarm, swarm } from './swarm.ts'
+import { allowsTypical, typicalCluster, typicalFeatures } from './service/typical-cluster.ts'
+import { type Swarm, swarm, withZooKeeper } from './swarm.ts'
 
-export interface WorkloadGenerator {
+export interface WorkloadGenerator extends InModes {
   readonly name: string
   readonly isService?: boolean
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
@@ -47,11 +49,14 @@ export function drawBasis(
   workload: WorkloadGenerator,
   random: Random,
 ): PlanBasis {
-  const pinned: PinnedConfig = PROFILES[options.profile]
+  const mode = metadataOf(options)
+  const pinned = pinnedIn(mode, PROFILES[options.profile])
+  checkMetadata({ ...options, mends: [] }, [workload])
   checkBrokerCount(options, pinned)
   checkFamilies(options, workload)
   const isTypical = workload.isService === true && allowsTypical(options)
-  const features = drawOne(isTypical ? typicalFeatures(options) : swarm(workload.name, options, pinned), random)
+  const drawn = drawOne(isTypical ? typicalFeatures(options) : swarm(workload.name, options, pinned), random)
+  const features = mode === 'kraft' ? drawn : withZooKeeper(drawn, seed, isTypical || options.small !== undefined)
   const replication = replicationOf(features, pinned)
   // The settings of share groups have a random stream of their own, so that the rest of a plan does not depend on them.
   const share = drawShares(rootOf(`${seed}/shares`).random, {
@@ -59,7 +64,7 @@ export function drawBasis(
     scaled: ms => scaledMs(features, ms),
   })
   const scaled = clusterOf(features, replication, share)
-  const cluster = isTypical ? { ...scaled, server: { ...scaled.server, ...TYPICAL_SETTINGS, share: {} } } : scaled
+  const cluster = isTypical ? typicalCluster(scaled) : scaled
   const shape: WorkloadShape = {
     brokers: brokersOf(cluster),
     replicationFactor: replication.factor,

@@ -15,6 +15,8 @@ import { drawOne, rootOf } from './seed-random.ts'
 const often = (percent: number): Arbitrary<boolean> => fc.integer({ min: 0, max: 99 }).map(n => n < percent)
 
 export interface Swarm {
+  /** ZooKeeper mode, in which `controllers` counts the servers of the ensemble. */
+  readonly hasZooKeeper?: true
   readonly closeUp: boolean
   /** Are controllers brokers, too? */
   readonly combined: boolean
@@ -79,6 +81,12 @@ const SMALL = {
 export function swarm(workload: string, options: GenerateOptions, pinned: PinnedConfig): Arbitrary<Swarm> {
   if (options.small !== undefined) return closeUpSwarm(options, pinned).map(drawn => ({ ...drawn, ...SMALL }))
   return drawsCloseUp(workload).chain(closeUp => (closeUp ? closeUpSwarm(options, pinned) : wideSwarm(options, pinned)))
+}
+
+/** The features in ZooKeeper mode. The size of the ensemble has a random stream of its own. */
+export function withZooKeeper(features: Swarm, seed: string, isPlain: boolean): Swarm {
+  const hasFive = !isPlain && drawOne(often(features.closeUp ? 8 : 25), rootOf(`${seed}/ensemble-size`).random)
+  return { ...features, hasZooKeeper: true, combined: false, controllers: hasFive ? 5 : 3, elr: false }
 }
 
 /** The size is the first thing that a seed draws, so it does not depend on the options. */
@@ -162,7 +170,9 @@ export function swarmWords(drawn: Swarm): readonly string[] {
   const words = [
     drawn.closeUp ? 'close-up' : 'wide',
     `${drawn.brokers} brokers`,
-    `${drawn.controllers} ${drawn.combined ? 'combined ' : ''}controllers`,
+    drawn.hasZooKeeper === true
+      ? `${drawn.controllers} ZooKeeper servers`
+      : `${drawn.controllers} ${drawn.combined ? 'combined ' : ''}controllers`,
     `faults ${drawn.kinds.join(' ')}`,
   ]
   for (const [name, on] of Object.entries({

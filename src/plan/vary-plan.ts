@@ -10,6 +10,7 @@ import type { Draft, FaultBounds } from '../nemesis/draw-action.ts'
 import { drawBranch } from '../nemesis/draw-branch.ts'
 import { faultSchedule } from '../nemesis/draw-faults.ts'
 import { FAULT_FAMILIES, type Fault } from '../nemesis/fault.ts'
+import { faultFor } from '../nemesis/in-zookeeper-mode.ts'
 import type { GenerateOptions } from './generate-options.ts'
 import { drawPlan } from './generate-plan.ts'
 import type { Plan } from './plan.ts'
@@ -102,7 +103,7 @@ function branch(parent: Varied, moment: Branch, bounds: FaultBounds, random: Ran
 function replaced({ plan, free }: Varied, staying: readonly number[], drafts: readonly Draft[]): Varied {
   const kept = withPredecessors(plan.faults, ({ id }) => !free.has(id) || staying.includes(id))
   const firstId = Math.max(-1, ...plan.faults.map(({ id }) => id)) + 1
-  const added = drafts.map((draft, index) => numbered(draft, index, firstId))
+  const added = drafts.map((draft, index) => faultFor(plan.cluster, numbered(draft, index, firstId)))
   const stillFree = [...kept.filter(({ id }) => free.has(id)), ...added].map(({ id }) => id)
   return { plan: { ...plan, faults: [...kept, ...added] }, free: new Set(stillFree) }
 }

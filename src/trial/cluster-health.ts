@@ -24,9 +24,14 @@ export function hasRecovered(trial: RunningTrial): boolean {
   return trial.clients.unfinished.length === 0 && trial.topics.every(topic => isHealthy(trial, topic))
 }
 
-/** True when no fault lasts or waits for a time, and every partition has a leader and its whole ISR. */
+/** True when no fault lasts or waits for a time, the ensemble is whole, and every partition has a leader and its whole ISR. */
 export function isIdle(trial: RunningTrial): boolean {
-  return trial.nemesis?.isIdle === true && trial.topics.every(topic => isHealthy(trial, topic))
+  const { ensemble } = trial.view
+  return (
+    trial.nemesis?.isIdle === true &&
+    ensemble.hosts.every(host => ensemble.isServing(host)) &&
+    trial.topics.every(topic => isHealthy(trial, topic))
+  )
 }
 
 function isHealthy(

@@ -19,6 +19,7 @@ import { DEFAULT_OUT, prepareOut, prepareReport } from '../artifacts/write-artif
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { checkFamilies, DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../plan/generate-options.ts'
+import { checkMetadata } from '../plan/metadata-mode.ts'
 import {
   type CampaignTotals,
   defaultJobs,
@@ -116,6 +117,7 @@ function generateOptionsOf(options: RunTrialsOptions, workload: Workload): Gener
     workload: workload.name,
   }
   checkFamilies(generate, workload)
+  checkMetadata(generate, [workload])
   return generate
 }
 
@@ -320,7 +322,7 @@ const worseOf = (first: TrialSummary | undefined, later: TrialSummary): TrialSum
 
 function onlyGenerateOptions(options: RunTrialsOptions): Partial<GenerateOptions> {
   return Object.fromEntries(
-    [...Object.keys(DEFAULT_GENERATE_OPTIONS), 'exotic'].flatMap(key =>
+    [...Object.keys(DEFAULT_GENERATE_OPTIONS), 'exotic', 'metadata'].flatMap(key =>
       key !== 'workload' && Object.hasOwn(options, key) ? [[key, options[key as keyof RunTrialsOptions]]] : [],
     ),
   )

@@ -104,7 +104,7 @@ function drawSettings(plans: PipelinePlans, shape: WorkloadShape): Arbitrary<Set
     commits: plans.mayCommitEach ? fc.constantFrom(...COMMITS) : fc.constant('poll by poll' as const),
     feeders: fc.constantFrom(1, 2),
     group: fc.record({
-      groupProtocol: fc.constantFrom('classic' as const, 'consumer' as const),
+      groupProtocol: fc.constantFrom('classic' as const, shape.pinned.groupProtocol ?? ('consumer' as const)),
       partitionAssignmentStrategy: fc.constantFrom(
         ['range'] as const,
         ['roundrobin'] as const,

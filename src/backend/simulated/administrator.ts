@@ -1,7 +1,7 @@
 /** Sends the requests of an administrator that faults ask for, each kind from a client machine of its own. */
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
-import { brokersOf, type ClusterConfig, controllersOf } from '../../config/cluster.ts'
+import { BROKER_PORT, brokersOf, type ClusterConfig, CONTROLLER_PORT, controllersOf } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
 import type { AdminPort, LeaderMove, VoterChange } from '../../nemesis/ports.ts'
 import type { Simulation } from '../../sim/simulation.ts'
@@ -50,8 +50,9 @@ export class Administrator implements AdminPort {
 
   moveLeaders(controller: string, moves: readonly LeaderMove[]): void {
     if (this.leaderOperator === undefined) {
+      const port = this.cluster.metadata === 'zookeeper' ? BROKER_PORT : CONTROLLER_PORT
       this.simulation.addMachine(ELECTION_HOST)
-      this.simulation.machine(ELECTION_HOST).start(env => (this.leaderOperator = new LeaderOperator(env)))
+      this.simulation.machine(ELECTION_HOST).start(env => (this.leaderOperator = new LeaderOperator(env, port)))
     }
     const orders = moves.map(move => ({ ...move, replicas: move.replicas.map(host => this.idOf(host)) }))
     this.leaderOperator!.move(controller, orders)

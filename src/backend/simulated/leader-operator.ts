@@ -5,7 +5,6 @@
  */
 import type { Task } from '../../base/task.ts'
 import { electLeadersRequest, reassignmentsRequest } from '../../client/partition-calls.ts'
-import { CONTROLLER_PORT } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiKey, type RequestOf } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -23,10 +22,13 @@ export interface ReplicaOrder {
 
 export class LeaderOperator {
   private readonly env: Env
+  private readonly port: number
   private readonly rpc: RpcClient
 
-  constructor(env: Env) {
+  /** @param port at which the active controller listens */
+  constructor(env: Env, port: number) {
     this.env = env
+    this.port = port
     this.rpc = new RpcClient(env, {
       clientId: 'operator',
       requestTimeoutMs: TIMEOUT_MS,
@@ -43,7 +45,7 @@ export class LeaderOperator {
 
   private *reorderAndElect(controller: string, wanted: readonly ReplicaOrder[]): Task<void> {
     const send = <K extends ApiKey>(apiKey: K, body: Draft<RequestOf<K>>) =>
-      this.rpc.send(controller, CONTROLLER_PORT, apiKey, body).wait()
+      this.rpc.send(controller, this.port, apiKey, body).wait()
     const listed = yield* send(ApiKey.ListPartitionReassignments, { timeoutMs: TIMEOUT_MS, topics: null })
     if (!listed.ok) return
     const { errorCode, topics } = listed.body

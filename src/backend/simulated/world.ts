@@ -13,6 +13,7 @@ import {
   type ServerConfig,
   type ServerSpec,
 } from '../../config/cluster.ts'
+import { zookeeperSettings } from '../../config/zookeeper.ts'
 import type { Env } from '../../env/env.ts'
 import type { Observer } from '../../env/observation.ts'
 import type { Capability, InstancesPort, WorldPort } from '../../nemesis/ports.ts'
@@ -24,6 +25,7 @@ import { Simulation } from '../../sim/simulation.ts'
 import type { TraceSink } from '../../trace/trace.ts'
 import type { Backend } from '../backend.ts'
 import { Administrator } from './administrator.ts'
+import { Supervisor } from './supervisor.ts'
 
 export interface WorldOptions {
   readonly backend: Backend
@@ -84,6 +86,7 @@ export class World implements WorldPort {
     this.specs = new Map(plan.cluster.servers.map(spec => [spec.host, spec]))
     this.hosts = plan.cluster.servers.map(spec => spec.host)
     this.clients = plan.clients.map(client => client.host)
+    const restartDelayUs = (zookeeperSettings(server).sessionTimeoutMs * US_PER_MS) / 4
     this.simulation = new Simulation({
       rootKey,
       codec: plan.wire === 'bytes' ? bytesFrameCodec : objectFrameCodec,
@@ -95,6 +98,7 @@ export class World implements WorldPort {
       fixes: this.fixes,
       buggify: new Set(plan.buggify),
       observers: [
+        ...(cluster.metadata === 'zookeeper' ? [new Supervisor(this, restartDelayUs)] : []),
         { wants: kind => kind === 'process-stopped', observe: (_event, node) => this.watchStops(node) },
         ...options.observers,
       ],
@@ -165,6 +169,10 @@ export class World implements WorldPort {
     this.simulation.schedule(1, () => {
       if (this.simulation.machine(host).isRunning) this.handles.get(host)?.shutdown()
     })
+  }
+
+  isShuttingDown(host: string): boolean {
+    return this.onStopped.has(host)
   }
 
   reconfigure(host: string, server: Partial<ServerConfig>): void {

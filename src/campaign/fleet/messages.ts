@@ -67,6 +67,7 @@ const OPTIONS = {
     beyondBudget: isFlag,
     brokers: isWholeWithin(0, 9),
     exotic: isOptional(isFlag),
+    metadata: isOneOf(undefined, 'kraft', 'zookeeper'),
   }),
   search: isOptional(isOneOf(...SEARCHES)),
   checkers: isOptional(isListOf(isText)),

@@ -37,6 +37,7 @@ const GROUPS: OptionGroups = {
     '--beyond-budget',
     '--exotic',
     '--configuration',
+    '--metadata',
     '--nodes',
     '--ops',
     '--sim-time',

@@ -15,7 +15,7 @@ const all = (expected: Check<unknown>, names: string): Shape =>
   Object.fromEntries(names.split(' ').map(name => [name, isOptional(expected)]))
 
 const SHARED: Shape = {
-  ...all(isString, 'workload time maxFailures shard nodes faults faultRate simTime ops configuration wire'),
+  ...all(isString, 'workload time maxFailures shard nodes faults faultRate simTime ops configuration wire metadata'),
   ...all(isListOf(isString), 'checkers defect mend'),
   ...all(isFlag, 'untilFailure shrink marks beyondBudget exotic failOnClusterBug'),
   verifyDeterminism: isOptional(check('a text, true or false', value => isString(value) || isFlag(value))),

@@ -15,6 +15,8 @@ export interface ChosenWorkloads {
   readonly workloads: readonly Workload[]
   /** True if only the workloads of the config file run, because no workload was named. */
   readonly isOwn: boolean
+  /** True if each was asked for by its name. */
+  readonly areNamed?: true
 }
 
 /**
@@ -34,7 +36,11 @@ export function chooseWorkloads(
   }
   const known = available.map(({ name }) => name)
   if (named.includes(ALL) && !known.includes(ALL)) return { workloads: available, isOwn: false }
-  return { workloads: named.map(name => available[known.indexOf(nameAmong(known, name))]!), isOwn: false }
+  return {
+    workloads: named.map(name => available[known.indexOf(nameAmong(known, name))]!),
+    isOwn: false,
+    areNamed: true,
+  }
 }
 
 function nameAmong(known: readonly string[], name: string): string {

@@ -3,6 +3,7 @@ import { pathHere, withCommandName } from '../../artifacts/shell-command.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { plannedJobs, planOfJob } from '../../campaign/jobs.ts'
 import { ALL_FAMILIES, hasClusterFamilies } from '../../plan/generate-options.ts'
+import { metadataOf } from '../../plan/metadata-mode.ts'
 import { allowsTypical } from '../../plan/service/typical-cluster.ts'
 import { releaseOfBuild } from '../../trial/released/releases.ts'
 import { BLOCK_TRIALS } from '../../campaign/search/blocks.ts'
@@ -87,6 +88,7 @@ export function printHeader(request: RunRequest, output: Output): void {
   const all = areAllTypical ? 'typical' : 'all'
   output.note(
     [
+      ...(metadataOf(generate) === 'zookeeper' ? ['ZooKeeper mode'] : []),
       ...(typical.length === 0 ? [] : ['typical cluster for services (more with --exotic)']),
       `faults ${hasAll ? all : families.join(',') || 'none'} at ${faultRate} rate`,
       `configuration ${areAllTypical ? 'safe' : profile}`,

@@ -11,6 +11,8 @@ import { decodeFile } from '../../base/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { CampaignRequest } from '../../campaign/campaign-request.ts'
 import { defaultJobs } from '../../campaign/campaign.ts'
+import { belongsTo } from '../../config/metadata-modes.ts'
+import { checkMetadata, metadataOf } from '../../plan/metadata-mode.ts'
 import type { MarkCounts } from '../../trial/coverage/coverage.ts'
 import { type Search, SEARCHES, type Shard } from '../../campaign/search/blocks.ts'
 import type { ClusterBugFlags } from '../cluster-bug-option.ts'
@@ -104,7 +106,12 @@ function requestOf(
   loaded: LoadedConfig,
   hasDefaultSeeds: boolean,
 ): RunRequest {
-  const { workloads, isOwn } = chooseWorkloads(names, flags.workload, loaded)
+  const { workloads: chosen, isOwn, areNamed } = chooseWorkloads(names, flags.workload, loaded)
+  const hasServices = chosen.some(({ isService }) => isService === true)
+  const generate = generateOptionsOf(flags, chosen[0]!.name, hasServices)
+  const fitting = chosen.filter(workload => belongsTo(workload, metadataOf(generate)))
+  const workloads = areNamed === true || fitting.length === 0 ? chosen : fitting
+  checkMetadata(generate, workloads)
   const baseSeed = baseSeedOf(flags.seed)
   const trials = trialsOf(flags, hasDefaultSeeds)
   const search = searchOf(flags)
@@ -115,11 +122,7 @@ function requestOf(
     configFile: loaded.file,
     workloads,
     isOwn,
-    generate: generateOptionsOf(
-      flags,
-      workloads[0]!.name,
-      workloads.some(({ isService }) => isService === true),
-    ),
+    generate,
     trials,
     timeMs: flags.time === undefined ? 0 : duration('--time', flags.time),
     maxFailures: maxFailuresOf(flags),

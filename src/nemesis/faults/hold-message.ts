@@ -50,7 +50,9 @@ export const holdMessage = defineFault('hold-message', fields, {
   inject(context, { target, isSender, peers, apiKeys, isResponse }) {
     const { world, view } = context
     const host = context.hostOf(target)
-    const others = peers === 'clients' ? world.clients : view[peers]
+    // In ZooKeeper mode any broker may be the controller.
+    const controllers = view.controllers.length === 0 ? view.brokers : view.controllers
+    const others = { clients: world.clients, brokers: view.brokers, controllers }[peers]
     const [from, to] = isSender ? [[host], others] : [others, [host]]
     return { hosts: [host], heal: world.network.holdNext({ from, to, apiKeys, isResponse }) }
   },

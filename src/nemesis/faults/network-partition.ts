@@ -46,7 +46,13 @@ export const networkPartition = defineFault('partition', fields, {
     const host = context.hostOf(target)
     const pick = 'pick' in target ? target.pick : 0
     const { brokers, controllers } = view
-    const roles = { brokers, controllers, clients: world.clients, leaders: leadersOf(context) }
+    const roles = {
+      brokers,
+      controllers,
+      ensemble: view.ensemble.hosts,
+      clients: world.clients,
+      leaders: leadersOf(context),
+    }
     const { group, pairs } = cutOf(shape, direction, { target: host, pick }, roles)
     if (pairs.length === 0) refuse('nothing to cut')
     for (const [from, to] of pairs) world.network.block(from, to)

@@ -19,7 +19,8 @@ export const replaceDisk = defineFault('replace-disk', fields, {
   inject(context, { target }) {
     const host = context.runningHost(target)
     // All controllers, not only the current voters: a removed voter is added again later.
-    if (context.view.controllers.includes(host)) refuse('a quorum voter keeps its disk')
+    if (context.view.controllers.includes(host) || context.view.ensemble.hosts.includes(host))
+      refuse('a quorum voter keeps its disk')
     context.requireBudget([host])
     context.survival.replaced(host)
     const machine = context.world.process(host)

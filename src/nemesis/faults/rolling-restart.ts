@@ -103,7 +103,10 @@ class RollingRestart {
 
   private awaitReturn(host: string, index: number, pauses: number): void {
     const { world, view } = this.context
-    const isBack = world.machine(host).isRunning && (!view.brokers.includes(host) || view.isFullyInSync(host))
+    const isBack =
+      world.machine(host).isRunning &&
+      (!view.brokers.includes(host) || view.isFullyInSync(host)) &&
+      (!view.ensemble.hosts.includes(host) || view.ensemble.isServing(host))
     if (pauses > 0 && (isBack || pauses >= MAX_PAUSES)) this.restart(index + 1)
     else world.schedule(this.change.pauseUs, () => this.awaitReturn(host, index, pauses + 1))
   }

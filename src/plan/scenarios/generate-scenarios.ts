@@ -1,6 +1,7 @@
 /** Draws the scenarios of a plan one after another, each into the plan as the earlier ones have left it. */
 import { US_PER_MS } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
+import { belongsTo } from '../../config/metadata-modes.ts'
 import type { PlanBasis } from '../plan-basis.ts'
 import { rootOf } from '../seed-random.ts'
 import { SCENARIOS } from './index.ts'
@@ -40,7 +41,7 @@ export function generateScenarios(basis: PlanBasis, schedule: Schedule, clocksFa
     const others = isAlone ? [] : faults
     const logDirs = server.logDirs ?? 1
     const bounds: ScenarioBounds = { ...fixed, clients, operations, others, firstId: others.length, room, logDirs }
-    if (scenario.when?.(bounds) === false) continue
+    if (!belongsTo(scenario, basis.cluster.metadata ?? 'kraft') || scenario.when?.(bounds) === false) continue
     const { random } = rootOf(`${basis.seed}/${scenario.stream}`)
     const parts = scenario.draw({ ...bounds, ...scenario.sees?.(bounds) }, random)
     const own = parts.faults ?? []

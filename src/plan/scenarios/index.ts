@@ -88,7 +88,7 @@ const takesTransactions: Condition = bounds =>
 const allClients = (bounds: ScenarioBounds) => ({ clients: [...bounds.clients, ...addedClientsOf(bounds)] })
 
 export const SCENARIOS: readonly Scenario[] = [
-  { stream: 'quorum', draw: drawQuorum, faults: 'unlimited' },
+  { stream: 'quorum', draw: drawQuorum, faults: 'unlimited', only: 'kraft' },
   { stream: 'rolling', draw: drawRolling, faults: 'unlimited' },
   { stream: 'recovery', draw: (_, random) => drawRecovery(random) },
   { stream: 'transactions', draw: ({ basis }, random) => drawTransactions(random, basis.pinned.transactionVersion) },
@@ -108,7 +108,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { stream: 'failing-work', draw: drawFailingWork },
   { stream: 'reassignments', draw: drawRepeatedReassignments },
   { stream: 'absence', draw: drawAbsence, faults: 'unlimited' },
-  { stream: 'cached-controller', draw: drawCachedController, faults: 'unlimited' },
+  { stream: 'cached-controller', draw: drawCachedController, faults: 'unlimited', only: 'kraft' },
 
   // Something happens between two steps of a server.
   { stream: 'long-stall', draw: drawLongStall, faults: 'unlimited', when: hasRoom },

@@ -21,16 +21,21 @@ export interface DrawnPlan {
 }
 
 /** Makes room for the prelude, whose own faults are in the plan already. */
-export function withPrelude({ plan, schedule }: DrawnPlan, prelude: Prelude): DrawnPlan {
-  const moved = new Map(plan.faults.map(fault => [fault, postpone(fault, prelude)]))
+export function withPrelude(drawn: DrawnPlan, prelude: Prelude): DrawnPlan {
+  const { plan, schedule } = withFaultsChanged(drawn, fault => postpone(fault, prelude))
   const chaosUs = plan.timing.chaosUs + prelude.us
   return {
-    plan: { ...plan, faults: [...moved.values()], timing: { ...plan.timing, chaosUs } },
-    schedule: {
-      ...schedule,
-      faults: schedule.faults.map(fault => moved.get(fault) ?? fault),
-      bounds: { ...schedule.bounds, chaosUs },
-    },
+    plan: { ...plan, timing: { ...plan.timing, chaosUs } },
+    schedule: { ...schedule, bounds: { ...schedule.bounds, chaosUs } },
+  }
+}
+
+/** The faults of the schedule stay the same objects as those of the plan. */
+export function withFaultsChanged({ plan, schedule }: DrawnPlan, change: (fault: Fault) => Fault): DrawnPlan {
+  const changed = new Map(plan.faults.map(fault => [fault, change(fault)]))
+  return {
+    plan: { ...plan, faults: [...changed.values()] },
+    schedule: { ...schedule, faults: schedule.faults.map(fault => changed.get(fault) ?? fault) },
   }
 }
 

@@ -7,6 +7,7 @@ import type { Random } from 'fast-check'
 import type { Micros, Millis } from '../../base/time.ts'
 import type { BuggifySite } from '../../config/buggify.ts'
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../config/cluster.ts'
+import type { InModes } from '../../config/metadata-modes.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, TopicSpec } from '../../config/workload.ts'
 import type { Coordinators, Focus } from '../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily } from '../../nemesis/fault.ts'
@@ -14,7 +15,7 @@ import type { PlanBasis } from '../plan-basis.ts'
 import type { Prelude } from './prelude.ts'
 import type { Schedule } from './schedule.ts'
 
-export interface Scenario {
+export interface Scenario extends InModes {
   /** Name of its random stream. It must never change, because it decides what is drawn. */
   readonly stream: string
   readonly draw: (bounds: ScenarioBounds, random: Random) => ScenarioParts

@@ -4,7 +4,7 @@
  * only failures are detected faster than in production, so that a failover fits into the fault phase.
  */
 import fc, { type Arbitrary } from 'fast-check'
-import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
+import { type ClusterConfig, DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
 import { FAULT_FAMILIES, type FaultFamily, type FaultKind, SERVICE_FAMILIES } from '../../nemesis/fault.ts'
 import { type GenerateOptions, hasClusterFamilies } from '../generate-options.ts'
 import type { Swarm } from '../swarm.ts'
@@ -90,4 +90,13 @@ export const TYPICAL_SETTINGS: Partial<ServerConfig> = {
   // Groups are not known when the plan is generated. With one partition a fault still finds their coordinator.
   offsetsTopicNumPartitions: 1,
   transactionStateLogNumPartitions: 1,
+}
+
+/** The servers of an ensemble ping each other twice in a tick. */
+const TYPICAL_TICKS = { tickTimeMs: 1_000, syncLimit: 2, initLimit: 5 }
+
+export function typicalCluster(scaled: ClusterConfig): ClusterConfig {
+  const { zookeeper } = scaled.server
+  const ticks = zookeeper === undefined ? {} : { zookeeper: { ...zookeeper, ...TYPICAL_TICKS } }
+  return { ...scaled, server: { ...scaled.server, ...TYPICAL_SETTINGS, share: {}, ...ticks } }
 }

@@ -65,9 +65,9 @@ export function isByItself(plan: Plan, element: Element): boolean {
  */
 export function keepElements(plan: Plan, elements: readonly Element[], kept: readonly boolean[]): Plan | undefined {
   const left = new KeptElements(elements, kept)
-  const servers = plan.cluster.servers.filter(server => left.hosts.has(server.host))
+  const servers = withOddEnsemble(plan.cluster.servers.filter(server => left.hosts.has(server.host)))
   const brokers = servers.filter(server => server.roles.includes('broker')).length
-  if (brokers === 0 || !servers.some(server => server.roles.includes('controller'))) return undefined
+  if (brokers === 0 || servers.every(({ roles }) => roles.every(role => role === 'broker'))) return undefined
   const topics = keepTopics(plan, left, brokers)
   if (!canWorkWith(topics, plan)) return undefined
   const partitionCounts = new Map(topics.map(topic => [topic.name, topic.partitions]))
@@ -96,6 +96,12 @@ export function keepElements(plan: Plan, elements: readonly Element[], kept: rea
         ? { mode: 'explicit', fired: choices.fired.filter(choice => left.choices.has(choice.key)) }
         : choices,
   }
+}
+
+/** Nobody runs an ensemble of two or four servers, so its last server goes, too. */
+function withOddEnsemble(servers: readonly ServerSpec[]): readonly ServerSpec[] {
+  const ensemble = servers.filter(({ roles }) => roles.includes('zookeeper'))
+  return ensemble.length % 2 === 1 ? servers : servers.filter(server => server !== ensemble.at(-1))
 }
 
 /** The kept elements by kind. */

@@ -458,4 +458,19 @@ export const TYPICAL_SETTINGS: readonly { readonly [name: string]: unknown }[] =
     autoCreateTopicsEnable: true,
     exactResponses: true,
   },
+  // ZooKeeper mode.
+  {
+    tickTimeMs: '~120',
+    electionFinalizeWaitMs: 20,
+    minNotificationIntervalMs: 20,
+    maxNotificationIntervalMs: '~400',
+    sessionTimeoutMs: '~1100',
+    maxReconnectDelayMs: 60,
+    controllerSocketTimeoutMs: '~1200',
+    controlRequestBackoffMs: 10,
+    controlledShutdownRetryBackoffMs: '~200',
+    firstLeaderImbalanceCheckMs: '~300',
+    commitLogCount: 500,
+    snapCount: 1000,
+  },
 ]

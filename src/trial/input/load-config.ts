@@ -10,9 +10,15 @@ import { WORKLOADS } from '../../../workloads/index.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
+import { METADATA_MODES, type MetadataMode } from '../../config/cluster.ts'
 
 /** The default export of `trial.config.ts`. */
 export interface TrialConfig {
+  /**
+   * Where the clusters of `run`, `serve` and `guarantees` keep their metadata: `kraft` or `zookeeper`.
+   * @default 'kraft'
+   */
+  readonly metadata?: MetadataMode
   /** Default flags of `trial run`, by their long names, and `workload`: `{ seeds: 200, workload: 'orders' }`. */
   readonly run?: Readonly<Record<string, string | number | boolean>>
   /** Named sets of flags, chosen by `--profile`. */
@@ -37,7 +43,7 @@ export function defineConfig(config: TrialConfig): TrialConfig {
   return config
 }
 
-const KNOWN = ['run', 'profiles', 'workloads']
+const KNOWN = ['run', 'profiles', 'workloads', 'metadata']
 export const CONFIG_FILES = ['trial.config.ts', 'trial.config.mts', 'trial.config.js', 'trial.config.mjs']
 
 export function findConfigFile(directory: string): string | undefined {
@@ -67,10 +73,12 @@ export async function loadConfig(path: string): Promise<TrialConfig> {
         `known keys: ${KNOWN.join(', ')}`,
       )
   }
-  const { run = {}, profiles = {}, workloads = [] } = loaded as { readonly [key: string]: unknown }
+  const { run = {}, profiles = {}, workloads = [], metadata = 'kraft' } = loaded as { readonly [key: string]: unknown }
   const refuse = (what: string, hint: string): never => {
     throw new TrialError('config', `config file '${path}' ${what}`, hint)
   }
+  if (!METADATA_MODES.some(mode => mode === metadata))
+    refuse(`has metadata: ${shown(metadata)}`, "`metadata` is 'kraft' or 'zookeeper'")
   if (!isObject(run))
     refuse(`has run: ${shown(run)}`, '`run` holds flags of `trial run` by their long names: { seeds: 200 }')
   if (!isObject(profiles) || !Object.values(profiles).every(isObject))

@@ -4,11 +4,12 @@
  */
 import { shownValue } from '../../base/shown-value.ts'
 import { findWrongValue } from '../../base/value-checks.ts'
-import { brokersOf, controllersOf } from '../../config/cluster.ts'
+import { brokersOf } from '../../config/cluster.ts'
 import { targetsOf } from '../../nemesis/fault.ts'
 import { topicProblem } from '../../plan/draft-problems.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { isSessionInput } from '../../plan/served-session.ts'
+import { modeProblem } from './mode-problems.ts'
 import { isPlanShaped, LONGEST_SESSION_US, MAX_PARTITIONS } from './plan-shape.ts'
 import { RESERVED_HOSTS } from '../../backend/reserved-hosts.ts'
 
@@ -21,6 +22,7 @@ export function planProblem(value: unknown): string | undefined {
   if (wrong !== undefined) return `plan${wrong.place} ${heldBy(wrong.value)}; it must be ${wrong.accepted}`
   const plan = value as Plan
   return (
+    modeProblem(plan) ??
     clusterProblem(plan) ??
     topicsProblem(plan) ??
     workProblem(plan) ??
@@ -45,8 +47,6 @@ function repetition<T>(list: readonly T[], nameOf: (element: T) => string | numb
 
 function clusterProblem({ cluster, clients }: Plan): string | undefined {
   const { servers } = cluster
-  if (brokersOf(cluster).length === 0 || controllersOf(cluster).length === 0)
-    return 'plan.cluster.servers has no broker or no controller'
   const sameId = repetition(servers, ({ nodeId }) => nodeId)
   if (sameId !== undefined)
     return `plan.cluster.servers[${sameId}].nodeId is ${servers[sameId]!.nodeId}, as for an earlier server`
@@ -131,7 +131,7 @@ export function lostTargets({ faults, cluster, clients }: Plan): readonly LostTa
  * a host. A shrunk plan has explicit choices, and the names are those that drawn plans give to their hosts.
  */
 const mayBeRemoved = ({ choices }: Plan, host: string): boolean =>
-  choices.mode === 'explicit' && /^(?:broker-[1-9]|controller-10[1-9]|client-[1-9])$/.test(host)
+  choices.mode === 'explicit' && /^(?:broker-[1-9]|controller-10[1-9]|zookeeper-20[1-9]|client-[1-9])$/.test(host)
 
 function timeProblem({ latency, fsync }: Plan): string | undefined {
   for (const [name, { minUs, maxUs }] of Object.entries({ latency, fsync }))

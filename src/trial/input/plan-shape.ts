@@ -58,7 +58,7 @@ const isListWithin = <T>(expected: Check<T>, least: number, most: number): Check
 const isServer = isShaped({
   nodeId: isWholeWithin(0, 2_147_483_647),
   host: isText,
-  roles: isListWithin(isOneOf('broker', 'controller'), 1, 2),
+  roles: isListWithin(isOneOf('broker', 'controller', 'zookeeper'), 1, 2),
   rack: isNullOr(isText),
 })
 
@@ -189,6 +189,7 @@ const PLAN = {
   redraw: isOptional(isCount),
   cluster: isShaped({
     clusterId: isOptional(isText),
+    metadata: isOneOf(undefined, 'kraft', 'zookeeper'),
     servers: isListWithin(isServer, 1, MAX_SERVERS),
     server: isServerConfig,
   }),

@@ -85,7 +85,8 @@ export function lateAtController(chain: FaultChain, focus: Focus): RoleChange {
 
 /** The heartbeat with which a leader asks to shut down arrives when its next process leads again. */
 export function lateShutdownRequest(chain: FaultChain, focus: Focus): RoleChange {
-  const heartbeat: Exchange = { apiKeys: [ApiKey.BrokerHeartbeat], asks: true, peers: 'controllers' }
+  const apiKey = chain.bounds.cluster.metadata === 'zookeeper' ? ApiKey.ControlledShutdown : ApiKey.BrokerHeartbeat
+  const heartbeat: Exchange = { apiKeys: [apiKey], asks: true, peers: 'controllers' }
   const held = hold(chain, { at: chain.duration(20, 150) }, replica('leader', focus), heartbeat, false)
   restartAndLead(chain, chain.atOnce(), focus)
   release(chain, held, { kind: 'became-leader', ...focus }, [])

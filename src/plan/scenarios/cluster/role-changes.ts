@@ -91,7 +91,7 @@ function drawChain(chain: FaultChain, dice: number, producers: readonly ClientSp
   const focus = chain.oneOf(partitions.filter(partition => partition.topic === topic.name))
   const states = coordinatorStates(chain.bounds)
   const hasFollowers = topic.replicationFactor > 1
-  const hasStandbys = servers.filter(({ roles }) => !roles.includes('broker')).length > 2
+  const hasStandbys = servers.filter(({ roles }) => roles.every(role => role === 'controller')).length > 2
   // Only records that all replicas have acknowledged must outlast their leader.
   const isAcknowledgedByAll = producers.some(client => client.kind === 'producer' && client.config.acks === -1)
   const isIdempotent = producers.some(client => client.kind === 'producer' && client.config.enableIdempotence === true)

@@ -46,7 +46,11 @@ export function drawRolling(
     random,
   )
   if (!drawn.isRolling || !bounds.families.includes('rolling')) return { server: {}, faults: [], words: [] }
-  const { isUpgrade, bornWith } = drawn
+  const { bornWith } = drawn
+  // Only KRaft has a metadata.version that an administrator raises.
+  const isKraft = bounds.server.zookeeper === undefined
+  const isUpgrade = drawn.isUpgrade && isKraft
+  const { metadataLogMaxRecordBytesBetweenSnapshots: _, ...ofBrokers } = drawn.settings
   const fault: Fault = {
     id: bounds.firstId,
     when: { at: drawn.atMs * US_PER_MS },
@@ -54,7 +58,7 @@ export function drawRolling(
       kind: 'rolling-restart',
       target: { role: 'any-server', pick: drawn.pick },
       durationUs: drawn.pauseMs * US_PER_MS,
-      server: { ...drawn.settings, ...(isUpgrade ? { metadataVersionSupported: NEWEST } : {}) },
+      server: { ...(isKraft ? drawn.settings : ofBrokers), ...(isUpgrade ? { metadataVersionSupported: NEWEST } : {}) },
       // 0: the version is not raised.
       metadataVersion: isUpgrade ? NEWEST : 0,
     },

@@ -1,5 +1,5 @@
 /**
- * Cuts one controller off from the other voters permanently in some plans, while brokers and clients still reach it.
+ * Cuts one controller, or one server of the ensemble, off from the other voters permanently in some plans, while brokers and clients still reach it.
  * The remaining voters are a sufficient core: they must make progress alone, and no broker or client may keep using the
  * isolated controller (after TigerBeetle, which heals only a core before it demands progress).
  *
@@ -34,7 +34,7 @@ export function drawCore({ servers, families, chaosUs, firstId, others }: CoreBo
     }),
     random,
   )
-  const controllers = servers.filter(({ roles }) => roles.includes('controller'))
+  const controllers = servers.filter(({ roles }) => roles.some(role => role !== 'broker'))
   const isPossible =
     controllers.length >= 3 &&
     controllers.every(({ roles }) => !roles.includes('broker')) &&
@@ -53,6 +53,6 @@ export function drawCore({ servers, families, chaosUs, firstId, others }: CoreBo
         permanent: true,
       },
     ],
-    wordsOfFaults: ['a controller lost for good'],
+    wordsOfFaults: [`a ${controllers[0]!.roles[0] === 'zookeeper' ? 'ZooKeeper server' : 'controller'} lost for good`],
   }
 }

@@ -9,6 +9,7 @@ import type { ServerConfig } from '../../../config/cluster.ts'
 import type { PlanOperation } from '../../../config/workload.ts'
 import { type Focus, micros } from '../../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
+import { ApiKey } from '../../../protocol/api-keys.ts'
 import type { Place, ScenarioParts } from '../scenario.ts'
 import { stranding } from './exposure.ts'
 import { drawOne } from '../../seed-random.ts'
@@ -26,8 +27,6 @@ export interface LateMessageBounds extends Place {
 
 /** How many plans get late messages, in percent of those that allow these kinds of faults and have room for more. */
 const SHARE = 30
-/** API key of the BrokerHeartbeat request. */
-const BROKER_HEARTBEAT = 63
 
 export function drawLateMessages(bounds: LateMessageBounds, random: Random): ScenarioParts {
   const { firstId } = bounds
@@ -60,6 +59,9 @@ export function drawLateMessages(bounds: LateMessageBounds, random: Random): Sce
   }
 }
 
+const shutdownApiOf = ({ zookeeper }: ServerConfig): ApiKey =>
+  zookeeper === undefined ? ApiKey.BrokerHeartbeat : ApiKey.ControlledShutdown
+
 /** A fault without its id. A step without `when` gets the trigger `first` of `drawLateMessages`. */
 type Step = Omit<Fault, 'id' | 'when'> & Partial<Pick<Fault, 'when'>>
 
@@ -67,11 +69,11 @@ type Step = Omit<Fault, 'id' | 'when'> & Partial<Pick<Fault, 'when'>>
  * A broker requests its shutdown by a heartbeat. The first heartbeat is delayed; a second one lets the broker shut
  * down. The delayed heartbeat arrives after the restart.
  */
-const lateShutdownRequest = ({ firstId }: LateMessageBounds): Arbitrary<readonly Step[]> =>
+const lateShutdownRequest = ({ firstId, server }: LateMessageBounds): Arbitrary<readonly Step[]> =>
   fc.record({ durationUs: micros(5, 200), lateUs: micros(300, 4_000) }).map(({ durationUs, lateUs }) => [
     { action: { kind: 'restart', target: { role: 'subject', pick: 0 }, durationUs } },
     {
-      when: { on: { kind: 'request-sent', apiKey: BROKER_HEARTBEAT }, nth: 1, after: 0, since: firstId },
+      when: { on: { kind: 'request-sent', apiKey: shutdownApiOf(server) }, nth: 1, after: 0, since: firstId },
       action: { kind: 'break', target: { role: 'subject', pick: 0 }, lateUs },
     },
   ])
