@@ -9,6 +9,7 @@ import type { ApiTypes as ZooKeeperApiTypes } from './zookeeper/generated/api-ty
 import { MESSAGE_TABLES as ZOOKEEPER_TABLES } from './zookeeper/generated/tables.ts'
 
 type ApiTypes = KRaftApiTypes & ZooKeeperApiTypes
+import { isZkKey, zkKeyName } from './zookeeper/keys.ts'
 
 export const ApiKey = {
   Produce: 0,
@@ -146,6 +147,7 @@ export function isApiKey(key: number): boolean {
 }
 
 export function apiName(key: number): string {
+  if (isZkKey(key)) return zkKeyName(key)
   return byKey[key]?.name ?? (key === CHUNK ? 'Data' : `Api${key}`)
 }
 

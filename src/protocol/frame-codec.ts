@@ -10,6 +10,8 @@ import { CHUNK, type Chunk, type Frame } from '../env/network.ts'
 import { decodeRequest, decodeResponse, encodeFrame, frameShape } from './frame-bytes.ts'
 import type { CompiledMessage } from './compile-message.ts'
 import { utf8Length } from './wire.ts'
+import { decodeValue, encodeValue, hashValue, measured } from './zookeeper/json-value.ts'
+import { isZkKey } from './zookeeper/keys.ts'
 
 export interface TransferredFrame {
   readonly body: object
@@ -63,8 +65,20 @@ function copyChunk({ body }: Frame): TransferredFrame {
   return result
 }
 
+/** Length, xid and type of a frame of ZooKeeper. */
+const ZK_OVERHEAD = 12
+
+/** Nobody changes the body of a frame of ZooKeeper, so the receiver needs no copy. */
+function shareValue(body: object): TransferredFrame {
+  result.body = body
+  result.hash = hashValue(body)
+  result.size = ZK_OVERHEAD + measured.size
+  return result
+}
+
 function project(frame: Frame): TransferredFrame {
   if (frame.apiKey === CHUNK) return copyChunk(frame)
+  if (isZkKey(frame.apiKey)) return shareValue(frame.body)
   const { message, overhead } = frameShape(frame.isResponse, frame.apiKey, frame.apiVersion)
   const clientId = frame.isResponse ? null : frame.clientId
   const versions = shared.get(frame.body)
@@ -87,6 +101,7 @@ export const objectFrameCodec: FrameCodec = { transfer: project }
 export const bytesFrameCodec: FrameCodec = {
   transfer(frame) {
     if (frame.apiKey === CHUNK) return copyChunk(frame)
+    if (isZkKey(frame.apiKey)) return shareValue(decodeValue(encodeValue(frame.body)))
     const bytes = encodeFrame(frame)
     const read = frame.isResponse ? decodeResponse(bytes, frame.apiKey, frame.apiVersion) : decodeRequest(bytes)
     invariant(

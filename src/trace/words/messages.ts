@@ -12,11 +12,14 @@ import type {
   LeaveGroupRequest,
   WriteTxnMarkersRequest,
 } from '../../protocol/generated/types.ts'
+import { isZkKey } from '../../protocol/zookeeper/keys.ts'
+import type { ZkFrame } from '../../protocol/zookeeper/messages.ts'
 import type { TraceEvent } from '../columnar-trace.ts'
 import type { EventWords, Names, Weight } from './event-words.ts'
 import { contentOf, type MessageContent } from './message-content.ts'
 import { partitionDetail } from './partition-details.ts'
 import { label, shown } from './phrases.ts'
+import { ROUTINE_ZK_KEYS, zkFrameDetails, zkFrameErrors } from './zookeeper-messages.ts'
 
 type FrameEvent = Extract<TraceEvent, { readonly type: 'frame' }>
 
@@ -34,6 +37,7 @@ const ROUTINE: ReadonlySet<number> = new Set<number>([
   ApiKey.BrokerHeartbeat,
   ApiKey.FindCoordinator,
   ApiKey.ControllerRegistration,
+  ...ROUTINE_ZK_KEYS,
 ])
 
 /** What requests carry besides partitions. '' : nothing to say. */
@@ -97,9 +101,10 @@ function memberEpoch({ memberEpoch: epoch }: { readonly memberEpoch: number }): 
 export function describeFrame(event: FrameEvent, names: Names): EventWords {
   const { frame } = event
   const api = apiName(frame.apiKey)
-  const content = contentOf(frame, names)
-  const errors = errorsOf(content)
-  const text = detailsOf(frame, content, names)
+  const zk = isZkKey(frame.apiKey) ? (frame as ZkFrame) : undefined
+  const content = contentOf(zk === undefined ? frame : { ...frame, body: {} }, names)
+  const errors = zk === undefined ? errorsOf(content) : zkFrameErrors(zk)
+  const text = zk === undefined ? detailsOf(frame, content, names) : zkFrameDetails(zk, names)
   return {
     kind: errors.length > 0 ? 'failed' : 'note',
     weight: weightOf(event, errors.length > 0, text),
