@@ -2,7 +2,7 @@
  * The pause points (`Env#pause`) at which a fault may stall a thread for long, with what the thread does there. At each
  * of them a thread of Kafka holds no lock that the simulation leaves out, so any delay is legal.
  */
-export const STALL_POINTS = {
+const KRAFT_POINTS = {
   produce: 'before it appends a produce request',
   'produce-appended': 'between an append and the wait for its replicas',
   verified: 'between the verification of a transaction and the append',
@@ -29,9 +29,22 @@ export const STALL_POINTS = {
   'coordinator-load': 'while it loads the state of a coordinator',
 } as const
 
+/** Only threads of a cluster in ZooKeeper mode reach these. */
+const ZOOKEEPER_POINTS = {
+  'zk-log': "before it writes ZooKeeper's transaction log",
+  'zk-sync-sent': 'between the DIFF, TRUNC or SNAP for a follower and NEWLEADER',
+  'zk-new-leader': 'before it stores what the new leader has sent',
+  'zk-epoch-stored': 'between the write of the new epoch and the acknowledgement of NEWLEADER',
+} as const
+
+export const STALL_POINTS = { ...KRAFT_POINTS, ...ZOOKEEPER_POINTS } as const
+
 export type StallPoint = keyof typeof STALL_POINTS
 
 export const STALL_POINT_NAMES = Object.keys(STALL_POINTS) as readonly StallPoint[]
+
+/** Seeds draw from this list, so a new entry changes what they generate. */
+export const KRAFT_POINT_NAMES = Object.keys(KRAFT_POINTS) as readonly StallPoint[]
 
 /** Points at which only faults delay a thread. Interleaving skips them, so that earlier plans keep their timing. */
 export const ONLY_FOR_STALLS: ReadonlySet<string> = new Set<StallPoint>(['fetch-stable-offset', 'fetch-send'])

@@ -6,7 +6,7 @@
 import fc from 'fast-check'
 import { isCount, isOneOf, isOptional } from '../../base/value-checks.ts'
 import { duration } from '../../base/words.ts'
-import { STALL_POINT_NAMES, STALL_POINTS } from '../../env/pause-points.ts'
+import { KRAFT_POINT_NAMES, STALL_POINT_NAMES, STALL_POINTS } from '../../env/pause-points.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
@@ -30,7 +30,7 @@ export const stall = defineFault('stall', fields, {
   weight: 1,
   draw: sources => ({
     target: sources.broker(),
-    point: fc.constantFrom(...STALL_POINT_NAMES),
+    point: fc.constantFrom(...KRAFT_POINT_NAMES),
     durationUs: sources.outageUs(),
   }),
 
