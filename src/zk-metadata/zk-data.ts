@@ -28,10 +28,10 @@ export interface BrokerInfo {
   readonly rack: string | null
   readonly features?: readonly FeatureRange[]
   /**
-   * Not in Kafka, and read only by the fix `last-replica-standing`: the broker may have lost records that it had not
-   * flushed, because its last shutdown was not clean.
+   * Not in Kafka, and read only by the fix `last-replica-standing`: rises with every start that follows no clean
+   * shutdown, after which the broker may lack records that it had not flushed.
    */
-  readonly uncleanShutdown?: boolean
+  readonly logGeneration?: number | undefined
 }
 
 interface BrokerJson {
@@ -39,11 +39,11 @@ interface BrokerJson {
   port: number
   rack?: string
   features: Record<string, { min_version: number; max_version: number }>
-  unclean_shutdown?: true
+  log_generation?: number
 }
 
 export const BrokerIdZNode = {
-  encode({ host, port, rack, features = [], uncleanShutdown }: BrokerInfo, now: Millis): string {
+  encode({ host, port, rack, features = [], logGeneration }: BrokerInfo, now: Millis): string {
     const ranges: BrokerJson['features'] = {}
     for (const { name, minSupportedVersion, maxSupportedVersion } of features)
       ranges[name] = { min_version: minSupportedVersion, max_version: maxSupportedVersion }
@@ -57,7 +57,7 @@ export const BrokerIdZNode = {
       host,
       version: 5,
       timestamp: String(now),
-      unclean_shutdown: uncleanShutdown === true ? true : undefined,
+      log_generation: logGeneration,
     })
   },
   decode(id: number, data: Data): BrokerInfo {
@@ -67,8 +67,14 @@ export const BrokerIdZNode = {
       minSupportedVersion: range.min_version,
       maxSupportedVersion: range.max_version,
     }))
-    const uncleanShutdown = json.unclean_shutdown === true
-    return { id, host: json.host, port: json.port, rack: json.rack ?? null, features, uncleanShutdown }
+    return {
+      id,
+      host: json.host,
+      port: json.port,
+      rack: json.rack ?? null,
+      features,
+      logGeneration: json.log_generation,
+    }
   },
 }
 
@@ -143,8 +149,17 @@ export interface PartitionState {
   readonly controllerEpoch: number
   /** The version of the znode; not part of its data. */
   readonly partitionEpoch: number
-  /** Not in Kafka, and read only by the fix `last-replica-standing`: the eligible leader replicas of KIP-966. */
-  readonly elr?: readonly number[]
+  readonly eligibility?: Eligibility | undefined
+}
+
+/** Not in Kafka, and read only by the fix `last-replica-standing` (zk-controller/eligibility.ts). */
+export interface Eligibility {
+  /** The eligible leader replicas of KIP-966: outside the ISR, and with all committed records. */
+  readonly elr: readonly number[]
+  /** For the members of ISR and ELR: the broker's log generation when the replica was known to be in sync. */
+  readonly generations: Readonly<Record<number, number>>
+  /** While there is no leader: the last one, if it has left the ISR because of an unclean restart. */
+  readonly lastLeader?: number | undefined
 }
 
 interface PartitionStateJson {
@@ -153,7 +168,7 @@ interface PartitionStateJson {
   isr: number[]
   leader_recovery_state?: number
   controller_epoch: number
-  elr?: number[]
+  eligibility?: Eligibility
 }
 
 export const PartitionStateZNode = {
@@ -165,7 +180,7 @@ export const PartitionStateZNode = {
       leader_epoch: state.leaderEpoch,
       isr: state.isr,
       leader_recovery_state: state.leaderRecoveryState === 0 ? undefined : state.leaderRecoveryState,
-      elr: state.elr?.length === 0 ? undefined : state.elr,
+      eligibility: state.eligibility,
     }),
   decode(data: Data, version: number): PartitionState {
     const json = parse<PartitionStateJson>(data)
@@ -176,7 +191,7 @@ export const PartitionStateZNode = {
       leaderRecoveryState: json.leader_recovery_state ?? 0,
       controllerEpoch: json.controller_epoch,
       partitionEpoch: version,
-      elr: json.elr ?? NO_REPLICAS,
+      eligibility: json.eligibility,
     }
   },
 }
