@@ -24,6 +24,8 @@ export interface Topic {
   readonly name: string
   readonly id: string
   readonly partitions: Map<number, Partition>
+  /** Of the topic's znode when it was last read or written. Kafka does not keep it. */
+  zkVersion: number
 }
 
 export class Partition {
@@ -120,8 +122,8 @@ export class ControllerContext {
     )
   }
 
-  addTopic(name: string, id: string): Topic {
-    const topic = { name, id, partitions: new Map<number, Partition>() }
+  addTopic(name: string, id: string, zkVersion: number): Topic {
+    const topic = { name, id, partitions: new Map<number, Partition>(), zkVersion }
     this.topics.set(name, topic)
     this.topicsById.set(id, topic)
     return topic

@@ -72,7 +72,7 @@ export class ControllerZkClient extends KafkaZkClient {
       writes.map(write => ({ op: 'multi', operations: [...checks, write] })),
     )
     yield* this.env.pause('controller-written')
-    return responses.map(({ code, results }) => {
+    return responses.map(({ code, results, wasRepeated }) => {
       if (results === undefined || results.length === 0) throw new KeeperError(code)
       const checked = checks.length === 0 ? 'OK' : results[0]!.code
       if (checked === 'BADVERSION') {
@@ -80,7 +80,7 @@ export class ControllerZkClient extends KafkaZkClient {
         throw new ControllerMovedError()
       }
       if (checked !== 'OK') throw new KeeperError(checked, CONTROLLER_EPOCH_PATH)
-      return { ...results.at(-1)!, code }
+      return { ...results.at(-1)!, code, ...(wasRepeated && { wasRepeated }) }
     })
   }
 

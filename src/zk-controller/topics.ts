@@ -6,7 +6,7 @@ import type { Task } from '../base/task.ts'
 import { uuidFromDraws } from '../protocol/uuid.ts'
 import { partitionsPath, topicPath, TOPICS_PATH } from '../zk-metadata/paths.ts'
 import { type ReplicaAssignment, type TopicAssignment, TopicZNode } from '../zk-metadata/zk-data.ts'
-import { orThrow } from '../zk-metadata/zookeeper-client.ts'
+import { orThrow, type ZkResponse } from '../zk-metadata/zookeeper-client.ts'
 import { ANY_VERSION } from '../zookeeper/session.ts'
 import { type Partition, replicasOf, type Topic } from './controller-context.ts'
 import { type Controller, isActive } from './controller.ts'
@@ -28,13 +28,13 @@ export function* loadTopics(controller: Controller): Task<Partition[]> {
   for (const name of context.topics.keys()) if (!names.includes(name)) context.removeTopic(name)
   const partitions: Partition[] = []
   for (const [name, assignment] of assignments) {
-    let { topicId } = assignment
+    let { topicId, version } = assignment
     if (topicId === undefined) {
       const draw = (part: number): number => env.draw('topic-id', `${name} ${context.epoch}`, part)
       topicId = uuidFromDraws(draw(0), draw(1), draw(2), draw(3))
-      yield* writeTopic(controller, name, { topicId, partitions: assignment.partitions })
+      version = versionOf(yield* writeTopic(controller, name, { topicId, partitions: assignment.partitions }), name)
     }
-    const topic = context.addTopic(name, topicId)
+    const topic = context.addTopic(name, topicId, version)
     partitions.push(...addPartitions(controller, topic, assignment))
     observer.topicFound(topic)
   }
@@ -53,13 +53,14 @@ function* processPartitionModifications(controller: Controller, name: string): T
   const stored = (yield* zk.getTopicAssignments([name])).get(name)
   const topic = context.topics.get(name)
   if (stored === undefined || topic === undefined) return
+  topic.zkVersion = stored.version
   if ([...stored.partitions.keys()].every(index => topic.partitions.has(index))) return
   if (!context.topicsToBeDeleted.has(name))
     return yield* onNewPartitionCreation(controller, addPartitions(controller, topic, stored))
   // Partitions that are added to a topic during its deletion are taken back.
   const started = yield* zk.getChildren(partitionsPath(name))
   const partitions = new Map([...assignmentsOf(topic)].filter(([index]) => started.includes(String(index))))
-  yield* writeTopic(controller, name, { topicId: topic.id, partitions })
+  topic.zkVersion = versionOf(yield* writeTopic(controller, name, { topicId: topic.id, partitions }), name)
 }
 
 function* onNewPartitionCreation(controller: Controller, partitions: readonly Partition[]): Task<void> {
@@ -74,19 +75,44 @@ function assignmentsOf(topic: Topic): Map<number, ReplicaAssignment> {
   return new Map([...topic.partitions].map(([index, { assignment }]) => [index, assignment]))
 }
 
-function* writeTopic({ zk }: Controller, name: string, topic: TopicAssignment): Task<void> {
-  const path = topicPath(name)
-  const [response] = yield* zk.fenced([{ op: 'setData', path, data: TopicZNode.encode(topic), version: ANY_VERSION }])
-  orThrow(response!, path)
+function* writeTopic(
+  { zk }: Controller,
+  name: string,
+  topic: TopicAssignment,
+  version = ANY_VERSION,
+): Task<ZkResponse> {
+  return (yield* zk.fenced([{ op: 'setData', path: topicPath(name), data: TopicZNode.encode(topic), version }]))[0]!
 }
 
-/** Writes the whole znode of the topic from memory, with this assignment for the partition. */
+function versionOf(response: ZkResponse, name: string): number {
+  return orThrow(response, topicPath(name)).stat!.version
+}
+
+/**
+ * Writes the whole znode of the topic from memory, with this assignment for the partition.
+ *
+ * Known issue unconditional-znode-write: Kafka writes at any version, and so removes partitions that were added since
+ * it last read the znode. With the fix, it keeps them.
+ */
 export function* storeAssignment(
   controller: Controller,
   partition: Partition,
   assignment: ReplicaAssignment,
 ): Task<void> {
-  const partitions = assignmentsOf(controller.context.topics.get(partition.topic)!).set(partition.index, assignment)
-  yield* writeTopic(controller, partition.topic, { topicId: partition.topicId, partitions })
-  controller.observer.assigned(partition, assignment.replicas)
+  const { env, zk, context } = controller
+  const topic = context.topics.get(partition.topic)!
+  const { name, id: topicId } = topic
+  const own = assignmentsOf(topic).set(partition.index, assignment)
+  for (;;) {
+    const isFixed = env.fixes.has('unconditional-znode-write')
+    const stored = isFixed ? (yield* zk.getTopicAssignments([name])).get(name) : undefined
+    const partitions = new Map([...(stored?.partitions ?? []), ...own])
+    const response = yield* writeTopic(controller, name, { topicId, partitions }, stored?.version)
+    if (response.code === 'BADVERSION') continue
+    const version = versionOf(response, name)
+    if (!isFixed && !response.wasRepeated && version > topic.zkVersion + 1)
+      env.observe({ kind: 'zk-update-overwritten', path: topicPath(name), topic: name })
+    topic.zkVersion = version
+    return controller.observer.assigned(partition, assignment.replicas)
+  }
 }
