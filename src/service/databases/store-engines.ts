@@ -1,5 +1,6 @@
 /** The protocols of the stores. */
 import type { StoreName } from '../stores.ts'
+import { MONGODB } from './mongodb/engine.ts'
 import type { StoreEngine } from './stores/engine.ts'
 
-export const ENGINES: { readonly [Name in StoreName]?: StoreEngine } = {}
+export const ENGINES: { readonly [Name in StoreName]?: StoreEngine } = { mongodb: MONGODB }

@@ -8,6 +8,7 @@ import { requiredNamespace } from './module-namespace.ts'
 import { codedError, type Kind } from './module-packages.ts'
 import { isBuiltin, modulePaths, type ModuleResolver, TYPED } from './module-resolver.ts'
 import type { ModuleSources } from './module-source.ts'
+import { acceptAnyMongodbUrl } from './mongodb-options.ts'
 import { isStub, NativeAddOns } from './native-add-ons.ts'
 import { CompiledModule } from './typescript/compiled-module.ts'
 import { withClassesOnly } from './typescript/metadata-types.ts'
@@ -179,6 +180,7 @@ export class ModuleLoader {
       if (file.endsWith('.json')) module.exports = parseJson(file)
       else this.runCommon(module)
       this.options.sources.schemas.speedUp(file, module.exports)
+      acceptAnyMongodbUrl(file, module.exports)
     } catch (error) {
       delete this.cache[file]
       throw error

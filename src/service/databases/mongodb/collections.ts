@@ -1,0 +1,238 @@
+/** The data of one trial, as the harness reads and writes it: snapshots, seeds, expiry and side effects. */
+import { textOfBytes } from '../../feeds/encoded-ids.ts'
+import { toJson } from '../../feeds/fed-records.ts'
+import type { SeedStep } from '../../feeds/seeds.ts'
+import { idsIn, type Trace, traceOfRow } from '../../traces.ts'
+import { StatementRefused } from '../stores/engine.ts'
+import { kindOf } from './commands.ts'
+import { bson, type Document, fromUser, isDocument, mapFields, objectIdOf, plain } from './documents.ts'
+import { errorOf, nameOf } from './messages.ts'
+import { ALL, AT_ONCE, isSystemDatabase, type Mongod } from './mongod.ts'
+import { makeRepeatable } from './repeatable-commands.ts'
+
+/** Takes what names no database. The first database that a service uses is this one, if it has anything. */
+const DEFAULT_DATABASE = 'app'
+/** 2026-01-01, for migrations and seeds. */
+const START_MS = 1_767_225_600_000
+/** Generated ids begin with their second, and no clock of a trial is further from the start. */
+const CLOCK_RANGE_MS = 5 * 365 * 86_400_000
+const MAX_BATCH = 1_000
+
+interface Collection {
+  readonly database: string
+  readonly name: string
+  readonly isView: boolean
+  readonly options: Document
+}
+
+export interface Snapshot {
+  readonly collections: readonly (Collection & { readonly indexes: Document[]; readonly documents: Document[] })[]
+  /** How many the migrations were given. */
+  readonly ids: number
+}
+
+export class Collections {
+  private readonly mongod: Mongod
+  /** The databases that may exist, by the names that clients have for them. */
+  private readonly databases = new Map<string, string>()
+  /** Undefined: the schema has changed. */
+  private expiring: readonly (Collection & { readonly index: Document })[] | undefined = []
+  /** A result that has expired was still made. By collection and ids, so that a renewed one counts once. */
+  private readonly expired = new Map<string, readonly [Collection, Document]>()
+  private isDefaultFree = false
+  private ids = 0
+
+  constructor(mongod: Mongod) {
+    this.mongod = mongod
+  }
+
+  newId(ms: number): unknown {
+    return objectIdOf(ms, ++this.ids)
+  }
+
+  /** The server's name of a database that a client uses. */
+  databaseFor(name: string): string {
+    if (isSystemDatabase(name)) return name
+    const isFirst = this.isDefaultFree && (name === DEFAULT_DATABASE || !this.databases.has(name))
+    if (isFirst) this.isDefaultFree = false
+    if (!this.databases.has(name)) this.databases.set(name, isFirst ? DEFAULT_DATABASE : name)
+    return this.databases.get(name)!
+  }
+
+  schemaChanged(): void {
+    this.expiring = undefined
+  }
+
+  dropAll(): void {
+    const { databases } = this.mongod.call('admin', { listDatabases: 1, nameOnly: true })
+    // `dropDatabase` waits for a majority.
+    for (const { database, name } of this.list(databases.map((one: Document) => one['name'])))
+      this.mongod.call(database, { drop: name, writeConcern: AT_ONCE })
+  }
+
+  snapshot(): Snapshot {
+    const collections = this.list().map(one => ({
+      ...one,
+      indexes: one.isView ? [] : this.indexesOf(one).filter(({ name }) => name !== '_id_'),
+      documents: one.isView ? [] : this.find(one, {}),
+    }))
+    return { collections, ids: this.ids }
+  }
+
+  restore({ collections, ids }: Snapshot): void {
+    this.ids = ids
+    const call = (database: string, command: Document) =>
+      this.mongod.call(this.own(database), { ...command, writeConcern: AT_ONCE })
+    for (const { database, name, options, indexes, documents } of collections) {
+      call(database, { create: name, ...options })
+      if (indexes.length > 0) call(database, { createIndexes: name, indexes })
+      for (let at = 0; at < documents.length; at += MAX_BATCH)
+        call(database, { insert: name, documents: documents.slice(at, at + MAX_BATCH), bypassDocumentValidation: true })
+    }
+    this.schemaChanged()
+  }
+
+  /** A command in Extended JSON, or a list of them. */
+  execute(text: string, step?: SeedStep): void {
+    let commands: unknown[]
+    try {
+      commands = [fromUser(JSON.parse(text))].flat()
+    } catch (error) {
+      throw new StatementRefused(`text must be commands in Extended JSON (${(error as Error).message})`, step)
+    }
+    for (const command of commands) {
+      if (!isDocument(command) || (kindOf(command) !== 'write' && kindOf(command) !== 'schema'))
+        throw new StatementRefused(`${JSON.stringify(command)} is no command that writes or changes the schema`, step)
+      this.write(command['$db'] ?? this.homeOf(command[nameOf(command)]), command, step)
+    }
+  }
+
+  seed(steps: readonly SeedStep[]): void {
+    const batches: { readonly step: SeedStep; readonly documents: unknown[] }[] = []
+    for (const step of steps) {
+      const last = batches.at(-1)?.step
+      const isSame = last?.source === step.source && 'table' in last && 'table' in step && last.table === step.table
+      if (!isSame) batches.push({ step, documents: [] })
+      if ('row' in step) batches.at(-1)!.documents.push(fromUser({ ...step.row }))
+    }
+    const homes = new Map<string, readonly [string, string]>()
+    for (const { step, documents } of batches) {
+      if ('sql' in step) this.execute(step.sql, step)
+      else {
+        if (!homes.has(step.table)) homes.set(step.table, this.locate(step.table))
+        const [database, name] = homes.get(step.table)!
+        this.write(database, { insert: name, documents }, step)
+      }
+    }
+  }
+
+  query(collection: unknown, filter: unknown = {}): unknown {
+    if (typeof collection !== 'string' || !isDocument(filter))
+      throw new TypeError('trial.mongodb takes the name of a collection, and a filter')
+    const [database, name] = this.locate(collection)
+    return plain(this.find({ database, name }, fromUser(filter) as Document))
+  }
+
+  effects(): readonly Trace[] {
+    const all = this.list().filter(({ isView }) => !isView)
+    const effectOf = ({ database, name }: Collection, document: Document): Trace => {
+      const isUnique = all.every(other => other.name !== name || other.database === database)
+      return effectOfDocument(isUnique ? name : `${database}.${name}`, document)
+    }
+    const live = all.flatMap(one => this.find(one, {}).map(document => effectOf(one, document)))
+    const keyOf = ({ place, text }: Trace): string => `${place} ${[...idsIn(text)]}`
+    const kept = new Set(this.expired.size === 0 ? [] : live.map(keyOf))
+    return [...live, ...[...this.expired.values()].map(one => effectOf(...one)).filter(one => !kept.has(keyOf(one)))]
+  }
+
+  /** One pass of the TTL monitor. @returns whether it has deleted anything */
+  expire(nowMs: number, isBusy: (namespace: string) => boolean): boolean {
+    this.expiring ??= this.list().flatMap(one =>
+      (one.isView ? [] : this.indexesOf(one)).flatMap(index =>
+        'expireAfterSeconds' in index ? { ...one, index } : [],
+      ),
+    )
+    let hasDeleted = false
+    for (const one of this.expiring) {
+      const { database, name, index } = one
+      const before = new Date(nowMs - 1_000 * Number(index['expireAfterSeconds']))
+      const q = { $and: [{ [nameOf(index['key'])]: { $lte: before } }, index['partialFilterExpression'] ?? {}] }
+      const documents = isBusy(`${database}.${name}`) ? [] : this.find(one, q)
+      if (documents.length === 0) continue
+      for (const document of documents)
+        this.expired.set(`${database}.${name} ${[...idsIn(effectOfDocument(name, document).text)]}`, [one, document])
+      this.mongod.call(database, { delete: name, deletes: [{ q, limit: 0 }], writeConcern: AT_ONCE })
+      hasDeleted = true
+    }
+    return hasDeleted
+  }
+
+  /** Notes a database that the harness writes to. */
+  private own(database: string): string {
+    if (database === DEFAULT_DATABASE && !this.databases.has(database)) this.isDefaultFree = true
+    if (!this.databases.has(database)) this.databases.set(database, database)
+    return this.databases.get(database)!
+  }
+
+  private write(database: string, command: Document, step: SeedStep | undefined): void {
+    const refuse = (what: string): never => {
+      throw new StatementRefused(`a trial cannot repeat ${what}`, step)
+    }
+    makeRepeatable(command, { now: new Date(START_MS), newId: () => this.newId(START_MS), refuse })
+    const error = errorOf(this.mongod.ask({ ...command, writeConcern: AT_ONCE, $db: this.own(database) }))
+    if (error !== undefined) throw new StatementRefused(String(error['errmsg']), step)
+    this.schemaChanged()
+  }
+
+  /** `orders` or `shop.orders` */
+  private locate(text: string): readonly [database: string, name: string] {
+    const dot = text.indexOf('.')
+    if (dot < 0 || this.list().some(({ name }) => name === text)) return [this.homeOf(text), text]
+    return [this.databaseFor(text.slice(0, dot)), text.slice(dot + 1)]
+  }
+
+  private homeOf(collection: unknown): string {
+    const all = this.list()
+    return (all.find(({ name }) => name === collection) ?? all[0])?.database ?? DEFAULT_DATABASE
+  }
+
+  private list(databases: readonly string[] = [...this.databases.values()]): Collection[] {
+    return [...new Set(databases)]
+      .filter(database => !isSystemDatabase(database))
+      .flatMap(database =>
+        this.mongod
+          .all(database, { listCollections: 1 })
+          .map(({ name, type, options }) => ({ database, name, isView: type === 'view', options })),
+      )
+      .filter(({ name }) => !name.startsWith('system.'))
+      .sort((a, b) => (`${a.database}.${a.name}` < `${b.database}.${b.name}` ? -1 : 1))
+  }
+
+  private indexesOf({ database, name }: Collection): Document[] {
+    return this.mongod.all(database, { listIndexes: name })
+  }
+
+  private find({ database, name }: Pick<Collection, 'database' | 'name'>, filter: Document): Document[] {
+    return this.mongod.all(database, { find: name, filter, batchSize: ALL })
+  }
+}
+
+/** The random digits of a generated ObjectId could pass for the id of a record. */
+function withoutGeneratedIds(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutGeneratedIds)
+  if (isDocument(value)) return mapFields(value, withoutGeneratedIds)
+  const isGenerated =
+    value instanceof bson().ObjectId && Math.abs(value.getTimestamp().getTime() - START_MS) < CLOCK_RANGE_MS
+  return isGenerated ? 'ObjectId' : value
+}
+
+function effectOfDocument(collection: string, document: Document): Trace {
+  const columnsOf = (one: unknown) =>
+    mapFields(plain(one) as Document, value =>
+      Array.isArray(value) || isDocument(value) ? toJson(value, textOfBytes) : value,
+    )
+  const place = `collection ${collection}`
+  const effect = traceOfRow(place, columnsOf(document))
+  const { text } = traceOfRow(place, columnsOf(withoutGeneratedIds(document)))
+  return { ...effect, text, name: `document of ${collection} with _id ${effect.row!['_id']}` }
+}

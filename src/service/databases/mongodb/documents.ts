@@ -1,0 +1,62 @@
+/** MongoDB's documents: as the wire has them, as users write them, and as text. */
+import { createRequire } from 'node:module'
+import type * as Bson from 'bson'
+
+/** Numbers keep their types of BSON, so read them with `Number`. */
+export type Document = Bson.Document
+
+let loaded: typeof Bson | undefined
+/** Only trials with MongoDB pay for loading it. */
+export const bson = (): typeof Bson => (loaded ??= createRequire(import.meta.url)('bson') as typeof Bson)
+
+export const isDocument = (value: unknown): value is Document =>
+  typeof value === 'object' && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value))
+
+export const mapFields = (document: Document, map: (value: unknown, name: string) => unknown): Document =>
+  Object.fromEntries(Object.entries(document).map(([name, value]) => [name, map(value, name)]))
+
+/** Its letters keep digits from looking like the id of a record. */
+export const objectIdOf = (ms: number, count: number): Bson.ObjectId =>
+  new (bson().ObjectId)(`${hex(Math.floor(ms / 1_000), 8)}fefefefefe${hex(count, 6)}`)
+
+export const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, '0')
+
+const EXTENDED = /^\$(?:oid|date|uuid|binary|number(?:Int|Long|Double|Decimal)|regularExpression|timestamp)$/
+
+/** From a seed or a filter, which may have Extended JSON, or the classes of another version of `bson`. */
+export function fromUser(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(fromUser)
+  if (!isDocument(value)) {
+    const extended: unknown = (value as { toExtendedJSON?(): unknown } | null | undefined)?.toExtendedJSON?.()
+    return extended === undefined ? value : fromUser(extended)
+  }
+  if (EXTENDED.test(Object.keys(value)[0] ?? '')) return bson().EJSON.deserialize(value, { relaxed: false })
+  return mapFields(Object.fromEntries(Object.entries(value).filter(([, one]) => one !== undefined)), fromUser)
+}
+
+/** JSON, with bytes as `Uint8Array`. */
+export function plain(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(plain)
+  if (isDocument(value)) return mapFields(value, plain)
+  if (typeof value !== 'object' || value === null) return value ?? null
+  if (value instanceof Date) return value.toJSON()
+  const { Binary, BSONRegExp, Double, EJSON, Int32, Long, ObjectId, Decimal128, UUID } = bson()
+  if (value instanceof Int32 || value instanceof Double) return value.value
+  if (value instanceof Long) return Number.isSafeInteger(value.toNumber()) ? value.toNumber() : String(value)
+  if (value instanceof ObjectId || value instanceof Decimal128 || value instanceof UUID) return value.toString()
+  if (value instanceof BSONRegExp) return `/${value.pattern}/${value.options}`
+  return value instanceof Binary ? Uint8Array.from(value.value()) : EJSON.serialize(value)
+}
+
+/** As the shell shows it. */
+export function shown(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(shown).join(', ')}]`
+  if (value instanceof bson().ObjectId) return `ObjectId('${value.toHexString()}')`
+  if (!isDocument(value)) {
+    const one = plain(value)
+    return JSON.stringify(one instanceof Uint8Array ? Buffer.from(one).toString('latin1') : one)
+  }
+  return `{${Object.entries(value)
+    .map(([name, one]) => `${name}: ${shown(one)}`)
+    .join(', ')}}`
+}

@@ -1,0 +1,51 @@
+/** MongoDB as a store of a trial. */
+import type { StoreDefinition } from '../../definition.ts'
+import type { StoreEngine, StoreServer } from '../stores/engine.ts'
+import type { FoundProgram } from '../stores/find-program.ts'
+import { Collections, type Snapshot } from './collections.ts'
+import { Cursors } from './cursors.ts'
+import { Mongod } from './mongod.ts'
+import { MongodbProcess, type MongodbState } from './serve.ts'
+import { Transactions } from './transactions.ts'
+import { followMongodb } from './transcript.ts'
+
+function start(program: FoundProgram): StoreServer<StoreDefinition, Snapshot> {
+  const mongod = new Mongod(program)
+  const newState = (): MongodbState => ({
+    mongod,
+    collections: new Collections(mongod),
+    transactions: new Transactions(mongod),
+    cursors: new Cursors(mongod),
+  })
+  let state = newState()
+  return {
+    reset(_, snapshot) {
+      state.transactions.end()
+      state.cursors.kill()
+      state.collections.dropAll()
+      state = newState()
+      if (snapshot !== undefined) state.collections.restore(snapshot)
+    },
+    execute(text) {
+      // A program that migrated before may have left one open.
+      state.transactions.abortAll()
+      state.collections.execute(text)
+    },
+    snapshot: () => state.collections.snapshot(),
+    seed: steps => state.collections.seed(steps),
+    serve: machine => void new MongodbProcess(machine, state),
+    effects: () => state.collections.effects(),
+    query: (collection, filter) => state.collections.query(collection, filter),
+    stop: () => mongod.real.remove(),
+  }
+}
+
+export const MONGODB: StoreEngine<StoreDefinition, Snapshot> = {
+  program: {
+    names: ['mongod'],
+    install: 'micromamba install -c conda-forge mongodb, or brew install mongodb/brew/mongodb-community',
+    versionIn: output => /^db version v(\d\S*)/m.exec(output)?.[1]?.replace(/^/, 'MongoDB '),
+  },
+  start,
+  follow: followMongodb,
+}

@@ -1,0 +1,86 @@
+/** MongoDB's wire protocol: OP_MSG, and the OP_QUERY with which drivers greet. */
+import { bson, type Document } from './documents.ts'
+
+const OP_REPLY = 1
+const OP_QUERY = 2004
+const OP_MSG = 2013
+const HEADER = 16
+const HAS_CHECKSUM = 1
+const MORE_TO_COME = 2
+/** What is read can be written again without a change of type. */
+const EXACT = { promoteValues: false, bsonRegExp: true, validation: { utf8: false } } as const
+
+export interface Message {
+  readonly id: number
+  readonly body: Document
+  readonly isLegacy: boolean
+  /** False for a write with `w: 0`. */
+  readonly wantsResponse: boolean
+}
+
+/** Bytes of another protocol are one message, which `decode` then rejects. */
+export function sizeOf(bytes: Buffer): number {
+  if (bytes.length < HEADER) return 0
+  const size = bytes.readInt32LE(0)
+  if (size < HEADER || ![OP_REPLY, OP_QUERY, OP_MSG].includes(bytes.readInt32LE(12))) return bytes.length
+  return bytes.length < size ? 0 : size
+}
+
+const documentAt = (bytes: Buffer, at: number): Document =>
+  bson().deserialize(bytes.subarray(at, at + bytes.readInt32LE(at)), EXACT)
+
+/** @returns undefined for what is no message of MongoDB */
+export function decode(bytes: Buffer): Message | undefined {
+  const [id, code] = [bytes.readInt32LE(4), bytes.readInt32LE(12)]
+  try {
+    if (code === OP_MSG)
+      return { id, body: sectionsOf(bytes), isLegacy: false, wantsResponse: (bytes[HEADER]! & MORE_TO_COME) === 0 }
+    if (code !== OP_QUERY && code !== OP_REPLY) return undefined
+    const body = documentAt(bytes, code === OP_REPLY ? HEADER + 20 : bytes.indexOf(0, HEADER + 4) + 9)
+    return { id, body: body['$query'] ?? body, isLegacy: true, wantsResponse: true }
+  } catch {
+    return undefined
+  }
+}
+
+function sectionsOf(bytes: Buffer): Document {
+  const end = bytes.length - (bytes[HEADER]! & HAS_CHECKSUM ? 4 : 0)
+  const sequences: Record<string, Document[]> = {}
+  let body: Document = {}
+  for (let at = HEADER + 4; at < end;) {
+    const next = at + 1 + Math.max(bytes.readInt32LE(at + 1), 1)
+    if (bytes[at] === 0) body = documentAt(bytes, at + 1)
+    else {
+      const nameEnd = bytes.indexOf(0, at + 5)
+      const documents = (sequences[bytes.toString('utf8', at + 5, nameEnd)] ??= [])
+      for (let one = nameEnd + 1; one < next; one += bytes.readInt32LE(one)) documents.push(documentAt(bytes, one))
+    }
+    at = next
+  }
+  return Object.assign(body, sequences)
+}
+
+/** @param to the request, if it is a response */
+export function encode(body: Document, to?: Message): Buffer {
+  const isLegacy = to?.isLegacy === true
+  const bytes = Buffer.concat([Buffer.alloc(HEADER + (isLegacy ? 20 : 5)), bson().serialize(body)])
+  bytes.writeInt32LE(bytes.length, 0)
+  bytes.writeInt32LE(to?.id ?? 0, 8)
+  bytes.writeInt32LE(isLegacy ? OP_REPLY : OP_MSG, 12)
+  if (isLegacy) bytes.writeInt32LE(1, HEADER + 16)
+  return bytes
+}
+
+export const nameOf = (command: Document): string => Object.keys(command)[0] ?? ''
+
+/** That of the command, or of its first write. */
+export const errorOf = (response: Document): Document | undefined =>
+  Number(response['ok']) === 1 ? response['writeErrors']?.[0] : response
+
+export const failure = (code: number, codeName: string, errmsg: string, label?: string): Document => ({
+  ...(label === undefined ? {} : { errorLabels: [label] }),
+  ok: 0,
+  errmsg,
+  code,
+  codeName,
+})

@@ -1,0 +1,236 @@
+/** One incarnation of MongoDB in the simulation: it hands the commands of clients to the real server. */
+import { msToUs } from '../../../base/time.ts'
+import type { Timer } from '../../../env/env.ts'
+import type { Operation } from '../../../env/injected-errors.ts'
+import { tableOf } from '../../row-writes.ts'
+import { idsIn } from '../../traces.ts'
+import type { StoreClient, StoreMachine } from '../stores/store-machine.ts'
+import type { Collections } from './collections.ts'
+import { batchOf, collectionOf, hasChanged, isInTransaction, kindOf, resultOf, textOf } from './commands.ts'
+import type { Cursors } from './cursors.ts'
+import type { Document } from './documents.ts'
+import { decode, encode, errorOf, failure, type Message, nameOf, sizeOf } from './messages.ts'
+import { ALL, AT_ONCE, isSystemDatabase, type Mongod } from './mongod.ts'
+import { makeRepeatable, type Pins } from './repeatable-commands.ts'
+import { helloResponse, repeatableResponse } from './repeatable-responses.ts'
+import type { Transactions } from './transactions.ts'
+
+/** The defaults of `transactionLifetimeLimitSeconds`, `ttlMonitorSleepSecs` and `maxAwaitTimeMS`. */
+const TRANSACTION_LIFETIME_US = msToUs(60_000)
+const TTL_PERIOD_US = msToUs(60_000)
+const AWAIT_MS = 1_000
+
+const INJECTED = {
+  conflict: [112, 'WriteConflict', 'Write conflict during plan execution. Please retry your operation'],
+  unavailable: [262, 'ExceededTimeLimit', 'operation exceeded time limit'],
+  full: [14_031, 'OutOfDiskSpace', 'No space left on device'],
+  'read-only': [10_107, 'NotWritablePrimary', 'not primary'],
+} as const
+
+/** What outlives a crash of the store. */
+export interface MongodbState {
+  readonly mongod: Mongod
+  readonly collections: Collections
+  readonly transactions: Transactions
+  readonly cursors: Cursors
+}
+
+interface Request {
+  readonly client: StoreClient
+  readonly message: Message
+  /** As the client has sent it. */
+  readonly text: string
+  readonly timeoutMs: number
+  timer?: Timer
+}
+
+export class MongodbProcess {
+  private readonly machine: StoreMachine
+  private readonly state: MongodbState
+  /** For the end of a transaction, or for data. A write goes on waiting when its client is gone. */
+  private readonly waiting = new Set<Request>()
+  private writes = 0
+
+  constructor(machine: StoreMachine, state: MongodbState) {
+    this.machine = machine
+    this.state = state
+    state.transactions.abortAll()
+    state.cursors.kill()
+    machine.listen(sizeOf, client => ({ request: bytes => this.receive(client, bytes), closed() {} }))
+    machine.timer(TTL_PERIOD_US, () => this.expire())
+  }
+
+  private get pins(): Pins {
+    const { machine, state } = this
+    const ms = machine.env.wallClock()
+    return { now: new Date(ms), newId: () => state.collections.newId(ms), refuse: machine.refuse.bind(machine) }
+  }
+
+  private receive(client: StoreClient, bytes: Buffer): void {
+    const message = decode(bytes)
+    if (message === undefined) return client.close()
+    const command = message.body
+    const kind = kindOf(command) ?? this.refuse(command)
+    if (kind === 'hello')
+      return client.send(encode(helloResponse(this.state.mongod.hello, command, client.id, this.pins.now), message))
+    const request = { client, message, text: textOf(command), timeoutMs: Number(command['maxTimeMS'] ?? 0) }
+    this.prepare(command)
+    const commits = kind === 'write' ? !isInTransaction(command) : command['commitTransaction'] !== undefined
+    if (this.isHitByFault(request, commits)) return
+    if (commits) client.beginCommit(() => this.attempt(request))
+    else this.attempt(request)
+  }
+
+  private refuse(command: Document): never {
+    const name = nameOf(command)
+    const hint = /^(?:sasl|authenticate)/.test(name)
+      ? 'only the package mongodb 4 or later may have credentials; give another client {mongodb} in `env`'
+      : 'leave it out when the service runs in a trial; the guide on stores lists the commands that run'
+    return this.machine.refuse(`the command ${name}`, hint)
+  }
+
+  private prepare(command: Document): void {
+    const { collections, transactions } = this.state
+    const kind = kindOf(command)
+    const open = transactions.count
+    transactions.adopt(command)
+    if (transactions.count < open) this.wake()
+    for (const field of ['$clusterTime', '$readPreference', 'maxTimeMS', 'writeConcern', 'commitQuorum'])
+      delete command[field]
+    if (kind === 'status') return
+    // With one member and no waits, each level reads what is committed, and a transaction its snapshot.
+    if (command['readConcern'] !== undefined) command['readConcern'] = { level: 'local' }
+    const changes = kind === 'write' || kind === 'schema'
+    if (kind === 'end' || (changes && !isInTransaction(command))) command['writeConcern'] = AT_ONCE
+    if (command['listCollections'] !== undefined) command['cursor'] = { batchSize: ALL }
+    if (command['renameCollection'] !== undefined)
+      for (const field of ['renameCollection', 'to'])
+        command[field] = String(command[field]).replace(/^[^.]+/, name => collections.databaseFor(name))
+    else if (isSystemDatabase(command['$db']) && (changes || kind === 'read'))
+      this.machine.refuse(`the database ${command['$db']}`, 'name a database of its own in the connection string')
+    command['$db'] = collections.databaseFor(command['$db'])
+    makeRepeatable(command, this.pins)
+  }
+
+  private isHitByFault(request: Request, commits: boolean): boolean {
+    const { client, message, text } = request
+    const { transactions } = this.state
+    const command = message.body
+    const kind = kindOf(command)
+    const operations: Operation[] = [
+      ...(kind === 'write' ? (['store-write'] as const) : []),
+      ...(kind === 'write' || (kind === 'read' && !('getMore' in command)) ? (['store-statement'] as const) : []),
+      ...(commits ? (['store-commit'] as const) : []),
+    ]
+    const transaction = transactions.of(command)
+    const earlier = transaction?.writes.flatMap(({ ids }) => [...ids]) ?? []
+    const error = client.injected(operations, text, new Set([...earlier, ...idsIn(text)]))
+    if (error === undefined) return false
+    if (error === 'closed' || error === 'too-many-clients') return true
+    if (transaction !== undefined) {
+      transactions.abort(transaction)
+      this.wake()
+    }
+    const [code, name, words] = INJECTED[error]
+    const isRetryable = command['txnNumber'] !== undefined && (error === 'unavailable' || error === 'read-only')
+    const transient = error === 'full' || error === 'unavailable' ? undefined : 'TransientTransactionError'
+    const label = isInTransaction(command) ? transient : isRetryable ? 'RetryableWriteError' : undefined
+    this.respond(request, failure(code, name, words, label))
+    return true
+  }
+
+  private attempt(request: Request): void {
+    const { client, message } = request
+    const { cursors, transactions } = this.state
+    const command = message.body
+    if (transactions.mustWait(command)) {
+      const timedOut = failure(50, 'MaxTimeMSExpired', 'operation exceeded time limit')
+      return this.wait(request, request.timeoutMs, timedOut)
+    }
+    const awaitsData = cursors.awaitsData(command)
+    if (awaitsData && client.isClosed) return this.respond(request, { ok: 1 })
+    const response = repeatableResponse(command, this.run(command))
+    if (awaitsData && batchOf(response)?.length === 0)
+      return this.wait(request, request.timeoutMs || AWAIT_MS, response)
+    this.note(request, response)
+    this.respond(request, response)
+  }
+
+  private run(command: Document): Document {
+    const { cursors } = this.state
+    const name = nameOf(command)
+    // Drivers abort the transaction of a session before they end it.
+    if (name === 'ping' || name === 'endSessions' || name === 'logout') return { ok: 1 }
+    if (name === 'killCursors') return cursors.kill(command['cursors'])
+    return name === 'getMore' ? cursors.more(command, this.writes, this.pins) : cursors.first(command, this.pins)
+  }
+
+  /** Tells the trial what the command has done. */
+  private note({ client, message: { body: command }, text }: Request, response: Document): void {
+    const { collections, transactions } = this.state
+    const kind = kindOf(command)
+    const before = transactions.of(command)
+    if (isInTransaction(command)) transactions.ran(command, response)
+    const open = transactions.of(command)
+    if (open !== undefined && before === undefined)
+      this.machine.timer(TRANSACTION_LIFETIME_US, () => {
+        transactions.abort(open)
+        this.wake()
+      })
+    if (kind === 'schema') collections.schemaChanged()
+    const writes = open?.writes ?? []
+    if (kind === 'write' && (errorOf(response) === undefined || (!isInTransaction(command) && hasChanged(response)))) {
+      const isDeletion = command['delete'] !== undefined || command['remove'] === true
+      writes.push({
+        table: tableOf(`collection ${collectionOf(command)}`) ?? '',
+        ids: isDeletion ? new Set() : idsIn(text),
+        hasChanged: hasChanged(response),
+        overwrites: command['update'] !== undefined,
+      })
+    }
+    const isCommit = command['commitTransaction'] !== undefined && errorOf(response) === undefined
+    const durable = isCommit ? (before?.writes ?? []) : isInTransaction(command) ? [] : writes
+    const time = this.machine.env.now()
+    for (const write of durable) if (write.ids.size > 0) this.machine.rowWrites.committed.push({ ...write, time })
+    const hasWritten = durable.some(write => write.hasChanged)
+    if (hasWritten) {
+      client.changed(durable.flatMap(({ ids }) => [...ids]))
+      client.committed()
+    }
+    const changes = hasWritten || kind === 'schema' || command['pipeline']?.at(-1)?.$merge !== undefined
+    if (changes) this.writes++
+    if (changes || (before !== undefined && open === undefined)) this.wake()
+  }
+
+  /** @param timeoutMs 0: none */
+  private wait(request: Request, timeoutMs: number, atTimeout: Document): void {
+    request.client.hold()
+    this.waiting.add(request)
+    if (timeoutMs > 0) request.timer ??= this.machine.timer(msToUs(timeoutMs), () => this.respond(request, atTimeout))
+  }
+
+  private wake(): void {
+    if (this.waiting.size === 0) return
+    this.machine.timer(0, () => {
+      for (const request of this.waiting) this.attempt(request)
+    })
+  }
+
+  private respond(request: Request, response: Document): void {
+    const { client, message, text } = request
+    request.timer?.cancel()
+    if (this.waiting.delete(request)) client.release()
+    if (kindOf(message.body) !== 'status')
+      client.ran(() => ({ sql: text, result: errorOf(response)?.['errmsg'] ?? resultOf(response) }))
+    if (message.wantsResponse) client.send(encode(response, message))
+  }
+
+  private expire(): void {
+    const { collections, transactions } = this.state
+    if (collections.expire(this.machine.env.wallClock(), namespace => transactions.hasWritten(namespace))) {
+      this.writes++
+      this.wake()
+    }
+    this.machine.timer(TTL_PERIOD_US, () => this.expire())
+  }
+}

@@ -1,0 +1,135 @@
+/**
+ * Follows sessions and their transactions, and tells beforehand whether a command would wait for one. Such a command
+ * never reaches the server, where it would wait in real time, or stop half done.
+ */
+import { collectionOf, isInTransaction, kindOf, statementsField } from './commands.ts'
+import { bson, type Document } from './documents.ts'
+import { errorOf, nameOf } from './messages.ts'
+import { AT_ONCE, type Mongod } from './mongod.ts'
+import type { RowWrite } from '../../row-writes.ts'
+
+const WRITE_CONFLICT = 112
+/** Fields that name further collections in a pipeline. */
+const JOINS = /"\$(?:lookup|graphLookup|unionWith)"/
+/** Stands for all collections of a database. */
+const ANY = ''
+
+export interface Transaction {
+  readonly lsid: Document
+  readonly txnNumber: unknown
+  /** `database.collection` */
+  readonly locked: Set<string>
+  readonly written: Set<string>
+  readonly writes: Omit<RowWrite, 'time'>[]
+}
+
+const namespaceOf = (command: Document, collection = collectionOf(command) ?? ANY): string =>
+  `${command['$db']}.${collection}`
+
+export class Transactions {
+  private readonly mongod: Mongod
+  /** The server's sessions by those of the trial. */
+  private readonly sessions = new Map<string, Document>()
+  private readonly open = new Map<Document, Transaction>()
+  private readonly own: Document
+  private dryRuns = 0
+
+  constructor(mongod: Mongod) {
+    this.mongod = mongod
+    this.own = mongod.newSession()
+  }
+
+  get count(): number {
+    return this.open.size
+  }
+
+  /** Puts the server's session into the command. A later number of it ends its transaction. */
+  adopt(command: Document): void {
+    if (command['lsid'] === undefined) return
+    const key: string = command['lsid'].id.toString('hex')
+    if (!this.sessions.has(key)) this.sessions.set(key, this.mongod.newSession())
+    const earlier = this.open.get((command['lsid'] = this.sessions.get(key)!))
+    if (earlier !== undefined && Number(command['txnNumber']) > Number(earlier.txnNumber)) this.abort(earlier)
+  }
+
+  /** The open one that the command belongs to. */
+  of(command: Document): Transaction | undefined {
+    const open = isInTransaction(command) ? this.open.get(command['lsid']) : undefined
+    return Number(open?.txnNumber) === Number(command['txnNumber']) ? open : undefined
+  }
+
+  /** Call it when the server has responded to a command of a transaction. */
+  ran(command: Document, response: Document): void {
+    const { lsid, txnNumber, startTransaction, pipeline } = command
+    if (startTransaction === true && !this.open.has(lsid))
+      this.open.set(lsid, { lsid, txnNumber, locked: new Set(), written: new Set(), writes: [] })
+    const transaction = this.of(command)
+    if (transaction === undefined) return
+    if (errorOf(response) !== undefined) return this.abort(transaction)
+    if (kindOf(command) === 'end') return void this.open.delete(lsid)
+    transaction.locked.add(namespaceOf(command))
+    if (kindOf(command) === 'write') transaction.written.add(namespaceOf(command))
+    if (JOINS.test(JSON.stringify(pipeline ?? []))) transaction.locked.add(namespaceOf(command, ANY))
+  }
+
+  abort(transaction: Transaction): void {
+    if (this.open.get(transaction.lsid) !== transaction) return
+    this.open.delete(transaction.lsid)
+    this.abortInServer(transaction.lsid, transaction.txnNumber)
+  }
+
+  abortAll(): void {
+    for (const transaction of this.open.values()) this.abort(transaction)
+  }
+
+  /** At the end of a trial. */
+  end(): void {
+    this.abortAll()
+    this.mongod.ask({ endSessions: [this.own, ...this.sessions.values()].slice(0, 10_000), $db: 'admin' })
+  }
+
+  hasWritten(namespace: string): boolean {
+    return [...this.open.values()].some(({ written }) => written.has(namespace))
+  }
+
+  mustWait(command: Document): boolean {
+    if (this.open.size === 0 || isInTransaction(command)) return false
+    const kind = kindOf(command)
+    if (kind === 'write') return this.hasWritten(namespaceOf(command)) && this.conflicts(command)
+    const copies = /^\$(?:merge|out)$/.test(nameOf(command['pipeline']?.at(-1) ?? {}))
+    if (copies || command['renameCollection'] !== undefined) return true
+    if (kind !== 'schema') return false
+    const [own, all] = [namespaceOf(command), namespaceOf(command, ANY)]
+    const isLocked = [...this.open.values()].some(({ locked }) =>
+      [...locked].some(one => one === own || one === all || (own === all && one.startsWith(all))),
+    )
+    return isLocked && !this.existsAlready(command)
+  }
+
+  /** As each instance of a service asks for at its start. The server then takes no exclusive lock. */
+  private existsAlready(command: Document): boolean {
+    if (command['create'] === undefined && command['createIndexes'] === undefined) return false
+    const { cursor } = this.mongod.ask({ listIndexes: collectionOf(command), $db: command['$db'] })
+    const names = new Set(cursor?.firstBatch.map(({ name }: Document) => name))
+    return cursor !== undefined && (command['indexes'] ?? []).every(({ name }: Document) => names.has(name))
+  }
+
+  /** Tries the write in a transaction, where a conflict is an error at once, and undoes it. */
+  private conflicts(command: Document): boolean {
+    const { writeConcern: _write, readConcern: _read, ...write } = command
+    const txnNumber = bson().Long.fromNumber(++this.dryRuns)
+    const session = { lsid: this.own, txnNumber, startTransaction: true, autocommit: false }
+    const error = errorOf(this.mongod.ask({ ...write, ...session }))
+    this.abortInServer(this.own, txnNumber)
+    if (error === undefined) return false
+    if (Number(error['code']) === WRITE_CONFLICT) return true
+    // An error ends a transaction, but the real write goes on after it.
+    const field = command['ordered'] === false && error['index'] !== undefined ? statementsField(command) : undefined
+    const rest = field === undefined ? [] : command[field].slice(Number(error['index']) + 1)
+    return rest.length > 0 && this.conflicts({ ...command, [field!]: rest })
+  }
+
+  private abortInServer(lsid: Document, txnNumber: unknown): void {
+    this.mongod.ask({ abortTransaction: 1, lsid, txnNumber, autocommit: false, writeConcern: AT_ONCE, $db: 'admin' })
+  }
+}
