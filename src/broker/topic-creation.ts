@@ -2,6 +2,7 @@
  * Creates topics that a request needs and that are missing (AutoTopicCreationManager): the coordinators' internal
  * topics, and the topics of Metadata requests. The client gets a retriable error meanwhile.
  */
+import type { Future } from '../base/task.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import { GROUP_TOPIC, SHARE_GROUP_TOPIC, TRANSACTION_TOPIC } from '../coordinator/internal-topics.ts'
 import { shareSettings } from '../config/share.ts'
@@ -15,13 +16,14 @@ export interface TopicShape {
 /** In a request: the controller uses `num.partitions` or `default.replication.factor`. */
 const DEFAULT_COUNT = -1
 
+/** What Metadata says of the topics that its request has tried to create, by name. Others are unknown. */
+export type CreationErrors = ReadonlyMap<string, number>
+
 export interface TopicCreation {
-  /** What Metadata says of a topic whose creation the request has begun. */
-  readonly errorWhileCreating: number
   /** Creates an internal topic. */
   create(topic: string): void
-  /** Creates topics that a client has asked for. */
-  createFor(clientId: string | null, topics: readonly string[]): void
+  /** Creates topics that a client has asked for. Returns undefined if the response does not wait for that. */
+  createFor(clientId: string | null, topics: readonly string[]): Future<CreationErrors> | undefined
 }
 
 /**

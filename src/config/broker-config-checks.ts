@@ -8,9 +8,13 @@ import { configValueProblem } from './config-key.ts'
 const LISTENER_PREFIX = /^listener\.name\.[^.]*\./
 
 /** `isForCluster`: the settings are for all brokers, not for one. */
-export function brokerConfigsProblem(settings: ReadonlyMap<string, string>, isForCluster: boolean): string | undefined {
+export function brokerConfigsProblem(
+  settings: ReadonlyMap<string, string>,
+  isForCluster: boolean,
+  keys: ReadonlyMap<string, BrokerConfigKey> = BROKER_CONFIGS,
+): string | undefined {
   const named = (isWanted: (key: BrokerConfigKey) => boolean): string =>
-    [...settings.keys()].filter(name => BROKER_CONFIGS.has(name) && isWanted(BROKER_CONFIGS.get(name)!)).join(', ')
+    [...settings.keys()].filter(name => keys.has(name) && isWanted(keys.get(name)!)).join(', ')
   const fixed = named(({ scope }) => scope === undefined)
   if (fixed !== '') return `Cannot update these configs dynamically: [${fixed}]`
   const security = named(({ scope }) => scope === 'security')
@@ -20,7 +24,7 @@ export function brokerConfigsProblem(settings: ReadonlyMap<string, string>, isFo
       `[${security}]`
     )
   for (const [name, value] of settings) {
-    const key = BROKER_CONFIGS.get(name.replace(LISTENER_PREFIX, ''))
+    const key = keys.get(name.replace(LISTENER_PREFIX, ''))
     const problem = key === undefined ? undefined : configValueProblem(key, value)
     if (problem !== undefined) return `Invalid value ${value} for configuration ${name}: ${problem}`
   }

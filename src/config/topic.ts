@@ -164,8 +164,8 @@ export function topicNamesCollide(one: string, other: string): boolean {
 }
 
 /** Describes why a config entry is invalid; undefined when it is valid. */
-export function topicConfigProblem(name: string, value: string | null): string | undefined {
-  const known = TOPIC_CONFIGS[name]
+export function topicConfigProblem(name: string, value: string | null, keys = TOPIC_CONFIGS): string | undefined {
+  const known = keys[name]
   if (known === undefined) return `Unknown topic config name: ${name}`
   const problem = value === null ? undefined : configValueProblem(known, value)
   return problem === undefined ? undefined : `Invalid value ${value} for configuration ${name}: ${problem}`

@@ -2,6 +2,7 @@
  * AlterClientQuotas (Kafka: ClientQuotaControlManager, KIP-546). Brokers enforce byte rates and request_percentage, the
  * active controller controller_mutation_rate, and all servers connection_creation_rate.
  */
+import { isAddress, QUOTA_KEYS, type QuotaKey } from '../metadata/client-quota-checks.ts'
 import { CLIENT_ID, IP, quotaEntityKey, USER } from '../metadata/client-quota-image.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import type {
@@ -14,15 +15,6 @@ import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import type { ConfigError } from './configs.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
-
-/** Rules of QuotaConfig: whether the value must be a whole number, and its maximum. */
-const USER_AND_CLIENT_KEYS: ReadonlyMap<string, { readonly isWhole: boolean; readonly max: number }> = new Map([
-  ['producer_byte_rate', { isWhole: true, max: Number.MAX_SAFE_INTEGER }],
-  ['consumer_byte_rate', { isWhole: true, max: Number.MAX_SAFE_INTEGER }],
-  ['request_percentage', { isWhole: false, max: Number.MAX_VALUE }],
-  ['controller_mutation_rate', { isWhole: false, max: Number.MAX_VALUE }],
-])
-const IP_KEYS: typeof USER_AND_CLIENT_KEYS = new Map([['connection_creation_rate', { isWhole: true, max: 0x7fffffff }]])
 
 const OK: ConfigError = { errorCode: ErrorCode.NONE, errorMessage: null }
 
@@ -70,7 +62,7 @@ function alterEntity(
         drafted.push(metadataRecord('ClientQuotaRecord', { entity, key, value: 0, remove: true }))
       continue
     }
-    const problem = valueProblem((isIp ? IP_KEYS : USER_AND_CLIENT_KEYS).get(key), key, value)
+    const problem = valueProblem((isIp ? QUOTA_KEYS.ip : QUOTA_KEYS.userAndClient).get(key), key, value)
     if (problem !== undefined) return invalid(problem)
     if (current?.get(key) !== value)
       drafted.push(metadataRecord('ClientQuotaRecord', { entity, key, value, remove: false }))
@@ -79,17 +71,7 @@ function alterEntity(
   return OK
 }
 
-/** IPv4, IPv6, or the name that every machine knows. */
-function isAddress(name: string): boolean {
-  if (/^\d+(?:\.\d+){3}$/.test(name)) return name.split('.').every(part => Number(part) <= 255)
-  return name === 'localhost' || (name.includes(':') && URL.canParse(`http://[${name.replace(/^\[(.*)]$/, '$1')}]`))
-}
-
-function valueProblem(
-  rule: { readonly isWhole: boolean; readonly max: number } | undefined,
-  key: string,
-  value: number,
-): string | undefined {
+function valueProblem(rule: QuotaKey | undefined, key: string, value: number): string | undefined {
   if (rule === undefined) return `Invalid configuration key ${key}`
   if (!(value > 0)) return `Quota ${key} must be greater than 0`
   if (value > rule.max) return `Proposed value for ${key} is too large`

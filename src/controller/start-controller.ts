@@ -22,7 +22,7 @@ import { CONTROLLER_APIS, controllerApiVersions, saysNotController } from './con
 import { ControllerChannel } from './controller-channel.ts'
 import { decodeEnvelope, encodeEnvelopeResponse } from './envelope.ts'
 import type { EnvelopedRequest } from './envelope.ts'
-import { MutationQuotas } from './mutation-quotas.ts'
+import { MutationQuotas } from '../quota/mutation-quotas.ts'
 import { QuorumController } from './quorum-controller.ts'
 import { RegistrationSender } from './registration-sender.ts'
 

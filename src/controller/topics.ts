@@ -4,10 +4,8 @@
  *
  * Unlike Kafka, there is no authorizer or create-topic policy, and responses keep the order of the request.
  */
-import { changedSettings } from '../config/server-properties.ts'
 import { topicNameProblem, topicNamesCollide } from '../config/topic.ts'
-import { effectiveTopicConfig } from '../metadata/effective-config.ts'
-import { ConfigSource, ServerConfigs, simulatedTopicConfigs } from '../metadata/config-entries.ts'
+import { describeNewConfigs, duplicatesOf, METADATA_TOPIC } from '../metadata/new-topics.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { metadataRecord } from '../protocol/metadata-records.ts'
@@ -26,8 +24,6 @@ import { clearElr, configRecordsOfNewTopic } from './configs.ts'
 import type { ControllerState } from './controller-state.ts'
 import type { ControllerContext, Decision } from './decision.ts'
 import { checkManualAssignment, newPartitionRecord, placeOnBrokers } from './partition-assignment.ts'
-
-const METADATA_TOPIC = '__cluster_metadata'
 
 export function createTopics(
   state: ControllerState,
@@ -95,7 +91,7 @@ function createTopic(
     topicConfigErrorCode: ErrorCode.NONE,
     numPartitions: assignments.length,
     replicationFactor: assignments[0]!.length,
-    configs: describeNewConfigs(state, context, topic),
+    configs: describeNewConfigs(state.image, context, topic),
   }
 }
 
@@ -232,34 +228,6 @@ export function deleteTopics(
   return { records, response: { throttleTimeMs: 0, responses } }
 }
 
-/** The effective configuration of the new topic, for the response. */
-function describeNewConfigs(
-  state: ControllerState,
-  { server, nodeId }: ControllerContext,
-  topic: CreateTopicsRequestCreatableTopic,
-): CreateTopicsResponseCreatableTopicResult['configs'] {
-  // `configRecordsOfNewTopic` has refused null.
-  const own = new Map(topic.configs.map(config => [config.name, config.value!]))
-  if (server.exactResponses === true) {
-    const entries = new ServerConfigs(state.image, nodeId, changedSettings(server)).topicEntries(own)
-    return entries.map(({ name, value, readOnly, configSource, isSensitive }) => ({
-      name,
-      value: own.get(name) ?? value,
-      readOnly,
-      configSource,
-      isSensitive,
-    }))
-  }
-  const inherited = effectiveTopicConfig(state.image, server, topic.name)
-  return simulatedTopicConfigs(inherited).map(([name, value]) => ({
-    name,
-    value: own.get(name) ?? value,
-    readOnly: false,
-    configSource: own.has(name) ? ConfigSource.Topic : ConfigSource.Standard,
-    isSensitive: false,
-  }))
-}
-
 function failure(name: string, errorCode: number, errorMessage: string): CreateTopicsResponseCreatableTopicResult {
   return {
     name,
@@ -275,11 +243,4 @@ function failure(name: string, errorCode: number, errorMessage: string): CreateT
 
 function drawFour(context: ControllerContext, purpose: string): [number, number, number, number] {
   return [context.draw(purpose, 0), context.draw(purpose, 1), context.draw(purpose, 2), context.draw(purpose, 3)]
-}
-
-function duplicatesOf(names: readonly string[]): ReadonlySet<string> {
-  const seen = new Set<string>()
-  const twice = new Set<string>()
-  for (const name of names) (seen.has(name) ? twice : seen).add(name)
-  return twice
 }

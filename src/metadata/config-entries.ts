@@ -3,10 +3,10 @@
  * (ConfigHelper, KafkaConfigSchema). Of several places that set the same, the first counts; Kafka calls all of them
  * synonyms.
  */
-import { BROKER_CONFIGS } from '../config/broker-configs.ts'
+import { BROKER_CONFIGS, type BrokerConfigKey } from '../config/broker-configs.ts'
 import { type ConfigKey, type ConfigType, configValueProblem, shownConfigValue } from '../config/config-key.ts'
 import { CLIENT_METRICS_CONFIGS, GROUP_CONFIGS } from '../config/group-configs.ts'
-import { TOPIC_CONFIGS, type TopicConfig } from '../config/topic.ts'
+import { TOPIC_CONFIGS, type TopicConfig, type TopicConfigKey } from '../config/topic.ts'
 import { CLUSTER_DEFAULT } from './effective-config.ts'
 import { BROKER_RESOURCE, type MetadataImage, resourceKey } from './metadata-image.ts'
 
@@ -67,12 +67,22 @@ const UNDEFINED: readonly string[] = [
 
 const isSensitive = (key: ConfigKey | undefined): boolean => key === undefined || key.type === 'password'
 
+/** The settings that a version of Kafka has. */
+export interface ConfigSchema {
+  readonly topics: Readonly<Record<string, TopicConfigKey>>
+  readonly brokers: ReadonlyMap<string, BrokerConfigKey>
+}
+
+const NEWEST_SCHEMA: ConfigSchema = { topics: TOPIC_CONFIGS, brokers: BROKER_CONFIGS }
+
 export class ServerConfigs {
+  private readonly schema: ConfigSchema
   private readonly places: readonly (readonly [source: number, settings: ReadonlyMap<string, string>])[]
   private readonly clusterWide: ReadonlyMap<string, string>
 
   /** `properties`: those of server.properties. */
-  constructor(image: MetadataImage, nodeId: number, properties: ReadonlyMap<string, string>) {
+  constructor(image: MetadataImage, nodeId: number, properties: ReadonlyMap<string, string>, schema = NEWEST_SCHEMA) {
+    this.schema = schema
     const dynamic = (name: string): ReadonlyMap<string, string> =>
       image.configs.get(resourceKey(BROKER_RESOURCE, name)) ?? new Map()
     this.clusterWide = dynamic(CLUSTER_DEFAULT)
@@ -86,7 +96,7 @@ export class ServerConfigs {
   /** All settings of the broker. */
   entries(): ConfigEntry[] {
     const set = this.places.flatMap(([, settings]) => [...settings.keys()])
-    const defined = [...BROKER_CONFIGS.keys()].filter(name => !UNDEFINED.includes(name))
+    const defined = [...this.schema.brokers.keys()].filter(name => !UNDEFINED.includes(name))
     return [...new Set([...defined, ...set])].map(name => this.entry(name, this.synonyms(name)))
   }
 
@@ -102,7 +112,7 @@ export class ServerConfigs {
 
   /** All settings of a topic. `own`: those that are set for it. */
   topicEntries(own: ReadonlyMap<string, string>): ConfigEntry[] {
-    return Object.entries(TOPIC_CONFIGS).map(([name, key]) => {
+    return Object.entries(this.schema.topics).map(([name, key]) => {
       const inherited = key.broker === undefined ? [] : this.synonyms(key.broker)
       return ownedEntry(name, key, { own: own.get(name), source: ConfigSource.Topic, inherited })
     })
@@ -118,7 +128,7 @@ export class ServerConfigs {
   }
 
   private entry(name: string, synonyms: readonly ConfigSynonym[]): ConfigEntry {
-    const key = BROKER_CONFIGS.get(name)
+    const key = this.schema.brokers.get(name)
     const text = synonyms[0]?.value ?? key?.standard ?? null
     return {
       name,
@@ -134,14 +144,14 @@ export class ServerConfigs {
 
   private synonyms(name: string): ConfigSynonym[] {
     const names = UNITS[name] ?? [name]
-    const hidden = isSensitive(BROKER_CONFIGS.get(name))
+    const hidden = isSensitive(this.schema.brokers.get(name))
     const found: ConfigSynonym[] = []
     const add = (synonym: string, value: string | null | undefined, source: number): void => {
       if (value !== undefined && value !== null) found.push({ name: synonym, value: hidden ? null : value, source })
     }
     for (const [source, settings] of this.places)
       for (const synonym of names) add(synonym, settings.get(synonym), source)
-    for (const synonym of names) add(synonym, BROKER_CONFIGS.get(synonym)?.standard, ConfigSource.Standard)
+    for (const synonym of names) add(synonym, this.schema.brokers.get(synonym)?.standard, ConfigSource.Standard)
     // A setting in another unit counts only behind the setting itself.
     const first = found.findIndex(synonym => synonym.name === name)
     return first < 0 ? [] : found.slice(first)

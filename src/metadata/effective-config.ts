@@ -28,14 +28,14 @@ export function topicDefaults(settings: Iterable<readonly [name: string, value: 
   return defaults
 }
 
-/** `nodeId`: the server; only brokers have settings of their own. */
+/** `nodeId`: the server; only brokers have settings of their own. `own`: the topic's entries. */
 export function effectiveTopicConfig(
   image: MetadataImage,
   server: ServerConfig,
   topic: string,
   nodeId?: number,
+  own = image.topicConfig(topic),
 ): TopicConfig {
-  const own = image.topicConfig(topic)
   const entries = new Map<string, string>()
   for (const name of nodeId === undefined ? [CLUSTER_DEFAULT] : [CLUSTER_DEFAULT, String(nodeId)]) {
     const defaults = topicDefaults(image.configs.get(resourceKey(BROKER_RESOURCE, name)) ?? [])

@@ -23,7 +23,7 @@ export function withCredential(
 
 /** The response to DescribeUserScramCredentials. */
 export function describeScramCredentials(
-  credentials: ScramCredentials,
+  credentials: ReadonlyMap<string, ReadonlyMap<number, Pick<ScramCredential, 'mechanism' | 'iterations'>>>,
   { users }: DescribeUserScramCredentialsRequest,
 ): object {
   const asked = (users ?? []).map(({ name }) => name)

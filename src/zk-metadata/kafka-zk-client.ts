@@ -6,6 +6,7 @@ import type { Task } from '../base/task.ts'
 import type { Env } from '../env/env.ts'
 import type { Stat } from '../zookeeper/session.ts'
 import { BrokerRegistrar } from './broker-registrar.ts'
+import { observeConfigs } from './observe-configs.ts'
 import {
   BROKER_IDS_PATH,
   brokerPath,
@@ -136,13 +137,19 @@ export class KafkaZkClient {
 
   /** All overrides of an entity; none if it has no znode. */
   *getEntityConfigs(type: ConfigType, entity: string): Task<Map<string, string>> {
-    return ConfigEntityZNode.decode((yield* this.getData(configPath(type, entity)))?.data)
+    return this.configsOf(type, entity, yield* this.getData(configPath(type, entity)))
   }
 
   /** As `getEntityConfigs`, in the order of `entities`. */
   *getEntitiesConfigs(type: ConfigType, entities: readonly string[]): Task<Map<string, string>[]> {
     const znodes = yield* this.getAllData(entities.map(entity => configPath(type, entity)))
-    return znodes.map(znode => ConfigEntityZNode.decode(znode?.data))
+    return znodes.map((znode, index) => this.configsOf(type, entities[index]!, znode))
+  }
+
+  private configsOf(type: ConfigType, name: string, znode: ZNode | undefined): Map<string, string> {
+    const configs = ConfigEntityZNode.decode(znode?.data)
+    if (znode !== undefined) observeConfigs(this.env, { type, name }, configs, znode.stat)
+    return configs
   }
 }
 

@@ -32,6 +32,15 @@ export function orThrow(response: ZkResponse, path: string): ZkResponse {
   return response
 }
 
+/** For work whose failure Kafka only logs. */
+export function* ignoringKeeperErrors(task: Task<unknown>): Task<void> {
+  try {
+    yield* task
+  } catch (error) {
+    if (!(error instanceof KeeperError)) throw error
+  }
+}
+
 /** Handlers of watches run on the session's event thread and must not wait. */
 export type ZNodeChangeHandler = (type: Exclude<WatchEvent['type'], 'children-changed'>) => void
 
@@ -221,13 +230,8 @@ export class ZooKeeperClient {
 
   private *callHooks(hook: keyof StateChangeHandler): Task<void> {
     for (const handler of this.stateHandlers.values()) {
-      try {
-        const task = handler[hook]?.()
-        if (task !== undefined) yield* task
-      } catch (error) {
-        // Kafka logs it and goes on with the next handler.
-        if (!(error instanceof KeeperError)) throw error
-      }
+      const task = handler[hook]?.()
+      if (task !== undefined) yield* ignoringKeeperErrors(task)
     }
   }
 }

@@ -17,7 +17,7 @@ export interface TopicSettings {
 
 interface ObservedTopic {
   readonly id: string
-  own: ReadonlyMap<string, string>
+  readonly name: string
   /** Undefined until its partitions are known. */
   weakest: TopicSettings | undefined
 }
@@ -28,6 +28,8 @@ export class ObservedTopics implements Observer {
   private readonly server: ServerConfig
   private readonly topics = new Map<string, ObservedTopic>()
   private readonly names = new Map<string, string>()
+  /** The own settings by name. In ZooKeeper mode a topic has them before it is created. */
+  private readonly own = new Map<string, ReadonlyMap<string, string>>()
   /** Names that any topic had, and those that several had. */
   private readonly known = new Set<string>()
   private readonly recreated = new Set<string>()
@@ -48,11 +50,13 @@ export class ObservedTopics implements Observer {
       case 'topic-created':
         if (this.known.has(event.topic)) this.recreated.add(event.topic)
         this.known.add(event.topic)
-        this.topics.set(event.topic, { id: event.topicId, own: new Map(), weakest: undefined })
+        this.topics.set(event.topic, { id: event.topicId, name: event.topic, weakest: undefined })
         this.names.set(event.topicId, event.topic)
         break
       case 'topic-deleted':
-        if (this.idOf(event.topic) === event.topicId) this.topics.delete(event.topic)
+        if (this.idOf(event.topic) !== event.topicId) break
+        this.topics.delete(event.topic)
+        this.own.delete(event.topic)
         break
       case 'configs-changed':
         this.configure(event)
@@ -95,17 +99,17 @@ export class ObservedTopics implements Observer {
   private configure({ topic: name, brokerId, configs }: ObservationOf<'configs-changed'>): void {
     const entries = Object.entries(configs)
     const topic = name === null ? undefined : this.topics.get(name)
-    if (topic !== undefined) topic.own = new Map(entries)
-    else if (name !== null) return
+    if (name !== null) this.own.set(name, new Map(entries))
     else if (brokerId === undefined) this.defaults = topicDefaults(entries)
     else this.brokerDefaults.set(brokerId, topicDefaults(entries))
+    if (name !== null && topic === undefined) return
     for (const changed of topic === undefined ? this.topics.values() : [topic])
       if (changed.weakest !== undefined) this.weaken(changed, changed.weakest.replicationFactor)
   }
 
   private weaken(topic: ObservedTopic, replicas: number): void {
     const configWith = (broker: Iterable<readonly [string, string]>): TopicConfig =>
-      resolveTopicConfig(this.server, new Map([...this.defaults, ...broker, ...topic.own]))
+      resolveTopicConfig(this.server, new Map([...this.defaults, ...broker, ...(this.own.get(topic.name) ?? [])]))
     const config = configWith([])
     // Any broker can become the leader.
     const configs = [config, ...[...this.brokerDefaults.values()].map(configWith)]

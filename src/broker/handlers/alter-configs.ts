@@ -3,36 +3,20 @@
  * settings of brokers, of which it knows the current values, and forwards the rest to the active controller.
  */
 import type { Task } from '../../base/task.ts'
-import { brokerConfigsProblem } from '../../config/broker-config-checks.ts'
-import { BROKER_CONFIGS } from '../../config/broker-configs.ts'
-import { changedValue, ConfigOperation } from '../../metadata/config-operations.ts'
-import { CLUSTER_DEFAULT } from '../../metadata/effective-config.ts'
 import {
   BROKER_RESOURCE,
   CLIENT_METRICS_RESOURCE,
   GROUP_RESOURCE,
-  RESOURCE_TYPES,
   resourceKey,
   TOPIC_RESOURCE,
 } from '../../metadata/metadata-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type {
-  AlterConfigsRequestAlterConfigsResource,
-  IncrementalAlterConfigsRequestAlterConfigsResource,
-  IncrementalAlterConfigsResponse,
-} from '../../protocol/generated/types.ts'
-import type { RpcRequest } from '../../rpc/rpc-server.ts'
+import type { IncrementalAlterConfigsResponse } from '../../protocol/generated/types.ts'
 import type { BrokerContext } from '../broker-context.ts'
-import { checkNodeId } from './describe-configs.ts'
+import { type AlterRequest, checkBrokerConfigs, checkForm, hasEqualResources, type Resource } from './config-changes.ts'
 import { forward, handleForwarded } from '../control-plane/kraft/forwarded.ts'
-
-type Resource = IncrementalAlterConfigsRequestAlterConfigsResource | AlterConfigsRequestAlterConfigsResource
-/** Both requests have the same fields, apart from the operations. */
-type AlterRequest = RpcRequest<'AlterConfigs' | 'IncrementalAlterConfigs'>
-
-const UNKNOWN_TYPE = 0
 
 export function* handleAlterConfigs(context: BrokerContext, request: AlterRequest): Task<void> {
   const { body } = request
@@ -59,60 +43,17 @@ export function* handleAlterConfigs(context: BrokerContext, request: AlterReques
   })
 }
 
-/**
- * Kafka never responds to such an AlterConfigs request. To count the errors of a response, it puts them into a map by
- * resource, which throws for equal keys (AlterConfigsResponse#errors). All unknown types are equal there.
- */
-function hasEqualResources(resources: readonly Resource[]): boolean {
-  const keys = resources.map(({ resourceType, resourceName }) =>
-    resourceKey(RESOURCE_TYPES.includes(resourceType) ? resourceType : UNKNOWN_TYPE, resourceName),
-  )
-  return new Set(keys).size < keys.length
-}
-
 function problemOf(context: BrokerContext, request: AlterRequest, resource: Resource): ApiError | undefined {
-  const { resources } = request.body
-  const { resourceType, resourceName, configs } = resource
+  const { resourceType, resourceName } = resource
   try {
-    const equal = resources.filter(other => other.resourceType === resourceType && other.resourceName === resourceName)
-    if (equal.length > 1) throw invalid('Each resource must appear at most once.')
-    if (new Set(configs.map(({ name }) => name)).size < configs.length)
-      throw invalid('Error due to duplicate config keys')
-    const empty = configs.find(config => config.value === null && !isDeletion(config))
-    if (empty !== undefined) throw invalid(`Null value not supported for : ${empty.name}`)
-    if (resourceType === BROKER_RESOURCE) checkBrokerConfigs(context, request, resource)
+    checkForm(request, resource)
+    const current = context.image.configs.get(resourceKey(resourceType, resourceName))
+    if (resourceType === BROKER_RESOURCE) checkBrokerConfigs(context.brokerId, request, resource, current)
     else if (![TOPIC_RESOURCE, GROUP_RESOURCE, CLIENT_METRICS_RESOURCE].includes(resourceType))
-      throw invalid(`Unknown resource type ${resourceType}`)
+      throw new ApiError(ErrorCode.INVALID_REQUEST, `Unknown resource type ${resourceType}`)
     return undefined
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     return error
   }
 }
-
-/** Checks all settings that the broker, or the whole cluster, would have after the change. */
-function checkBrokerConfigs(
-  { image, brokerId }: BrokerContext,
-  { apiKey }: RpcRequest,
-  { resourceName, configs }: Resource,
-): void {
-  const isForCluster = resourceName === CLUSTER_DEFAULT
-  if (!isForCluster) checkNodeId(resourceName, brokerId)
-  const isIncremental = apiKey === ApiKey.IncrementalAlterConfigs
-  const current = isIncremental ? image.configs.get(resourceKey(BROKER_RESOURCE, resourceName)) : undefined
-  const settings = new Map(current)
-  for (const config of configs) {
-    const { name } = config
-    const change = { configOperation: ConfigOperation.Set, ...config }
-    const value = changedValue(change, BROKER_CONFIGS.get(name), settings.get(name))
-    if (value === null) settings.delete(name)
-    else settings.set(name, value)
-  }
-  const problem = brokerConfigsProblem(settings, isForCluster)
-  if (problem !== undefined) throw invalid(problem)
-}
-
-const isDeletion = (config: Resource['configs'][number]): boolean =>
-  'configOperation' in config && config.configOperation === ConfigOperation.Delete
-
-const invalid = (message: string): ApiError => new ApiError(ErrorCode.INVALID_REQUEST, message)

@@ -3,34 +3,46 @@ import { CLIENT_ID, IP, USER } from '../../metadata/client-quota-image.ts'
 import type { ClientQuota } from '../../metadata/client-quota-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
-import type { DescribeClientQuotasRequestComponentData } from '../../protocol/generated/types.ts'
+import type {
+  DescribeClientQuotasRequest,
+  DescribeClientQuotasRequestComponentData,
+} from '../../protocol/generated/types.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { BrokerContext } from '../broker-context.ts'
 
 /** Match types of a filter component: an entity with this name, the default entity, or any entity of this type. */
-const EXACT = 0
+export const EXACT = 0
 const DEFAULT = 1
 const SPECIFIED = 2
+export const MATCH_TYPES: readonly number[] = [EXACT, DEFAULT, SPECIFIED]
 
 export function handleDescribeClientQuotas(context: BrokerContext, request: RpcRequest<'DescribeClientQuotas'>): void {
-  const { components, strict } = request.body
   try {
-    check(components)
+    checkQuotaFilter(request.body.components)
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
     request.respond({ errorCode: error.code, errorMessage: error.message, entries: null })
     return
   }
-  const entries = [...context.image.quotas.values()]
+  const entries = askedQuotas(context.image.quotas.values(), request.body)
+  request.respond({ errorCode: ErrorCode.NONE, errorMessage: null, entries })
+}
+
+/** The entries of the response. */
+export function askedQuotas(
+  quotas: Iterable<ClientQuota>,
+  { components, strict }: DescribeClientQuotasRequest,
+): object[] {
+  return [...quotas]
     .filter(quota => isAsked(quota, components, strict))
     .map(({ entity, values }) => ({
       entity,
       values: Array.from(values, ([key, value]) => ({ key, value })),
     }))
-  request.respond({ errorCode: ErrorCode.NONE, errorMessage: null, entries })
 }
 
-function check(components: readonly DescribeClientQuotasRequestComponentData[]): void {
+/** @throws ApiError */
+export function checkQuotaFilter(components: readonly DescribeClientQuotasRequestComponentData[]): void {
   const types = components.map(({ entityType }) => entityType)
   const refuse = (message: string, code: number = ErrorCode.INVALID_REQUEST): never => {
     throw new ApiError(code, message)
@@ -41,7 +53,7 @@ function check(components: readonly DescribeClientQuotasRequestComponentData[]):
       refuse(`Entity type ${entityType} cannot appear more than once in the filter.`)
     if (![USER, CLIENT_ID, IP].includes(entityType))
       refuse(`Unsupported entity type ${entityType}`, ErrorCode.UNSUPPORTED_VERSION)
-    if (![EXACT, DEFAULT, SPECIFIED].includes(matchType)) refuse(`Unknown match type ${matchType}`)
+    if (!MATCH_TYPES.includes(matchType)) refuse(`Unknown match type ${matchType}`)
     if ((matchType === EXACT) === (match === null)) refuse('A match string belongs to exact matches, and only to them.')
   }
   if (types.includes(IP) && types.length > 1)

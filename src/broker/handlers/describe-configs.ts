@@ -3,6 +3,7 @@ import { topicNameProblem } from '../../config/topic.ts'
 import {
   clientMetricsEntries,
   type ConfigEntry,
+  type ConfigSchema,
   ConfigSource,
   ServerConfigs,
   simulatedTopicConfigs,
@@ -16,6 +17,7 @@ import {
   resourceKey,
   TOPIC_RESOURCE,
 } from '../../metadata/metadata-image.ts'
+import { effectiveTopicConfig } from '../../metadata/effective-config.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { DescribeConfigsRequestDescribeConfigsResource } from '../../protocol/generated/types.ts'
@@ -24,18 +26,30 @@ import { type BrokerContext, isExact } from '../broker-context.ts'
 
 type Resource = DescribeConfigsRequestDescribeConfigsResource
 
-export function handleDescribeConfigs(context: BrokerContext, request: RpcRequest<'DescribeConfigs'>): void {
+/** What differs in ZooKeeper mode. */
+export interface DescribedConfigs {
+  readonly schema?: ConfigSchema
+  readonly resourceTypes: readonly number[]
+  /** The topic's own entries. @throws ApiError */
+  ofTopic(topic: string): ReadonlyMap<string, string>
+}
+
+export function handleDescribeConfigs(
+  context: BrokerContext,
+  request: RpcRequest<'DescribeConfigs'>,
+  described: DescribedConfigs = { resourceTypes: RESOURCE_TYPES, ofTopic: topic => context.image.topicConfig(topic) },
+): void {
   const { resources, includeSynonyms } = request.body
   // One resource of an unknown type fails the whole request.
-  const unknown = resources.find(({ resourceType }) => !RESOURCE_TYPES.includes(resourceType))
+  const unknown = resources.find(({ resourceType }) => !described.resourceTypes.includes(resourceType))
   request.respond({
     results: resources.map(resource => {
       const { resourceType, resourceName, configurationKeys } = resource
       const names = { resourceType, resourceName }
       try {
         const entries = isExact(context)
-          ? entriesOf(context, unknown ?? resource)
-          : simulatedEntriesOf(context, resource)
+          ? entriesOf(context, described, unknown ?? resource)
+          : simulatedEntriesOf(context, described, resource)
         const configs = entries
           .filter(({ name }) => (configurationKeys ?? []).length === 0 || configurationKeys!.includes(name))
           .map(entry => (includeSynonyms ? entry : { ...entry, synonyms: [] }))
@@ -49,19 +63,24 @@ export function handleDescribeConfigs(context: BrokerContext, request: RpcReques
 }
 
 /** @throws ApiError */
-function entriesOf(context: BrokerContext, { resourceType, resourceName }: Resource): ConfigEntry[] {
+function entriesOf(
+  context: BrokerContext,
+  described: DescribedConfigs,
+  { resourceType, resourceName }: Resource,
+): ConfigEntry[] {
   const { image, brokerId } = context
-  switch (resourceType) {
+  const serverConfigs = new ServerConfigs(image, brokerId, context.properties(), described.schema)
+  switch (described.resourceTypes.includes(resourceType) ? resourceType : undefined) {
     case TOPIC_RESOURCE: {
       const problem = topicNameProblem(resourceName)
       if (problem !== undefined) throw new ApiError(ErrorCode.INVALID_TOPIC_EXCEPTION, `the topic name ${problem}`)
       if (!image.topicIds.has(resourceName)) throw new ApiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-      return serverConfigs(context).topicEntries(image.topicConfig(resourceName))
+      return serverConfigs.topicEntries(described.ofTopic(resourceName))
     }
     case BROKER_RESOURCE:
-      if (resourceName === '') return serverConfigs(context).clusterWideEntries()
+      if (resourceName === '') return serverConfigs.clusterWideEntries()
       checkNodeId(resourceName, brokerId)
-      return serverConfigs(context).entries()
+      return serverConfigs.entries()
     case BROKER_LOGGER_RESOURCE:
       checkNodeId(resourceName, brokerId)
       return [rootLogger]
@@ -69,7 +88,7 @@ function entriesOf(context: BrokerContext, { resourceType, resourceName }: Resou
     case CLIENT_METRICS_RESOURCE: {
       if (resourceName === '') throw new ApiError(ErrorCode.INVALID_REQUEST, 'The name must not be empty')
       const own = image.configs.get(resourceKey(resourceType, resourceName)) ?? new Map()
-      return resourceType === GROUP_RESOURCE ? serverConfigs(context).groupEntries(own) : clientMetricsEntries(own)
+      return resourceType === GROUP_RESOURCE ? serverConfigs.groupEntries(own) : clientMetricsEntries(own)
     }
     default:
       throw new ApiError(ErrorCode.INVALID_REQUEST, `Unknown resource type ${resourceType}`)
@@ -87,9 +106,6 @@ const rootLogger: ConfigEntry = {
   documentation: null,
 }
 
-const serverConfigs = (context: BrokerContext): ServerConfigs =>
-  new ServerConfigs(context.image, context.brokerId, context.properties())
-
 /** @throws ApiError for the name of another broker, because a broker knows only its own settings. */
 export function checkNodeId(name: string, brokerId: number): void {
   if (!/^[+-]?\d+$/.test(name))
@@ -105,11 +121,20 @@ const SIMULATED_TYPES: Readonly<Record<string, number>> = { boolean: 1, string: 
  * What clients of the simulation get: the settings of topics that have an effect. See ServerConfig#exactResponses.
  * @throws ApiError
  */
-function simulatedEntriesOf(context: BrokerContext, { resourceType, resourceName }: Resource): ConfigEntry[] {
+function simulatedEntriesOf(
+  context: BrokerContext,
+  described: DescribedConfigs,
+  { resourceType, resourceName }: Resource,
+): ConfigEntry[] {
   if (resourceType !== TOPIC_RESOURCE) return []
   if (!context.image.topicIds.has(resourceName)) throw new ApiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-  const own = context.image.topicConfig(resourceName)
-  return simulatedTopicConfigs(context.topicConfig(resourceName)).map(([name, value, type]) => ({
+  const { image, cluster, brokerId } = context
+  const own = described.ofTopic(resourceName)
+  const effective =
+    own === image.topicConfig(resourceName)
+      ? context.topicConfig(resourceName)
+      : effectiveTopicConfig(image, cluster.server, resourceName, brokerId, own)
+  return simulatedTopicConfigs(effective).map(([name, value, type]) => ({
     name,
     value,
     readOnly: false,

@@ -2,6 +2,7 @@
  * Metadata and DescribeCluster, from this broker's image, which may be outdated (KafkaApis, MetadataCache).
  * Metadata creates missing topics if the settings allow it.
  */
+import type { Future } from '../../base/task.ts'
 import { topicNameProblem } from '../../config/topic.ts'
 import { isInternalTopic } from '../../coordinator/internal-topics.ts'
 import { describeBrokers } from '../../metadata/describe-cluster.ts'
@@ -16,9 +17,12 @@ import { ZERO_UUID } from '../../protocol/uuid.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { CLUSTER_OPERATIONS, NO_AUTHORIZED_OPERATIONS, TOPIC_OPERATIONS } from '../authorized-operations.ts'
 import { type BrokerContext, isExact } from '../broker-context.ts'
+import type { CreationErrors } from '../topic-creation.ts'
 
 /** The first version in which clients can request topics by id. */
 const TOPIC_ID_VERSION = 12
+
+const NO_ERRORS: CreationErrors = new Map()
 
 type RequestedTopics = readonly MetadataRequestMetadataRequestTopic[] | undefined
 type DescribedTopic = Draft<MetadataResponseMetadataResponseTopic>
@@ -32,7 +36,18 @@ export function handleMetadata(context: BrokerContext, request: RpcRequest<'Meta
     return
   }
   const requested = requestedTopics(context, request)
-  const created = createMissing(context, request, requested)
+  const creation = createMissing(context, request, requested)
+  if (creation === undefined) respond(context, request, requested, NO_ERRORS)
+  else creation.onSettled(() => respond(context, request, requested, creation.result()))
+}
+
+function respond(
+  context: BrokerContext,
+  request: RpcRequest<'Metadata'>,
+  requested: RequestedTopics,
+  created: CreationErrors,
+): void {
+  const { body } = request
   const controllerId = context.controlPlane.controllerIdFor(request)
   const names = JSON.stringify(requested?.map(({ topicId, name }) => (topicId === ZERO_UUID ? name : [topicId, name])))
   const operations = body.includeTopicAuthorizedOperations ? TOPIC_OPERATIONS : NO_AUTHORIZED_OPERATIONS
@@ -42,7 +57,7 @@ export function handleMetadata(context: BrokerContext, request: RpcRequest<'Meta
   // Equal requests share a response until this broker's metadata changes.
   request.respond(
     context.metadataResponses.getOrCreate(
-      `${controllerId} ${operations} ${clusterAuthorizedOperations} ${created.length} ${names}`,
+      `${controllerId} ${operations} ${clusterAuthorizedOperations} ${created.size === 0 ? '' : [...created]} ${names}`,
       () => ({
         brokers: aliveBrokers(context).map(({ brokerId, host, port, rack }) => ({
           nodeId: brokerId,
@@ -80,21 +95,20 @@ function requestedTopics(context: BrokerContext, { apiVersion, body }: RpcReques
   return [...new Map(topics.map(topic => [topic.name, topic])).values()]
 }
 
-/** Creates the requested topics that do not exist. Returns their names; the response has an error for them. */
+/** Creates the requested topics that do not exist. Returns what the response must wait for, if anything. */
 function createMissing(
   context: BrokerContext,
   { clientId, body }: RpcRequest<'Metadata'>,
   requested: RequestedTopics,
-): string[] {
+): Future<CreationErrors> | undefined {
   const { image, cluster, topicCreation } = context
-  if (cluster.server.autoCreateTopicsEnable !== true || !body.allowAutoTopicCreation) return []
+  if (cluster.server.autoCreateTopicsEnable !== true || !body.allowAutoTopicCreation) return undefined
   const missing = (requested ?? []).flatMap(({ topicId, name }) =>
     topicId !== ZERO_UUID || name === null || image.topicIds.has(name) || topicNameProblem(name) !== undefined
       ? []
       : [name],
   )
-  if (missing.length > 0) topicCreation.createFor(clientId, missing)
-  return missing
+  return missing.length === 0 ? undefined : topicCreation.createFor(clientId, missing)
 }
 
 export function handleDescribeCluster(context: BrokerContext, request: RpcRequest<'DescribeCluster'>): void {
@@ -114,16 +128,14 @@ function aliveBrokers(
 function describeRequested(
   context: BrokerContext,
   requested: MetadataRequestMetadataRequestTopic,
-  created: readonly string[],
+  created: CreationErrors,
 ): DescribedTopic {
   const { topicId, name } = requested
   const isById = topicId !== ZERO_UUID
   const topic = isById ? context.image.topics.get(topicId) : context.image.topicByName(name ?? '')
-  if (topic !== undefined) return describeTopic(context, topic)
-  const errorCode =
-    !isById && created.includes(name ?? '')
-      ? context.topicCreation.errorWhileCreating
-      : unknownTopicError(context, isById, name ?? '')
+  const creationError = isById ? undefined : created.get(name ?? '')
+  if (topic !== undefined && creationError === undefined) return describeTopic(context, topic)
+  const errorCode = creationError ?? unknownTopicError(context, isById, name ?? '')
   const unknown = { errorCode, name, topicId, partitions: [] }
   return isExact(context)
     ? { ...unknown, name: isById ? null : name, isInternal: !isById && isInternalTopic(name ?? '') }

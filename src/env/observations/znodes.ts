@@ -12,5 +12,5 @@ export type ZnodeObservation =
     }
   /** A read, modify, write replaced a version of the znode that it had not read. `topic`: if the znode is about one. */
   | { readonly kind: 'zk-update-overwritten'; readonly path: string; readonly topic?: string }
-  /** The creation of a topic is refused because its own first attempt, whose response was lost, has created it. */
+  /** The repeated creation of a topic is refused; its first attempt, whose response was lost, may have created it. */
   | { readonly kind: 'zk-create-topic-met-own-write'; readonly topic: string }

@@ -24,7 +24,7 @@ export const ZNODE_WORDS: WordsFor<ZnodeObservation> = {
   'zk-create-topic-met-own-write': ({ topic }) => ({
     kind: 'quorum',
     weight: 2,
-    text: `responds that ${topic} exists already, though its own first write to ZooKeeper has created it`,
+    text: `responds that ${topic} exists already, though its own first write to ZooKeeper may have created it`,
     label: 'meets its own write',
   }),
 }

@@ -3,13 +3,11 @@ import type { ServerConfig } from '../../../config/cluster.ts'
 import type { ControllerChannel } from '../../../controller/controller-channel.ts'
 import { encodeEnvelope } from '../../../controller/envelope.ts'
 import { ApiKey, apiVersions } from '../../../protocol/api-keys.ts'
-import { ErrorCode } from '../../../protocol/errors.ts'
 import { shapeOf, type TopicCreation } from '../../topic-creation.ts'
 
 const REQUEST_TIMEOUT_MS = 30_000
 
 export class ForwardedTopicCreation implements TopicCreation {
-  readonly errorWhileCreating = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   private readonly server: ServerConfig
   private readonly channel: Pick<ControllerChannel, 'send'>
   private readonly inFlight = new Set<string>()
@@ -25,7 +23,7 @@ export class ForwardedTopicCreation implements TopicCreation {
   }
 
   /** The envelope names the client, so the client's quota applies. */
-  createFor(clientId: string | null, topics: readonly string[]): void {
+  createFor(clientId: string | null, topics: readonly string[]): undefined {
     const names = this.begin(topics)
     if (names.length === 0) return
     const envelope = encodeEnvelope(

@@ -46,7 +46,7 @@ class TokenBucket {
 }
 
 /** Charges one request to the token bucket of its client. `limit`: partitions per second; `most`: the capacity. */
-class MutationQuota {
+export class MutationQuota {
   private readonly env: Env
   private readonly bucket: TokenBucket
   private readonly limit: number
