@@ -104,6 +104,7 @@ export function* storeAssignment(
   const { name, id: topicId } = topic
   const own = assignmentsOf(topic).set(partition.index, assignment)
   for (;;) {
+    const began = env.now()
     const isFixed = env.fixes.has('unconditional-znode-write')
     const stored = isFixed ? (yield* zk.getTopicAssignments([name])).get(name) : undefined
     const partitions = new Map([...(stored?.partitions ?? []), ...own])
@@ -111,7 +112,7 @@ export function* storeAssignment(
     if (response.code === 'BADVERSION') continue
     const version = versionOf(response, name)
     if (!isFixed && !response.wasRepeated && version > topic.zkVersion + 1)
-      env.observe({ kind: 'zk-update-overwritten', path: topicPath(name), topic: name })
+      env.observe({ kind: 'zk-update-overwritten', path: topicPath(name), topic: name, ageUs: env.now() - began })
     topic.zkVersion = version
     return controller.observer.assigned(partition, assignment.replicas)
   }

@@ -65,6 +65,7 @@ export class AdminZkClient {
     const topicId = uuidFromDraws(draw(), draw(), draw(), draw())
     const data = TopicZNode.encode({ topicId, partitions: new Map(replicas.map(replicaAssignment).entries()) })
     yield* env.pause('znode-update')
+    const began = env.now()
     let response: ZkResponse
     let hasReplacedConfigs = false
     if (env.fixes.has('unconditional-znode-write')) response = yield* this.createAtomically(topic, configs, data)
@@ -73,15 +74,13 @@ export class AdminZkClient {
       response = yield* zk.createRecursive(topicPath(topic), data)
     }
     if (response.code === 'OK') return
-    if (response.wasRepeated) {
-      // Known issue create-topic-meets-own-write. Kafka does not read the znode, so only the fix waits for that.
-      const read = zk.getTopicAssignments([topic])
-      if (!env.fixes.has('create-topic-meets-own-write')) env.observe({ kind: 'zk-create-topic-met-own-write', topic })
-      else if ((yield* read).get(topic)?.topicId === topicId) return
-    }
+    // Known issue create-topic-meets-own-write: Kafka does not look whose topic it is.
+    if (response.wasRepeated && env.fixes.has('create-topic-meets-own-write')) {
+      if ((yield* zk.getTopicAssignments([topic])).get(topic)?.topicId === topicId) return
+    } else if (response.wasRepeated) env.observe({ kind: 'zk-create-topic-met-own-write', topic })
     // All brokers give an internal topic the same configs.
-    else if (hasReplacedConfigs && !topic.startsWith('__'))
-      env.observe({ kind: 'zk-update-overwritten', path: configPath('topics', topic), topic })
+    if (hasReplacedConfigs && !response.wasRepeated && !topic.startsWith('__'))
+      env.observe({ kind: 'zk-update-overwritten', path: configPath('topics', topic), topic, ageUs: env.now() - began })
     throw topicExistsError(topic)
   }
 
@@ -121,6 +120,7 @@ export class AdminZkClient {
     const partitions = new Map(existing.partitions)
     for (const replicas of added) partitions.set(partitions.size, replicaAssignment(replicas))
     yield* env.pause('znode-update')
+    const began = env.now()
     const topicId = (yield* zk.getTopicAssignments([topic])).get(topic)?.topicId
     const data = TopicZNode.encode({ topicId, partitions })
     const isFixed = env.fixes.has('unconditional-znode-write')
@@ -135,7 +135,7 @@ export class AdminZkClient {
     // After a repeat the conflict may be with the first attempt. Other data leaves the outcome unknown.
     if (response.code === 'BADVERSION' && (yield* zk.getData(path))?.data === data) return true
     if (orThrow(response, path).stat!.version !== existing.version + 1 || topicId !== existing.topicId)
-      env.observe({ kind: 'zk-update-overwritten', path, topic })
+      env.observe({ kind: 'zk-update-overwritten', path, topic, ageUs: env.now() - began })
     return true
   }
 

@@ -32,6 +32,7 @@ export function* updateConfigs(
   const { env } = zk
   const path = configPath(entity.type, entity.name)
   for (;;) {
+    const began = env.now()
     const read = yield* zk.getData(path)
     const configs = yield* modify(ConfigEntityZNode.decode(read?.data))
     if (configs === undefined) return
@@ -44,8 +45,9 @@ export function* updateConfigs(
     }
     const written = yield* writeConfigs(zk, entity, configs, expected)
     if (written === undefined) continue
+    const topic = entity.type === 'topics' ? { topic: entity.name } : {}
     if (written.version !== (read === undefined ? 0 : version + 1))
-      env.observe({ kind: 'zk-update-overwritten', path, ...(entity.type === 'topics' && { topic: entity.name }) })
+      env.observe({ kind: 'zk-update-overwritten', path, ...topic, ageUs: env.now() - began })
     break
   }
   yield* notifyBrokers(zk, entity)

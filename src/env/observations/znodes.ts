@@ -10,7 +10,10 @@ export type ZnodeObservation =
       readonly brokerId: number
       readonly owner: 'earlier-process' | 'registered-session' | 'unknown-session'
     }
-  /** A read, modify, write replaced a version of the znode that it had not read. `topic`: if the znode is about one. */
-  | { readonly kind: 'zk-update-overwritten'; readonly path: string; readonly topic?: string }
+  /**
+   * A write replaced a version of the znode that its writer had not read. Only the response shows that, `ageUs` after
+   * the update began. `topic`: if the znode is about one.
+   */
+  | { readonly kind: 'zk-update-overwritten'; readonly path: string; readonly topic?: string; readonly ageUs: number }
   /** The repeated creation of a topic is refused; its first attempt, whose response was lost, may have created it. */
   | { readonly kind: 'zk-create-topic-met-own-write'; readonly topic: string }
