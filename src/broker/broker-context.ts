@@ -52,7 +52,7 @@ export interface BrokerContext {
   readonly sharePersister: SharePersister
   readonly latestOffsets: Pick<LatestOffsets, 'find'>
   readonly topicCreation: TopicCreation
-  readonly controlPlane: Pick<ControlPlane, 'controllerIdFor' | 'offlineReplicas'>
+  readonly controlPlane: Pick<ControlPlane, 'controllerIdFor' | 'offlineReplicas' | 'waitsForStableOffsets'>
   topicConfig(topic: string): TopicConfig
   /** The settings in server.properties. */
   properties(): ReadonlyMap<string, string>

@@ -123,6 +123,7 @@ export class Broker implements PartitionHost, ManagedBroker {
     this.fetchers = new ReplicaFetchers(env, {
       ...own,
       server: cluster.server,
+      highestVersions: controlPlane.highestVersions,
       onHighWatermarks: keys => this.wakeConsumers(keys),
     })
     this.replicas = new Replicas(this, this.logs, this.fetchers, this.keepDirectories())
@@ -151,6 +152,7 @@ export class Broker implements PartitionHost, ManagedBroker {
     this.transactions = new TransactionCoordinator(env, {
       ...metadata,
       stateLogs: this.stateLogs,
+      highestVersions: controlPlane.highestVersions,
       nextProducerId: () => this.producerIds.next(),
       transactionVersion: () => this.transactionVersion(),
     })

@@ -1,21 +1,21 @@
 /**
- * One server process (Kafka: KafkaRaftServer, SharedServer): a raft client, and a controller, a broker or both,
- * depending on its roles.
+ * One server process. In KRaft mode (Kafka: KafkaRaftServer, SharedServer): a raft client, and a controller, a broker
+ * or both, depending on its roles. In ZooKeeper mode: a broker (KafkaServer) or a server of the ensemble.
  */
 import type { Task } from '../base/task.ts'
 import { controllersOf } from '../config/cluster.ts'
 import type { ClusterConfig, ServerSpec } from '../config/cluster.ts'
 import { startController } from '../controller/start-controller.ts'
 import { DiskError } from '../env/disk.ts'
-import type { Disk } from '../env/disk.ts'
 import type { Env } from '../env/env.ts'
 import { SnapshotGenerator } from '../raft/snapshot-generator.ts'
 import { RaftClient } from '../raft/raft-client.ts'
+import { startZooKeeperServer } from '../zookeeper/server/start-zookeeper-server.ts'
 import { Broker } from './broker.ts'
 import { formatQuorum } from './control-plane/kraft/format-storage.ts'
 import { KRaftControlPlane } from './control-plane/kraft/kraft-control-plane.ts'
+import { ZooKeeperControlPlane } from './control-plane/zookeeper/zookeeper-control-plane.ts'
 import { ensureMetaProperties, readMetaProperties } from './meta-properties.ts'
-import type { MetaProperties } from './meta-properties.ts'
 
 export interface ServerHandle {
   /**
@@ -26,14 +26,16 @@ export interface ServerHandle {
 }
 
 /**
- * A log directory that cannot be read or formatted is offline from the start. If it contains the metadata log, the
- * server fails.
+ * A log directory that cannot be read or formatted is offline from the start. If it is the first, the server
+ * fails.
  */
-function* formatDirectory(env: Env, disk: Disk, own: MetaProperties): Task<void> {
-  try {
-    yield* ensureMetaProperties(disk, own)
-  } catch (error) {
-    if (disk === env.disk || !(error instanceof DiskError)) throw error
+function* formatDirectories(env: Env, { clusterId }: ClusterConfig, { nodeId }: ServerSpec): Task<void> {
+  for (const disk of env.disks) {
+    try {
+      yield* ensureMetaProperties(disk, { clusterId, nodeId, directoryId: disk.id })
+    } catch (error) {
+      if (disk === env.disk || !(error instanceof DiskError)) throw error
+    }
   }
 }
 
@@ -44,14 +46,31 @@ function createKRaftBroker(env: Env, cluster: ClusterConfig, spec: ServerSpec, r
 }
 
 export function startServer(env: Env, cluster: ClusterConfig, spec: ServerSpec): ServerHandle {
+  if (spec.roles.includes('zookeeper')) return startZooKeeperServer(env, cluster, spec)
+  return cluster.metadata === 'zookeeper'
+    ? startZooKeeperBroker(env, cluster, spec)
+    : startKRaftServer(env, cluster, spec)
+}
+
+function startZooKeeperBroker(env: Env, cluster: ClusterConfig, spec: ServerSpec): ServerHandle {
+  let broker: Broker | undefined
+  const start = function* (): Task<void> {
+    yield* formatDirectories(env, cluster, spec)
+    broker = new Broker(env, cluster, spec, managed => new ZooKeeperControlPlane(managed))
+    yield* broker.controlPlane.start()
+  }
+  env.spawn('server', start())
+  return { shutdown: () => (broker === undefined ? env.halt('shutdown') : broker.controlPlane.shutdown()) }
+}
+
+function startKRaftServer(env: Env, cluster: ClusterConfig, spec: ServerSpec): ServerHandle {
   let broker: Broker | undefined
   let raft: RaftClient | undefined
   const start = function* (): Task<void> {
     // Only before the first start. The voters must be on the disk before `meta.properties` marks it as formatted.
     if (spec.roles.includes('controller') && readMetaProperties(env.disk) === undefined)
       yield* formatQuorum(env, cluster.initialVoters ?? [])
-    for (const disk of env.disks)
-      yield* formatDirectory(env, disk, { clusterId: cluster.clusterId, nodeId: spec.nodeId, directoryId: disk.id })
+    yield* formatDirectories(env, cluster, spec)
     raft = new RaftClient(env, {
       nodeId: spec.nodeId,
       directoryId: env.disk.id,

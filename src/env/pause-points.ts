@@ -31,6 +31,13 @@ const KRAFT_POINTS = {
 
 /** Only threads of a cluster in ZooKeeper mode reach these. */
 const ZOOKEEPER_POINTS = {
+  'control-request': 'between the check of the broker epoch in a request of the controller and its handling',
+  'broker-registration': 'between its registration in ZooKeeper and the use of its new epoch',
+  'controller-event': "before the controller's next event",
+  'controller-write': 'before the controller writes to ZooKeeper',
+  'controller-written': "between the controller's write to ZooKeeper and its requests",
+  'znode-update': 'between the read of a znode and the write that replaces it',
+  'config-notification': 'between the write of a configuration and its notification',
   'zk-log': "before it writes ZooKeeper's transaction log",
   'zk-sync-sent': 'between the DIFF, TRUNC or SNAP for a follower and NEWLEADER',
   'zk-new-leader': 'before it stores what the new leader has sent',

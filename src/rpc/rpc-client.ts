@@ -18,6 +18,9 @@ import { apiDescription, ApiKey, type RequestOf, type ResponseOf } from '../prot
 import { ErrorCode } from '../protocol/errors.ts'
 import type { Draft } from '../protocol/codec.ts'
 
+/** By API key: limits below the newest versions, as inter.broker.protocol.version sets them. */
+export type HighestVersions = ReadonlyMap<number, number>
+
 export interface RpcClientOptions {
   readonly clientId: string
   readonly requestTimeoutMs: number
@@ -28,6 +31,7 @@ export interface RpcClientOptions {
   readonly reconnectBackoffMaxMs: number
   /** Sends ApiVersions on each new connection, and uses the newest version that both sides support. */
   readonly discoverVersions?: boolean
+  readonly highestVersions?: HighestVersions | undefined
 }
 
 export interface SendOptions {
@@ -272,7 +276,8 @@ export class RpcClient {
 
   private versionFor(destination: Destination, pending: Pending): number | undefined {
     const ours = apiDescription(pending.apiKey)
-    const wanted = Math.min(pending.options.version ?? ours.max, ours.max)
+    const highest = this.options.highestVersions?.get(pending.apiKey) ?? ours.max
+    const wanted = Math.min(pending.options.version ?? highest, highest)
     if (destination.versions === undefined) return wanted
     const theirs = destination.versions.get(pending.apiKey)
     if (theirs === undefined) return undefined

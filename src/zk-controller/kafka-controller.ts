@@ -123,6 +123,10 @@ export class KafkaController {
     return this.controller.context.topicsToBeDeleted.has(topic)
   }
 
+  topicName(topicId: string): string | undefined {
+    return this.controller.context.topicsById.get(topicId)?.name
+  }
+
   enableDefaultUncleanLeaderElection(): void {
     this.controller.events.put(() => this.electOfflinePartitions())
   }

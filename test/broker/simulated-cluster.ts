@@ -6,8 +6,10 @@ import { US_PER_SECOND, msToUs } from '../../src/base/time.ts'
 import { BROKER_PORT, DEFAULT_SERVER_CONFIG, brokersOf } from '../../src/config/cluster.ts'
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../src/config/cluster.ts'
 import type { DefectId } from '../../src/config/defects.ts'
+import type { FixSwitch } from '../../src/config/known-issues/known-issues.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { Observation } from '../../src/env/observation.ts'
+import { inZooKeeperMode, scaledZooKeeper } from '../../src/plan/cluster-of.ts'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { ErrorCode, errorName } from '../../src/protocol/errors.ts'
 import { objectFrameCodec } from '../../src/protocol/frame-codec.ts'
@@ -62,9 +64,20 @@ export class World {
       defects?: readonly DefectId[]
       interleaving?: 'off' | 'random'
       server?: Partial<ServerConfig>
+      fixes?: readonly FixSwitch[]
+      metadata?: 'zookeeper'
+      disks?: number
     } = {},
   ) {
-    this.cluster = clusterOf(o.combined ?? false, o.server)
+    const cluster = clusterOf(o.combined ?? false, o.server)
+    this.cluster =
+      o.metadata === undefined
+        ? cluster
+        : inZooKeeperMode(
+            cluster,
+            3,
+            scaledZooKeeper(ms => ms),
+          )
     this.simulation = new Simulation({
       rootKey: o.rootKey ?? 1,
       codec: objectFrameCodec,
@@ -73,12 +86,12 @@ export class World {
       interleaving: { kind: o.interleaving ?? 'off', probability: 0.1, depth: 3 },
       choices: { mode: 'explicit', fired: [] },
       defects: new Set(o.defects),
-      fixes: new Set(),
+      fixes: new Set(o.fixes),
       observers: [{ observe: (event, node, _incarnation, time) => void this.events.push({ event, node, time }) }],
       epochMs: 1_700_000_000_000,
     })
     for (const spec of this.cluster.servers) {
-      this.simulation.addMachine(spec.host)
+      this.simulation.addMachine(spec.host, o.disks)
       this.start(spec.host)
     }
     this.simulation.addMachine('client-1')
@@ -130,6 +143,7 @@ export class TestClient {
       maxInFlight: 5,
       reconnectBackoffMs: 20,
       reconnectBackoffMaxMs: 100,
+      discoverVersions: cluster.metadata === 'zookeeper',
     })
   }
 
@@ -227,7 +241,7 @@ export class TestClient {
     const body = {
       acks: -1,
       timeoutMs: 1_500,
-      topicData: [{ topicId: leader.topicId, partitionData: [{ index: 0, records }] }],
+      topicData: [{ name: topic, topicId: leader.topicId, partitionData: [{ index: 0, records }] }],
     }
     const response = yield* this.ask<ProduceResponse>(leader.host, ApiKey.Produce, body)
     const partition = response?.responses[0]?.partitionResponses[0]

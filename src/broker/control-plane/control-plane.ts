@@ -9,6 +9,7 @@ import { ControllerChannel, type ControllerLocator } from '../../controller/cont
 import type { ElectedCoordinator } from '../../coordinator/elected-coordinator.ts'
 import type { Env } from '../../env/env.ts'
 import type { MetadataImage, PartitionImage } from '../../metadata/metadata-image.ts'
+import type { HighestVersions } from '../../rpc/rpc-client.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { LogDirectory } from '../../storage/log-directory.ts'
 import type { LogManager } from '../../storage/log-manager.ts'
@@ -25,6 +26,10 @@ export interface ControlPlane {
   readonly forwarding: Pick<ControllerChannel, 'send'>
   readonly directoryReports: DirectoryReports
   readonly topicCreation: TopicCreation
+  /** For requests to other brokers; absent: the newest. */
+  readonly highestVersions?: HighestVersions
+  /** Whether OffsetFetch with `requireStable` waits for commits under way. The coordinator of 3.9 reports them. */
+  readonly waitsForStableOffsets: boolean
   /** -1 until the broker is registered. */
   brokerEpoch(): number
   /** Loads the logs, registers the broker and calls `serve`. */

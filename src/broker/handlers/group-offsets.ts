@@ -9,7 +9,7 @@ import type { CoordinatorRecord } from '../../coordinator/coordinator-record.ts'
 import { coordinatorError } from '../../coordinator/coordinator-errors.ts'
 import type { GroupScope } from '../../coordinator/group/group-shard.ts'
 import { commitOffsets, commitTransactionalOffsets } from '../../coordinator/group/offsets/commit.ts'
-import { fetchOffsets } from '../../coordinator/group/offsets/fetch.ts'
+import { fetchOffsets, fetchStableOffsetsAtOnce } from '../../coordinator/group/offsets/fetch.ts'
 import { deleteOffsets } from '../../coordinator/group/offsets/remove.ts'
 import { GROUP_TOPIC } from '../../coordinator/internal-topics.ts'
 import { ApiError } from '../../protocol/api-error.ts'
@@ -264,8 +264,10 @@ function fetchGroup(
     try {
       const response =
         stable === undefined
-          ? context.groups.readScope(groupId, scope =>
-              fetchOffsets(scope.shard.committed(), { ...group, topics }, false),
+          ? context.groups.readScope(groupId, ({ shard, state }) =>
+              requireStable
+                ? fetchStableOffsetsAtOnce(shard.committed(), state, { ...group, topics })
+                : fetchOffsets(shard.committed(), { ...group, topics }, false),
             )
           : yield* stable.wait()
       const named = isById ? withTopicIds(context, response.topics) : response.topics
@@ -302,7 +304,7 @@ function withTopicIds<T extends { readonly name: string; readonly topicId: strin
  * deposed-coordinator-answers`, which corrects this, every response waits until one more record is committed.
  */
 function readLatest<T>(
-  { env, groups }: BrokerContext,
+  { env, groups, controlPlane }: BrokerContext,
   groupId: string,
   requireStable: boolean,
   read: (scope: GroupScope) => T,
@@ -312,7 +314,9 @@ function readLatest<T>(
       records: [recordWithoutEffect(groupId)],
       response: read(scope),
     }))
-  return requireStable ? groups.readLatest(groupId, 'fetch-offsets', read) : undefined
+  return requireStable && controlPlane.waitsForStableOffsets
+    ? groups.readLatest(groupId, 'fetch-offsets', read)
+    : undefined
 }
 
 /**

@@ -12,7 +12,7 @@ import { ErrorCode } from '../../protocol/errors.ts'
 import type { FetchRequest, FetchResponse, FetchSnapshotRequest } from '../../protocol/generated/types.ts'
 import { FetchSessionHandler } from '../../rpc/fetch-session-handler.ts'
 import type { FetchTarget } from '../../rpc/fetch-session-handler.ts'
-import { RpcClient } from '../../rpc/rpc-client.ts'
+import { type HighestVersions, RpcClient } from '../../rpc/rpc-client.ts'
 import type { FetchState } from './fetch-state.ts'
 import { reachesRung } from './truncation-ladder.ts'
 
@@ -34,6 +34,7 @@ export interface LeaderEndpointOptions {
   readonly fetchWaitMaxMs: Millis
   readonly fetchMinBytes: number
   readonly fetchMaxBytes: number
+  readonly highestVersions?: HighestVersions | undefined
 }
 
 export type ListedOffset =
@@ -59,6 +60,7 @@ export class LeaderEndpoint {
       requestTimeoutMs: o.socketTimeoutMs,
       connectionSetupTimeoutMs: o.connectionSetupTimeoutMs,
       maxInFlight: 1,
+      highestVersions: o.highestVersions,
       reconnectBackoffMs: RECONNECT_BACKOFF_MS,
       reconnectBackoffMaxMs: RECONNECT_BACKOFF_MS,
     })

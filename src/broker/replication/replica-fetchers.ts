@@ -4,6 +4,7 @@
 import type { Task } from '../../base/task.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
+import type { HighestVersions } from '../../rpc/rpc-client.ts'
 import { LeaderEndpoint } from './leader-endpoint.ts'
 import type { Partition } from './partition.ts'
 import { ReplicaFetcher } from './replica-fetcher.ts'
@@ -18,6 +19,7 @@ export interface ReplicaFetchersOptions {
   readonly brokerId: number
   readonly brokerEpoch: () => number
   readonly server: ServerConfig
+  readonly highestVersions?: HighestVersions | undefined
   /** See ReplicaFetcherOptions. */
   readonly onHighWatermarks: (keys: readonly string[]) => void
 }
@@ -78,6 +80,7 @@ export class ReplicaFetchers {
       fetchWaitMaxMs: server.replicaFetchWaitMaxMs,
       fetchMinBytes: server.replicaFetchMinBytes,
       fetchMaxBytes: server.replicaFetchMaxBytes,
+      highestVersions: this.o.highestVersions,
     })
     return new ReplicaFetcher(this.env, { leader: endpoint, backoffMs: server.replicaFetchBackoffMs, onHighWatermarks })
   }

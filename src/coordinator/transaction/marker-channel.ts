@@ -17,7 +17,7 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { WriteTxnMarkersResponse } from '../../protocol/generated/types.ts'
-import { RpcClient } from '../../rpc/rpc-client.ts'
+import { type HighestVersions, RpcClient } from '../../rpc/rpc-client.ts'
 import type { TopicPartition, TransactionFields, TransactionMetadata } from './transaction-metadata.ts'
 import type { TransactionStates } from './transaction-states.ts'
 
@@ -58,7 +58,12 @@ export class MarkerChannel {
   /** `server.replicaSocketTimeoutMs` replaces request.timeout.ms, which has the same default. */
   constructor(
     env: Env,
-    o: { readonly image: MetadataImage; readonly states: TransactionStates; readonly server: ServerConfig },
+    o: {
+      readonly image: MetadataImage
+      readonly states: TransactionStates
+      readonly server: ServerConfig
+      readonly highestVersions?: HighestVersions | undefined
+    },
   ) {
     this.env = env
     this.image = o.image
@@ -68,6 +73,7 @@ export class MarkerChannel {
       requestTimeoutMs: o.server.replicaSocketTimeoutMs,
       connectionSetupTimeoutMs: o.server.socketConnectionSetupTimeoutMs,
       maxInFlight: 1,
+      highestVersions: o.highestVersions,
       reconnectBackoffMs: RECONNECT_BACKOFF_MS,
       reconnectBackoffMaxMs: RECONNECT_BACKOFF_MS,
     })

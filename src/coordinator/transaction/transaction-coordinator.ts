@@ -15,6 +15,7 @@ import type { Env } from '../../env/env.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
+import type { HighestVersions } from '../../rpc/rpc-client.ts'
 import type { ElectedCoordinator } from '../elected-coordinator.ts'
 import { TRANSACTION_TOPIC } from '../internal-topics.ts'
 import { checkLateAdd, checkLateInit, type ProducerSender } from '../late-requests.ts'
@@ -33,6 +34,7 @@ export interface TransactionCoordinatorOptions {
   readonly server: ServerConfig
   readonly image: MetadataImage
   readonly stateLogs: StateLogs
+  readonly highestVersions?: HighestVersions | undefined
   /** The finalized transaction.version. */
   readonly transactionVersion: () => number
   /** Returns undefined when no block of producer ids is available. */
@@ -65,7 +67,7 @@ export class TransactionCoordinator implements ElectedCoordinator {
     this.o = o
     this.states = new TransactionStates(env, o)
     this.ages = new TransactionAges(env)
-    this.markers = new MarkerChannel(env, { image: o.image, states: this.states, server: o.server })
+    this.markers = new MarkerChannel(env, { ...o, states: this.states })
   }
 
   /**

@@ -40,6 +40,7 @@ export class KRaftControlPlane implements ControlPlane {
   readonly forwarding: ControllerChannel
   readonly directoryReports: DirectoryReports
   readonly topicCreation: TopicCreation
+  readonly waitsForStableOffsets = true
   private readonly env: Env
   private readonly broker: ManagedBroker
   private readonly raft: RaftClient

@@ -28,11 +28,11 @@ export function fetchOffsets(state: GroupState, group: Group, requireStable: boo
   validate(state, group)
   const offsets = state.groups.has(groupId) ? state.offsets.ofGroup(groupId) : undefined
   const find = (topic: string, topicId: string, partitionIndex: number): Partition => {
-    const none = { partitionIndex, committedOffset: -1, committedLeaderEpoch: -1, metadata: '' }
     if (requireStable && state.offsets.hasPending(groupId, topic, partitionIndex))
-      return { ...none, errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT }
+      return withoutOffset(partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT)
     const committed = offsets?.get(topic)?.get(partitionIndex)
-    if (committed === undefined || isOfOtherTopic(committed, topicId)) return { ...none, errorCode: ErrorCode.NONE }
+    if (committed === undefined || isOfOtherTopic(committed, topicId))
+      return withoutOffset(partitionIndex, ErrorCode.NONE)
     return {
       partitionIndex,
       committedOffset: committed.offset,
@@ -57,6 +57,33 @@ export function fetchOffsets(state: GroupState, group: Group, requireStable: boo
       partitions: partitionIndexes.map(index => find(name, topicId, index)),
     })),
   }
+}
+
+/**
+ * With `requireStable`, as the coordinator of Kafka 3.9 responds (GroupMetadataManager#getOffsets): at once, and with
+ * an error for every offset whose write is not committed yet, in a transaction or not.
+ */
+export function fetchStableOffsetsAtOnce(committed: GroupState, latest: GroupState, group: Group): GroupResponse {
+  const { groupId } = group
+  const isUnderWay = (topic: string, partition: number): boolean => {
+    const [before, after] = [committed, latest].map(({ offsets }) =>
+      offsets.ofGroup(groupId)?.get(topic)?.get(partition),
+    )
+    if (latest.offsets.hasPending(groupId, topic, partition)) return true
+    return after !== undefined && after.recordOffset !== before?.recordOffset
+  }
+  const response = fetchOffsets(committed, group, true)
+  for (const topic of response.topics)
+    topic.partitions = topic.partitions.map(one =>
+      isUnderWay(topic.name, one.partitionIndex)
+        ? withoutOffset(one.partitionIndex, ErrorCode.UNSTABLE_OFFSET_COMMIT)
+        : one,
+    )
+  return response
+}
+
+function withoutOffset(partitionIndex: number, errorCode: number): Partition {
+  return { partitionIndex, committedOffset: -1, committedLeaderEpoch: -1, metadata: '', errorCode }
 }
 
 function validate(state: GroupState, { groupId, memberId, memberEpoch }: Group): void {
