@@ -32,6 +32,8 @@ export const setData = (path: string, data: string, version = -1) => ({ op: 'set
 
 export const read = (op: 'getData' | 'exists' | 'getChildren', path: string, watch = false) => ({ op, path, watch })
 
+const wants = (kind: string): boolean => kind !== 'request-sent'
+
 export interface TestClient {
   readonly host: string
   readonly session: Session
@@ -44,8 +46,10 @@ export interface TestClient {
 export class Ensemble {
   readonly simulation: Simulation
   readonly hosts: readonly string[]
-  readonly seen: Event<Observation['kind']>[] = []
-  onEvent: ((event: Event<Observation['kind']>) => void) | undefined = undefined
+  /** The server that began to lead last. */
+  leader = ''
+  onEvent: ((event: Observation, node: string) => void) | undefined = undefined
+  private readonly seen = new Map<string, [Observation, string][]>()
   private readonly cluster: ClusterConfig
   private clients = 0
 
@@ -60,10 +64,13 @@ export class Ensemble {
     this.cluster = { clusterId: 'test', metadata: 'zookeeper', servers, server }
     this.hosts = servers.map(({ host }) => host)
     const observe = (event: Observation, node: string): void => {
-      this.seen.push({ ...event, node })
-      this.onEvent?.(this.seen.at(-1)!)
+      const { kind } = event
+      if (!this.seen.has(kind)) this.seen.set(kind, [])
+      this.seen.get(kind)!.push([event, node])
+      if (kind === 'zk-role' && event.role === 'leading') this.leader = node
+      this.onEvent?.(event, node)
     }
-    this.simulation = world(this.hosts, { codec: objectFrameCodec, observers: [{ observe }], ...options })
+    this.simulation = world(this.hosts, { codec: objectFrameCodec, observers: [{ observe, wants }], ...options })
     this.start(...this.hosts)
   }
 
@@ -100,26 +107,15 @@ export class Ensemble {
     return future.result()
   }
 
-  all<Kind extends Observation['kind']>(kind: Kind): Event<Kind>[] {
-    return this.seen.filter(event => event.kind === kind) as unknown as Event<Kind>[]
+  all<Kind extends Observation['kind']>(kind: Kind, from = 0): Event<Kind>[] {
+    return (this.seen.get(kind) ?? []).slice(from).map(([event, node]) => ({ node, ...event }) as Event<Kind>)
   }
 
   /** Runs until the next such event. */
   next<Kind extends Observation['kind']>(kind: Kind, fits: (event: Event<Kind>) => boolean = () => true): Event<Kind> {
-    let at = this.seen.length
-    const current = () => this.seen[at] as unknown as Event<Kind>
-    this.until(() => {
-      while (at < this.seen.length && !(this.seen[at]!.kind === kind && fits(current()))) at++
-      return at < this.seen.length
-    })
-    return current()
-  }
-
-  /** The server that began to lead last. */
-  get leader(): string {
-    return this.all('zk-role')
-      .filter(({ role }) => role === 'leading')
-      .at(-1)!.node
+    const from = this.seen.get(kind)?.length ?? 0
+    this.until(() => this.all(kind, from).some(fits))
+    return this.all(kind, from).find(fits)!
   }
 
   /** A session on a machine of its own, once it is connected. */
@@ -143,4 +139,12 @@ export class Ensemble {
     }
     return { host, session, states, events, call }
   }
+}
+
+/** From the inside: the servers whose tree was not made by the writes that led to its zxid. */
+export function divergedServers(ensemble: Ensemble): string[] {
+  const histories = new Map(ensemble.all('zk-proposed').map(({ zxid, history }) => [zxid, history]))
+  return ensemble
+    .all('zk-tree')
+    .flatMap(({ node, zxid, history }) => ((histories.get(zxid) ?? 0) === history ? [] : [node]))
 }

@@ -104,7 +104,7 @@ export function describeFrame(event: FrameEvent, names: Names): EventWords {
   const zk = isZkKey(frame.apiKey) ? (frame as ZkFrame) : undefined
   const content = contentOf(zk === undefined ? frame : { ...frame, body: {} }, names)
   const errors = zk === undefined ? errorsOf(content) : zkFrameErrors(zk)
-  const text = zk === undefined ? detailsOf(frame, content, names) : zkFrameDetails(zk, names)
+  const text = zk === undefined ? detailsOf(frame, content, names) : zkFrameDetails(zk)
   return {
     kind: errors.length > 0 ? 'failed' : 'note',
     weight: weightOf(event, errors.length > 0, text),

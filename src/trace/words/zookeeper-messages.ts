@@ -10,7 +10,6 @@ import type {
 } from '../../protocol/zookeeper/messages.ts'
 import { ANY_VERSION, type Check, type Write } from '../../protocol/zookeeper/operations.ts'
 import { changedPaths, type Txn, zxidText } from '../../protocol/zookeeper/transactions.ts'
-import type { Names } from './event-words.ts'
 
 const MAX_OPERATIONS = 4
 
@@ -28,8 +27,8 @@ export const ROUTINE_ZK_KEYS = [
 
 const session = (id: number): string => `session 0x${id.toString(16)}`
 
-export function zkFrameDetails(frame: ZkFrame, names: Names): string {
-  return frame.isResponse ? responseDetails(frame) : requestDetails(frame, names)
+export function zkFrameDetails(frame: ZkFrame): string {
+  return frame.isResponse ? responseDetails(frame) : requestDetails(frame)
 }
 
 /** A znode that a read does not find is no failure. */
@@ -39,7 +38,7 @@ export function zkFrameErrors(frame: ZkFrame): string[] {
   return frame.apiKey === ZkKey.ZkWrite && frame.body.response.code !== 'OK' ? [frame.body.response.code] : []
 }
 
-function requestDetails({ apiKey, body }: ZkRequestFrame, names: Names): string {
+function requestDetails({ apiKey, body }: ZkRequestFrame): string {
   switch (apiKey) {
     case ZkKey.ZkConnect:
       return body.sessionId === 0 ? 'a new session' : `${session(body.sessionId)}, has seen ${zxidText(body.lastZxid)}`
@@ -52,7 +51,7 @@ function requestDetails({ apiKey, body }: ZkRequestFrame, names: Names): string 
     case ZkKey.ZkWatchEvent:
       return `${body.path} ${body.type}`
     case ZkKey.ZabVote:
-      return `${body.state}, for ${names.host(body.leader)} (epoch ${body.epoch}, zxid ${zxidText(body.zxid)})`
+      return `${body.state}, for zookeeper-${body.leader} (epoch ${body.epoch}, zxid ${zxidText(body.zxid)})`
     case ZkKey.ZabFollowerInfo:
       return `has accepted epoch ${body.acceptedEpoch}`
     case ZkKey.ZabLeaderInfo:

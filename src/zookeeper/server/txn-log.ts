@@ -45,7 +45,9 @@ export class TxnLog {
   *sync(): Task<void> {
     const last = this.filesFrom(0).at(-1)
     if (last === undefined) return
-    if (!this.env.defects.has('zab-without-fsync')) yield* last.fsync()
+    // The name of a file that a crash has emptied would mislead the search for a zxid.
+    if (readRecords(last).length === 0) this.env.disk.remove(last.path)
+    else if (!this.env.defects.has('zab-without-fsync')) yield* last.fsync()
     yield* this.env.disk.syncDirectory(DATA_DIRECTORY)
   }
 
