@@ -191,6 +191,8 @@ export interface Workload extends InModes {
   subjectsOf?(finding: Finding, topics: readonly TopicSpec[]): Subjects
   /** Called before each trial; loads once what all trials of this process need, such as a database. */
   prepare?(): Promise<void>
+  /** Sentences on what has changed outside the user's code since the plan with these operations was made. */
+  differences?(operations: readonly PlanOperation[]): readonly string[]
   /** Called after each trial, also after one that has thrown an error. */
   ended?(): void
   /**

@@ -3,7 +3,7 @@ import { partitionName } from '../../src/base/partition-name.ts'
 import type { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { shownWithin } from '../../src/trace/words/phrases.ts'
-import { isChange, queriesIn, tableOf } from '../story/service-queries.ts'
+import { isChange, placeOf, queriesIn } from '../story/service-queries.ts'
 import { factsOf } from '../story/user-facts.ts'
 import { type Act, idsIn, isSameProcess } from './scene.ts'
 
@@ -59,13 +59,13 @@ function sendsIn(timeline: Timeline, trace: ColumnarTrace): Attempt[] {
 }
 
 const statementsIn = (timeline: Timeline, trace: ColumnarTrace): Attempt[] =>
-  queriesIn(timeline, trace).map(({ data: { sql }, end, ...query }) => ({
+  queriesIn(timeline, trace).map(({ data, end, ...query }) => ({
     ...query,
     kind: 'statement',
-    what: `statement ${shownWithin(sql, LONGEST)}`,
-    place: `table ${tableOf(sql)}`,
-    isWrite: isChange(sql),
-    ids: idsIn(sql),
+    what: `statement ${shownWithin(data.sql, LONGEST)}`,
+    place: placeOf(data),
+    isWrite: isChange(data),
+    ids: idsIn(data.sql),
     end,
     error: end?.data.error ?? undefined,
   }))

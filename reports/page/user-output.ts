@@ -31,7 +31,7 @@ export function userOutput(timeline: Timeline, trace: ColumnarTrace, focus: Focu
   const queries = queriesIn(timeline, trace)
   const losses = factsOf('machine-crash-loss', 'stopped', timeline, trace)
   const changes = nearest(
-    queries.filter(({ data }) => isChange(data.sql)),
+    queries.filter(({ data }) => isChange(data)),
     focus,
   )
   const ofServices = changes.kept.map((query): OutputLine => {

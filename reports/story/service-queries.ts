@@ -30,7 +30,18 @@ const CHANGED_NONE = /^(?:INSERT 0|UPDATE|DELETE|MERGE) 0\b|^0 rows changed/
 /** Groups: the verb, and the name of the savepoint. */
 const OF_SAVEPOINT = /^(savepoint|release|rollback(?: transaction| work)? to)(?: savepoint)? ([^;]+);?$/
 
-export const isChange = (sql: string): boolean => CHANGES.test(sql.replace(VALUES, '?'))
+type Statement = Query['data']
+
+export const isChange = ({ sql, place }: Statement): boolean =>
+  place === undefined ? CHANGES.test(sql.replace(VALUES, '?')) : place !== null
+
+const isRead = (data: Statement): boolean => !isChange(data) && (data.place === null || READS.test(data.sql))
+
+export const placeOf = ({ sql, place }: Statement): string => place ?? `table ${tableOf(sql)}`
+
+/** Only the commands of Redis have keys. */
+const storeOf = ({ sql, place }: Statement): string =>
+  (place?.startsWith('key ') ?? (place === null && /^[A-Z]+ /.test(sql))) ? 'Redis' : 'its database'
 
 /** The table that a statement changes; empty: it is not known. */
 export const tableOf = (sql: string): string => TABLE.exec(sql)?.[1] ?? ''
@@ -57,8 +68,8 @@ export function queriesFor(id: string, timeline: Timeline, trace: ColumnarTrace)
   const ofRecord = all.filter(({ data, end }) => hasName(data.sql, id) || hasName(end?.data.result ?? '', id))
   return {
     all,
-    writes: ofRecord.filter(({ data }) => isChange(data.sql)).map(query => writeOf(query, all, losses)),
-    reads: ofRecord.filter(({ data }) => READS.test(data.sql) && !isChange(data.sql)).map(readOf),
+    writes: ofRecord.filter(({ data }) => isChange(data)).map(query => writeOf(query, all, losses)),
+    reads: ofRecord.filter(({ data }) => isRead(data)).map(readOf),
   }
 }
 
@@ -86,8 +97,8 @@ function writeOf(query: Query, all: readonly Query[], losses: readonly Loss[]): 
     index,
     event,
     work: data.sql.replace(VALUES, '?'),
-    place: `table ${tableOf(data.sql)}`,
-    text: (name, again) => `writes ${name}${again} to its database${outcome ?? ''}: ${resultText(data.sql, end)}`,
+    place: placeOf(data),
+    text: (name, again) => `writes ${name}${again} to ${storeOf(data)}${outcome ?? ''}: ${resultText(data.sql, end)}`,
     isDone: outcome === undefined && loss === undefined,
     loss,
   }
@@ -98,7 +109,7 @@ const readOf = ({ index, event, data, end }: Query): ServiceWrite => ({
   event,
   work: data.sql,
   place: '',
-  text: name => `looks for ${name} in its database: ${resultText(data.sql, end)}`,
+  text: name => `looks for ${name} in ${storeOf(data)}: ${resultText(data.sql, end)}`,
   isDone: true,
 })
 
@@ -120,13 +131,14 @@ function outcomeOf({ end }: Query, transaction: readonly Query[]): string | unde
   if (end === undefined) return ', but gets no response'
   if (end.data.error !== null) return `, but gets the error ${end.data.error}`
   if (CHANGED_NONE.test(end.data.result)) return ', but changes no row'
+  if (end.data.isUnchanged === true) return ', but changes nothing'
   if (!end.data.isOpen) return undefined
   if (returnsToEarlierSavepoint(transaction)) return ', but rolls it back to a savepoint'
   // The statement counts when its transaction is committed.
   const last = transaction.at(-1)!
   if (last.end === undefined) return ', but gets no response to its COMMIT'
   if (last.end.data.isOpen) return ', but never commits it'
-  return /^commit|^end|^release/i.test(last.data.sql) && last.end.data.result.startsWith('COMMIT')
+  return /^commit|^end|^release|^exec$/i.test(last.data.sql) && last.end.data.result.startsWith('COMMIT')
     ? undefined
     : ', but rolls it back'
 }

@@ -244,6 +244,8 @@ export interface WorkloadDraft {
   readonly programs?: readonly ProgramDraft[]
   /** Host of the database of these services; absent: they have none. */
   readonly database?: string
+  /** Host of a store of theirs that loses its last second in a power loss. */
+  readonly unsyncedStore?: string
   /** Topics that these services are said to write. */
   readonly written?: readonly string[]
   /** What their definition asks of the sends; absent: these stay as they are drawn. */

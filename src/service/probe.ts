@@ -36,6 +36,10 @@ export interface EndedStatement {
   readonly rows: number
   /** The fields of PostgreSQL's ErrorResponse by their letters. SQLite only has the message, `M`. */
   readonly error: ReadonlyMap<string, string> | undefined
+  /** Only if it is no SQL: what it writes; null: nothing. */
+  readonly place?: string | null
+  /** It takes a lock or marks a record as seen. */
+  readonly isClaim?: boolean
 }
 
 export interface ProbedProcess {

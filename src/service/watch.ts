@@ -1,6 +1,7 @@
 /** What `trial init` watches while it tries a service. Plain data: a config file may have loaded this package anew. */
 import { optionalKey } from '../../workloads/outside.ts'
 import type { OutsideCall } from './runtime.ts'
+import type { Trace } from './traces.ts'
 
 /** A run that is given a watch fills it. */
 export const SERVICE_WATCH = optionalKey<ServiceWatch>('service-watch')
@@ -26,6 +27,10 @@ export interface ServiceWatch {
   readonly failedStatements: FailedStatement[]
   readonly connections: WatchedConnection[]
   readonly calls: OutsideCall[]
+  /** All that Redis holds at the end. */
+  readonly keys: Trace[]
+  /** Places that statements have used as locks or marks. */
+  readonly claims: Set<string>
   /** In the order of their latest reads; false: it was not set. */
   readonly variables: Map<string, boolean>
 }
@@ -36,5 +41,7 @@ export const newWatch = (): ServiceWatch => ({
   failedStatements: [],
   connections: [],
   calls: [],
+  keys: [],
+  claims: new Set(),
   variables: new Map(),
 })

@@ -192,6 +192,7 @@ export class RunningTrial {
       // The database runs like a program, but never works on a record.
       services: services.filter(host => host !== workload.database && !workload.stores?.includes(host)),
       database: workload.database ?? workload.stores?.[0],
+      stores: workload.stores,
       hostsOf: (id: number) => this.nemesis?.injected.hostsOf(id) ?? [],
     }
     return [

@@ -180,6 +180,10 @@ const CASES: readonly (readonly [string, FaultAction])[] = [
     'broker-2 gets MESSAGE_TOO_LARGE for each Produce request, for 0.25 s',
     { kind: 'broker-error', target: HOST, operation: 'produce', error: 'MESSAGE_TOO_LARGE', once: false, durationUs },
   ],
+  [
+    'broker-2 fails one write with a closed connection after the effect',
+    { kind: 'store-error', target: HOST, operation: 'store-write', error: 'response-lost', once: true, durationUs },
+  ],
   ['broker-2 starts as one more instance', { kind: 'scale-up', target: HOST }],
   ['broker-2 gets SIGTERM, and leaves its work to the other instances', { kind: 'scale-down', target: HOST }],
   [

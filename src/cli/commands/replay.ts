@@ -143,6 +143,7 @@ const budgetOf = (runs: number | undefined): WhatIfBudget =>
  */
 async function hasDiverged(expected: Reproduction, result: TrialResult, output: Output): Promise<boolean> {
   const { digests, checkpoints } = result
+  for (const difference of expected.workload.differences?.(expected.plan.operations) ?? []) output.line(difference)
   switch (await compareRun(expected, result)) {
     case 'same':
       return false

@@ -1,4 +1,5 @@
 /** Says in plain lines what `trial init` has learned of a service, and what it has not. */
+import { STORES, storesOf } from '../../service/stores.ts'
 import { masked } from '../../base/secrets.ts'
 import type { LearnedService } from '../../service/init/learn-service.ts'
 import { migrationText } from '../../service/init/learners/tables-learner.ts'
@@ -53,6 +54,10 @@ export function assumptionsOf({
     ),
     ...line('database', postgres ? ['PostgreSQL', ...from] : []),
     ...line('database', sqlite ? [sqlite.file ? `SQLite in ${sqlite.file}` : 'SQLite', ...(postgres ? [] : from)] : []),
+    ...storesOf(draft.stores ?? {}).flatMap(store => {
+      const own = draft.stores![store]!.migrations.map(migrationText).join(', ')
+      return line('database', [STORES[store].title, ...(own ? [`tables from ${own}`] : [])])
+    }),
     ...masked(assumes),
   ].map(text => `  ${text}`)
 }
@@ -67,7 +72,7 @@ export function evidenceOf({ observed }: LearnedService): readonly string[] {
       .filter(line => !FIELD.test(line)),
   )
   const errors = [...new Set(observed.failedStatements.map(({ fields }) => fields.get('M')))].slice(0, 3)
-  return [...errors.map(error => `PostgreSQL refused a statement: ${error}`), ...logLines(log)]
+  return [...errors.map(error => `the database refused a statement: ${error}`), ...logLines(log)]
 }
 
 export const logLines = (log: readonly string[]): readonly string[] =>

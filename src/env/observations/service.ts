@@ -75,6 +75,8 @@ export type ServiceObservation =
       readonly connection: number
       /** With the values of its parameters. */
       readonly sql: string
+      /** Only if it is no SQL: what it writes, such as `key claim:*`; null: nothing. */
+      readonly place?: string | null
     })
   /** It got the result of a statement. */
   | (OfLine & {
@@ -87,6 +89,8 @@ export type ServiceObservation =
       readonly error: string | null
       /** A transaction is open: what the statement changed does not count yet. */
       readonly isOpen: boolean
+      /** Only if it is no SQL: the write has changed nothing. */
+      readonly isUnchanged?: true
       /**
        * Only of SQLite: the file that takes its commits, and the number of operations on it since the end of the
        * previous statement. They show which commits a `machine-crash-loss` takes.

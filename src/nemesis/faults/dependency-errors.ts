@@ -1,6 +1,6 @@
 /**
  * A dependency of a service returns an error for a correct request: once, or for a while. The target is the machine on
- * which the operation is observed: PostgreSQL's for its statements, and otherwise the instance of the service.
+ * which the operation is observed: a database's for its statements, and otherwise the instance of the service.
  */
 import fc from 'fast-check'
 import { isCount, isFlag, isOneOf, isOptional } from '../../base/value-checks.ts'
@@ -12,6 +12,7 @@ import {
   type InjectedErrorName,
   OPERATIONS,
   SQL_ERRORS,
+  STORE_ERRORS,
 } from '../../env/injected-errors.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
@@ -33,7 +34,7 @@ function dependencyError<const K extends string>(kind: K, errors: object, summar
     needs: ['dependencies'],
     summary,
     describe({ operation, error, once, delayUs }, { target, lasting }) {
-      const isServer = kind === 'sql-error' && !operation.startsWith('sqlite')
+      const isServer = kind === 'store-error' || (kind === 'sql-error' && !operation.startsWith('sqlite'))
       const what = delayUs === undefined ? INJECTED_ERRORS[error].text : `the response ${duration(delayUs)} late`
       const hit = `${once ? 'one' : 'each'} ${OPERATIONS[operation]}`
       const effect = isServer ? `fails ${hit} with ${what}` : `gets ${what} for ${hit}`
@@ -75,4 +76,9 @@ export const brokerError = dependencyError(
   'broker-error',
   BROKER_ERRORS,
   'a Produce request or offset commit of a service gets an error that clients do not retry, or not for long enough',
+)
+export const storeError = dependencyError(
+  'store-error',
+  STORE_ERRORS,
+  'a statement to Redis, MongoDB or MySQL fails: conflict, not ready, full, read-only, or a lost connection or response',
 )

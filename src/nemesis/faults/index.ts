@@ -10,7 +10,7 @@ import { breakConnections, halfOpen } from './connections.ts'
 import { crash } from './crash.ts'
 import { badSector, bitFlip, misdirectedWrite } from './damaged-disk.ts'
 import { deploy, scaleDown, scaleUp } from './deploys.ts'
-import { brokerError, httpError, sqlError } from './dependency-errors.ts'
+import { brokerError, httpError, sqlError, storeError } from './dependency-errors.ts'
 import { diskFull, diskSlow, fsyncError } from './failing-disk.ts'
 import { holdMessage } from './hold-message.ts'
 import { indexWriteError } from './index-write-error.ts'
@@ -68,4 +68,5 @@ export const FAULTS = [
   sqlError,
   httpError,
   brokerError,
+  storeError,
 ] as const

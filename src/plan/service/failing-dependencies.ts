@@ -8,7 +8,7 @@ import { micros } from '../../nemesis/draw-action.ts'
 import type { ActionOf } from '../../nemesis/fault.ts'
 import { type Chain, SENDER } from '../scenarios/services.ts'
 
-type Action = ActionOf<'sql-error' | 'http-error' | 'broker-error'>
+type Action = ActionOf<'sql-error' | 'store-error' | 'http-error' | 'broker-error'>
 type Choice = readonly [weight: number, error: Action['error'], operation: Action['operation']]
 
 const POSTGRES: readonly Choice[] = [
@@ -25,6 +25,16 @@ const POSTGRES_RARE: readonly Choice[] = [
   [2, 'serialization-failure', 'isolated-write'],
   [1, 'too-many-connections', 'connect'],
 ]
+const STORE: readonly Choice[] = [
+  [3, 'conflict', 'store-write'],
+  [2, 'full', 'store-write'],
+  [2, 'read-only', 'store-write'],
+  [4, 'unavailable', 'store-statement'],
+  [1, 'closed', 'store-statement'],
+  [1, 'closed', 'store-commit'],
+  [3, 'response-lost', 'store-commit'],
+]
+const STORE_RARE: readonly Choice[] = [[1, 'too-many-clients', 'store-connect']]
 const SQLITE: readonly Choice[] = [
   [2, 'SQLITE_BUSY', 'sqlite-lock'],
   [1, 'SQLITE_FULL', 'sqlite-write'],
@@ -54,6 +64,7 @@ const DURATION = fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, micros(200, 
 
 /** Longer than the retries of kafkajs. */
 const BEYOND_RETRIES = micros(12_000, 25_000)
+const FIRST = fc.constantFrom(1, 1, 2)
 const ONCE = fc.constant(0)
 
 export function failingDependencies({
@@ -64,7 +75,9 @@ export function failingDependencies({
   const statements =
     database === undefined
       ? [errorOf('sql-error', SQLITE)]
-      : [errorOf('sql-error', POSTGRES), sometimes(2, errorOf('sql-error', POSTGRES_RARE, fc.constantFrom(1, 1, 2)))]
+      : database === 'postgres'
+        ? [errorOf('sql-error', POSTGRES), sometimes(2, errorOf('sql-error', POSTGRES_RARE, FIRST))]
+        : [errorOf('store-error', STORE), sometimes(4, errorOf('store-error', STORE_RARE, FIRST))]
   const calls = fc.oneof({ weight: 10, arbitrary: errorOf('http-error', CALLS) }, lateResponse(), noResponse())
   const sends = fc.oneof(
     { weight: 4, arbitrary: errorOf('broker-error', BROKERS) },

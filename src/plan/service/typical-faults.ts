@@ -28,6 +28,7 @@ import { type AimBounds, chainsOfAnAim } from './aims.ts'
 import { DEPLOY_SHARE, deployChain, timeForSteps } from './deploy-chains.ts'
 import { isFirstDeployment } from './deployment.ts'
 import { killedAtAnyTime, killedBeforeFirstCommit } from './plain-kills.ts'
+import { storePowerLoss } from './store-power-loss.ts'
 import { windowKills } from './window-kills.ts'
 
 /** Numbers of aimed chains, and of faults beside them. */
@@ -43,6 +44,8 @@ const COUNTS: { readonly [R in FaultRate]: { readonly aimed: number; readonly be
 const BEYOND_SESSION_US = msToUs(36_000)
 /** Percentage of the plans with an aim that kills nothing, such as errors of the service's dependencies. */
 const ERROR_SHARE = 75
+/** Percentage of the plans in which a store that does not sync each write loses power. */
+const POWER_LOSS_SHARE = 40
 /** `--faults` may allow none of the chains. */
 const MAX_DRAWS = 20
 
@@ -89,6 +92,8 @@ export function drawTypicalFaults(basis: PlanBasis, random: Random): TypicalFaul
   ).flat()
   const isFirst = isFirstDeployment(seed)
   if (isFirst) aimed.push(...allowed(fc.tuple(killedBeforeFirstCommit())))
+  if (draft.unsyncedStore !== undefined && inPercent(POWER_LOSS_SHARE))
+    aimed.push(...allowed(storePowerLoss(draft.unsyncedStore)))
   const first = [deploy, ...aimed]
   const fed = new Set(draft.operations.flatMap(operation => (operation.f === 'send' ? [operation.topic] : [])))
   const count = Math.max(drawOne(fc.constantFrom(...counts.beside), random), first.flat().length === 0 ? 1 : 0)

@@ -1,6 +1,7 @@
 /** The protocols of the stores. */
 import type { StoreName } from '../stores.ts'
 import { MONGODB } from './mongodb/engine.ts'
+import { REDIS } from './redis/redis-engine.ts'
 import type { StoreEngine } from './stores/engine.ts'
 
-export const ENGINES: { readonly [Name in StoreName]?: StoreEngine } = { mongodb: MONGODB }
+export const ENGINES: { readonly [Name in StoreName]?: StoreEngine } = { mongodb: MONGODB, redis: REDIS }

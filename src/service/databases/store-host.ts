@@ -1,6 +1,6 @@
 /** A store of a service: a machine of the plan, which faults can hit like any client, with a real server behind it. */
 import { TrialError } from '../../base/trial-error.ts'
-import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
+import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
 import type { Env } from '../../env/env.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { consumerSpec } from '../../../workloads/draft-parts.ts'
@@ -12,6 +12,7 @@ import { startOptions } from '../programs.ts'
 import type { ByteTap, ServiceRuntime } from '../runtime.ts'
 import { storeAt, type StoreName, STORES, storesOf } from '../stores.ts'
 import { type Trace, TRACES } from '../traces.ts'
+import { SERVICE_WATCH } from '../watch.ts'
 import { runMigrationProgram } from './migration-program.ts'
 import { readMigrations } from './migrations.ts'
 import { ENGINES } from './store-engines.ts'
@@ -68,6 +69,15 @@ export class StoreHost {
     const { name } = this
     const start = { at: 0, client: name, f: 'run', script: name, version: this.program.version } as const
     return { client: consumerSpec(shape, name), start }
+  }
+
+  /** For a replay: says so if the plan was made with another version of the server. */
+  differences(operations: readonly PlanOperation[]): readonly string[] {
+    const made = operations.flatMap(one => (one.f === 'run' && one.client === this.name ? (one.version ?? []) : []))[0]
+    const { version } = this.program
+    return made === undefined || made === version
+      ? []
+      : [`other server: this was recorded with ${made} and runs with ${version}, so the run may differ`]
   }
 
   /** Before each trial. The migrations run only before the first. */
@@ -192,6 +202,12 @@ export class StoreTrial {
     })
   }
 
+  get hasUnfinishedWork(): boolean {
+    let has = false
+    this.host.guarded(() => (has = this.host.server.hasUnfinishedWork?.() ?? false))
+    return has
+  }
+
   follow(observer: StatementObserver): ByteTap {
     const { engine, guarded } = this.host
     return observeStore(begin => engine.follow(begin), observer, guarded)
@@ -205,6 +221,7 @@ export class StoreTrial {
       const rows = host.server.effects()
       const effects = this.seeded ? withoutSeeds(this.seeded, rows, this.seeds!.ids, INCREMENTS.of(outside)) : rows
       for (const effect of effects) TRACES.of(outside).push(effect)
+      SERVICE_WATCH.in(outside)?.keys.push(...(host.server.otherData?.() ?? []))
     })
   }
 

@@ -58,6 +58,10 @@ export function configText(draft: Draft, root: string, here = ''): string {
       '[]',
     ),
     ...(database === undefined ? [] : database.length === 0 ? ['postgres: true'] : field('postgres', database, '{}')),
+    ...Object.entries(draft.stores ?? {}).map(([store, one]) => {
+      const parts = [...migrations(one.migrations), ...own(one.fields)]
+      return parts.length === 0 ? `${store}: true` : block(`${store}: `, parts, '{}')
+    }),
     ...(sqlite === undefined
       ? []
       : [

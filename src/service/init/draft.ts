@@ -2,6 +2,7 @@
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { MigrationCommand, PortProtocol } from '../definition.ts'
 import type { OutsideCall } from '../runtime.ts'
+import type { StoreName } from '../stores.ts'
 import type { Trace } from '../traces.ts'
 import type { FailedStatement, WatchedConnection } from '../watch.ts'
 
@@ -19,6 +20,7 @@ export interface Draft {
   readonly feeds: readonly DraftFeed[]
   readonly writes: readonly string[]
   readonly postgres?: DraftPostgres
+  readonly stores?: { readonly [Name in StoreName]?: DraftStore }
   readonly sqlite?: { readonly file: string | undefined; readonly migrations: readonly DraftMigration[] }
   /** Further fields of `defineService`, as code by their names. */
   readonly fields: Code
@@ -59,6 +61,12 @@ export interface DraftPostgres {
   readonly fields?: Code
 }
 
+export interface DraftStore {
+  readonly migrations: readonly DraftMigration[]
+  /** Its further fields. */
+  readonly fields: Code
+}
+
 export interface ObservedRecord {
   readonly id: number
   readonly topic: string
@@ -78,6 +86,9 @@ export interface Observed {
   readonly connections: readonly WatchedConnection[]
   /** To hosts outside, also those that only read. */
   readonly calls: readonly OutsideCall[]
+  /** All that Redis holds at the end, and the places that statements have used as locks or marks. */
+  readonly keys: readonly Trace[]
+  readonly claims: ReadonlySet<string>
   /** Environment variables that it asked for, the latest last; false: it was not set. */
   readonly variables: ReadonlyMap<string, boolean>
   readonly topics: {

@@ -4,10 +4,12 @@ import { addSecret } from '../../base/secrets.ts'
 import type { Draft, Learner, Observed, Run } from './draft.ts'
 import { sqliteFileOf, usesPostgres, usesSqlite } from './find-database.ts'
 import { findMigrations } from './find-migrations.ts'
+import { storesIn } from './find-stores.ts'
 import { learn } from './learn.ts'
 import { ChecksLearner } from './learners/checks-learner.ts'
 import { connectionsLearner } from './learners/connections-learner.ts'
 import { guessesLearner } from './learners/guesses-learner.ts'
+import { resultKeysLearner, storesLearner, storesNamedIn, withStores } from './learners/stores-learner.ts'
 import { TablesLearner } from './learners/tables-learner.ts'
 import { subscribedTopics, TopicsLearner } from './learners/topics-learner.ts'
 import { VariablesLearner } from './learners/variables-learner.ts'
@@ -67,7 +69,8 @@ function begin(service: FoundService, isTried: boolean) {
     fields: {},
     prelude: [],
   }
-  return { draft, tables, variables }
+  const stores = [...storesIn(service, isTried ? ownFiles(service) : service.files), ...storesNamedIn(draft)]
+  return { draft: withStores(service, draft, stores), tables, variables }
 }
 
 const FEED = "  feeds: [{ name: 'YOUR_TOPIC', value: id => ({ id }) }],"
@@ -114,11 +117,13 @@ export async function learnService(
   const learners = [
     ...others,
     connectionsLearner,
+    storesLearner(service),
     variables,
     tables,
     subjectsLearner(service.sources.project),
     topics,
     whileReading,
+    resultKeysLearner,
     guessesLearner(service, variables),
     checks,
   ]
@@ -128,9 +133,15 @@ export async function learnService(
   const lacksTables = tables.tell(draft, observed).lacks !== undefined
   // Without its tables no record can work, so the tables are all that the user must write.
   const knowsRecords = isReading(observed) && (hasSideEffects || !lacksTables)
-  const told = [...others, variables, tables, topics, ...(knowsRecords ? [records] : []), checks].map(
-    (one: Learner) => one.tell?.(draft, observed) ?? {},
-  )
+  const told = [
+    ...others,
+    variables,
+    tables,
+    topics,
+    ...(knowsRecords ? [records] : []),
+    resultKeysLearner,
+    checks,
+  ].map((one: Learner) => one.tell?.(draft, observed) ?? {})
   const absent = absentSystems(observed).map(
     name =>
       `absent    ${name}: a trial has none, and the service went on without it. What it would do there is not checked`,

@@ -9,17 +9,12 @@ import { dependenciesOf, type FoundService, NATIVE_CLIENT, textOf } from './surv
 
 export interface Obstacle {
   readonly kind: 'system' | 'native' | 'prisma-engine' | 'not-installed' | 'not-built'
-  /** `Redis`, or the name of a package. */
+  /** `RabbitMQ`, or the name of a package. */
   readonly name: string
   readonly text: string
 }
 
-const PACKAGES: readonly (readonly [RegExp, string])[] = [
-  [/^(?:ioredis|redis|@redis\/client|bull|bullmq)$/, 'Redis'],
-  [/^(?:mongodb|mongoose)$/, 'MongoDB'],
-  [/^(?:mysql2?|mariadb)$/, 'MySQL'],
-  [/^(?:amqplib|amqp-connection-manager)$/, 'RabbitMQ'],
-]
+const PACKAGES: readonly (readonly [RegExp, string])[] = [[/^(?:amqplib|amqp-connection-manager)$/, 'RabbitMQ']]
 const AGAIN = 'and run `trial init` again'
 
 /** The systems to which the service has connected, and which a trial does not have. */
@@ -71,12 +66,11 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
   const lacking = lackOf(service, observed)
   if (lacking !== undefined) return lacking
   const { refusal } = observed
-  if (refusal?.message.includes('@electric-sql/pglite') === true)
-    return {
-      kind: 'not-installed',
-      name: '@electric-sql/pglite',
-      text: `${refusal.message}: ${refusal.hint}, ${AGAIN}`,
-    }
+  const wanted = /@electric-sql\/pglite|(?<= needs the program )\S+/.exec(refusal?.message ?? '')?.[0]
+  if (wanted !== undefined)
+    return { kind: 'not-installed', name: wanted, text: `${refusal!.message}: ${refusal!.hint}, ${AGAIN}` }
+  if (refusal?.message.endsWith('which a trial cannot repeat') === true)
+    return { kind: 'system', name: 'a store', text: `${refusal.message}: ${refusal.hint}` }
   const name = /^(\S+) asked for the native add-on\b/m.exec(words)?.[1] ?? /\S+(?= is a native add-on)/.exec(words)?.[0]
   if (name === undefined) return undefined
   return {

@@ -29,7 +29,7 @@ const CLIENT =
   /^(?!@types\/|@testcontainers\/|kafka-trial|@kafkajs\/|kafkajs-(?:snappy|lz4))(?:@[\w.-]+\/)?[\w.-]*kafka[\w.-]*$/
 const NEST = '@nestjs/microservices'
 /** The name of a service is also its host name. */
-const SERVERS = /^(?:kafka|broker|redpanda|postgres|postgresql|db|database|localhost)(?:-?\d+)?$/
+const SERVERS = /^(?:kafka|broker|redpanda|postgres|postgresql|redis|mongodb|mysql|db|database|localhost)(?:-?\d+)?$/
 const PREFERRED = /consum|worker|listen|subscri|process|handler/i
 
 /**

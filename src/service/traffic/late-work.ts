@@ -36,6 +36,8 @@ export class LateWork {
   progressAt: Micros = 0
   /** The trial has ended after `QUIET_US`, so more work may have been on its way. */
   wasShort = false
+  /** True while a store holds work on records that is still to be done. */
+  isQueued: () => boolean = () => false
   firstFetchAt: Micros | undefined = undefined
   /** Each time that an id has left on a new way. */
   readonly arrivals: (readonly [id: number, time: Micros])[] = []
@@ -89,6 +91,13 @@ export class LateWork {
 
   /** @param workedAt when a service last changed anything */
   isOver(workedAt: Micros): boolean {
+    if (!this.isQuiet(workedAt)) return false
+    if (!this.isQueued()) return true
+    this.wasShort = false
+    return false
+  }
+
+  private isQuiet(workedAt: Micros): boolean {
     const sinceProgress = this.now() - this.progressAt
     if (this.now() - workedAt >= LONG_QUIET_US || sinceProgress >= OWN_WRITES_US) return true
     this.wasShort = !this.options.waitsLong && sinceProgress >= QUIET_US && this.haveAllLeft

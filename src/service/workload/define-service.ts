@@ -81,8 +81,7 @@ export function defineService(options: ServiceOptions): Workload {
   const schemas = checkServiceDefinition(definition, folder)
   const { name, feeds } = definition
   const programs = programsOf(definition, FEEDERS)
-  const postgres =
-    definition.postgres === undefined ? undefined : new PostgresHost(definition.postgres, definition, folder)
+  const postgres = definition.postgres && new PostgresHost(definition.postgres, definition, folder)
   const stores = StoreHost.allOf(definition, folder)
   const databases = [...(postgres === undefined ? [] : [postgres]), ...stores]
   const sqlite = SqliteStart.of(definition, folder)
@@ -132,6 +131,7 @@ export function defineService(options: ServiceOptions): Workload {
     userCode: { folder, hosts: hostLabelsOf(programs), firstId: FIRST_ID },
     ...(postgres === undefined ? {} : { database: POSTGRES_HOST }),
     stores: storesOf(definition),
+    differences: operations => stores.flatMap(store => store.differences(operations)),
     restartsAfter: end => restartsAfter(programs, end),
     async compare(trial, runs) {
       if (definition.check === undefined) await repeatedUpdates.compare(trial, runs)
@@ -242,7 +242,7 @@ function draw(
   databases: readonly (PostgresHost | StoreHost)[],
   shape: WorkloadShape,
 ): Arbitrary<WorkloadDraft> {
-  const { feeds, records = [20, 60] } = definition
+  const { feeds, records = [20, 60], redis } = definition
   const feeders = feeds.length === 0 ? [] : feederHosts(FEEDERS)
   const starts = programs.flatMap(({ name, hosts }) =>
     hosts.map((client): OperationDraft => ({ at: 0, client, f: 'run', script: name })),
@@ -263,6 +263,7 @@ function draw(
     feeding: feedingOf(definition, records[1]),
     written: (definition.writes ?? []).map(({ name }) => name),
     ...(databases.length === 0 ? {} : { database: databases[0]!.name }),
+    ...(redis !== true && redis?.appendfsync === 'everysec' && { unsyncedStore: 'redis' }),
     ...(definition.sqlite === undefined ? {} : { hasSqlite: true }),
     // A rebalance may wait for one dead member to join, and then for another to assign the partitions.
     settleMs: 200_000 + LATE_WORK_MS,

@@ -75,6 +75,11 @@ function dependencySubscribers({ env, outside }: ClientContext): readonly Subscr
   return [dependencies.follow(env), brokerErrors(env, dependencies), followParking(outside)]
 }
 
+function awaitQueues({ lateWork }: ServiceTraffic, { outside }: ClientContext): void {
+  if (lateWork !== undefined)
+    lateWork.isQueued = () => [...STORE_TRIALS.in(outside).values()].some(store => store.hasUnfinishedWork)
+}
+
 export function* runService(runtime: ServiceRuntime, context: ClientContext, program: ServiceProgram): Task<void> {
   const { env, edge, spec, stop, settleUs, outside, logEnds, isBusy, orchestrator } = context
   const traffic = ServiceTraffic.of(outside, logEnds, () => env.now(), program.expected)
@@ -86,6 +91,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
     env.timer(0, () => env.halt('shutdown'))
   }
   if (traffic.livelock !== undefined) return
+  awaitQueues(traffic, context)
   activity.starts(env.node, program.name, env.now())
   const surroundings = TRIAL_FEEDS.in(outside)!
   const observed = observeService(runtime, context, program.root)

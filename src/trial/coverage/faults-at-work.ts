@@ -72,6 +72,7 @@ interface Work {
 export interface ServiceHosts {
   readonly services: readonly string[]
   readonly database: string | undefined
+  readonly stores?: readonly string[] | undefined
   /** Those that a fault has hit. */
   hostsOf(fault: number): readonly string[]
 }
@@ -171,7 +172,7 @@ export class FaultsAtWork implements Observer {
   private whatIs(kind: FaultKind, hosts: readonly string[], isOnService: boolean): string | undefined {
     if (isOfServices(kind)) return kind
     const { family } = definitionOf(kind)
-    const isOnDatabase = hosts.includes(this.hosts.database ?? '')
+    const isOnDatabase = hosts.some(host => host === this.hosts.database || this.hosts.stores?.includes(host))
     if (!isOnService && !isOnDatabase)
       return hosts.some(host => !host.startsWith('client')) ? 'broker-fault' : undefined
     if (family === 'network' || family === 'partition') return 'cut-connection'

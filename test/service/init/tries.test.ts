@@ -53,8 +53,8 @@ const connects = (port: number, greeting: string): string =>
   `await new Promise((_, fail) => require('node:net').connect(${port}, 'store').on('error', fail).on('close', fail).write(${greeting}))`
 
 it.each([
-  ['MongoDB', { 'main.js': program({ before: connects(27_017, "''") }) }],
-  ['Redis', { 'main.js': program({ before: connects(7_000, "'*1\\r\\n$4\\r\\nPING\\r\\n'") }) }],
+  ['Cassandra', { 'main.js': program({ before: connects(9_042, "''") }) }],
+  ['RabbitMQ', { 'main.js': program({ before: connects(7_000, "'AMQP0091'") }) }],
   ['node-rdkafka', { 'main.js': "new (require('node-rdkafka').KafkaConsumer)()" }],
   ['adapter-pg', { 'main.js': program({ before: "const { PrismaClient } = require('@prisma/client')" }) }],
 ])('names %s for a service that cannot run, and writes no config', LONG, async (name, files) => {

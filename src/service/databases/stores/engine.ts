@@ -31,6 +31,10 @@ export interface StoreServer<Definition extends StoreDefinition = StoreDefinitio
   serve(machine: StoreMachine): void
   /** What is committed, in an order that repeats. It may be called while clients have open transactions. */
   effects(): readonly Trace[]
+  /** For `trial init`: data that are side effects only if the definition says so. */
+  otherData?(): readonly Trace[]
+  /** The store holds work on records that the services will do later, such as jobs of a queue. */
+  hasUnfinishedWork?(): boolean
   /** For `check`: gets the arguments of `trial.redis`, `trial.mongodb` or `trial.mysql`. */
   query(...args: readonly unknown[]): unknown
   /** Ends the server and removes its folder. */
@@ -58,8 +62,12 @@ export interface Transcript {
   response(bytes: Buffer): void
 }
 
-/** The service sends a statement, given with its values. Leave out handshakes, heartbeats and passwords. */
-export type BeginStatement = (text: string) => (outcome: Outcome) => void
+/**
+ * The service sends a statement, given with its values. Leave out handshakes, heartbeats and passwords.
+ * @param place only if it is no SQL: what it writes, such as `collection shop.orders`; null: it writes nothing
+ * @param isClaim it takes a lock or marks a record as seen, which is no result
+ */
+export type BeginStatement = (text: string, place?: string | null, isClaim?: boolean) => (outcome: Outcome) => void
 
 export interface Outcome {
   /** For stories: `INSERT 0 1`, `OK`, or the first rows. */
@@ -67,6 +75,8 @@ export interface Outcome {
   /** How many rows it has returned or changed. */
   readonly rows: number
   readonly error?: { readonly code: string; readonly message: string } | undefined
-  /** A transaction is still open. */
+  /** Only if it is no SQL: the write has changed nothing. */
+  readonly isUnchanged?: boolean
+  /** A transaction is still open. The statement that commits it has a result that begins with `COMMIT`. */
   readonly isOpen?: boolean
 }

@@ -23,14 +23,23 @@ export function observeStore(
   guarded: (work: () => void) => void,
 ): ByteTap {
   const connection = number()
-  const transcript = follow(text => {
+  const transcript = follow((text, place, isClaim = false) => {
     const [id, source, sql] = [number(), line(), text.replace(/\s+/g, ' ').trim().slice(0, MAX_TEXT)]
-    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, source })
-    return ({ result, rows, error, isOpen = false }) => {
+    const placed = place === undefined ? {} : { place }
+    env.cause = env.observe({ kind: 'service-queried', id, connection, sql, source, ...placed })
+    return ({ result, rows, error, isOpen = false, isUnchanged = false }) => {
       const fields = error && new Map(Object.entries({ C: error.code, M: error.message }))
-      onEnd?.({ sql: text, rows, error: fields })
+      onEnd?.({ sql: text, rows, error: fields, ...placed, isClaim })
       const shown = error === undefined ? null : `${error.code} ${error.message}`.trim().slice(0, MAX_TEXT)
-      env.observe({ kind: 'service-query-ended', id, result: result.slice(0, MAX_TEXT), error: shown, isOpen, source })
+      env.observe({
+        kind: 'service-query-ended',
+        id,
+        result: result.slice(0, MAX_TEXT),
+        error: shown,
+        isOpen,
+        source,
+        ...(isUnchanged && { isUnchanged }),
+      })
     }
   })
   const requests = new Framer(bytes => transcript.sizeOfRequest(bytes))

@@ -1,6 +1,7 @@
 /** Learns what a service expects at the ports to which it connects, from the first bytes that it sends there. */
 import type { PortProtocol } from '../../definition.ts'
 import { isKafkaPort, isPostgresPort, OTHER_PROTOCOLS } from '../../routes.ts'
+import { isStoreName, storeAt } from '../../stores.ts'
 import type { WatchedConnection } from '../../watch.ts'
 import type { Draft, Learner, Observed } from '../draft.ts'
 
@@ -12,20 +13,25 @@ const MONGO_CODES: ReadonlySet<number> = new Set([2004, 2013])
 
 /** A `PortProtocol`, or the name of a system that a trial does not have. Undefined: nothing shows it. */
 export function protocolOf({ port, greeting }: WatchedConnection): string | undefined {
-  const usual = isPostgresPort(port) ? 'postgres' : isKafkaPort(port) ? 'kafka' : OTHER_PROTOCOLS.get(port)
+  const usual = isPostgresPort(port)
+    ? 'postgres'
+    : isKafkaPort(port)
+      ? 'kafka'
+      : (storeAt(port) ?? OTHER_PROTOCOLS.get(port))
   if (greeting === undefined) return usual
   const bytes = Buffer.concat([greeting], 16)
   const text = bytes.toString('latin1')
   if (text.startsWith('PRI * HTTP/2')) return 'gRPC'
   if (/^[A-Z]{3,7} (?:\/|\*|http)/.test(text)) return 'http'
-  if (/^\*\d+\r\n/.test(text)) return 'Redis'
+  if (/^\*\d+\r\n/.test(text)) return 'redis'
   if (text.startsWith('AMQP')) return 'RabbitMQ'
   if (POSTGRES_CODES.has(bytes.readInt32BE(4))) return 'postgres'
-  if (bytes.readInt32LE(0) === greeting.length && MONGO_CODES.has(bytes.readInt32LE(12))) return 'MongoDB'
+  if (bytes.readInt32LE(0) === greeting.length && MONGO_CODES.has(bytes.readInt32LE(12))) return 'mongodb'
   return bytes[0] === 0 && [4, 6].every(at => bytes.readUInt16BE(at) < MAX_KAFKA_KEY) ? 'kafka' : usual
 }
 
-export const isServed = (protocol: string): protocol is PortProtocol => /^(?:kafka|postgres|http)$/.test(protocol)
+export const isServed = (protocol: string): protocol is PortProtocol =>
+  /^(?:kafka|postgres|http)$/.test(protocol) || isStoreName(protocol)
 
 export const connectionsLearner: Learner = {
   propose(draft: Draft, { connections }: Observed) {
@@ -35,7 +41,10 @@ export const connectionsLearner: Learner = {
       const protocol = protocolOf(connection)
       const isSilent = connections.every(other => other.port !== port || other.greeting === undefined)
       // Nothing listens there. Once something accepts the connection, the next try shows what is spoken.
-      if (protocol === undefined && isSilent) ports[port] ??= 'http'
+      // A client of MySQL waits for its server to speak first.
+      const waits = draft.ports[port] === 'http' && draft.stores?.mysql !== undefined
+      if (protocol === undefined && isSilent) ports[port] = waits ? 'mysql' : (ports[port] ?? 'http')
+      if (protocol !== undefined && isStoreName(protocol) && storeAt(port) !== protocol) ports[port] = protocol
       if ((protocol === 'kafka' && !isKafkaPort(port)) || (protocol === 'postgres' && !isPostgresPort(port)))
         ports[port] = protocol
     }

@@ -1,5 +1,7 @@
 /** Chooses values of environment variables: by what a name stands for, from the project's files, or made up. */
 import { isHarmless, isSecretName } from '../../../base/env-file.ts'
+import type { StoreName } from '../../stores.ts'
+import { storeValue } from '../find-stores.ts'
 import { placeholderOf } from '../placeholder.ts'
 import type { GivenValue } from '../variables.ts'
 
@@ -32,14 +34,19 @@ export interface Surrounding {
   /** The code of the service. */
   readonly source: string
   readonly hasPostgres: boolean
+  readonly stores?: readonly StoreName[]
 }
 
 /** The value of a variable that leads to a server of the trial; undefined for all others. */
-export function serverValue(variable: string, given: GivenValue | undefined, { source, hasPostgres }: Surrounding) {
+export function serverValue(variable: string, given: GivenValue | undefined, surrounding: Surrounding) {
+  const { source, hasPostgres, stores = [] } = surrounding
   const name = variable.toUpperCase()
   const text = given?.value ?? ''
   if (/SCHEMA_?REGISTRY(?:_(?:URL|URI|HOST|ENDPOINT))?$/.test(name)) return '{registry}'
   if (/^postgres(?:ql)?:\/\//.test(text)) return '{postgres}'
+  const isOfDatabase = !hasPostgres && SQL.test(name) && !NOT_SQL.test(name)
+  const ofStore = TLS.test(name) ? undefined : storeValue(variable, text, { source, stores }, isOfDatabase)
+  if (ofStore !== undefined) return ofStore
   if (TLS.test(name) || /^(?:https?|mongodb|mysql|redis|amqp|file|sqlite)[a-z+]*:/.test(text)) return undefined
   if (KAFKA.test(name) && !NOT_KAFKA.test(name) && !isSecretName(name)) {
     if (name.endsWith('PORT')) return '9092'

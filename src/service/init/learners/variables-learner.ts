@@ -1,6 +1,8 @@
 /** Learns the environment of a service from the variables that it asks for, and from what it complains about. */
+import type { StoreName } from '../../stores.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
 import { usesPostgres } from '../find-database.ts'
+import { storesIn } from '../find-stores.ts'
 import { isBelow } from '../project.ts'
 import { isReading, wordsOf, works } from '../progress.ts'
 import { type FoundService, ownFiles, textOf } from '../survey.ts'
@@ -38,6 +40,7 @@ export class VariablesLearner implements Learner {
   private readonly source: string
   private readonly words: ReadonlySet<string>
   private readonly hasPostgres: boolean
+  private readonly stores: readonly StoreName[]
   private readonly tried = new Map<string, Set<string>>()
   private readonly madeUp = new Set<string>()
   private readonly guessed = new Set<string>()
@@ -52,6 +55,7 @@ export class VariablesLearner implements Learner {
     this.source = textOf(service, [...new Set([...service.files, ...others, ...settings])])
     this.words = new Set(this.source.match(NAME))
     this.hasPostgres = usesPostgres(service, service.files)
+    this.stores = storesIn(service, service.files)
   }
 
   /**
@@ -68,7 +72,9 @@ export class VariablesLearner implements Learner {
       if (LEFT_OUT.test(name) || name in service.entry.variables || (given.length === 0 && !read.has(name))) continue
       const isUrl = new RegExp(`use_env_variable\\W+${name}\\b`).test(own)
       const value = isUrl
-        ? '{postgres}'
+        ? this.stores.includes('mysql')
+          ? '{mysql}'
+          : '{postgres}'
         : (this.server(name) ??
           (TLS.test(name)
             ? undefined
@@ -196,7 +202,8 @@ export class VariablesLearner implements Learner {
   }
 
   private server(name: string): string | undefined {
-    return serverValue(name, this.variables.values(name)[0], { source: this.source, hasPostgres: this.hasPostgres })
+    const { source, hasPostgres, stores } = this
+    return serverValue(name, this.variables.values(name)[0], { source, hasPostgres, stores })
   }
 
   /** Any name serves for a topic or a group, but none does not. */

@@ -18,7 +18,7 @@ import { type Experiment, isForFailures, type Outcome, REPLIES } from './outcome
 import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
 import { type Found, Search, type SearchOptions } from './search.ts'
 import { fieldsOf, leafValue, pathOf, type Shape, valueAt } from './shape.ts'
-import { writtenTable } from './sql.ts'
+import { placeOf, writtenTable } from './sql.ts'
 import { Tables } from './tables.ts'
 import { Watcher } from './watcher.ts'
 
@@ -92,9 +92,9 @@ export class Probe implements ServiceProbe {
   queried(statement: EndedStatement): void {
     this.activity++
     this.running?.statements.push(statement)
-    if (writtenTable(statement.sql) !== undefined) this.noteLate(statement.sql)
-    const table = this.tables === undefined && statement.rows > 0 ? writtenTable(statement.sql) : undefined
-    if (table !== undefined) this.sent.push({ place: `table ${table}`, text: statement.sql })
+    const [place, text] = [placeOf(statement), statement.sql]
+    if (place !== undefined) this.noteLate(text)
+    if (place && statement.rows > 0 && (!this.tables || statement.place)) this.sent.push({ place, text })
   }
 
   produced(record: Trace): void {
@@ -274,7 +274,7 @@ export class Probe implements ServiceProbe {
   private outcomeOf(running: Running): Outcome {
     const { id, watcher, statements, fatal, from, experiment, delayMs } = running
     const reader = this.tables && new StatementReader(experiment.shape, id, this.tables, this.hints)
-    for (const statement of statements) reader?.take(statement)
+    for (const statement of statements) if (statement.place === undefined) reader?.take(statement)
     const refused = statements.find(({ error }) => error !== undefined)?.error?.get('M')
     const caught = watcher.errors.length > 0 ? textOf(watcher.errors[0]) : undefined
     const log = this.watch.log.slice(from.log)
@@ -300,7 +300,7 @@ export class Probe implements ServiceProbe {
       neededRows: reader?.needed ?? [],
       missedRows: reader?.missed ?? [],
       otherRows: reader?.others ?? [],
-      onlyReads: statements.length > 0 && statements.every(({ sql }) => writtenTable(sql) === undefined),
+      onlyReads: statements.length > 0 && statements.every(one => placeOf(one) === undefined),
       coverage: new Set([
         ...watcher.coverage,
         ...statements.flatMap(({ sql, rows, error }) =>

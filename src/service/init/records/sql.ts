@@ -1,4 +1,5 @@
 /** Finds tables, columns and values in the text of a statement. It is no parser: what it misses is only a hint less. */
+import type { EndedStatement } from '../../probe.ts'
 
 export interface Assignment {
   /** As the statement writes it. */
@@ -83,3 +84,9 @@ export const writtenTable = (sql: string): string | undefined =>
   new RegExp(String.raw`^\s*(?:(?:insert|replace)\b[\w\s]*?\binto|update|delete\s+from)\s+(${TABLE})`, 'i').exec(
     sql,
   )?.[1]
+
+/** What a statement to any database writes. A claim is no side effect. */
+export function placeOf({ sql, place, isClaim }: EndedStatement): string | undefined {
+  if (place !== undefined) return isClaim === true ? undefined : (place ?? undefined)
+  return writtenTable(sql) && `table ${writtenTable(sql)}`
+}

@@ -51,6 +51,7 @@ export function respondersLearner(known: LearnedService, responders: readonly Le
       return {
         ...draft,
         ...(postgres && { postgres }),
+        stores: Object.assign({}, ...drafts.map(one => one.stores), draft.stores),
         feeds: draft.feeds.filter(({ topic }) => !theirs.includes(topic)),
         writes: [...new Set([...draft.writes, ...written])],
         fields: { ...draft.fields, services },

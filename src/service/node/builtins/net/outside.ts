@@ -8,6 +8,7 @@ import type { Incarnation } from '../../incarnation.ts'
 import type { Pipe, PipeEnd } from './pipe.ts'
 import { OTHER_PROTOCOLS } from '../../../routes.ts'
 import type { Address } from '../../../runtime.ts'
+import { storeAt } from '../../../stores.ts'
 
 /** From the last byte of a request to the first of its response. */
 const ANSWERS_AFTER_US = 5_000
@@ -98,7 +99,9 @@ function answer(request: IncomingMessage, response: ServerResponse, bytes: Buffe
 export function connectOutside(incarnation: Incarnation, address: Address, client: PipeEnd): Pipe {
   const protocol = OTHER_PROTOCOLS.get(address.port)
   if (protocol !== undefined) {
-    note(incarnation, `No program of the trial speaks ${protocol} at ${address.host}:${address.port}.`)
+    const store = storeAt(address.port)
+    const hint = store === undefined ? '' : ` Add \`${store}: true\` to the definition.`
+    note(incarnation, `No program of the trial speaks ${protocol} at ${address.host}:${address.port}.${hint}`)
     incarnation.env.timer(CONNECTS_AFTER_US, () => client.ended('refused'))
     return { isOpen: false, write() {}, finish() {}, close() {} }
   }

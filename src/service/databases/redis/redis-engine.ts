@@ -1,0 +1,144 @@
+/** Redis and Valkey as stores of a trial. */
+import type { Millis } from '../../../base/time.ts'
+import type { RedisDefinition } from '../../definition.ts'
+import type { SeedStep } from '../../feeds/seeds.ts'
+import { idsIn, type Trace } from '../../traces.ts'
+import { StatementRefused, type StoreEngine, type StoreServer } from '../stores/engine.ts'
+import type { FoundProgram } from '../stores/find-program.ts'
+import type { StoreMachine } from '../stores/store-machine.ts'
+import { waitOf } from './blocking.ts'
+import { EverySecond } from './durability.ts'
+import { Keyspace, type RedisSnapshot } from './keyspace.ts'
+import { UNFINISHED_JOBS } from './lua.ts'
+import { RedisIncarnation } from './redis-incarnation.ts'
+import { RedisProcess } from './redis-process.ts'
+import { followRedis } from './redis-transcript.ts'
+import { type Command, fromUtf8, isError, plainOf, type Reply, textOf, textsOf, wordsOf } from './resp.ts'
+import { dataStep } from './steps.ts'
+
+/** 2026-01-01, when migrations run. */
+const START_MS = 1_767_225_600_000
+/** A job that is to run later than this is the service's result, and no work that is still to come. */
+const MAX_AWAITED_DELAY_MS = 300_000
+/** They would change the host's own connection. */
+const OF_CONNECTION = /^(?:multi|exec|discard|watch|hello|reset|quit|client|script|[ps]?(?:un)?subscribe)$/i
+
+export const REDIS: StoreEngine<RedisDefinition, RedisSnapshot> = {
+  program: {
+    names: ['redis-server', 'valkey-server'],
+    install: 'apt install redis-server, brew install redis, or micromamba install -c conda-forge redis-server',
+    versionIn(output) {
+      const [, name, version] = /^(Redis |Valkey )?[sS]erver v=(\S+)/.exec(output) ?? []
+      return version && `${name ?? 'Valkey '}${version}`
+    },
+  },
+  start: program => new RedisServer(program),
+  follow: followRedis,
+}
+
+const commandsIn = (text: string): readonly Command[] =>
+  text.split('\n').flatMap(line => (/^\s*(?:#|$)/.test(line) ? [] : [wordsOf(fromUtf8(line))]))
+
+const wordOf = (value: unknown): string =>
+  value instanceof Uint8Array
+    ? Buffer.from(value).toString('latin1')
+    : fromUtf8(typeof value === 'object' ? JSON.stringify(value) : String(value))
+
+class RedisServer implements StoreServer<RedisDefinition, RedisSnapshot> {
+  private readonly process: RedisProcess
+  private keyspace: Keyspace
+  private log: EverySecond | undefined = undefined
+  private incarnation: RedisIncarnation | undefined = undefined
+  private hadWorkers = false
+  /** Of seeds, and then of the check. */
+  private database = 0
+
+  constructor(program: FoundProgram) {
+    this.process = new RedisProcess(program)
+    this.keyspace = new Keyspace(this.process, [])
+  }
+
+  reset({ results = [], appendfsync }: RedisDefinition, snapshot: RedisSnapshot = []): void {
+    this.process.takeBackAll()
+    this.keyspace = new Keyspace(this.process, results)
+    this.keyspace.forgetSettings()
+    this.keyspace.restore(snapshot)
+    this.log = appendfsync === 'everysec' ? new EverySecond(this.keyspace) : undefined
+    this.incarnation = undefined
+    this.hadWorkers = false
+    this.database = 0
+  }
+
+  execute(text: string): void {
+    for (const command of commandsIn(text)) this.run(command)
+    this.database = 0
+  }
+
+  snapshot(): RedisSnapshot {
+    return this.keyspace.snapshot()
+  }
+
+  /** A row is a hash, and its table the key. */
+  seed(steps: readonly SeedStep[]): void {
+    for (const step of steps) {
+      const fields = 'row' in step ? Object.entries(step.row).filter(([, value]) => value !== undefined) : []
+      const commands = 'sql' in step ? commandsIn(step.sql) : [['hset', step.table, ...fields.flat()].map(wordOf)]
+      for (const command of commands) this.run(command, step)
+      this.database = 0
+    }
+  }
+
+  serve(machine: StoreMachine): void {
+    const { process, keyspace, log } = this
+    this.hadWorkers ||= this.incarnation?.hasWorkers === true
+    process.takeBackAll()
+    keyspace.forgetSettings()
+    log?.recover(machine)
+    this.incarnation = new RedisIncarnation(machine, process, keyspace, log)
+  }
+
+  effects(): readonly Trace[] {
+    return this.keyspace.effects()
+  }
+
+  otherData(): readonly Trace[] {
+    return this.keyspace.all()
+  }
+
+  /** The worker of a job may have died: BullMQ gives the job to another only after its lock has expired. */
+  hasUnfinishedWork(): boolean {
+    if (!this.hadWorkers && this.incarnation?.hasWorkers !== true) return false
+    return idsIn(textsOf(this.process.evaluate(UNFINISHED_JOBS, String(MAX_AWAITED_DELAY_MS))).join()).size > 0
+  }
+
+  query(...command: readonly unknown[]): unknown {
+    return plainOf(this.run(command.map(wordOf)))
+  }
+
+  stop(): void {
+    this.process.stop()
+  }
+
+  private get now(): Millis {
+    return this.incarnation?.now ?? START_MS
+  }
+
+  /** A command of the definition. */
+  private run(command: Command, seed?: SeedStep): Reply {
+    const { process, keyspace, now, database } = this
+    const refuse = (one: Command): void => {
+      const [what] = process.commands.refusal(one) ?? []
+      if (what !== undefined) throw new StatementRefused(`a trial cannot run ${what}`, seed)
+    }
+    refuse(command)
+    if (OF_CONNECTION.test(command[0]!) || waitOf(command) !== undefined)
+      throw new StatementRefused(`only a service can run ${command[0]!.toUpperCase()}`, seed)
+    keyspace.expire(now)
+    const context = { process, keyspace, scripts: new Map(), now, database, isResp3: false, draw: () => 1, ran: refuse }
+    const { send = ['ping'], reply: own } = dataStep(command, context)
+    const reply = own(process.send(process.control, [['select', String(database)], send, ['select', '0']])[1]!)
+    if (isError(reply)) throw new StatementRefused(textOf(reply), seed)
+    if (/^select$/i.test(command[0]!)) this.database = Number(command[1])
+    return reply
+  }
+}

@@ -1,0 +1,90 @@
+/** What the sessions of one process of Redis share: scripts, waiting commands, and messages for subscribers. */
+import { type Millis, msToUs } from '../../../base/time.ts'
+import type { Timer } from '../../../env/env.ts'
+import type { Wire } from '../stores/real-server.ts'
+import type { StoreMachine } from '../stores/store-machine.ts'
+import type { EverySecond } from './durability.ts'
+import type { Keyspace } from './keyspace.ts'
+import type { RedisProcess } from './redis-process.ts'
+import { sizeOfCommand } from './resp.ts'
+import { RedisSession } from './redis-session.ts'
+
+export class RedisIncarnation {
+  readonly machine: StoreMachine
+  readonly process: RedisProcess
+  readonly keyspace: Keyspace
+  /** Undefined: each write is durable at once. */
+  readonly log: EverySecond | undefined
+  readonly scripts = new Map<string, string>()
+  readonly sessions = new Set<RedisSession>()
+  /** Those with a command that waits, the longest first. */
+  readonly waiting = new Set<RedisSession>()
+  /** Some client has waited, as the workers of a queue do. */
+  hasWorkers = false
+  private readonly spares = new Map<boolean, Wire>()
+  private expiry: { readonly at: Millis; readonly timer: Timer } | undefined = undefined
+  private draws = 0
+
+  constructor(machine: StoreMachine, process: RedisProcess, keyspace: Keyspace, log: EverySecond | undefined) {
+    this.machine = machine
+    this.process = process
+    this.keyspace = keyspace
+    this.log = log
+    machine.listen(sizeOfCommand, client => new RedisSession(this, client))
+  }
+
+  get now(): Millis {
+    return Math.floor(this.machine.env.wallClock())
+  }
+
+  draw(): number {
+    const { env } = this.machine
+    return env.draw('redis', env.incarnation, ++this.draws)
+  }
+
+  /** A connection on which waiting commands are tried: their MULTI would end the WATCH of their own. */
+  spare(isResp3: boolean): Wire {
+    if (!this.spares.has(isResp3)) {
+      this.spares.set(isResp3, this.process.lend())
+      if (isResp3) this.process.send(this.spares.get(isResp3)!, [['hello', '3']])
+    }
+    return this.spares.get(isResp3)!
+  }
+
+  /** Before each command. */
+  expire(): void {
+    if (this.keyspace.expire(this.now)) this.deliver()
+  }
+
+  /** After a command. @param written the words of its writes; undefined: it has neither written nor published */
+  settle(written: ReadonlySet<string> | undefined): void {
+    if (written !== undefined) {
+      this.deliver()
+      // One that is served settles in turn, and may serve others first.
+      for (const session of Array.from(this.waiting)) if (this.waiting.has(session)) session.tryAgain(written)
+    }
+    this.watchExpiry()
+  }
+
+  private deliver(): void {
+    for (const session of this.sessions) session.deliver()
+  }
+
+  /** Only a subscriber notices an expiry without a command. */
+  private watchExpiry(): void {
+    const at = this.keyspace.soonest
+    if (at === this.expiry?.at || ![...this.sessions].some(session => session.isListening)) return
+    this.expiry?.timer.cancel()
+    this.expiry = undefined
+    if (at - this.now > MAX_TIMER_MS) return
+    const timer = this.machine.timer(msToUs(Math.max(at + 1 - this.now, 1)), () => {
+      this.expiry = undefined
+      this.expire()
+      this.watchExpiry()
+    })
+    this.expiry = { at, timer }
+  }
+}
+
+/** Longer than any trial. */
+export const MAX_TIMER_MS = 86_400_000

@@ -1,0 +1,275 @@
+/** One connection of a service to Redis. */
+import { msToUs } from '../../../base/time.ts'
+import type { Timer } from '../../../env/env.ts'
+import type { Operation } from '../../../env/injected-errors.ts'
+import { idsIn } from '../../traces.ts'
+import type { Wire } from '../stores/real-server.ts'
+import type { StoreClient, StoreSession } from '../stores/store-machine.ts'
+import { isNothingYet, waitOf, withLastIds } from './blocking.ts'
+import { MAX_TIMER_MS, type RedisIncarnation } from './redis-incarnation.ts'
+import { commandText, isChatter, replyText } from './redis-transcript.ts'
+import * as resp from './resp.ts'
+import { type Command, error, itemsOf, list, OK, type Reply, textOf } from './resp.ts'
+import { type ClientState, SERVER_COMMANDS, type ServerContext } from './server-commands.ts'
+import { dataStep, isScript, type Step } from './steps.ts'
+import { inPatternOrder, isSubscribing, Subscriptions } from './subscriptions.ts'
+
+const INJECTED = {
+  conflict: 'BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.',
+  unavailable: 'LOADING Redis is loading the dataset in memory',
+  full: 'MISCONF Errors writing to the AOF file: No space left on device',
+  'read-only': "READONLY You can't write against a read only replica.",
+  'too-many-clients': 'ERR max number of clients reached',
+}
+const [READ, WRITE]: readonly (readonly Operation[])[] = [
+  ['store-statement'],
+  ['store-write', 'store-statement', 'store-commit'],
+]
+const CHANGES: Command = ['info', 'persistence']
+const MARK = 'kafka-trial: end of messages'
+
+const changesIn = (info: Reply): string | undefined => /changes_since_last_save:(\d+)/.exec(textOf(info))?.[1]
+
+export class RedisSession implements StoreSession {
+  readonly state: ClientState
+  private readonly redis: RedisIncarnation
+  private readonly client: StoreClient
+  private own: Wire | undefined = undefined
+  private subscriptions = new Subscriptions()
+  /** The host queues a transaction itself, so that all its commands get the time of EXEC. */
+  private multi: { readonly queued: Command[]; isAborted: boolean } | undefined = undefined
+  private wait: { readonly command: Command; readonly timer: Timer | undefined } | undefined = undefined
+
+  constructor(redis: RedisIncarnation, client: StoreClient) {
+    this.redis = redis
+    this.client = client
+    this.state = { id: client.id, peer: client.peer, name: '', database: 0, isResp3: false, isTracking: false }
+    redis.sessions.add(this)
+    if (client.injected(['store-connect'], 'a new connection') === undefined) return
+    this.send(error(INJECTED['too-many-clients']))
+    client.close()
+  }
+
+  get isListening(): boolean {
+    return this.state.isTracking || !this.subscriptions.isEmpty
+  }
+
+  request(bytes: Buffer): void {
+    const command = resp.parseCommand(bytes)
+    const name = command[0]?.toLowerCase()
+    if (name === undefined) return
+    this.redis.expire()
+    if (name === 'quit') return void (this.send(OK), this.client.close())
+    if (name === 'reset') return this.reset()
+    if (this.multi !== undefined) return this.queue(name, command)
+    if (isSubscribing(name) || (!this.state.isResp3 && !this.subscriptions.isEmpty)) return this.subscribe(command)
+    if (name === 'multi' && command.length === 1) {
+      this.multi = { queued: [], isAborted: false }
+      return this.send(OK)
+    }
+    this.begin([command], false)
+  }
+
+  closed(): void {
+    this.stopWaiting()
+    this.redis.sessions.delete(this)
+    if (this.own !== undefined) this.redis.process.takeBack(this.own)
+  }
+
+  /** Passes on what others have published. */
+  deliver(): void {
+    if (this.isListening) this.exchangeMessages([])
+  }
+
+  /** @param written the words of writes that have just run */
+  tryAgain(written: ReadonlySet<string>): void {
+    const { command } = this.wait!
+    if (command.some((word, at) => at > 0 && written.has(word))) this.attempt(command)
+  }
+
+  private get wire(): Wire {
+    return (this.own ??= this.redis.process.lend())
+  }
+
+  private send(reply: Reply): void {
+    this.client.send(resp.toBytes(resp.encode(reply)))
+  }
+
+  private reset(): void {
+    if (this.own !== undefined) this.redis.process.takeBack(this.own)
+    this.own = this.multi = undefined
+    this.subscriptions = new Subscriptions()
+    Object.assign(this.state, { name: '', database: 0, isResp3: false, isTracking: false })
+    this.send(resp.status('RESET'))
+  }
+
+  private queue(name: string, command: Command): void {
+    const { process, machine } = this.redis
+    const multi = this.multi!
+    if (name === 'multi' || name === 'watch') {
+      // Versions differ in whether this error ends the transaction.
+      const [, refusal, end] = process.send(process.control, [['multi'], command, ['exec']])
+      multi.isAborted ||= resp.isError(end!)
+      return this.send(refusal!)
+    }
+    if (name === 'exec' || name === 'discard') {
+      this.multi = undefined
+      if (name === 'exec' && !multi.isAborted) return this.begin(multi.queued, true)
+      return this.discard(name === 'exec' ? error('EXECABORT Transaction discarded because of previous errors.') : OK)
+    }
+    if (isSubscribing(name) || name === 'hello') machine.refuse(`${name.toUpperCase()} within MULTI`, 'send it before')
+    if (process.commands.of(command) === undefined) this.allow(command)
+    if (process.commands.hasItsArity(command)) {
+      multi.queued.push(command)
+      return this.send(resp.status('QUEUED'))
+    }
+    multi.isAborted = true
+    this.send(process.send(process.control, [command])[0]!)
+  }
+
+  private discard(reply: Reply): void {
+    this.redis.process.send(this.wire, [['unwatch']], message => this.send(message))
+    this.send(reply)
+  }
+
+  private subscribe(command: Command): void {
+    this.exchangeMessages([this.subscriptions.explicit(command)])
+    this.redis.settle(undefined)
+  }
+
+  /** The number of messages is not known, so a PING marks their end. */
+  private exchangeMessages(commands: readonly Command[]): void {
+    const messages: Reply[] = []
+    this.wire.write(resp.toBytes([...commands, ['ping', MARK]].map(resp.encodeCommand).join('')))
+    for (;;) {
+      const message = resp.parseReply(this.wire.read())
+      if (textOf(itemsOf(message)[1] ?? message) === MARK) break
+      this.subscriptions.note(message)
+      messages.push(message)
+    }
+    for (const message of inPatternOrder(messages)) this.send(message)
+  }
+
+  private begin(commands: readonly Command[], isMulti: boolean): void {
+    const { client, redis } = this
+    const mayWrite = this.mayWrite(commands)
+    const injected = commands.every(isChatter)
+      ? undefined
+      : client.injected(mayWrite ? WRITE! : READ!, commands.map(commandText).join('; '), idsIn(commands.join()))
+    if (injected === 'closed') return
+    if (injected !== undefined)
+      return isMulti
+        ? this.discard(error(`EXECABORT Transaction discarded because of: ${INJECTED[injected]}`))
+        : this.send(error(INJECTED[injected]))
+    const wait = isMulti ? undefined : waitOf(commands[0]!)
+    if (wait !== undefined) return this.beginWait(wait.command, wait.timeoutUs)
+    const run = (): void => void this.run(commands, this.wire, isMulti, reply => reply)
+    if (mayWrite) client.beginCommit(() => (redis.expire(), run()))
+    else run()
+  }
+
+  private mayWrite(commands: readonly Command[]): boolean {
+    const known = this.redis.process.commands
+    return commands.some(command => known.writes(command) || /^eval(?:sha)?$/i.test(command[0]!))
+  }
+
+  private beginWait(given: Command, timeoutUs: number): void {
+    const { redis, client, state } = this
+    const nothing = this.attempt(given)
+    if (nothing === undefined) return
+    const select = ['select', String(state.database)]
+    const command = withLastIds(
+      given,
+      key => redis.process.send(redis.spare(false), [select, ['xinfo', 'stream', key]])[1]!,
+    )
+    const timeOut = (): void => (this.stopWaiting(), this.send(nothing))
+    const hasEnd = timeoutUs > 0 && timeoutUs < msToUs(MAX_TIMER_MS)
+    this.wait = { command, timer: hasEnd ? redis.machine.timer(timeoutUs, timeOut) : undefined }
+    redis.waiting.add(this)
+    redis.hasWorkers = true
+    client.hold()
+  }
+
+  /** @returns the reply for its timeout, if it must wait */
+  private attempt(command: Command): Reply | undefined {
+    const { isResp3 } = this.state
+    let nothing: Reply | undefined
+    this.run([command], this.redis.spare(isResp3), true, all => {
+      const [reply = all] = itemsOf(all)
+      if (!isNothingYet(command, reply)) return (this.stopWaiting(), reply)
+      nothing = reply.value === null && !isResp3 ? { type: '*', value: null } : reply
+      return undefined
+    })
+    return nothing
+  }
+
+  private stopWaiting(): void {
+    if (this.wait === undefined) return
+    this.wait.timer?.cancel()
+    this.wait = undefined
+    this.redis.waiting.delete(this)
+    this.client.release()
+  }
+
+  /** Runs commands in one round trip. @param response undefined: the client gets none yet */
+  private run(commands: readonly Command[], wire: Wire, isMulti: boolean, response: (all: Reply) => Reply | undefined) {
+    const { redis, client } = this
+    const calls: Command[] = []
+    const steps = this.stepsOf(commands, calls)
+    const sent = steps.flatMap(({ send }) => (send === undefined ? [] : [send]))
+    const mayWrite = this.mayWrite(commands)
+    if (mayWrite) redis.log?.mayWrite()
+    const body = isMulti ? [['multi'], ...sent, ['exec']] : sent
+    const select = wire === this.own ? [] : [['select', String(this.state.database)]]
+    const all = [...select, ...(mayWrite ? [CHANGES, ...body, CHANGES] : body)]
+    const replies = all.length === 0 ? [] : redis.process.send(wire, all, message => this.send(message))
+    const hasChanged = mayWrite && changesIn(replies[select.length]!) !== changesIn(replies.pop()!)
+    const last = replies.at(-1)!
+    const fromServer = isMulti ? [...itemsOf(last)] : [last]
+    const own = (): Reply[] => steps.map(step => step.reply(step.send === undefined ? OK : fromServer.shift()!))
+    const reply = response(!isMulti ? own()[0]! : Array.isArray(last.value) ? list(own()) : last)
+    const writes = hasChanged ? calls.filter(call => redis.process.commands.writes(call)) : []
+    if (hasChanged) {
+      redis.log?.wrote(redis.machine)
+      client.committed()
+      client.changed(idsIn(writes.filter(call => call.slice(1, 3).some(key => redis.keyspace.isResult(key))).join()))
+    }
+    if (reply === undefined) return
+    client.ran(() => ({ sql: commands.map(commandText).join('; '), result: replyText(reply) }))
+    this.send(reply)
+    const hasPublished = calls.some(([name]) => /^s?publish$/i.test(name!))
+    redis.settle(hasChanged || hasPublished ? new Set(writes.flat()) : undefined)
+  }
+
+  /** @param calls takes the commands that have run, also within scripts */
+  private stepsOf(commands: readonly Command[], calls: Command[]): readonly Step[] {
+    const { redis, state } = this
+    const { process, keyspace, scripts, now } = redis
+    let { database } = state
+    return commands.map(given => {
+      const command = waitOf(given)?.command ?? given
+      const context: ServerContext = {
+        process,
+        keyspace,
+        scripts,
+        now,
+        database,
+        client: state,
+        isResp3: state.isResp3,
+        appendfsync: redis.log === undefined ? 'always' : 'everysec',
+        clients: () => [...redis.sessions].map(session => session.state),
+        draw: () => redis.draw(),
+        ran: call => void (isScript(command[0]!.toLowerCase()) && this.allow(call), calls.push(call)),
+      }
+      const name = process.commands.hasItsArity(command) ? process.commands.of(command)!.name : ''
+      if (name === 'select' && /^(?:\d|1[0-5])$/.test(command[1]!)) database = Number(command[1])
+      const step = Object.hasOwn(SERVER_COMMANDS, name) ? SERVER_COMMANDS[name]!(command, context) : undefined
+      return step ?? (this.allow(command), dataStep(command, context))
+    })
+  }
+
+  private allow(command: Command): void {
+    const refusal = this.redis.process.commands.refusal(command)
+    if (refusal !== undefined) this.redis.machine.refuse(...refusal)
+  }
+}

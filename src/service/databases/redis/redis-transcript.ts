@@ -1,0 +1,96 @@
+/** The commands of one connection and their replies, in words for stories. */
+import { isText, textOfBytes } from '../../feeds/encoded-ids.ts'
+import type { BeginStatement, Outcome, Transcript } from '../stores/engine.ts'
+import { patternOfKey } from './key-effects.ts'
+import { shaOf } from './redis-process.ts'
+import * as resp from './resp.ts'
+import type { Command, Reply } from './resp.ts'
+import { isSubscribing } from './subscriptions.ts'
+
+const SHOWN_SHA = 8
+const MAX_SCRIPT_WORD = 120
+const CHATTER = /^(?:auth|hello|ping|info|client|select|quit|reset|script|config|command|echo|readonly|unwatch)$/i
+/** A story sees no server, which would know. */
+const READS =
+  /^(?:m?get|getrange|getbit|exists|type|p?ttl|p?expiretime|keys|[shz]?scan|time|watch|dbsize|strlen|bitcount|pfcount|eval\w*_ro|h(?:m?get|getall|exists|keys|vals|len|rand\w+)|l(?:range|len|index|pos)|s(?:m?ismember|members|card|inter|union|diff|rand\w+)|z(?:(?:rev)?ran(?:k|ge(?:by\w+)?)|m?score|card|count)|x(?:(?:rev)?range|len|read|pending|info))$/i
+/** Their reply 0 or nil says that they have changed nothing. */
+const CONDITIONAL = /^(?:set|m?setnx|hsetnx|sadd|[szh]rem|[hx]del|del|unlink|p?expire(?:at)?|b?[lr]pop|bzpop\w+)$/i
+
+const MARKS = /(?<![a-z])(?:lock|claim|seen|lease|mutex|inbox)|dedup|idempot|processed|processing|handled|in-?flight/i
+
+/** About the connection, and no work on a record. */
+export const isChatter = ([name]: Command): boolean => CHATTER.test(name!)
+
+function wordText(word: string): string {
+  const bytes = resp.toBytes(word)
+  const text = isText(bytes) ? bytes.toString() : textOfBytes(bytes).replace(/[^\x20-\x7e]+/g, '·')
+  return /^\S+$/.test(text) ? text : `'${text}'`
+}
+
+export function commandText([name = '', ...args]: Command): string {
+  const upper = name.toUpperCase()
+  if (!upper.startsWith('EVAL') || args.length < 2) return [upper, ...args.map(wordText)].join(' ')
+  // Libraries pass a dozen keys, which would push the record out of sight.
+  const [script = '', count, ...rest] = args
+  const [keys, values] = [rest.slice(0, Number(count)), rest.slice(Number(count))]
+  const sha = (upper.startsWith('EVALSHA') ? script : shaOf(script)).slice(0, SHOWN_SHA)
+  const shown = [...keys.slice(0, 2), ...(keys.length > 2 ? ['...'] : []), ...values].map(wordText)
+  const cut = (word: string): string => (/\d{7}/.test(word) ? word : word.slice(0, MAX_SCRIPT_WORD))
+  return [upper.replace('SHA', ''), sha, ...shown.map(cut)].join(' ')
+}
+
+export function replyText(reply: Reply): string {
+  const plain = resp.plainOf(reply)
+  return plain === null ? 'nil' : typeof plain === 'object' ? JSON.stringify(plain) : String(plain)
+}
+
+function outcomeOf(command: Command, reply: Reply): Outcome {
+  const [name = ''] = command
+  const text = replyText(reply)
+  if (resp.isError(reply)) {
+    const [code = '', ...words] = text.split(' ')
+    // The library sends the script itself next.
+    if (code === 'NOSCRIPT') return { result: code, rows: 0, isUnchanged: true }
+    return { result: '', rows: 0, error: { code, message: words.join(' ') } }
+  }
+  if (/^exec$/i.test(name)) return { result: reply.value === null ? 'nil' : `COMMIT ${text}`, rows: 0 }
+  const isNothing = reply.value === null || text === '0' || text === '[]'
+  const isUnchanged = isNothing && CONDITIONAL.test(name) && !command.slice(3).some(word => /^get$/i.test(word))
+  return { result: text, rows: Number(!isNothing), isUnchanged, isOpen: text === 'QUEUED' || /^multi$/i.test(name) }
+}
+
+/** `key claim:*` for what writes `claim:1000007`; null for a read. */
+function placeOf([name = '', ...args]: Command): string | null {
+  if (READS.test(name) || /^(?:multi|exec|discard)$/i.test(name)) return null
+  if (/^s?publish$/i.test(name)) return `channel ${patternOfKey(args[0] ?? '')}`
+  return `key ${patternOfKey(args[/^eval/i.test(name) ? 2 : 0] ?? '')}`
+}
+
+/** It writes only what is not there yet, or its key is called a mark. */
+const isClaim = ([name = '', ...args]: Command): boolean =>
+  /setnx$/i.test(name) ||
+  (/^set$/i.test(name) && args.slice(2).some(word => /^nx$/i.test(word))) ||
+  MARKS.test(args[/^eval/i.test(name) ? 2 : 0] ?? '')
+
+export function followRedis(begin: BeginStatement): Transcript {
+  const running: (((reply: Reply) => void) | undefined)[] = []
+  /** In RESP2 a subscriber's messages look like replies, and it sends nothing else that matters. */
+  let [isResp3, isSubscriber] = [false, false]
+  return {
+    sizeOfRequest: resp.sizeOfCommand,
+    sizeOfResponse: resp.endOfReply,
+    request(bytes) {
+      const command = resp.parseCommand(bytes)
+      const name = command[0]?.toLowerCase()
+      if (name === 'hello') isResp3 = command[1] === '3'
+      if (name === undefined || isSubscriber) return
+      if (isSubscribing(name)) return void (isSubscriber = !isResp3)
+      const end = isChatter(command) ? undefined : begin(commandText(command), placeOf(command), isClaim(command))
+      running.push(end && (reply => end(outcomeOf(command, reply))))
+    },
+    response(bytes) {
+      const reply = resp.parseReply(bytes)
+      if (reply.type !== '>') running.shift()?.(reply)
+    },
+  }
+}

@@ -1,0 +1,90 @@
+/** Turns a command of a service into one for the server, and the server's reply into one that repeats. */
+import type { Millis } from '../../../base/time.ts'
+import type { Keyspace } from './keyspace.ts'
+import { HANDLED, ONE_COMMAND, wrapped } from './lua.ts'
+import { type RedisProcess, shaOf } from './redis-process.ts'
+import { type Command, error, isError, itemsOf, list, pairsOf, type Reply, textOf, textsOf } from './resp.ts'
+
+/** One command on its way through the server. Without `send` the host responds itself. */
+export interface Step {
+  readonly send?: Command
+  reply(fromServer: Reply): Reply
+}
+
+export interface StepContext {
+  readonly process: RedisProcess
+  readonly keyspace: Keyspace
+  /** The scripts that clients have loaded, by their SHA. */
+  readonly scripts: Map<string, string>
+  readonly now: Millis
+  readonly database: number
+  readonly isResp3: boolean
+  /** Seeds `math.random`. */
+  draw(): number
+  /** Is told of each command that has run, also within a script. */
+  ran(command: Command): void
+}
+
+export const answer = (reply: Reply): Step => ({ reply: () => reply })
+
+const NO_SCRIPT = error('NOSCRIPT No matching script. Please use EVAL.')
+export const isScript = (name: string): boolean => /^eval(?:sha)?(?:_ro)?$/.test(name)
+
+/** Those that read or write data. */
+export function dataStep(command: Command, context: StepContext): Step {
+  const name = command[0]!.toLowerCase()
+  if (isScript(name)) return scriptStep(name, command, context)
+  const isPlain = !HANDLED.has(name) || (name === 'set' && !command.slice(3).some(word => /^[ep]x/i.test(word)))
+  if (isPlain || !context.process.commands.hasItsArity(command))
+    return { send: command, reply: reply => (context.ran(command), reply) }
+  const step = wrappedStep('evalsha', compiled(context.process, ONE_COMMAND), ['0', ...command], context)
+  return { ...step, reply: reply => (context.isResp3 ? inResp3(command, step.reply(reply)) : step.reply(reply)) }
+}
+
+const wrappings = new Map<string, string>()
+
+/** @returns the SHA of the script with its prelude, or why it does not compile */
+export function compiled(process: RedisProcess, script: string): Reply {
+  if (!wrappings.has(script)) wrappings.set(script, wrapped(script, shaOf(script)))
+  return process.load(wrappings.get(script)!)
+}
+
+function scriptStep(name: string, command: Command, context: StepContext): Step {
+  const [, given = '', count = '', ...rest] = command
+  const script = name.startsWith('evalsha') ? context.scripts.get(given.toLowerCase()) : given
+  // The argument of the prelude must not become a key.
+  if (!/^\d+$/.test(count) || Number(count) > rest.length)
+    return { send: ['eval', 'return', ...command.slice(2)], reply: reply => reply }
+  if (script === undefined) return answer(NO_SCRIPT)
+  const sha = compiled(context.process, script)
+  if (script === given && !isError(sha)) context.scripts.set(shaOf(script), script)
+  return wrappedStep(name.endsWith('_ro') ? 'evalsha_ro' : 'evalsha', sha, [count, ...rest], context)
+}
+
+function wrappedStep(name: string, sha: Reply, args: Command, context: StepContext): Step {
+  if (isError(sha)) return answer(sha)
+  const { now, database, keyspace, isResp3 } = context
+  return {
+    send: [name, textOf(sha), ...args, `${now} ${database} ${context.draw() >>> 1}`],
+    reply(reply) {
+      if (isError(reply)) return reply
+      const [soonest, calls, result = { type: isResp3 ? '_' : '$', value: null }] = itemsOf(reply)
+      keyspace.soonest = Math.min(keyspace.soonest, Number(textOf(soonest)) || Infinity)
+      for (const call of itemsOf(calls)) context.ran(textsOf(call))
+      return result
+    },
+  }
+}
+
+/** The handlers get and return the forms of RESP2. */
+function inResp3(command: Command, reply: Reply): Reply {
+  if (!Array.isArray(reply.value)) return reply
+  const [name, items] = [command[0]!.toLowerCase(), itemsOf(reply)]
+  const map = (one: Reply): Reply => list(itemsOf(one), '%')
+  if (/^(?:smembers|sinter|sunion|sdiff|spop)$/.test(name)) return list(items, '~')
+  if (name === 'xreadgroup') return list(items.flatMap(itemsOf), '%')
+  if (name === 'xinfo' && !/^help$/i.test(command[1]!))
+    return /^stream$/i.test(command[1]!) ? map(reply) : list(items.map(map))
+  if (!/^[hz]rand/.test(name) || command.length < 4) return reply
+  return list(pairsOf(items).map(([one, value]) => list([one, name[0] === 'z' ? { ...value, type: ',' } : value])))
+}
