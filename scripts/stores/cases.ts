@@ -1,0 +1,36 @@
+/** What `npm run check:stores` and `npm run bench:stores` know of a store. */
+import type { ServiceOptions } from '../../src/service/definition.ts'
+
+/** A service that is right, and one mistake in it. */
+export interface StoreCase {
+  readonly name: string
+  /** Paths begin at the folder of the store's services. */
+  readonly definition: Omit<ServiceOptions, 'name'>
+  readonly mistake: {
+    /** Follows `which`. */
+    readonly does: string
+    /** The piece of the program that the mistake replaces. */
+    readonly file: string
+    readonly from: string
+    readonly to: string
+    readonly anomaly: string
+    /** Further flags of `trial run`. */
+    readonly flags?: readonly string[]
+    /** A kind of fault that the shrunk plan must have. */
+    readonly fault?: string
+  }
+}
+
+export interface StoreCases {
+  /** Below `scripts/stores`. It has a package.json, and its lock as `lock.json`. */
+  readonly folder: string
+  readonly cases: readonly StoreCase[]
+  /** A program with a mistake, which `trial init` and `trial run` must find by themselves. */
+  readonly unconfigured: { readonly entry: string; readonly anomaly: string }
+  /** Stores one row for each of `READINGS`, as `postgres/readings.js` does. */
+  readonly readings: Omit<ServiceOptions, 'name' | 'feeds'>
+}
+
+export const READINGS = [{ name: 'readings', value: (id: number) => ({ readingId: id, celsius: id % 30 }) }]
+/** Few, so that trials are cheap. */
+export const FEW = [6, 14] as const

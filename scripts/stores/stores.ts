@@ -1,0 +1,5 @@
+/** The cases of each store. */
+import type { StoreCases } from './cases.ts'
+import { REDIS } from './redis.ts'
+
+export const STORES: Readonly<Record<string, StoreCases>> = { redis: REDIS }
