@@ -193,7 +193,8 @@ export function resolveTopicConfig(server: ServerConfig, entries: ReadonlyMap<st
     cleanupPolicy: 'delete',
     messageTimestampType: 'CreateTime',
     messageTimestampBeforeMaxMs: Number.MAX_SAFE_INTEGER,
-    messageTimestampAfterMaxMs: 3_600_000,
+    // Kafka 3.9 has no limit.
+    messageTimestampAfterMaxMs: server.zookeeper === undefined ? 3_600_000 : Number.MAX_SAFE_INTEGER,
     compressionType: 'producer',
     maxMessageBytes: server.messageMaxBytes,
     indexIntervalBytes: server.logIndexIntervalBytes,

@@ -42,6 +42,8 @@ const ZOOKEEPER_POINTS = {
   'zk-sync-sent': 'between the DIFF, TRUNC or SNAP for a follower and NEWLEADER',
   'zk-new-leader': 'before it stores what the new leader has sent',
   'zk-epoch-stored': 'between the write of the new epoch and the acknowledgement of NEWLEADER',
+  'znode-update': 'between the read of a znode and the write that a client has asked for',
+  'config-notification': 'between the write of a configuration and its notification',
 } as const
 
 export const STALL_POINTS = { ...KRAFT_POINTS, ...ZOOKEEPER_POINTS } as const
