@@ -5,6 +5,7 @@
  */
 import type { Task } from '../../base/task.ts'
 import { electLeadersRequest, reassignmentsRequest } from '../../client/partition-calls.ts'
+import { BROKER_PORT } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
 import { ApiKey, type RequestOf } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -36,6 +37,8 @@ export class LeaderOperator {
       maxInFlight: 5,
       reconnectBackoffMs: 0,
       reconnectBackoffMaxMs: 0,
+      // The controller is a broker only in ZooKeeper mode, which lacks the newest versions.
+      discoverVersions: port === BROKER_PORT,
     })
   }
 
