@@ -14,6 +14,7 @@ import { MEMBER_ANOMALIES } from './catalogue/members.ts'
 import { PIPELINE_AND_GROUP_ANOMALIES } from './catalogue/pipelines-and-groups.ts'
 import { SERVICE_OPTION_ANOMALIES } from './catalogue/service-options.ts'
 import { WHITE_BOX_ANOMALIES } from './catalogue/white-box.ts'
+import { ZOOKEEPER_ANOMALIES } from './catalogue/zookeeper.ts'
 import { GUARANTEES, type Guarantee, type GuaranteeId, type GuaranteeSet } from './guarantees.ts'
 
 export type { Anomaly } from './catalogue/anomaly.ts'
@@ -29,6 +30,7 @@ export const ANOMALIES: readonly Anomaly[] = [
   ...ISOLATION_ANOMALIES,
   ...LINEARIZABILITY_ANOMALIES,
   ...WHITE_BOX_ANOMALIES,
+  ...ZOOKEEPER_ANOMALIES,
 ]
 
 /**
@@ -44,6 +46,7 @@ export type AnomalyId = (
   | typeof MEMBER_ANOMALIES
   | typeof LINEARIZABILITY_ANOMALIES
   | typeof WHITE_BOX_ANOMALIES
+  | typeof ZOOKEEPER_ANOMALIES
 )[number]['id']
 
 const byId = new Map(ANOMALIES.map(anomaly => [anomaly.id, anomaly]))

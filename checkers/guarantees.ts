@@ -5,8 +5,11 @@
  * The budget of lossy crashes: a committed record is on at least min(min.insync.replicas, replication factor) replicas,
  * because the leader does not advance its high watermark with fewer in-sync replicas (KIP-966, "strict min ISR"). So
  * one replica fewer than this minimum may lose unsynced data at a time. Without eligible leader replicas the last ISR
- * member can still be elected after an unclean restart, and the budget is 0.
+ * member can still be elected after an unclean restart, and the budget is 0. ZooKeeper mode never had them, yet
+ * Kafka 3.9 makes the same promise: there the budget stays, and a loss must be attributed to a known issue.
  */
+import type { MetadataMode } from '../src/config/cluster.ts'
+
 export interface GuaranteeConfig {
   readonly acks: 0 | 1 | -1
   readonly replicationFactor: number
@@ -26,6 +29,8 @@ export interface GuaranteeConfig {
   readonly cleanup: 'delete' | 'compact'
   /** Wall clocks are stepped or strobed, so a broker cannot rely on timestamps that it wrote earlier. */
   readonly clocksDisagree?: boolean
+  /** Absent: `kraft`. */
+  readonly metadata?: MetadataMode
   /** KIP-966 part 1 (`eligible.leader.replicas.version`); on by default. */
   readonly eligibleLeaderReplicas?: boolean
   /**
@@ -108,15 +113,15 @@ export const GUARANTEES: readonly Guarantee[] = list
 
 /** How many replicas may lose unsynced data at the same time without loss of a committed record. */
 export function lossBudget(config: GuaranteeConfig): number {
-  if (config.eligibleLeaderReplicas === false) return 0
+  if (config.eligibleLeaderReplicas === false && config.metadata !== 'zookeeper') return 0
   return Math.min(config.minInsyncReplicas, config.replicationFactor) - 1
 }
 
 export function guaranteesFor(config: GuaranteeConfig): GuaranteeSet {
   const owed = new Set<GuaranteeId>(['integrity', 'monotonic-poll'])
   // A single voter commits before it has flushed (KafkaRaftClient#flushLeaderLog), so its machine crash may lose
-  // metadata.
-  const metadata = (config.voters ?? 3) > 1 || (config.lossyVoterCrashes ?? 0) === 0
+  // metadata. Every server of ZooKeeper flushes first.
+  const metadata = config.metadata === 'zookeeper' || (config.voters ?? 3) > 1 || (config.lossyVoterCrashes ?? 0) === 0
   const withinBudget = config.lossyCrashes <= lossBudget(config)
   if (metadata) owed.add('metadata-durable')
   if (metadata && withinBudget && !config.uncleanLeaderElection) {

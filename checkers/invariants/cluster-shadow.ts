@@ -5,9 +5,10 @@
  *
  * Only the newest active controller counts. Its registrations are not committed yet when they are observed. When
  * another controller takes over, registrations that no broker has acted upon may never have been committed, so they are
- * forgotten until the partition changes again.
+ * forgotten until the partition changes again. In ZooKeeper mode registrations are the committed `state` znodes instead.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
+import type { MetadataMode, ServerSpec } from '../../src/config/cluster.ts'
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import {
   Commit,
@@ -18,6 +19,8 @@ import {
   type ReplicaShadow,
 } from './partition-shadow.ts'
 import type { Mismatch } from './shadow-log.ts'
+import { BrokerViews } from './zookeeper/broker-views.ts'
+import { KafkaZnodes } from './zookeeper/kafka-znodes.ts'
 
 /** The metadata log: the quorum replicates it, not partition leaders. */
 const METADATA_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
@@ -27,7 +30,14 @@ type ReplicaEvent = Extract<
   { readonly topicId: string; readonly topic: string; readonly partition: number }
 >
 
+export type MonitoredServer = Pick<ServerSpec, 'nodeId' | 'host'> & Partial<Pick<ServerSpec, 'roles'>>
+
 export class ClusterShadow {
+  readonly mode: MetadataMode
+  readonly brokerSpecs: readonly MonitoredServer[]
+  /** Both stay empty with KRaft. */
+  readonly znodes = new KafkaZnodes()
+  readonly brokers = new BrokerViews()
   /** By topic id and partition. */
   readonly partitions = new Map<string, PartitionShadow>()
   /** Unfenced brokers with a running process. */
@@ -51,7 +61,9 @@ export class ClusterShadow {
   private readonly hostToId: ReadonlyMap<string, number>
   private readonly idToHost: ReadonlyMap<number, string>
 
-  constructor(servers: readonly { readonly nodeId: number; readonly host: string }[]) {
+  constructor(servers: readonly MonitoredServer[]) {
+    this.mode = servers.some(({ roles }) => roles?.includes('zookeeper') === true) ? 'zookeeper' : 'kraft'
+    this.brokerSpecs = servers.filter(({ roles }) => roles?.includes('broker') === true)
     this.hostToId = new Map(servers.map(({ nodeId, host }) => [host, nodeId]))
     this.idToHost = new Map(servers.map(({ nodeId, host }) => [nodeId, host]))
   }
@@ -94,11 +106,11 @@ export class ClusterShadow {
 
   /** Tells how the controller registered the partition. `details` ends the sentence. */
   registrationMoment({ key }: PartitionShadow, registration: Registration, details: string): Moment {
-    const { leader, leaderEpoch, time, host } = registration
+    const { leader, leaderEpoch, time, observed } = registration
     return {
       text: `The controller registers ${key}: leader ${this.hostsOf(leader)} in epoch ${leaderEpoch}${details}.`,
       time,
-      observed: { kind: 'partition-registered', host },
+      observed,
     }
   }
 
@@ -114,6 +126,7 @@ export class ClusterShadow {
     this.time = time
     this.mismatch = undefined
     this.advanced = false
+    if (this.mode === 'zookeeper') this.followZooKeeper(event, node, time)
     switch (event.kind) {
       case 'controller-active':
         return this.controllerChanged(event, node)
@@ -124,14 +137,12 @@ export class ClusterShadow {
         return this.processEnded(node)
       case 'topic-deleted':
         // No replica of the topic can be elected any more. Brokers delete its logs when they apply the deletion.
-        if (node === this.controller)
+        if (node === this.controller && this.mode === 'kraft')
           for (const partition of this.partitions.values())
             if (partition.topicId === event.topicId) partition.registration = undefined
         return
       case 'broker-unfenced':
-        // A late heartbeat of a dead process may unfence its old broker epoch. The next process must register first.
-        if (node === this.controller && event.brokerEpoch > (this.deadEpoch.get(event.brokerId) ?? -1))
-          this.unfenced.add(event.brokerId)
+        if (node === this.controller && this.isOfRunningProcess(event)) this.unfenced.add(event.brokerId)
         return
       case 'broker-registered':
         this.registeredEpoch.set(
@@ -148,10 +159,33 @@ export class ClusterShadow {
     }
   }
 
+  private followZooKeeper(event: Observation, node: string, time: number): void {
+    const { znodes } = this
+    znodes.observe(event, node, time)
+    this.brokers.observe(event, node, time)
+    for (const replica of znodes.changedPartitions) {
+      const [state, replicas] = [znodes.stateOf(replica), znodes.replicasOf(replica)]
+      const observed = { kind: event.kind, host: node }
+      this.partitionOf(replica)!.registration = state &&
+        replicas && { ...state, replicas, elr: [], metadataOffset: state.write.zxid, time, observed }
+    }
+  }
+
+  /**
+   * A late heartbeat of a dead process may unfence its old broker epoch, and its znode stays until its session expires.
+   * The next process must register first.
+   */
+  private isOfRunningProcess({ brokerId, brokerEpoch }: ObservationOf<'broker-unfenced'>): boolean {
+    if (this.mode === 'zookeeper') return this.znodes.runningAuthorOf(brokerEpoch) !== undefined
+    return brokerEpoch > (this.deadEpoch.get(brokerId) ?? -1)
+  }
+
   private controllerChanged(event: ObservationOf<'controller-active'>, node: string): void {
     if (event.epoch <= this.controllerEpoch) return
     this.controller = node
     this.controllerEpoch = event.epoch
+    // The new controller reads the brokers anew, and has to deal with their restarts before they count.
+    if (this.mode === 'zookeeper') return this.unfenced.clear()
     for (const partition of this.partitions.values()) {
       if (partition.registration !== undefined && partition.registration.partitionEpoch > partition.confirmedEpoch)
         partition.registration = undefined
@@ -174,10 +208,10 @@ export class ClusterShadow {
     if (partition === undefined) return
     switch (event.kind) {
       case 'partition-registered': {
-        if (node !== this.controller) return
+        if (node !== this.controller || this.mode === 'zookeeper') return
         const { leader, leaderEpoch, partitionEpoch, replicas, isr, elr, metadataOffset } = event
         const registered = { leader, leaderEpoch, partitionEpoch, replicas, isr, elr, metadataOffset }
-        partition.registration = { ...registered, time, host: node }
+        partition.registration = { ...registered, time, observed: { kind: event.kind, host: node } }
         return
       }
       case 'became-leader':

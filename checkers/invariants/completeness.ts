@@ -57,6 +57,10 @@ export class CandidateCompleteness extends InvariantMonitor {
       case 'partition-registered':
         if (node === this.cluster.controller) this.checkAll(this.cluster.partitionOf(event), time)
         return
+      case 'zk-committed':
+      case 'zk-role':
+        for (const { state } of this.cluster.znodes.changedStates) this.checkAll(this.cluster.partitionOf(state), time)
+        return
       case 'log-truncate': {
         const id = this.cluster.idOf(node)
         if (id !== undefined) this.check(this.cluster.partitionOf(event), id, time)
@@ -91,6 +95,8 @@ export class CandidateCompleteness extends InvariantMonitor {
     const replica = partition.replica(node)
     const mismatch = partition.committed.verify(replica.log, partition.committed.end)
     if (mismatch === undefined || !this.isNew(partition, node)) return
+    const hasElr = this.cluster.mode === 'kraft'
+    const elr = hasElr ? `; ELR ${this.cluster.hostsOf(...registration.elr)}` : ''
     this.report('candidate-completeness', partition, node, time, {
       title: `${node} is in the ${set} of ${partition.key} without committed offset ${mismatch.offset}.`,
       evidence: {
@@ -108,15 +114,15 @@ export class CandidateCompleteness extends InvariantMonitor {
         this.cluster.registrationMoment(
           partition,
           registration,
-          `; ISR ${this.cluster.hostsOf(...registration.isr)}; ELR ${this.cluster.hostsOf(...registration.elr)}`,
+          `; ISR ${this.cluster.hostsOf(...registration.isr)}${elr}`,
         ),
       ],
       event:
         `${node} can be elected although its log ends at ${replica.log.end} and has ${mismatch.found ?? 'nothing'} ` +
         `where ${mismatch.committed} was committed.`,
       contradiction:
-        `Every member of the ISR and ELR must have ${mismatch.committed} of ${partition.key}, because it was ` +
-        `committed; however, ${node}, a member of the ${set}, has ${mismatch.found ?? 'nothing'} there.`,
+        `Every member of the ISR${hasElr ? ' and ELR' : ''} must have ${mismatch.committed} of ${partition.key}, ` +
+        `because it was committed; however, ${node}, a member of the ${set}, has ${mismatch.found ?? 'nothing'} there.`,
       offset: mismatch.offset,
     })
   }

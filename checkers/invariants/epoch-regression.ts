@@ -9,6 +9,7 @@ import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'
+import type { StateChange } from './zookeeper/kafka-znodes.ts'
 
 interface Vote {
   readonly epoch: number
@@ -83,6 +84,10 @@ export class EpochRegression extends InvariantMonitor {
         this.brokers.set(event.brokerId, { controllerEpoch, epoch: event.brokerEpoch })
         return
       }
+      case 'zk-committed':
+      case 'zk-role':
+        for (const change of this.cluster.znodes.changedStates) this.checkState(change, node, time)
+        return
       case 'log-append':
         return this.checkProducerEpoch(event, node, time)
       case 'raft-role':
@@ -146,6 +151,17 @@ export class EpochRegression extends InvariantMonitor {
       })
     }
     this.registered.set(id, { controllerEpoch, leaderEpoch: event.leaderEpoch, partitionEpoch: event.partitionEpoch })
+  }
+
+  /** In ZooKeeper mode, by topic id and whoever wrote it. */
+  private checkState({ state, previous }: StateChange, node: string, time: number): void {
+    if (previous === undefined) return
+    const partition = this.cluster.partitionOf(state)
+    for (const [what, from, to] of [
+      ['leader epoch in ZooKeeper', previous.leaderEpoch, state.leaderEpoch],
+      ['partition epoch in ZooKeeper', previous.partitionEpoch, state.partitionEpoch],
+    ] as const)
+      if (to < from) this.reportRegression(partition, node, time, { what, from, to })
   }
 
   private checkVote(event: ObservationOf<'raft-role'>, node: string, incarnation: number, time: number): void {

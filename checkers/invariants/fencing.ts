@@ -1,7 +1,8 @@
 /**
  * What the controller may do with a broker, depending on its registration. A broker that is fenced or shutting down is
  * neither added to an ISR nor elected (KIP-841, KIP-966). A broker is unfenced only after it has applied its own
- * registration; heartbeats of an earlier process of this broker do not count (KIP-380, KIP-631).
+ * registration; heartbeats of an earlier process of this broker do not count (KIP-380, KIP-631). In ZooKeeper
+ * mode a broker counts as fenced without its znode, and as unfenced with it, whatever metadata it has.
  */
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
@@ -30,7 +31,9 @@ export class Fencing extends InvariantMonitor {
       this.applied.set(event.brokerId, Math.max(event.offset, this.applied.get(event.brokerId) ?? -1))
     else if (node !== this.cluster.controller) return
     else if (event.kind === 'partition-registered') this.checkRegistration(event, node, time)
-    else if (event.kind === 'broker-unfenced') this.checkUnfencing(event, node, time)
+    // The controller may now find a state of its own that it never knew, and chose while its members were active.
+    else if (event.kind === 'zk-write-repeated') this.registered.clear()
+    else if (event.kind === 'broker-unfenced' && this.cluster.mode === 'kraft') this.checkUnfencing(event, node, time)
   }
 
   private checkRegistration(event: Registered, node: string, time: number): void {
@@ -40,6 +43,8 @@ export class Fencing extends InvariantMonitor {
     this.registered.set(id, { controllerEpoch, event })
     if (event.inactive.length === 0 || last?.controllerEpoch !== controllerEpoch) return
     const { event: before } = last
+    const isZooKeeper = this.cluster.mode === 'zookeeper'
+    if (isZooKeeper && event.partitionEpoch !== before.partitionEpoch + 1) return
     const elected = event.leader !== before.leader && event.inactive.includes(event.leader) ? event.leader : undefined
     // A partition without a leader is exempt: after a cancelled reassignment, its ISR may be one inactive broker.
     const joined =
@@ -52,13 +57,14 @@ export class Fencing extends InvariantMonitor {
         ? `takes broker ${broker} into the ISR of ${partition.key}`
         : `lets broker ${broker} lead ${partition.key}`
     this.report('inactive-broker-chosen', partition, node, time, {
-      title: `${node} ${what}, which is fenced or shutting down.`,
+      title: `${node} ${what}, which is ${isZooKeeper ? 'dead' : 'fenced'} or shutting down.`,
       evidence: { broker, leader: event.leader, leaderEpoch: event.leaderEpoch, isr: event.isr, isrBefore: before.isr },
       event:
         `${node} registers ${partition.key}: leader ${this.cluster.hostsOf(event.leader)} in epoch ${event.leaderEpoch}; ` +
         `ISR ${this.cluster.hostsOf(...event.isr)}.`,
       contradiction:
-        `Broker ${broker} serves no clients, because the controller has fenced it or lets it shut down; however, ` +
+        `Broker ${broker} serves no clients, because the controller ` +
+        `${isZooKeeper ? 'has seen its znode go' : 'has fenced it'} or lets it shut down; however, ` +
         `it now ${elected === undefined ? 'counts as in sync' : 'leads'}, and ${partition.key} depends on it.`,
     })
   }

@@ -9,7 +9,7 @@ import type { ExplanationStep, Finding, Monitor } from '../contract.ts'
 import type { AnomalyId } from '../anomalies.ts'
 import { FindingCollector } from '../finding-collector.ts'
 import type { GuaranteeId, GuaranteeSet } from '../guarantees.ts'
-import type { ClusterShadow } from './cluster-shadow.ts'
+import type { ClusterShadow, MonitoredServer } from './cluster-shadow.ts'
 import type { Moment, PartitionShadow } from './partition-shadow.ts'
 
 export interface MonitorContext {
@@ -18,7 +18,7 @@ export interface MonitorContext {
   readonly uncleanElections: (topic: string) => boolean
   /** Absent: `guarantees` for all topics. The result is undefined for a topic that does not exist any more. */
   readonly guaranteesOf?: (topic: string) => GuaranteeSet | undefined
-  readonly servers: readonly { readonly nodeId: number; readonly host: string }[]
+  readonly servers: readonly MonitoredServer[]
   /** True if producer ids may expire within the trial (producer.id.expiration.ms). */
   readonly producersExpire?: boolean
   /** True if an unclean election has cost this partition a transaction marker (liveness/lost-markers.ts). */

@@ -3,6 +3,7 @@
  * every monitor checks it. For the most frequent observations, appends and moves of the high watermark, the amortised
  * cost hardly depends on the length of the logs.
  */
+import { belongsTo, type InModes } from '../../src/config/metadata-modes.ts'
 import type { Observation, ObservationKind, Observer } from '../../src/env/observation.ts'
 import type { CheckResult, Finding } from '../contract.ts'
 import { ClusterShadow } from './cluster-shadow.ts'
@@ -24,8 +25,11 @@ import { ProducerState } from './producer-state.ts'
 import { SingleHolder } from './share-records.ts'
 import { TimeIndex } from './time-index.ts'
 import { TransactionAgreement } from './transaction-agreement.ts'
+import { ControlPlane, disagreements } from './zookeeper/control-plane.ts'
+import { EnsembleAgreement } from './zookeeper/ensemble-agreement.ts'
+import { PartitionStates } from './zookeeper/partition-states.ts'
 
-interface MonitorKind {
+interface MonitorKind extends InModes {
   readonly name: string
   readonly describes: string
   readonly create: (context: MonitorContext, cluster: ClusterShadow) => InvariantMonitor
@@ -54,7 +58,8 @@ export const MONITORS: readonly MonitorKind[] = [
   },
   {
     name: 'two-leaders-one-epoch',
-    describes: 'each epoch has one leader, for partitions and for the metadata quorum',
+    describes:
+      'each epoch has one leader, for partitions, the metadata quorum, the ZooKeeper ensemble and its controller',
     create: (context, cluster) => new TwoLeadersOneEpoch(context, cluster),
   },
   {
@@ -71,16 +76,19 @@ export const MONITORS: readonly MonitorKind[] = [
   },
   {
     name: 'metadata-regression',
+    only: 'kraft',
     describes: 'committed metadata is never truncated or changed',
     create: (context, cluster) => new MetadataRegression(context, cluster),
   },
   {
     name: 'metadata-snapshots',
+    only: 'kraft',
     describes: 'a metadata snapshot equals the committed state of the log before it',
     create: (context, cluster) => new MetadataSnapshots(context, cluster),
   },
   {
     name: 'voter-changes',
+    only: 'kraft',
     describes: 'voters of the quorum change one at a time',
     create: (context, cluster) => new VoterChanges(context, cluster),
   },
@@ -139,6 +147,24 @@ export const MONITORS: readonly MonitorKind[] = [
     describes: 'after recovery, all in-sync replicas have the same log',
     create: (context, cluster) => new Convergence(context, cluster),
   },
+  {
+    name: 'ensemble-agreement',
+    only: 'zookeeper',
+    describes: 'ZooKeeper keeps every committed write, and servers with the same zxid have the same znodes',
+    create: (context, cluster) => new EnsembleAgreement(context, cluster),
+  },
+  {
+    name: 'partition-states',
+    only: 'zookeeper',
+    describes: 'only the latest controller writes to ZooKeeper, and brokers act only on states that it has held',
+    create: (context, cluster) => new PartitionStates(context, cluster),
+  },
+  {
+    name: 'control-plane',
+    only: 'zookeeper',
+    describes: 'after recovery, every broker is registered, and its roles and metadata cache agree with ZooKeeper',
+    create: (context, cluster) => new ControlPlane(context, cluster),
+  },
 ]
 
 export class Invariants implements Observer {
@@ -150,8 +176,8 @@ export class Invariants implements Observer {
   constructor(context: MonitorContext, names?: readonly string[], hasGuides = false) {
     this.cluster = new ClusterShadow(context.servers)
     this.judges = ({ name }) => names === undefined || names.includes(name)
-    this.monitors = MONITORS.filter(kind => hasGuides || this.judges(kind)).map(({ create }) =>
-      create(context, this.cluster),
+    this.monitors = MONITORS.filter(kind => belongsTo(kind, this.cluster.mode) && (hasGuides || this.judges(kind))).map(
+      ({ create }) => create(context, this.cluster),
     )
   }
 
@@ -166,10 +192,11 @@ export class Invariants implements Observer {
   }
 
   /**
-   * True if all in-sync replicas agree by now. Does not depend on the selected monitors, because a trial waits for
-   * agreement and must last equally long with any selection.
+   * True if all in-sync replicas agree by now, and in ZooKeeper mode all brokers with ZooKeeper. Does not depend on the
+   * selected monitors, because a trial waits for agreement and must last equally long with any selection.
    */
   inSyncReplicasAgree(isUp: (host: string) => boolean): boolean {
+    if (this.cluster.mode === 'zookeeper' && disagreements(this.cluster).next().done !== true) return false
     return differences(this.cluster, isUp).next().done === true
   }
 

@@ -2,6 +2,7 @@
  * Checks how a broker starts and stops leading in an epoch. It starts only once, because replicas truncate by the
  * offset at which the epoch began (KIP-101); only a restarted broker may start again in the same epoch. After a broker
  * has applied metadata with a later epoch of the partition, it appends no more records as leader of the earlier epoch.
+ * That holds only with KRaft: in ZooKeeper mode metadata and roles come apart, and a broker may keep its old role.
  */
 import type { Observation, ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
@@ -29,7 +30,7 @@ export class LeaderTransitions extends InvariantMonitor {
       case 'became-leader':
         return this.checkStart(event, node, incarnation, time)
       case 'log-append':
-        return event.asLeader ? this.checkAppend(event, node, time) : undefined
+        return event.asLeader && this.cluster.mode === 'kraft' ? this.checkAppend(event, node, time) : undefined
       case 'broker-metadata-applied':
         return void this.applied.set(node, event)
       case 'process-started':

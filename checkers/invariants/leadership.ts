@@ -1,7 +1,8 @@
 /**
  * Two invariants. `QuorumSuperset`: the ISR with which a leader commits contains every member of the ISR that the
  * controller has registered for this leader epoch, because the controller could elect each of them.
- * `TwoLeadersOneEpoch`: an epoch has one leader, for partitions and for the metadata quorum.
+ * `TwoLeadersOneEpoch`: an epoch has one leader, for partitions, the metadata quorum, and in ZooKeeper mode the
+ * ensemble and the controller.
  */
 import type { Observation } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
@@ -46,7 +47,7 @@ export class QuorumSuperset extends InvariantMonitor {
 }
 
 interface Leadership {
-  /** The partition's topic id and index, or `quorum`. */
+  /** The partition's topic id and index, `quorum`, `ensemble` or `controller`. */
   readonly id: string
   /** For messages. */
   readonly name: string
@@ -76,6 +77,12 @@ export class TwoLeadersOneEpoch extends InvariantMonitor {
     } else if (event.kind === 'raft-role' && event.role === 'leader') {
       const { epoch } = event
       this.checkLeader({ id: 'quorum', name: 'the metadata quorum', partition: undefined, epoch }, node, time)
+    } else if (event.kind === 'zk-role' && event.role === 'leading') {
+      const { epoch } = event
+      this.checkLeader({ id: 'ensemble', name: 'the ZooKeeper ensemble', partition: undefined, epoch }, node, time)
+    } else if (event.kind === 'controller-active' && this.cluster.mode === 'zookeeper') {
+      const { epoch } = event
+      this.checkLeader({ id: 'controller', name: 'the cluster as controller', partition: undefined, epoch }, node, time)
     }
   }
 

@@ -84,9 +84,9 @@ export interface Registration {
   readonly isr: readonly number[]
   readonly elr: readonly number[]
   readonly metadataOffset: number
-  /** When it was observed, and on which controller. */
+  /** When it was observed: on the controller, or on the leader of the ZooKeeper ensemble. */
   readonly time: number
-  readonly host: string
+  readonly observed: ObservedEvent
 }
 
 export class PartitionShadow {

@@ -127,6 +127,31 @@ export const LOSS_OF_COORDINATOR_STATE: ReadonlyMap<string, ReadonlySet<string>>
   ],
 ])
 
+/** Anomalies that can follow when a late control request deletes a replica in use, or creates a deleted one again. */
+export const RETURN_OF_REPLICAS: ReadonlySet<string> = new Set([
+  'reign-restarted',
+  'epoch-regression',
+  ...LOSS_OF_COMMITTED,
+])
+
+/** Anomalies that can follow when znodes step back: epochs are used twice, and removed members return to an ISR. */
+const LOSS_OF_ZNODES = [
+  'lost-znode-write',
+  'lost-metadata',
+  'epoch-regression',
+  'two-leaders-one-epoch',
+  'quorum-superset',
+  'unregistered-broker',
+  'no-controller',
+  'leaderless-partition',
+  'leader-out-of-step',
+  'stale-metadata-cache',
+  'outdated-update-metadata',
+  'no-convergence',
+  'no-progress',
+  ...LOSS_OF_COMMITTED,
+]
+
 /** By the id of the switch (`--fix`) that corrects a known issue: the anomalies that the behaviour can cause. */
 export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> = {
   'KAFKA-14359': new Set(['reorder', 'nonmonotonic-send', 'int-nonmonotonic-send', 'duplicate']),
@@ -346,14 +371,22 @@ export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> =
     'missing-output',
     'unexpected-output',
   ]),
-  'ZOOKEEPER-4785': new Set(['no-progress', ...LOSS_OF_COMMITTED]),
-  'isr-ignores-broker-epoch': new Set(LOSS_OF_COMMITTED),
-  'last-replica-standing': new Set(LOSS_OF_COMMITTED),
-  'alter-partition-meets-own-write': new Set(['no-progress']),
-  'new-partition-meets-own-write': new Set(['no-progress']),
-  'KAFKA-14845': new Set(['no-progress']),
-  'unconditional-znode-write': new Set(['no-progress']),
-  'late-control-request': new Set(['no-progress', ...LOSS_OF_COMMITTED]),
+  'ZOOKEEPER-4785': new Set(LOSS_OF_ZNODES),
+  // A leader that has rolled the change back after a refusal does not count the member of a late copy.
+  'isr-ignores-broker-epoch': new Set(['quorum-superset', ...LOSS_OF_COMMITTED]),
+  // If no controller saw it go, the broker leads again in its old epoch, and writes other batches at the same offsets.
+  'last-replica-standing': new Set(['no-convergence', ...LOSS_OF_COMMITTED]),
+  'alter-partition-meets-own-write': new Set(['no-progress', 'leader-out-of-step']),
+  'new-partition-meets-own-write': new Set([
+    'no-progress',
+    'leaderless-partition',
+    'leader-out-of-step',
+    'stale-metadata-cache',
+  ]),
+  'KAFKA-14845': new Set(['no-progress', 'unregistered-broker']),
+  'unconditional-znode-write': new Set(['lost-metadata', 'no-progress']),
+  'late-control-request': new Set(['no-progress', 'stale-metadata-cache', 'leader-out-of-step']),
+  // No checker concludes from a failed creation that the topic does not exist.
   'create-topic-meets-own-write': new Set(),
 }
 

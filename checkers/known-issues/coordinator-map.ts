@@ -4,7 +4,7 @@
  */
 import { partitionForId } from '../../src/base/java-hash.ts'
 import { partitionName } from '../../src/base/partition-name.ts'
-import { type Detectors, keyOf } from './detector.ts'
+import { type Detectors, type InPartition, keyOf } from './detector.ts'
 import type { Subjects } from './subjects.ts'
 
 const GROUP_TOPIC = '__consumer_offsets'
@@ -25,11 +25,9 @@ export class CoordinatorMap {
   private readonly transactionsOfClients = new Map<string, Set<string>>()
 
   readonly detectors: Detectors = {
-    'partition-registered': ({ topic, partition }) => {
-      if (topic.startsWith('__'))
-        this.partitionCounts.set(topic, Math.max(partition + 1, this.partitionCounts.get(topic) ?? 0))
-      else this.dataPartitions.add(partitionName(topic, partition))
-    },
+    'partition-registered': event => this.addPartition(event),
+    // The controller never registers such a partition, but clients wait for it.
+    'partition-creation-met-own-write': event => this.addPartition(event),
     'transaction-state': ({ transactionalId, partitions }) => {
       for (const key of partitions) add(this.transactions, key, transactionalId)
     },
@@ -55,6 +53,12 @@ export class CoordinatorMap {
       ...this.logsOf(TRANSACTION_TOPIC, [...transactionalIds, ...(withTransactions ? of(this.transactions) : [])]),
       ...this.logsOf(SHARE_GROUP_TOPIC, of(this.shareKeys)),
     ])
+  }
+
+  private addPartition({ topic, partition }: InPartition): void {
+    if (topic.startsWith('__'))
+      this.partitionCounts.set(topic, Math.max(partition + 1, this.partitionCounts.get(topic) ?? 0))
+    else this.dataPartitions.add(partitionName(topic, partition))
   }
 
   private logsOf(topic: string, ids: readonly string[]): readonly string[] {

@@ -1,5 +1,5 @@
 /**
- * Which known issues of Kafka 4.3.1 may have caused a finding. The trace must show the mechanism of the issue
+ * Which known issues of Kafka may have caused a finding. The trace must show the mechanism of the issue
  *
  * - before the anomaly,
  * - on a subject of the finding (subjects.ts), or in the coordinator of that subject (coordinator-map.ts),
@@ -8,7 +8,9 @@
  * and the anomaly must be among the consequences of the issue. That makes the issue a suspect. The trial runner then
  * proves it by a run with the fix (src/trial/attribution/attribute-findings.ts).
  */
+import type { MetadataMode } from '../../src/config/cluster.ts'
 import { KNOWN_ISSUES, type KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
+import { belongsTo } from '../../src/config/metadata-modes.ts'
 import { canLoseCommitted, CONSEQUENCES, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'
 import type { Finding } from '../contract.ts'
 import type { Mechanism, Mechanisms } from './mechanisms.ts'
@@ -24,6 +26,8 @@ export interface Suspect {
 }
 
 export interface Circumstances {
+  /** Absent: KRaft. Code that both modes run may report a mechanism that is an issue in only one of them. */
+  readonly metadata?: MetadataMode | undefined
   /** The fix that was on in this run and did not suffice. */
   readonly after?: KnownIssueId | undefined
   /** Subjects that the finding does not name, but its workload knows. */
@@ -61,11 +65,11 @@ export function likeliestFirst(suspects: readonly Suspect[]): readonly Suspect[]
  */
 export function suspectsFor(finding: Finding, seen: Mechanisms, known: Circumstances = {}): readonly Suspect[] {
   if (finding.status !== 'bad' || finding.isUsers === true) return []
-  const { after, subjects = {} } = known
+  const { after, subjects = {}, metadata } = known
   const touches =
     finding.anomaly === 'broker-assertion' ? stopsServer(finding) : touchesSubject(finding, subjects, seen)
   const time = timeOf(finding)
-  return KNOWN_ISSUES.flatMap(({ id, link }) => {
+  return KNOWN_ISSUES.filter(entry => belongsTo(entry, metadata)).flatMap(({ id, link }) => {
     const issue = id as KnownIssueId
     if (after !== undefined && PROVOKED[after]?.has(issue) === true) return []
     const mechanisms = seen.list.filter(

@@ -3,6 +3,7 @@ import type { Observation, ObservationKind, Observer } from '../../src/env/obser
 import { brokerEpochMechanisms } from './broker-epoch-mechanisms.ts'
 import { CoordinatorLogs } from './coordinator-logs.ts'
 import type { AnyDetector, Detectors } from './detector.ts'
+import { ensembleMechanisms } from './ensemble-mechanisms.ts'
 import { groupMechanisms } from './group-mechanisms.ts'
 import { cleanerMechanisms, indexMechanisms, logMechanisms } from './log-mechanisms.ts'
 import { Mechanisms } from './mechanisms.ts'
@@ -12,6 +13,7 @@ import { quorumMechanisms } from './quorum-mechanisms.ts'
 import { readerMechanisms } from './reader-mechanisms.ts'
 import { replicationMechanisms } from './replication-mechanisms.ts'
 import { transactionMechanisms } from './transaction-mechanisms.ts'
+import { lastReplicaMechanisms, lateRequestMechanisms, zookeeperMechanisms } from './zookeeper-mechanisms.ts'
 
 /** An observer for every trial, so it must be cheap: it does only a few steps for each appended batch. */
 export class MechanismRecorder implements Observer {
@@ -37,6 +39,10 @@ export class MechanismRecorder implements Observer {
       groupMechanisms(registrations),
       transactionMechanisms(),
       brokerEpochMechanisms(),
+      ensembleMechanisms(registrations),
+      zookeeperMechanisms(registrations),
+      lateRequestMechanisms(registrations),
+      lastReplicaMechanisms(),
       // Last, because one observation may show both a mechanism and the loss that it causes.
       this.coordinatorLogs.detectors,
     ]

@@ -5,12 +5,12 @@ import { type InPartition, keyOf } from './detector.ts'
 export class PartitionRegistrations {
   /** Partitions with eligible leader replicas (ELR): the controller considers their ISR too small to commit records. */
   readonly withElr = new Map<string, { readonly leaderEpoch: number; readonly elr: readonly number[] }>()
-  private readonly leaderEpochs = new Map<string, number>()
+  private readonly latest = new Map<string, ObservationOf<'partition-registered'>>()
   private readonly topicIds = new Map<string, string>()
 
   follow(event: ObservationOf<'partition-registered'>): void {
     const key = keyOf(event)
-    this.leaderEpochs.set(key, event.leaderEpoch)
+    this.latest.set(key, event)
     this.topicIds.set(event.topic, event.topicId)
     if (event.elr.length > 0) this.withElr.set(key, event)
     else this.withElr.delete(key)
@@ -18,7 +18,7 @@ export class PartitionRegistrations {
 
   /** The latest leader epoch; 0 for a partition that is not registered. */
   leaderEpochOf(event: InPartition): number {
-    return this.leaderEpochs.get(keyOf(event)) ?? 0
+    return this.latest.get(keyOf(event))?.leaderEpoch ?? 0
   }
 
   /** The id of the latest topic with this name. */
@@ -28,6 +28,15 @@ export class PartitionRegistrations {
 
   /** The keys of all partitions that were ever registered. */
   keys(): Iterable<string> {
-    return this.leaderEpochs.keys()
+    return this.latest.keys()
+  }
+
+  keysOfTopic(name: string): readonly string[] {
+    return [...this.latest.values()].filter(({ topic }) => topic === name).map(keyOf)
+  }
+
+  /** The keys of the partitions with a replica on this broker. */
+  keysOn(brokerId: number): readonly string[] {
+    return [...this.latest.values()].filter(({ replicas }) => replicas.includes(brokerId)).map(keyOf)
   }
 }

@@ -12,15 +12,30 @@ export interface Subjects {
   readonly partitions?: readonly string[]
   readonly groups?: readonly string[]
   readonly transactionalIds?: readonly string[]
+  /** Paths in ZooKeeper. */
+  readonly znodes?: readonly string[]
 }
 
 /** Keys for the subjects that are no partitions. The name of a topic cannot contain a blank. */
 export const groupKey = (groupId: string): string => `group ${groupId}`
 export const transactionKey = (transactionalId: string): string => `transaction ${transactionalId}`
+export const znodeKey = (path: string): string => `znode ${path}`
+/** The root znode stands for the ensemble itself. */
+export const ENSEMBLE = '/'
 export const isPartitionKey = (key: string): boolean => !key.includes(' ')
 
-export function keysOf({ partitions = [], groups = [], transactionalIds = [] }: Subjects): readonly string[] {
-  return [...partitions.map(withoutTopicId), ...groups.map(groupKey), ...transactionalIds.map(transactionKey)]
+export function keysOf({
+  partitions = [],
+  groups = [],
+  transactionalIds = [],
+  znodes = [],
+}: Subjects): readonly string[] {
+  return [
+    ...partitions.map(withoutTopicId),
+    ...groups.map(groupKey),
+    ...transactionalIds.map(transactionKey),
+    ...znodes.map(znodeKey),
+  ]
 }
 
 /** Histories name a topic that is created again with its id, `orders@ID-0`; brokers report it as `orders-0`. */
@@ -36,18 +51,31 @@ export function joinSubjects(all: readonly Subjects[]): Required<Subjects> {
     partitions: all.flatMap(({ partitions = [] }) => partitions),
     groups: all.flatMap(({ groups = [] }) => groups),
     transactionalIds: all.flatMap(({ transactionalIds = [] }) => transactionalIds),
+    znodes: all.flatMap(({ znodes = [] }) => znodes),
   }
 }
 
 /** The subjects that the finding itself names, by its key and by the usual fields of its evidence. */
 export function subjectsOf(finding: Finding): Required<Subjects> {
-  const { topic, partition, partitions, unread, group, groupId, transactionalId } = evidenceOf(finding)
+  const { topic, partition, partitions, unread, group, groupId, transactionalId, znode } = evidenceOf(finding)
   const named = typeof topic === 'string' && typeof partition === 'number' ? partitionName(topic, partition) : partition
   return {
     partitions: textsIn([finding.key, named, partitions, unread]),
     groups: textsIn([group, groupId]),
     transactionalIds: textsIn([transactionalId]),
+    znodes: textsIn([znode, znodeOf(finding)]),
   }
+}
+
+/** Where ZooKeeper mode keeps what a finding is about, for findings that both modes have. */
+function znodeOf(finding: Finding): string | undefined {
+  const { anomaly, key } = finding
+  const { topic, name } = evidenceOf(finding)
+  if (anomaly === 'lost-metadata') return `/${name === undefined ? 'brokers' : 'config'}/topics/${String(topic)}`
+  // Without a partition these are about the epochs of the controller or of brokers, which ZooKeeper hands out.
+  return key === undefined && (anomaly === 'two-leaders-one-epoch' || anomaly === 'epoch-regression')
+    ? ENSEMBLE
+    : undefined
 }
 
 /** The time by which the anomaly had happened: that of its last step. Infinity if no step has a time. */

@@ -34,7 +34,9 @@ function knownIssues(): string {
     .join('\n\n')
 }
 
-function knownIssue({ id, symptom, mechanism, notes, link, methods = [], plans, test }: KnownIssue): string {
+function knownIssue(issue: KnownIssue): string {
+  const { id, symptom, mechanism, notes, link, methods = [], plans, test, only } = issue
+  const inZooKeeperMode = only === 'kraft' ? 'Does not occur.' : issue.inZooKeeperMode
   const { hostname, pathname } = new URL(link)
   const name = /github|issues/.test(hostname) ? pathname.split('/').at(-1)! : hostname
   const byTest = test === undefined ? 'none is stored' : code(`npx vitest run ${test}`)
@@ -44,6 +46,7 @@ function knownIssue({ id, symptom, mechanism, notes, link, methods = [], plans, 
     `- **Symptom:** ${symptom}`,
     `- **Cause:** ${mechanism}`,
     ...(notes === undefined ? [] : [`- **Notes:** ${notes}`]),
+    ...(inZooKeeperMode === undefined ? [] : [`- **ZooKeeper mode:** ${inZooKeeperMode}`]),
     `- **Source:** ${[`[${name}](${link})`, ...methods.map(code)].join(', ')}`,
     `- **Reproduction:** ${plans === undefined ? byTest : code(`npx trial corpus run ${plans.join(' ')}`)}`,
   ].join('\n')

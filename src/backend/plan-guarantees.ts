@@ -43,6 +43,7 @@ export function guaranteeConfigOf(plan: Plan): GuaranteeConfig {
       plan.cluster.server.rackAwareReplicaSelector &&
       consumers.some(consumer => consumer.clientRack !== null && consumer.clientRack !== undefined),
     lossyCrashes: lossy === 0 ? 0 : plan.beyondBudget ? allUncleanStops(plan) : Math.min(lossy, lossyBudget(plan)),
+    ...(plan.cluster.metadata === undefined ? {} : { metadata: plan.cluster.metadata }),
     eligibleLeaderReplicas: plan.cluster.server.eligibleLeaderReplicasEnable,
     voters: controllersOf(plan.cluster).length,
     lossyVoterCrashes: plan.beyondBudget ? lossy : 0,

@@ -85,6 +85,7 @@ export class SessionGuarantees implements GuaranteeSet {
       isolation: 'read_committed',
       followerReads: plan.cluster.server.rackAwareReplicaSelector,
       lossyCrashes: nemesis?.mostUnclean ?? 0,
+      ...(plan.cluster.metadata === undefined ? {} : { metadata: plan.cluster.metadata }),
       eligibleLeaderReplicas: plan.cluster.server.eligibleLeaderReplicasEnable,
       voters: controllersOf(plan.cluster).length,
       lossyVoterCrashes: injected.filter(losesData).length,

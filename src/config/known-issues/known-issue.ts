@@ -9,6 +9,8 @@ export interface KnownIssue extends InModes {
   readonly mechanism: string
   /** Further conditions and related issues. */
   readonly notes?: string
+  /** For an issue of both modes. Absent: the deciding code of Kafka 3.9.1 was read, and does the same. */
+  readonly inZooKeeperMode?: string
   readonly link: string
   /** The deciding places in Kafka's source. */
   readonly methods?: readonly string[]

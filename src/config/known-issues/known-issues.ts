@@ -1,5 +1,5 @@
 /**
- * Known issues of Kafka 4.3.1 that break a guarantee, each with a switch (`--fix`) that corrects it. A finding
+ * Known issues of Kafka that break a guarantee, each with a switch (`--fix`) that corrects it. A finding
  * counts as `known` only if the trace shows the mechanism, and a replay with the fix removes the anomaly.
  * `npm run docs` writes docs/reference/known-issues.md from this list. Its order decides ties between suspects.
  */
@@ -7,6 +7,9 @@ import type { KnownIssue } from './known-issue.ts'
 import { ZOOKEEPER_ISSUES } from './zookeeper-issues.ts'
 
 export type { KnownIssue } from './known-issue.ts'
+
+const CLIENTS_OF_4_3 = 'It lies in the Java client, which is that of 4.3.1 in both modes.'
+const NOT_TRACED = 'Trials can show it, since both modes run this code. Whether Kafka 3.9.1 has it is not established.'
 
 const issues = [
   {
@@ -36,6 +39,7 @@ const issues = [
     mechanism:
       'After an OUT_OF_ORDER_SEQUENCE_NUMBER, the Java client raises its epoch and renumbers its batches, although ' +
       'an older batch may already be in the log. The broker then cannot detect the duplicate.',
+    inZooKeeperMode: CLIENTS_OF_4_3,
     link: 'https://issues.apache.org/jira/browse/KAFKA-14034',
     plans: ['known-renumbered-after-fencing'],
   },
@@ -67,6 +71,7 @@ const issues = [
       'offset in the response, not the epoch. If an unclean election has restored an older but longer log, the ' +
       'consumer continues in the middle of records that it has never read.',
     notes: 'The validation is that of KIP-320.',
+    inZooKeeperMode: CLIENTS_OF_4_3,
     link: 'https://github.com/apache/kafka/blob/4.3.1/clients/src/main/java/org/apache/kafka/clients/consumer/internals/SubscriptionState.java',
     methods: ['SubscriptionState#maybeCompleteValidation'],
     plans: ['known-validation-ignores-epoch'],
@@ -215,6 +220,9 @@ const issues = [
       'A new coordinator responds with the state below its high watermark. This lags behind what the previous ' +
       'coordinator acknowledged until the followers have fetched, so a committed offset may seem older or missing.',
     notes: 'This affects `OffsetFetch` without `requireStable`. KIP-207 protects only `ListOffsets`.',
+    inZooKeeperMode:
+      'Kafka 3.9.1 does not have it: its coordinator loads up to the log end (`GroupMetadataManager`). The simulated ' +
+      'cluster runs the coordinator of 4.3.1 in both modes, so trials can show it.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/coordinator-common/src/main/java/org/apache/kafka/coordinator/common/runtime/CoordinatorLoaderImpl.java',
     methods: ['CoordinatorLoaderImpl'],
     plans: ['known-coordinator-reads-stale-watermark'],
@@ -253,6 +261,7 @@ const issues = [
       'the assignment, the next coordinator does not know the new member id of a static member and fences the ' +
       'member, as if it were an old instance. An old coordinator that does not know its successor does the same to a ' +
       'member that has joined there. With the fix, the member gets UNKNOWN_MEMBER_ID and joins again.',
+    inZooKeeperMode: NOT_TRACED,
     link: 'https://github.com/apache/kafka/blob/4.3.1/group-coordinator/src/main/java/org/apache/kafka/coordinator/group/GroupMetadataManager.java',
     methods: ['GroupMetadataManager#completeClassicGroupJoin'],
     plans: ['known-unrecorded-join-of-a-deposed-coordinator'],
@@ -393,6 +402,7 @@ const issues = [
     notes:
       'Committed offsets contain a leader epoch and wait for newer metadata; a plain `seek` does not. This affects ' +
       'applications that store their own positions, or seek back after an abort.',
+    inZooKeeperMode: CLIENTS_OF_4_3,
     link: 'https://github.com/apache/kafka/blob/4.3.1/clients/src/main/java/org/apache/kafka/clients/consumer/internals/FetchCollector.java',
     methods: ['FetchCollector#handleInitializeErrors'],
     plans: ['known-deposed-leader-resets-readers'],
@@ -444,6 +454,7 @@ const issues = [
     notes:
       'In the middle of a run the fix drops the delayed requests instead, because clients learn of another version ' +
       'only when they connect.',
+    inZooKeeperMode: 'Kafka 3.9 has only transaction.version 1, so no setting avoids it there.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-17754',
     methods: ['TransactionManager#maybeTransitionToErrorState'],
     plans: ['known-late-end-commits-offset', 'known-late-marker-decides-next'],
@@ -495,6 +506,7 @@ const issues = [
       'after its transaction has ended. It opens a transaction that the producer does not know. When that ' +
       'transaction times out, the coordinator fences the producer.',
     notes: 'It is not fenced if it ends its next transaction within `transaction.timeout.ms` of that moment.',
+    inZooKeeperMode: NOT_TRACED,
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionCoordinator.scala',
     methods: ['TransactionCoordinator#handleAddPartitionsToTransaction'],
     plans: ['known-late-add-opens-transaction'],
@@ -603,6 +615,7 @@ const issues = [
       'a new record is written.',
     notes:
       "That write may be impossible without the follower. Upstream's pull request 14553 was closed without a merge.",
+    inZooKeeperMode: NOT_TRACED,
     link: 'https://issues.apache.org/jira/browse/KAFKA-15608',
     methods: [
       'LogManager#replaceCurrentWithFutureLog',
@@ -770,6 +783,7 @@ const issues = [
       'The classic consumer commits and fetches offsets by the name of their topic. If the topic is deleted and ' +
       'created again before a commit arrives, the offset counts for the new topic, whose first records are skipped.',
     notes: 'The same happens if the topic is created again between fetching the offset and the first records.',
+    inZooKeeperMode: CLIENTS_OF_4_3,
     link: 'https://github.com/apache/kafka/blob/4.3.1/clients/src/main/java/org/apache/kafka/clients/consumer/internals/ConsumerCoordinator.java',
     methods: [
       'ConsumerCoordinator#sendOffsetCommitRequest',

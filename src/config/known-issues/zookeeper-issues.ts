@@ -9,7 +9,7 @@ export const ZOOKEEPER_ISSUES = [
     symptom: 'Committed metadata is lost: a topic, an ISR or the controller epoch steps back.',
     mechanism:
       'A follower of ZooKeeper 3.8.4 stores the new epoch and acknowledges NEWLEADER before the writes of its DIFF ' +
-      'are on disk. If it loses power just then, it can win the next election by its higher epoch and make the other ' +
+      'are in its log. If it crashes just then, it can win the next election by its higher epoch and make the other ' +
       'servers truncate committed writes.',
     notes: 'Also ZOOKEEPER-4643 and ZOOKEEPER-4646. Fixed in ZooKeeper 3.8.5 and 3.9.2; Kafka 3.9.1 ships 3.8.4.',
     link: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4785',
@@ -37,8 +37,9 @@ export const ZOOKEEPER_ISSUES = [
     mechanism:
       'The last member of an ISR stays in it when its broker dies, and is elected when it returns, even if it has ' +
       'lost records that were not flushed, or its whole disk. Replicas that had left the ISR with all committed ' +
-      'records then truncate them. With the fix, such replicas stay eligible and a broker that did not shut down ' +
-      'cleanly does not.',
+      'records then truncate them. Any member stays if it restarts while there is no controller. With the fix, a ' +
+      'broker that did not shut down cleanly leaves the ISR, and replicas that left it below min.insync.replicas ' +
+      'take the place of its last member.',
     notes: 'The fix is what KIP-966 gave KRaft: eligible leader replicas.',
     link: 'https://cwiki.apache.org/confluence/display/KAFKA/KIP-966%3A+Eligible+Leader+Replicas',
     methods: [
@@ -113,7 +114,7 @@ export const ZOOKEEPER_ISSUES = [
       'After a timeout the controller sends a request again on a new connection, and the first copy may be handled ' +
       'after later requests. A late UpdateMetadata puts old leaders into the metadata cache until the next change. A ' +
       'late StopReplica for a deleted topic deletes the log of a new topic with that name. With the fix, the broker ' +
-      'compares epochs and topic ids.',
+      'drops such a copy.',
     link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/server/metadata/ZkMetadataCache.scala',
     methods: ['RequestSendThread#doWork', 'ZkMetadataCache#updateMetadata', 'ReplicaManager#stopReplicas'],
   },

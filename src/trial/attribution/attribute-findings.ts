@@ -146,6 +146,7 @@ class Attribution {
     const { workload } = this
     const of = (one: Finding): readonly Suspect[] =>
       suspectsFor(one, seen, {
+        metadata: plan.cluster.metadata,
         after: fixes.at(-1)?.id,
         subjects: furtherSubjects(one, { plan, workload, findings, coordinators: seen.coordinators }),
       })

@@ -77,7 +77,11 @@ describe('the monitors', () => {
   it('have cases for every invariant of the catalogue', () => {
     expect(Object.keys(CASES).sort()).toEqual(OURS.map(({ id }) => id).sort())
     expect(OURS.filter(({ id }) => CASES[id]!.shows.length === 0 || CASES[id]!.passes.length === 0)).toEqual([])
-    expect([...new Set(OURS.map(({ checker }) => checker))].sort()).toEqual(MONITORS.map(({ name }) => name).sort())
+    expect([...new Set(OURS.map(({ checker }) => checker))].sort()).toEqual(
+      MONITORS.filter(({ only }) => only !== 'zookeeper')
+        .map(({ name }) => name)
+        .sort(),
+    )
   })
 
   it('look alone: each sees what is its own, and nothing when it is left out', () => {

@@ -1,0 +1,60 @@
+/**
+ * Detects ZOOKEEPER-4785. Followers store an epoch before their log in most synchronizations, so that counts only if
+ * the follower then stopped without these writes on its disk, and the ensemble has lost one of them.
+ */
+import type { Observation } from '../../src/env/observation.ts'
+import { describeWrite, type Write, WriteHistory } from '../invariants/zookeeper/write-history.ts'
+import type { Detection, Detectors } from './detector.ts'
+import type { PartitionRegistrations } from './partition-registrations.ts'
+import { ENSEMBLE, znodeKey } from './subjects.ts'
+
+interface UnloggedDiff {
+  readonly node: string
+  /** Of its last write. */
+  readonly zxid: number
+  readonly time: number
+}
+
+/** Who is registered, who is the controller and which producer ids are taken concerns every partition. */
+const OF_WHOLE_CLUSTER = /^\/(controller|brokers\/ids\/|latest_producer_id_block)/
+const OF_TOPIC = /^\/(?:brokers\/topics|config\/topics|admin\/delete_topics)\/([^/]+)/
+
+export function ensembleMechanisms(registrations: PartitionRegistrations): Detectors {
+  const history = new WriteHistory()
+  /** By running follower. */
+  const unlogged = new Map<string, UnloggedDiff>()
+  const dropped: UnloggedDiff[] = []
+  const follow = (event: Observation, node: string, time: number): Detection | undefined => {
+    history.observe(event, node, time)
+    const [first] = history.lost
+    const diff = first && dropped.find(({ zxid }) => zxid >= first.zxid)
+    if (first === undefined || diff === undefined) return undefined
+    return {
+      issue: 'ZOOKEEPER-4785',
+      keys: subjectsOf(history.lost, registrations),
+      since: diff.time,
+      node: diff.node,
+      text: `stored a new epoch before the writes that it had acknowledged, and stopped: ${describeWrite(first)} is lost`,
+    }
+  }
+  return {
+    'zk-proposed': follow,
+    'zk-committed': follow,
+    'zk-role': follow,
+    'zk-epoch-before-log': ({ zxid }, node, time) => void unlogged.set(node, { node, zxid, time }),
+    'zk-logged': ({ zxid }, node) => void (zxid >= (unlogged.get(node)?.zxid ?? Infinity) && unlogged.delete(node)),
+    'process-stopped': (_event, node) => {
+      const diff = unlogged.get(node)
+      if (diff !== undefined) dropped.push(diff)
+      unlogged.delete(node)
+    },
+  }
+}
+
+function subjectsOf(lost: readonly Write[], registrations: PartitionRegistrations): ReadonlySet<string> {
+  const paths = lost.flatMap(({ changes }) => changes.map(({ path }) => path))
+  const partitions = paths.some(path => OF_WHOLE_CLUSTER.test(path))
+    ? registrations.keys()
+    : paths.flatMap(path => registrations.keysOfTopic(OF_TOPIC.exec(path)?.[1] ?? ''))
+  return new Set([...[ENSEMBLE, ...paths].map(znodeKey), ...partitions])
+}

@@ -1,0 +1,123 @@
+/** Detects the known issues of ZooKeeper mode's controller and brokers. `text`: a part of a sentence, see `Detection`. */
+import type { ObservationOf } from '../../src/env/observation.ts'
+import { brokerPath } from '../invariants/zookeeper/kafka-znodes.ts'
+import { RETURN_OF_REPLICAS } from './consequences.ts'
+import { type Detection, type Detectors, keyOf } from './detector.ts'
+import type { PartitionRegistrations } from './partition-registrations.ts'
+import { znodeKey } from './subjects.ts'
+
+/** The leader epoch of a StopReplica request for a topic that is being deleted. */
+const EPOCH_DURING_DELETE = -2
+
+export function zookeeperMechanisms(registrations: PartitionRegistrations): Detectors {
+  return {
+    'stale-replica-joined-isr': event => ({
+      issue: 'isr-ignores-broker-epoch',
+      keys: [keyOf(event)],
+      text: `accepts broker ${event.brokerId} into the ISR for a fetch of its previous incarnation,`,
+    }),
+    'isr-change-met-own-write': event => ({
+      issue: 'alter-partition-meets-own-write',
+      keys: [keyOf(event)],
+      text: 'refuses an ISR change that its own first attempt has written to ZooKeeper,',
+    }),
+    'partition-creation-met-own-write': event => ({
+      issue: 'new-partition-meets-own-write',
+      keys: [keyOf(event)],
+      text: 'tells no broker to lead, because its own first attempt has already created the state znode,',
+    }),
+    'zk-create-topic-met-own-write': ({ topic }) => ({
+      issue: 'create-topic-meets-own-write',
+      keys: [znodeKey(`/brokers/topics/${topic}`)],
+      text: `responds that ${topic} exists already, although its own first attempt has created it`,
+    }),
+    'zk-registration-refused': ({ brokerId, owner }) =>
+      owner !== 'unknown-session'
+        ? undefined
+        : {
+            issue: 'KAFKA-14845',
+            keys: [znodeKey(brokerPath(brokerId)), ...registrations.keysOn(brokerId)],
+            text: `gives up its registration: ${brokerPath(brokerId)} belongs to a session of its own that has expired`,
+          },
+    'zk-update-overwritten': ({ path, topic, ageUs }, _node, time) => ({
+      issue: 'unconditional-znode-write',
+      // Only the response gives it away. The age is by the clock of the writer, which may run slowly.
+      since: Math.max(0, time - 2 * ageUs),
+      isSeenLate: true,
+      keys: [znodeKey(path), ...(path === `/brokers/topics/${topic}` ? registrations.keysOfTopic(topic!) : [])],
+      text: `loses the change of another writer: it overwrites a version of ${path} that it has not read`,
+    }),
+  }
+}
+
+/**
+ * Detects late-control-request. Most late copies change nothing, and brokers must ignore an old StopReplica by its
+ * leader epoch, so a copy counts only for what it sets back and no epoch protects.
+ */
+export function lateRequestMechanisms(registrations: PartitionRegistrations): Detectors {
+  /** By `host api topic-partition`, and by host for the live brokers: what the last request has said. */
+  const told = new Map<string, string>()
+  const isChange = (subject: string, content: string): boolean => {
+    const before = told.get(subject)
+    told.set(subject, content)
+    return before !== content
+  }
+  const setBack = (event: ObservationOf<'control-request'>, node: string): readonly string[] => {
+    const { api, partitions, brokers } = event
+    const changed = partitions.filter(one =>
+      api === 'UpdateMetadata'
+        ? isChange(`${node} cache ${keyOf(one)}`, `${one.leader} ${one.leaderEpoch}`)
+        : isChange(`${node} log ${keyOf(one)}`, one.deletes === true ? 'deleted' : 'kept') &&
+          (api === 'LeaderAndIsr' || one.leaderEpoch === EPOCH_DURING_DELETE),
+    )
+    // A broker follows no leader, and takes no follower into an ISR, that is not among the live brokers of its cache.
+    const hasOtherBrokers = brokers !== undefined && isChange(node, brokers.toSorted((a, b) => a - b).join())
+    return event.isLate && hasOtherBrokers ? [...registrations.keys()] : changed.map(keyOf)
+  }
+  return {
+    'control-request': (event, node) => {
+      const keys = setBack(event, node)
+      if (!event.isLate) return undefined
+      const text = `handles an old copy of a ${event.api} request after later requests of the controller,`
+      const harms = event.api === 'UpdateMetadata' ? {} : { alsoCauses: RETURN_OF_REPLICAS }
+      return { issue: 'late-control-request', keys, text, ...harms }
+    },
+  }
+}
+
+/**
+ * Detects last-replica-standing. The controller trusts a replica after most crashes of a last ISR member, so that
+ * counts only if the replica has come back with a shorter log than it had.
+ */
+export function lastReplicaMechanisms(): Detectors {
+  const hosts = new Map<number, string>()
+  /** By host, then by partition: where the log ended at its last change, and what the running process has found. */
+  const logs = new Map<string, Map<string, { had: number; has: number }>>()
+  const changed = (node: string, key: string, end: number): void =>
+    void logs.get(node)?.set(key, { had: end, has: end })
+  return {
+    'broker-started': (event, node) => void hosts.set(event.brokerId, node),
+    // Only ZooKeeper mode pays for following the logs.
+    'zk-session-state': (_event, node) => void (logs.has(node) || logs.set(node, new Map())),
+    'process-started': (_event, node) => logs.get(node)?.forEach(log => void (log.has = 0)),
+    'log-append': (event, node) => void (logs.size > 0 && changed(node, keyOf(event), event.batch.lastOffset + 1)),
+    'log-truncate': (event, node) => changed(node, keyOf(event), event.endOffset),
+    'log-deleted': (event, node) => changed(node, keyOf(event), 0),
+    'log-loaded': (event, node) => {
+      const log = logs.get(node)?.get(keyOf(event))
+      if (log !== undefined) log.has = event.endOffset
+    },
+    'unclean-replica-trusted': (event): Detection | undefined => {
+      const host = hosts.get(event.brokerId) ?? ''
+      const log = logs.get(host)?.get(keyOf(event))
+      if (log === undefined || log.has >= log.had) return undefined
+      return {
+        issue: 'last-replica-standing',
+        keys: [keyOf(event)],
+        text:
+          `keeps ${host} in the ISR of ${keyOf(event)}: the controller cannot know that its log now ends at offset ` +
+          `${log.has} instead of ${log.had}`,
+      }
+    },
+  }
+}
