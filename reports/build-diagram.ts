@@ -5,7 +5,9 @@
  * listed.
  */
 import type { Finding } from '../checkers/contract.ts'
+import { apiName } from '../src/protocol/api-keys.ts'
 import type { HostTimeline, Messages, Timeline, TimelineEvent } from '../src/trace/timeline/timeline.ts'
+import { ROUTINE_ZK_KEYS } from '../src/trace/words/zookeeper-messages.ts'
 import type { DiagramMark, DiagramMessage, DiagramSection, DiagramSpan, MessageFate } from './report-model.ts'
 
 interface TimeWindow {
@@ -27,6 +29,7 @@ const ROUTINE_APIS: ReadonlySet<string> = new Set([
   'ApiVersions',
   'Metadata',
   'BrokerRegistration',
+  ...ROUTINE_ZK_KEYS.map(apiName),
 ])
 
 const MARKS: Readonly<Partial<Record<TimelineEvent['kind'], DiagramMark['kind']>>> = {
@@ -63,6 +66,7 @@ export function buildDiagram(timeline: Timeline, finding: Finding | undefined): 
   const named = new Set([...listed.flatMap(message => [message.from, message.to]), ...marked.map(({ host }) => host)])
   const hosts = timeline.hosts.filter(({ name }) => named.has(name))
   const cut = notable.length > MAX_MESSAGES ? `, and what came after the first ${MAX_MESSAGES}` : ''
+  const protocol = timeline.hosts.some(({ role }) => role === 'zookeeper') ? 'ZooKeeper' : 'raft'
   return {
     hosts: hosts.map(({ name, role }) => ({ name, group: groupOf(role) })),
     messages: listed,
@@ -72,7 +76,7 @@ export function buildDiagram(timeline: Timeline, finding: Finding | undefined): 
     to,
     omitted:
       `${inWindow - listed.length} of ${inWindow} messages in the window are not drawn: ` +
-      `fetches, heartbeats, metadata and raft traffic that arrived in time${cut}.`,
+      `fetches, heartbeats, metadata and ${protocol} traffic that arrived in time${cut}.`,
   }
 }
 

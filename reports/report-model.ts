@@ -135,7 +135,7 @@ export interface DiagramSpan {
 
 /** Hosts as columns, virtual time downward. */
 export interface DiagramSection {
-  readonly hosts: readonly { readonly name: string; readonly group: 'broker' | 'controller' | 'client' }[]
+  readonly hosts: readonly { readonly name: string; readonly group: 'broker' | 'controller' | 'zookeeper' | 'client' }[]
   readonly messages: readonly DiagramMessage[]
   readonly marks: readonly DiagramMark[]
   readonly spans: readonly DiagramSpan[]

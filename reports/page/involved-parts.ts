@@ -4,7 +4,7 @@ import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import type { StoryStep } from '../story/story.ts'
 import type { InvolvedParts } from './page-data.ts'
 
-const OF_QUORUM = /\b(?:controller|quorum|metadata log|voter)/i
+const OF_QUORUM = /\b(?:controller|quorum|metadata log|voter|zookeeper|znode)/i
 
 /** @param isOfUser the finding is about the user's code */
 export function involvedParts(

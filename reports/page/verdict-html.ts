@@ -86,7 +86,7 @@ function promiseHtml({ badge, anomaly, excuse, promise, isClientBug, knownIssue 
       ? text
       : `<b>Not guaranteed here:</b> ${escapeHtml(promise.text)} ${link(promise.link, 'source')} ${text}`
   }
-  const issue = `known issue of Kafka 4.3${knownIssue === undefined ? '' : ` (<code>${escapeHtml(knownIssue)}</code>)`}`
+  const issue = `known issue of Kafka${knownIssue === undefined ? '' : ` (<code>${escapeHtml(knownIssue)}</code>)`}`
   const isKnown = excuse === 'known' ? ` A ${issue} breaks this; the trial counts as valid.` : ''
   if (promise !== null)
     return `<b>Kafka guarantees:</b> ${escapeHtml(promise.text)} ${link(promise.link, 'source')}${isKnown}`

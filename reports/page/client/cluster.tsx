@@ -1,5 +1,6 @@
-/** The rest of the cluster at the cursor: metadata quorum, groups, transactions and clocks. */
+/** The rest of the cluster at the cursor: metadata quorum or ZooKeeper, groups, transactions and clocks. */
 import type { ComponentChildren } from 'preact'
+import { sessionWords } from '../../../src/trace/timeline/sessions.ts'
 import type { GroupTimeline, Timeline } from '../../../src/trace/timeline/timeline.ts'
 import { type Track, valueAt } from '../../../src/trace/timeline/track.ts'
 import { type ExplorerState, QUORUM } from './explorer-state.ts'
@@ -36,6 +37,7 @@ function Lines({ title, lines, children }: { title?: string; lines: readonly Lin
 export function Cluster({ state }: { state: ExplorerState }) {
   const { run, cursor } = state
   const { timeline } = run
+  const hasZooKeeper = timeline.hosts.some(({ role }) => role === 'zookeeper')
   const isOpen = state.unfolded.has(QUORUM)
   return (
     <div class="cluster">
@@ -58,9 +60,10 @@ export function Cluster({ state }: { state: ExplorerState }) {
         })}
       />
       <button class="head fold" aria-expanded={isOpen} onClick={() => state.toggle(QUORUM)}>
-        Metadata quorum
+        {hasZooKeeper ? 'ZooKeeper and controller' : 'Metadata quorum'}
       </button>
       {isOpen && <Lines lines={quorumLines(timeline, cursor)} />}
+      {isOpen && <Lines title="Sessions" lines={sessionLines(timeline, cursor)} />}
     </div>
   )
 }
@@ -86,6 +89,18 @@ function quorumLines(timeline: Timeline, time: number): Line[] {
     return [{ name, level, text: level === 'bad' ? word : `${role}, epoch ${now.epoch}` }]
   })
   return active === undefined ? [...lines, { name: '', text: 'no active controller', isWrong: true }] : lines
+}
+
+/** Only in ZooKeeper mode, where the controller is one of the brokers. */
+function sessionLines(timeline: Timeline, time: number): Line[] {
+  const active = valueAt(timeline.activeController, time)
+  return timeline.hosts.flatMap((host, index) => {
+    const session = sessionWords(host, time)
+    if (session === undefined) return []
+    const { level, word } = hostStatus(timeline, index, time)
+    const role = host.name === active?.host ? `controller of epoch ${active.epoch}, ` : ''
+    return [{ name: host.name, level, text: word === 'down' ? word : `${role}${session}` }]
+  })
 }
 
 const offsetsOf = (first: number, last: number): string => (first === last ? `${first}` : `${first}–${last}`)

@@ -1,4 +1,5 @@
 /** How a host is at a time, in a few words and as a colour. */
+import { fencedWord } from '../../../src/trace/timeline/sessions.ts'
 import type { Timeline } from '../../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../../src/trace/timeline/track.ts'
 
@@ -18,7 +19,7 @@ export function hostStatus(timeline: Timeline, host: number, time: number): Host
   if (status !== 'up') return { level: status === 'down' ? 'bad' : 'warn', word: status, detail }
   if (cut.length > 0)
     return { level: 'warn', word: 'cut off', detail: `its messages do not reach ${cut.join(', ')}\n${detail}` }
-  if (valueAt(isFenced, time) === true) return { level: 'bad', word: 'fenced', detail }
+  if (valueAt(isFenced, time) === true) return { level: 'bad', word: fencedWord(timeline.hosts[host]!), detail }
   if (detail !== '') return { level: 'warn', word: 'fault', detail }
   return { level: 'good', word: role === 'client' ? '' : 'up', detail }
 }

@@ -65,6 +65,8 @@ export function causeOf(timeline: Timeline, index: number): Cause | null {
   if (polled >= 0) return here(polled)
   const vanished = QUORUM_CHANGE.test(event.text) ? troubleOfQuorumLeader(timeline, index) : -1
   if (vanished >= 0) return here(vanished)
+  const deposed = troubleOfPredecessor(timeline, index)
+  if (deposed >= 0) return here(deposed)
   const missed = FELL_BEHIND.test(event.text) ? lastTroubleOf(timeline, index, event.host) : -1
   if (missed >= 0) return here(missed)
   const known = fromSender(timeline, index)
@@ -83,7 +85,8 @@ export function causeOf(timeline: Timeline, index: number): Cause | null {
 }
 
 /** A host missed what others did, because it was away or cut off. */
-const FELL_BEHIND = /^(?:never gets|replaces its metadata log)/
+const FELL_BEHIND =
+  /^(?:never gets|replaces its (?:metadata log|znodes)|learns that its ZooKeeper session|cannot register)/
 const TIMED_OUT = /kept for too long|open for longer than|not responded for/
 
 const BY_SETTING = /^compacts |\bretention\.(?:ms|bytes)\b/
@@ -98,6 +101,17 @@ function troubleOfQuorumLeader(timeline: Timeline, index: number): number {
   const last = wins(events[index]!) ? index : lastWhere(events, index, wins)
   const before = last < 0 ? -1 : lastWhere(events, last, one => wins(one) && one.host !== events[last]!.host)
   return before < 0 ? -1 : lastTroubleOf(timeline, last, events[before]!.host)
+}
+
+/** The two elections of ZooKeeper mode. */
+const ZOOKEEPER_ELECTIONS = ['creates /controller', 'leads the ensemble']
+
+/** What was wrong with the winner of the previous election of this kind; -1: nothing, or the event is no election. */
+function troubleOfPredecessor(timeline: Timeline, index: number): number {
+  const { events } = timeline
+  const election = ZOOKEEPER_ELECTIONS.find(words => events[index]!.text.startsWith(words))
+  const before = election === undefined ? -1 : lastWhere(events, index, ({ text }) => text.startsWith(election))
+  return before < 0 ? -1 : lastTroubleOf(timeline, index, events[before]!.host)
 }
 
 /** A client tries again: what was wrong with the broker that has not answered, or with one that it waited for. */
@@ -168,8 +182,9 @@ function troubleOfNamed(timeline: Timeline, index: number): number {
   return -1
 }
 
-/** What the controller decides about a broker because of its heartbeats and its incarnation. */
-const BROKER_CHANGE = /^(?:fences|unfences|registers) /
+/** What is decided about a broker because of its heartbeats, its session and its incarnation. */
+const BROKER_CHANGE =
+  /^(?:fences|unfences|registers|treats|expires the ZooKeeper session of|finds \S+ registered|keeps \S+ in the ISR) /
 /** A broker that was away longer ago than this explains nothing. */
 const AWAY_US = 10_000_000
 

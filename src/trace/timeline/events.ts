@@ -13,6 +13,7 @@ const ROUTINE: ReadonlySet<string> = new Set([
   'raft-append',
   'raft-high-watermark',
   'broker-metadata-applied',
+  'zk-logged',
 ])
 
 /**

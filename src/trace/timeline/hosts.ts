@@ -13,9 +13,9 @@ export interface TimelineServer {
   readonly roles: readonly string[]
 }
 
-type Growing<T> = { readonly [K in keyof T]: T[K] extends Track<infer V> ? GrowingTrack<V> : T[K] }
+type Growing<T> = { -readonly [K in keyof T]: NonNullable<T[K]> extends Track<infer V> ? GrowingTrack<V> : T[K] }
 
-const ROLE_ORDER = ['client', 'broker', 'broker and controller', 'controller']
+const ROLE_ORDER = ['client', 'broker', 'broker and controller', 'controller', 'zookeeper']
 
 export class Hosts {
   private readonly all = new Map<string, Growing<HostTimeline>>()
@@ -30,7 +30,11 @@ export class Hosts {
     this.roles = new Map(
       servers.map(({ host, roles }) => [
         host,
-        roles.length > 1 ? 'broker and controller' : roles[0] === 'controller' ? 'controller' : 'broker',
+        roles.length > 1
+          ? 'broker and controller'
+          : roles[0] === 'controller' || roles[0] === 'zookeeper'
+            ? roles[0]
+            : 'broker',
       ]),
     )
     for (const { host } of servers) this.host(host)
@@ -59,6 +63,12 @@ export class Hosts {
         addValue(this.host(host).quorum, time, { role, epoch, isVoter })
         return
       }
+      case 'zk-role':
+        addValue(this.host(host).quorum, time, { role: event.role, epoch: event.epoch, isVoter: true })
+        return
+      case 'zk-session-state':
+        addValue((this.host(host).session ??= []), time, { state: event.state, server: event.server })
+        return
       case 'clock-disturbed':
         addValue(this.host(host).clockAhead, time, event.aheadMs)
         return

@@ -8,7 +8,7 @@ import type { Track } from './track.ts'
 
 export interface Timeline {
   readonly end: number
-  /** In the order in which the report shows them: clients, brokers, controllers. */
+  /** In the order in which the report shows them: clients, brokers, controllers or ZooKeeper. */
   readonly hosts: readonly HostTimeline[]
   /** `orders-0` -> its timeline; internal topics, too. */
   readonly partitions: { readonly [partition: string]: PartitionTimeline }
@@ -24,10 +24,13 @@ export interface Timeline {
 
 export interface HostTimeline {
   readonly name: string
-  readonly role: 'client' | 'broker' | 'controller' | 'broker and controller'
+  readonly role: 'client' | 'broker' | 'controller' | 'broker and controller' | 'zookeeper'
   readonly process: Track<{ readonly status: 'up' | 'down' | 'paused'; readonly why: string }>
-  /** Whether the active controller has fenced this broker. */
+  /** Whether the active controller has fenced this broker, or in ZooKeeper mode has seen its znode go. */
   readonly isFenced: Track<boolean>
+  /** Only for brokers in ZooKeeper mode. `server`: of the connection that was made or lost last. */
+  readonly session?: Track<{ readonly state: string; readonly server: string }>
+  /** Its role in the metadata quorum, or in the ZooKeeper ensemble. */
   readonly quorum: Track<{ readonly role: string; readonly epoch: number; readonly isVoter: boolean }>
   /** Milliseconds by which the wall clock of the machine is ahead of true time. */
   readonly clockAhead: Track<number>

@@ -2,45 +2,65 @@
 import type { ControllerObservation } from '../../env/observations/controller.ts'
 import { errorName } from '../../protocol/errors.ts'
 import type { Names } from './event-words.ts'
-import { count, type Described, hosts, isInternal, label, placeOf, type WordsFor } from './phrases.ts'
+import { count, type Described, hosts, isInternal, label, placeOf, unlisted, type WordsFor } from './phrases.ts'
 
 type Of<K extends ControllerObservation['kind']> = Extract<ControllerObservation, { readonly kind: K }>
 
 export const CONTROLLER_WORDS: WordsFor<ControllerObservation> = {
-  'controller-active': ({ epoch }) => ({
+  'controller-active': ({ epoch }, { hasZooKeeper }) => ({
     kind: 'quorum',
     weight: epoch === 1 ? 1 : 2,
-    text: `is the active controller from now on, in epoch ${epoch}`,
+    text:
+      hasZooKeeper === true
+        ? `creates /controller, and is the controller from now on, in controller epoch ${epoch}`
+        : `is the active controller from now on, in epoch ${epoch}`,
     label: label(`is controller, epoch ${epoch}`, 'is active controller'),
   }),
-  'controller-inactive': ({ epoch }) => ({
+  'controller-inactive': ({ epoch }, { hasZooKeeper }) => ({
     kind: 'quorum',
     weight: 1,
-    text: `is no longer the active controller of epoch ${epoch}`,
+    text:
+      hasZooKeeper === true
+        ? `resigns as the controller of controller epoch ${epoch}`
+        : `is no longer the active controller of epoch ${epoch}`,
     label: 'no longer controller',
   }),
-  'broker-registered': ({ brokerId, unclean }, names) => ({
+  'broker-registered': ({ brokerId, brokerEpoch, unclean }, names) => ({
     kind: 'started',
     weight: 1,
     text:
-      `registers ${names.host(brokerId)}, ` +
-      (unclean
-        ? 'whose logs may have lost records, because no clean shutdown is known'
-        : 'which had shut down cleanly'),
-    label: label(`registers ${names.host(brokerId)}`, 'registers a broker'),
+      names.hasZooKeeper === true
+        ? `finds ${names.host(brokerId)} registered in ZooKeeper, with broker epoch ${brokerEpoch}`
+        : `registers ${names.host(brokerId)}, ` +
+          (unclean
+            ? 'whose logs may have lost records, because no clean shutdown is known'
+            : 'which had shut down cleanly'),
+    label:
+      names.hasZooKeeper === true
+        ? label(`finds ${names.host(brokerId)}`, 'finds a broker')
+        : label(`registers ${names.host(brokerId)}`, 'registers a broker'),
   }),
   'broker-fenced': ({ brokerId }, names) => ({
     kind: 'fenced',
     weight: 2,
-    text: `fences ${names.host(brokerId)}: it leads no partition until it sends heartbeats again`,
-    label: label(`fences ${names.host(brokerId)}`, 'fences a broker'),
+    text:
+      names.hasZooKeeper === true
+        ? `treats ${names.host(brokerId)} as dead: its registration in ZooKeeper has ended with its session`
+        : `fences ${names.host(brokerId)}: it leads no partition until it sends heartbeats again`,
+    label:
+      names.hasZooKeeper === true
+        ? label(`${names.host(brokerId)} is gone`, 'a broker is gone')
+        : label(`fences ${names.host(brokerId)}`, 'fences a broker'),
   }),
-  'broker-unfenced': ({ brokerId }, names) => ({
-    kind: 'started',
-    weight: 1,
-    text: `unfences ${names.host(brokerId)}, which may lead partitions again`,
-    label: label(`unfences ${names.host(brokerId)}`, 'unfences a broker'),
-  }),
+  'broker-unfenced': ({ brokerId }, names) =>
+    names.hasZooKeeper === true
+      ? unlisted(() => `treats ${names.host(brokerId)} as alive`)
+      : {
+          kind: 'started',
+          weight: 1,
+          text: `unfences ${names.host(brokerId)}, which may lead partitions again`,
+          label: label(`unfences ${names.host(brokerId)}`, 'unfences a broker'),
+        },
   'log-dirs-offline': ({ brokerId, directories }, names) => ({
     kind: 'stopped',
     weight: 2,

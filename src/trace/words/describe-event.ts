@@ -69,7 +69,7 @@ export function hostsOf(event: TraceEvent, names: Names): readonly string[] {
   return [event.node]
 }
 
-const HOST = /\b(?:broker|controller|client)-[\w-]*\w/g
+const HOST = /\b(?:broker|controller|zookeeper|client)-[\w-]*\w/g
 
 /** Undefined: the event is never listed (`Unlisted`). */
 export function describeEvent(event: TraceEvent, names: Names): EventWords | undefined {

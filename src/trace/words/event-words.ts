@@ -49,6 +49,8 @@ export interface EventWords {
 
 /** Names for the ids that events contain. An id without a known name stays as it is. */
 export interface Names {
+  /** True in ZooKeeper mode, where some events of the controller mean something else. */
+  readonly hasZooKeeper?: boolean
   /** Host of a broker or controller. */
   host(nodeId: number): string
   topic(topicId: string): string

@@ -32,6 +32,7 @@ export function namesOf(trace: Iterable<TraceEvent>, faults: readonly InjectedFa
 }
 
 export class KnownNames implements Names {
+  hasZooKeeper = false
   private readonly hosts: Map<number, string>
   private readonly topics = new Map([[METADATA_TOPIC_ID, '__cluster_metadata']])
   private readonly members = new Map<string, string>()
@@ -80,6 +81,10 @@ export class KnownNames implements Names {
     switch (event.kind) {
       case 'raft-role':
         if (event.role === 'leader') this.hosts.set(event.leaderId, host)
+        return
+      case 'zk-role':
+        this.hasZooKeeper = true
+        if (event.role === 'leading') this.hosts.set(event.leader, host)
         return
       case 'broker-started':
         this.hosts.set(event.brokerId, host)

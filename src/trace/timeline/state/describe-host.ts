@@ -1,5 +1,6 @@
 /** A host at a time, in words. */
 import { formatTime } from '../../../base/time.ts'
+import { fencedWord, sessionWords } from '../sessions.ts'
 import type { HostTimeline, Timeline } from '../timeline.ts'
 import { type Track, valueAt } from '../track.ts'
 import { aligned } from './aligned.ts'
@@ -13,11 +14,15 @@ export function hostCondition(host: HostTimeline, time: number): string | undefi
   if (process === undefined) return undefined
   const since = formatTime(lastChange(host.process, time))
   if (process.status === 'down') return `down since ${since}: ${process.why}`
+  const session = sessionWords(host, time)
   const ahead = valueAt(host.clockAhead, time) ?? 0
   const cut = valueAt(host.cannotReach, time) ?? []
   return [
     process.status === 'paused' ? `paused since ${since}` : 'up',
-    ...(valueAt(host.isFenced, time) === true ? [`fenced since ${formatTime(lastChange(host.isFenced, time))}`] : []),
+    ...(valueAt(host.isFenced, time) === true
+      ? [`${fencedWord(host)} since ${formatTime(lastChange(host.isFenced, time))}`]
+      : []),
+    ...(session === undefined ? [] : [session]),
     ...(ahead === 0 ? [] : [`wall clock ${Math.abs(ahead)} ms ${ahead < 0 ? 'behind' : 'ahead'}`]),
     ...(cut.length === 0 ? [] : [`cut off from ${cut.join(', ')}`]),
   ].join(', ')
@@ -31,7 +36,9 @@ export function describeHost(timeline: Timeline, host: HostTimeline, time: numbe
     `${host.name}  ${condition}`,
     ...(quorum === undefined
       ? []
-      : [`metadata quorum: ${quorum.isVoter ? '' : 'observer, '}${quorum.role} in epoch ${quorum.epoch}`]),
+      : [
+          `${host.role === 'zookeeper' ? 'ensemble' : 'metadata quorum'}: ${quorum.isVoter ? '' : 'observer, '}${quorum.role} in epoch ${quorum.epoch}`,
+        ]),
     ...replicasOf(timeline, host.name, time),
     ...membershipsOf(timeline, host.name, time),
     ...messagesOnTheWay(timeline, host.name, time),
