@@ -2,13 +2,16 @@
  * `npm run detect` measures two things. Searches: how many trials it takes to find each historical defect, as the
  * median over base seeds, with the black-box checkers alone and with the invariants alone. Rates: detections per
  * processor second, beside the released build. `npm run detect` searches for the shallow defects and a rotating subset
- * of the deep defects, `npm run detect:nightly` for all, with 30 minutes each.
+ * of the deep defects, `npm run detect:nightly` for all, with 30 minutes each. `--metadata zookeeper` searches for the
+ * defects of ZooKeeper mode instead.
  */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { PACKAGE } from '../src/base/package-folder.ts'
 import { TrialError } from '../src/base/trial-error.ts'
+import { metadataMode } from '../src/cli/metadata-option.ts'
+import type { MetadataMode } from '../src/config/cluster.ts'
 import { duration, oneOf, wholeNumber } from '../src/cli/suggest.ts'
 import { type Defect, type DefectId, DEFECTS, historicalDefects, isDefectId } from '../src/config/defects.ts'
 import { FAULT_RATES, type FaultRate } from '../src/plan/generate-options.ts'
@@ -26,6 +29,7 @@ import { type Effort, type Oracle, Searches } from './detect/searches.ts'
 
 interface Flags {
   readonly defect?: string[]
+  readonly metadata: string
   readonly seeds: string
   readonly time: string
   readonly seedTime?: string
@@ -35,7 +39,7 @@ interface Flags {
   readonly without?: string
   readonly faultRate: string
   readonly subset?: string
-  readonly oracle: string
+  readonly oracle?: string
   readonly maxDepth: string
   readonly requiredDepth: string
   readonly measure?: string[]
@@ -55,12 +59,18 @@ const WARM_BATCH_TRIALS = 20
 /** Clients cannot tell these from behaviour that the configuration allows. */
 const ONLY_FOR_MONITORS: ReadonlySet<string> = new Set<DefectId>(['KAFKA-13790', 'KAFKA-14296', 'KAFKA-8335'])
 
-/** `fitting`: the invariants for a defect that clients cannot see, and what clients see for all others. */
+/**
+ * `fitting`: the invariants for a defect that clients cannot see, and what clients see for all others. In ZooKeeper mode
+ * all checkers of a campaign, since most of its defects leave states that clients notice only at a later fault.
+ */
 const ORACLE_CHOICES: Readonly<Record<string, (defect: Defect) => readonly Oracle[]>> = {
   'black-box': () => ['black-box'],
   'white-box': () => ['white-box'],
   both: () => ['black-box', 'white-box'],
-  fitting: ({ id }) => [ONLY_FOR_MONITORS.has(id) ? 'white-box' : 'black-box'],
+  campaign: () => ['campaign'],
+  fitting: ({ id, only }) => [
+    only === 'zookeeper' ? 'campaign' : ONLY_FOR_MONITORS.has(id) ? 'white-box' : 'black-box',
+  ],
 }
 
 /** Always the shallow defects; with `--subset` only two of the deep defects, by turns. */
@@ -76,7 +86,7 @@ function chosen(flags: Flags): readonly Defect[] {
     return DEFECTS.filter(({ id }) => flags.defect?.includes(id) === true)
   }
   const most = wholeNumber('--max-depth', flags.maxDepth, 1, 5)
-  const all = historicalDefects('kraft').filter(({ depth }) => depth <= most)
+  const all = historicalDefects(metadataMode(flags.metadata)).filter(({ depth }) => depth <= most)
   if (flags.subset === undefined) return all
   const deep = all.filter(({ depth }) => depth > 2)
   const turn = wholeNumber('--subset', flags.subset, 0, 1_000_000_000)
@@ -105,15 +115,17 @@ function effortOf(flags: Flags): Effort {
 }
 
 /** Rates take minutes, so flags that ask a narrower question leave them out. */
-function measurementsOf({ summary, measure, defect, without, json }: Flags): readonly Measurement[] {
+function measurementsOf({ summary, measure, defect, without, json, metadata }: Flags): readonly Measurement[] {
   if (summary === true) return []
   if (measure !== undefined) return measure.map(name => oneOf('measurement', name, MEASUREMENTS))
-  return defect === undefined && without === undefined && json !== true ? MEASUREMENTS : ['searches']
+  const isWhole = defect === undefined && without === undefined && json !== true && metadata === 'kraft'
+  return isWhole ? MEASUREMENTS : ['searches']
 }
 
 /** @returns the number of required defects that were missed */
 async function runSearches(flags: Flags, searches: Searches): Promise<number> {
-  const oraclesFor = ORACLE_CHOICES[oneOf('oracle', flags.oracle, Object.keys(ORACLE_CHOICES))]!
+  const { oracle: choice = flags.metadata === 'kraft' ? 'both' : 'campaign' } = flags
+  const oraclesFor = ORACLE_CHOICES[oneOf('oracle', choice, Object.keys(ORACLE_CHOICES))]!
   const required = wholeNumber('--required-depth', flags.requiredDepth, 0, 5)
   const defects = chosen(flags)
   let missed = 0
@@ -132,9 +144,9 @@ async function runSearches(flags: Flags, searches: Searches): Promise<number> {
 }
 
 /** Of all saved searches by what clients see. For a defect that only monitors can see, their search counts. */
-function printSearchSummary(searches: Searches): void {
+function printSearchSummary(searches: Searches, mode: MetadataMode): void {
   const oracleOf = (defect: Defect): Oracle => ORACLE_CHOICES['fitting']!(defect)[0]!
-  const all = historicalDefects('kraft').map(defect => ({
+  const all = historicalDefects(mode).map(defect => ({
     defect,
     results: searches.savedFor(defect, oracleOf(defect)),
   }))
@@ -142,7 +154,7 @@ function printSearchSummary(searches: Searches): void {
   const { seeds, search } = searches.effort
   console.log(`\nSaved searches of build ${buildId()}, ${search}\n${summaryOf(all, seeds).join('\n')}`)
   const comparison = comparisonLines(
-    historicalDefects('kraft').flatMap(defect => searches.pairsFor(defect, oracleOf(defect))),
+    historicalDefects(mode).flatMap(defect => searches.pairsFor(defect, oracleOf(defect))),
   )
   if (comparison.length > 0) console.log(`\n${comparison.join('\n')}`)
 }
@@ -164,7 +176,7 @@ async function main(flags: Flags, pool: WorkerPool, builds: readonly MeasuredBui
   const searches = new Searches(effort, saved, pool)
   const missed = wanted.includes('searches') ? await runSearches(flags, searches) : 0
   await pool.close()
-  if (flags.json !== true) printSearchSummary(searches)
+  if (flags.json !== true) printSearchSummary(searches, metadataMode(flags.metadata))
   if (builds.length === 1 && wanted.some(name => name !== 'searches'))
     console.error('hint: after `npm run released`, rates are compared with those of the released build')
   for (const options of rateOptions) {
@@ -184,6 +196,7 @@ const program = new Command('detection')
       'exit code 1 when a required defect is missed by what clients see',
   )
   .option('--defect <ID...>', 'only these')
+  .option('--metadata <MODE>', 'kraft, or zookeeper: the defects that only this mode has', 'kraft')
   .option('--seeds <N>', 'base seeds', '5')
   .option('--time <TIME>', 'wall time a defect and oracle, shared by the base seeds', '120s')
   .option('--seed-time <TIME>', 'wall time for each base seed, instead of --time')
@@ -196,7 +209,10 @@ const program = new Command('detection')
   )
   .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')
   .option('--subset <TURN>', 'depth 1 and 2, and two of the deeper ones, by turns')
-  .option('--oracle <NAME>', 'black-box, white-box, both, or fitting: only the one that can see the defect', 'both')
+  .option(
+    '--oracle <NAME>',
+    'black-box, white-box, both, campaign (all checkers at once), or fitting: the one that can see the defect; default: both, with ZooKeeper campaign',
+  )
   .option('--max-depth <N>', 'nothing deeper', '5')
   .option('--required-depth <N>', 'a miss of a safety defect up to this depth is a failure; others are reported', '2')
   .option(

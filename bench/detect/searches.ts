@@ -14,7 +14,7 @@ import type { Failure } from '../../src/trial/shrink-failure.ts'
 import { processorSeconds, sumOf } from './processor-time.ts'
 import type { SavedResults } from './saved-results.ts'
 
-export const ORACLES = { 'black-box': ['black-box'], 'white-box': ['invariants'] } as const
+export const ORACLES = { 'black-box': ['black-box'], 'white-box': ['invariants'], campaign: ['all'] } as const
 export type Oracle = keyof typeof ORACLES
 
 /** How searches run. The limits count for each base seed. */

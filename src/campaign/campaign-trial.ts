@@ -7,6 +7,7 @@ import { WORKLOADS } from '../../workloads/index.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { sourceStack } from '../base/source-stack.ts'
 import { TrialError } from '../base/trial-error.ts'
+import { metadataOf } from '../plan/metadata-mode.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from './campaign.ts'
 import { planOfJob } from './jobs.ts'
 import { reportInWorker } from './worker-report.ts'
@@ -56,6 +57,8 @@ export async function createTrialRunner(
   }
   const { witnesses } = options
   const { isInterrupted, onProgress } = host
+  // As long as virtual time advances, the servers append to the metadata log, or at least fetch from each other.
+  const pulse = metadataOf(options.generate) === 'kraft' ? 'raft-append' : 'request-sent'
   const judge: JudgeOptions = {
     shrinkBudget: options.shrinkBudget,
     keepsServers: options.generate.small !== undefined,
@@ -63,8 +66,7 @@ export async function createTrialRunner(
     failOnClusterBug: options.failOnClusterBug === true,
     situations: options.search === 'learning',
     ...(isInterrupted === undefined ? {} : { isInterrupted }),
-    // The servers append to the metadata log in every trial, as long as virtual time advances.
-    ...(onProgress === undefined ? {} : { progress: { wants: kind => kind === 'raft-append', observe: onProgress } }),
+    ...(onProgress === undefined ? {} : { progress: { wants: kind => kind === pulse, observe: onProgress } }),
     ...(options.checkers === undefined ? {} : { checkers: options.checkers }),
     ...(options.without === undefined ? {} : { without: options.without }),
     ...(options.follows === true ? { followWithin: boundsOf(options.generate) } : {}),
@@ -74,8 +76,10 @@ export async function createTrialRunner(
       : {
           select: (result: TrialResult) =>
             firstBad(result) ??
-            // A known issue of Kafka shows nothing about the configuration.
-            result.findings.find(({ anomaly, status }) => status !== 'known' && witnesses.includes(anomaly)),
+            // A known issue of Kafka shows nothing about the configuration, so it counts only if it is asked for.
+            result.findings.find(({ anomaly, known }) =>
+              [anomaly, known?.mend ?? anomaly].every(id => witnesses.includes(id)),
+            ),
         }),
   }
   return job =>

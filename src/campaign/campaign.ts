@@ -48,7 +48,7 @@ export interface WorkerOptions {
   readonly verifyEvery: number
   /** Module that registers more workloads (a user's config file). */
   readonly configFile?: string
-  /** Allowed anomalies that count as failures (witness search of `trial guarantees`). */
+  /** Allowed anomalies that count as failures, and known issues whose anomalies among them do (`trial guarantees`). */
   readonly witnesses?: readonly string[]
   /** A search technique that all plans do without, to measure its value (leave-out.ts). */
   readonly without?: Means

@@ -1,8 +1,11 @@
 /** Measures how many trials it takes to find a defect, with the same plans that test the build without defects. */
 import { selectCheckers } from '../../checkers/index.ts'
+import type { MetadataMode } from '../config/cluster.ts'
 import type { DefectId } from '../config/defects.ts'
+import { belongsTo } from '../config/metadata-modes.ts'
 import { DEFAULT_GENERATE_OPTIONS, type FaultRate } from '../plan/generate-options.ts'
 import type { Means } from '../plan/leave-out.ts'
+import { metadataOf } from '../plan/metadata-mode.ts'
 import type { Plan } from '../plan/plan.ts'
 import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
 import type { Search } from './search/blocks.ts'
@@ -16,12 +19,15 @@ import type { WorkerPool } from './executors/worker-pool.ts'
  * Every other trial uses the general workload, where single-partition plans (small plans around one partition) are
  * cheapest.
  */
-const TURNS = WORKLOADS.flatMap(({ name }) =>
-  name === DEFAULT_GENERATE_OPTIONS.workload ? [] : [DEFAULT_GENERATE_OPTIONS.workload, name],
-)
+const turnsIn = (mode: MetadataMode): readonly string[] =>
+  WORKLOADS.filter(workload => belongsTo(workload, mode)).flatMap(({ name }) =>
+    name === DEFAULT_GENERATE_OPTIONS.workload ? [] : [DEFAULT_GENERATE_OPTIONS.workload, name],
+  )
 
 export interface DetectOptions {
   readonly baseSeed: string
+  /** Absent: KRaft, unless only ZooKeeper mode has the defect. */
+  readonly metadata?: MetadataMode
   /** `['black-box']`: the clients' view, to which monitors lead; `['invariants']`: white-box. */
   readonly checkers: readonly string[]
   /** Limit of wall time; 0: no limit. */
@@ -104,13 +110,15 @@ interface Stage {
 }
 
 function campaignOf(defect: DefectId, options: DetectOptions, { end, pace }: Stage): Omit<CampaignOptions, 'onResult'> {
+  const metadata = options.metadata ?? metadataOf({ defects: [defect] })
   return {
     generate: {
       ...DEFAULT_GENERATE_OPTIONS,
       faultRate: options.faultRate ?? DEFAULT_GENERATE_OPTIONS.faultRate,
       defects: [defect],
+      metadata,
     },
-    workloads: TURNS,
+    workloads: turnsIn(metadata),
     baseSeed: options.baseSeed,
     search: options.search ?? 'learning',
     trials: Math.min(options.trials, end),

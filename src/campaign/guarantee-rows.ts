@@ -2,7 +2,9 @@
  * The rows of `trial guarantees`: each has a configuration, a claim about it, and the expected result. A row `holds`
  * (no violation may appear) or is `witnessed` (the anomaly must be found, and is shown with a token).
  */
+import type { MetadataMode } from '../config/cluster.ts'
 import type { DefectId } from '../config/defects.ts'
+import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import type { FaultFamily } from '../nemesis/fault.ts'
 import type { ProfileName, SmallPlan } from '../plan/generate-options.ts'
 
@@ -13,6 +15,10 @@ export interface GuaranteeRow {
   readonly configuration: string
   readonly claim: string
   readonly profile: ProfileName
+  /** Absent: KRaft. */
+  readonly metadata?: MetadataMode
+  /** Why this mode cannot have the configuration. The row then runs no trials. */
+  readonly lacks?: string
   /** Absent: the general workload. */
   readonly workload?: string
   /** True: faults may take down more brokers than the configuration survives. */
@@ -21,6 +27,8 @@ export interface GuaranteeRow {
   readonly families?: readonly FaultFamily[]
   /** At least one of these anomalies must be found. Empty for a row that holds. */
   readonly witnesses: readonly string[]
+  /** The witness must be attributed to this known issue. Absent: the configuration itself must allow it. */
+  readonly knownIssue?: KnownIssueId
   /** The small plans in which the witness is searched for. Absent for a row that holds. */
   readonly search?: { readonly small: SmallPlan; readonly operations: number }
   /** What the table says of a row that holds. */

@@ -32,7 +32,7 @@ export interface Batch {
   readonly maxTrials: number
   readonly enough?: (totals: CampaignTotals) => boolean
   readonly shrinkBudget: number
-  /** Anomalies that count as failures although the configuration allows them. */
+  /** As in `CampaignOptions`. */
   readonly witnesses?: readonly string[]
   /** Replaces settings of the row. */
   readonly generate?: Partial<GenerateOptions>
@@ -50,7 +50,8 @@ export class RowTrials {
   }
 
   get knownIssues(): readonly KnownIssueOfRow[] {
-    return [...this.issues.values()]
+    // The witness shows the row's own issue.
+    return [...this.issues.values()].filter(({ id }) => id !== this.row.knownIssue)
   }
 
   async run(
@@ -64,6 +65,7 @@ export class RowTrials {
       profile: row.profile,
       beyondBudget: row.beyondBudget,
       ...(row.families === undefined ? {} : { families: row.families }),
+      ...(row.metadata === undefined ? {} : { metadata: row.metadata }),
       ...batch.generate,
     }
     await runCampaign({

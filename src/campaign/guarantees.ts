@@ -6,6 +6,7 @@
  * Each row runs in one thread, so its result depends only on the seed. Time only adds trials to the rows that hold.
  */
 import { count } from '../base/words.ts'
+import type { MetadataMode } from '../config/cluster.ts'
 import { losesData } from '../nemesis/fault.ts'
 import type { Plan } from '../plan/plan.ts'
 import type { Failure } from '../trial/shrink-failure.ts'
@@ -13,6 +14,7 @@ import type { CampaignTotals } from './campaign.ts'
 import { WorkerPool } from './executors/worker-pool.ts'
 import { GUARANTEE_ROWS, type GuaranteeRow } from './guarantee-rows.ts'
 import { type KnownIssueOfRow, type Lane, RowTrials } from './guarantee-trials.ts'
+import { ZOOKEEPER_ROWS } from './zookeeper-rows.ts'
 
 /** Smallest number of trials after which a row holds. */
 const LEAST_TRIALS = 20
@@ -39,6 +41,8 @@ export type RowVerdict =
   | 'missing'
   /** No guarantee was broken, but too little happened to prove anything. */
   | 'unproven'
+  /** The metadata mode cannot have the configuration. */
+  | 'unavailable'
 
 export interface RowOutcome {
   readonly row: GuaranteeRow
@@ -70,8 +74,17 @@ export interface GuaranteesOptions {
   readonly onRow: (outcome: RowOutcome) => void | Promise<void>
 }
 
-export function rowsToRun(ids: readonly string[], withoutMechanism: boolean): readonly GuaranteeRow[] {
-  return GUARANTEE_ROWS.filter(
+export const ROWS_BY_MODE: Readonly<Record<MetadataMode, readonly GuaranteeRow[]>> = {
+  kraft: GUARANTEE_ROWS,
+  zookeeper: ZOOKEEPER_ROWS,
+}
+
+export function rowsToRun(
+  ids: readonly string[],
+  withoutMechanism: boolean,
+  mode: MetadataMode = 'kraft',
+): readonly GuaranteeRow[] {
+  return ROWS_BY_MODE[mode].filter(
     ({ id, without }) => (ids.length === 0 || ids.includes(id)) && (!withoutMechanism || without !== undefined),
   )
 }
@@ -92,6 +105,7 @@ export async function measureGuarantees(options: GuaranteesOptions): Promise<Row
 
   const measure = async (row: GuaranteeRow, lane: Lane): Promise<RowOutcome> => {
     const trials = new RowTrials(row)
+    if (row.lacks !== undefined) return { ...holdingOutcome(trials), missedMarks: [], verdict: 'unavailable' }
     if (options.withoutMechanism) return breakRow(trials, lane, maxSearchTrials)
     if (row.witnesses.length > 0) return witnessRow(trials, lane, maxSearchTrials)
     const enough = (totals: CampaignTotals): boolean => isProven(row, totals)
@@ -150,7 +164,8 @@ function holdingOutcome({ row, totals, failures, knownIssues }: RowTrials): RowO
 /** Searches for the anomaly of a witnessed row. */
 async function witnessRow(trials: RowTrials, lane: Lane, maxTrials: number): Promise<RowOutcome> {
   const { row, totals, failures } = trials
-  const { witnesses, search = {} } = row
+  const { knownIssue, search = {} } = row
+  const witnesses = knownIssue === undefined ? row.witnesses : [...row.witnesses, knownIssue]
   await trials.run(lane, { maxTrials, witnesses, generate: search, shrinkBudget: WITNESS_SHRINK_BUDGET })
   // With `mayBreak`, the witness itself is a broken guarantee: the workload needs more than the row guarantees.
   const breaksGuarantee = ({ finding, plan }: Failure): boolean =>

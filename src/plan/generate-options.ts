@@ -121,6 +121,7 @@ export type SmallPlan =
   | 'isolated-leader'
   | 'lost-response'
   | 'lone-leader-loses-power'
+  | 'last-replica-loses-power'
   | 'stale-replica-survives'
   | 'member-dies-in-work'
   | 'member-dies-after-work'

@@ -80,6 +80,10 @@ const OUTLINES: Readonly<Record<SmallPlan, Scenario['draw']>> = {
     [early, cut('brokers-only', 'leader', long)],
     [on({ kind: 'high-watermark', ...focus, asLeader: true }, 20, { since: 0 }), crash('leader', short, true)],
   ]),
+  'last-replica-loses-power': outline(({ on, focus, cut, crash, long, short }) => [
+    [on({ kind: 'high-watermark', ...focus, asLeader: true }, 20), cut('brokers-only', 'leader', long)],
+    [on({ kind: 'isr-committed', ...focus }, 20, { since: 0 }), crash('leader', short, true)],
+  ]),
   'stale-replica-survives': outline(({ early, on, focus, cut, throughout }) => [
     [early, cut('brokers-only', 'isr-follower', throughout)],
     [

@@ -12,6 +12,7 @@ import { DEFAULT_OUT } from '../../artifacts/write-artifacts.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { DEFECTS } from '../../config/defects.ts'
 import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
+import { type InModes, MODE_NAMES } from '../../config/metadata-modes.ts'
 import { describeFault, FAULT_DESCRIPTIONS } from '../../nemesis/describe-fault.ts'
 import type { FaultKind } from '../../nemesis/fault.ts'
 import { describeChoice } from '../../trace/words/describe-choice.ts'
@@ -97,17 +98,22 @@ const ORACLES = {
   W: 'white-box invariants only',
 } as const
 
+const onlyIn = ({ only }: InModes): string[] => (only === undefined ? [] : [`Only ${MODE_NAMES[only]} has it.`])
+const modeFlags = ({ only }: InModes): string[] => (only === 'zookeeper' ? ['--metadata', only] : [])
+
 function explainDefect(name: string): string[] | undefined {
   const defect = DEFECTS.find(({ id }) => id === name)
   if (defect === undefined) return undefined
   const { id, area, fixedIn, depth, oracle, mechanism } = defect
   const fix = fixedIn === '' ? 'fixed in no release' : `fixed in ${fixedIn}`
+  const where = area === 'zookeeper' ? 'ZooKeeper' : `Kafka's ${area} code`
   return [
-    `${id}: a defect of Kafka's ${area} code, ${fix}; depth ${depth} of 5, seen by ${ORACLES[oracle]}`,
+    `${id}: a defect of ${where}, ${fix}; depth ${depth} of 5, seen by ${ORACLES[oracle]}`,
     '',
     mechanism,
+    ...onlyIn(defect),
     '',
-    `Switch it on: ${trialCommand('run', '--defect', id, '--until-failure')}`,
+    `Switch it on: ${trialCommand('run', ...modeFlags(defect), '--defect', id, '--until-failure')}`,
   ]
 }
 
@@ -115,12 +121,14 @@ function explainKnownIssue(name: string): string[] | undefined {
   const issue = KNOWN_ISSUES.find(({ id }) => id === name)
   return (
     issue && [
-      `${issue.id}: a known issue of Kafka 4.3.1 that breaks a guarantee`,
+      `${issue.id}: a known issue of Kafka ${issue.only === 'zookeeper' ? '3.9.1' : '4.3.1'} that breaks a guarantee`,
       '',
       issue.mechanism,
+      ...onlyIn(issue),
+      ...(issue.inZooKeeperMode === undefined ? [] : [`In ZooKeeper mode: ${issue.inZooKeeperMode}`]),
       '',
       issue.link,
-      `Switch it off: ${trialCommand('run', '--fix', issue.id)}`,
+      `Switch it off: ${trialCommand('run', ...modeFlags(issue), '--fix', issue.id)}`,
     ]
   )
 }

@@ -13,8 +13,15 @@ import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { defaultJobs } from '../../campaign/campaign.ts'
-import { GUARANTEE_ROWS, type GuaranteeRow } from '../../campaign/guarantee-rows.ts'
-import { BREAKING_CHECKERS, measureGuarantees, type RowOutcome, rowsToRun } from '../../campaign/guarantees.ts'
+import type { GuaranteeRow } from '../../campaign/guarantee-rows.ts'
+import {
+  BREAKING_CHECKERS,
+  measureGuarantees,
+  type RowOutcome,
+  ROWS_BY_MODE,
+  rowsToRun,
+} from '../../campaign/guarantees.ts'
+import type { MetadataMode } from '../../config/cluster.ts'
 import { buildId } from '../../trial/build-id.ts'
 import { type CommonFlags, packageVersion, runAction } from '../command-context.ts'
 import { matrixRow, VERDICTS } from '../guarantees/matrix-rows.ts'
@@ -22,6 +29,7 @@ import { detailLines, tableLines, widthOf } from '../guarantees/print-matrix.ts'
 import { RowProgress } from '../guarantees/row-progress.ts'
 import { RowReports } from '../guarantees/row-reports.ts'
 import { onInterrupt } from '../interrupt.ts'
+import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { Output } from '../output.ts'
 import { runArguments } from '../print-failure.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
@@ -29,6 +37,7 @@ import { wrapped } from '../wrap.ts'
 
 interface GuaranteesFlags extends CommonFlags {
   readonly seed: string
+  readonly metadata?: string
   readonly time?: string
   readonly row?: string[]
   readonly jobs?: string
@@ -37,13 +46,16 @@ interface GuaranteesFlags extends CommonFlags {
   readonly withoutMechanism?: boolean
 }
 
-const ROW_IDS = GUARANTEE_ROWS.map(({ id }) => id)
+/** ZooKeeper mode lists every row, also those that it cannot have. */
+const ROW_IDS = ROWS_BY_MODE.zookeeper.map(({ id }) => id)
+const KAFKAS: Readonly<Record<MetadataMode, string>> = { kraft: 'Kafka 4.3', zookeeper: 'Kafka 3.9 with ZooKeeper' }
 /** Each worker compiles the cluster for itself. Without `--time`, more of them cost more than they save. */
 const MAX_DEFAULT_JOBS = 4
 
 export function defineGuarantees(command: Command): void {
   command
     .option('--seed <SEED>', 'base seed of all trials', '1')
+    .addOption(metadataOption())
     .option('--time <TIME>', 'give the rows that hold more trials until this much time has passed, such as 10m')
     .option('--row <ID...>', `run only these rows: ${ROW_IDS.join(', ')}`)
     .option('--jobs <N>', `threads; default: all processors, without --time at most ${MAX_DEFAULT_JOBS}`)
@@ -61,8 +73,8 @@ export function defineGuarantees(command: Command): void {
 async function guarantees(flags: GuaranteesFlags, output: Output): Promise<ExitCode> {
   const timeMs = flags.time === undefined ? 0 : duration('--time', flags.time)
   const withoutMechanism = flags.withoutMechanism === true
-  const ids = (flags.row ?? []).flatMap(text => text.split(',')).map(id => oneOf('row', id, ROW_IDS))
-  const rows = rowsToRun(ids, withoutMechanism)
+  const mode = metadataSetting(flags.metadata) ?? 'kraft'
+  const rows = rowsToRun(rowIdsOf(flags, mode), withoutMechanism, mode)
   const usualJobs = timeMs > 0 ? defaultJobs() : Math.min(defaultJobs(), MAX_DEFAULT_JOBS)
   const jobs = flags.jobs === undefined ? usualJobs : wholeNumber('--jobs', flags.jobs, 1, 1_024)
   const file = typeof flags.json === 'string' ? flags.json : undefined
@@ -70,8 +82,8 @@ async function guarantees(flags: GuaranteesFlags, output: Output): Promise<ExitC
   if (flags.json === true) output.keepForData()
   const out = usableOut(flags.out, output)
   const title = withoutMechanism
-    ? 'The guarantees of Kafka 4.3 without their mechanisms'
-    : 'What Kafka 4.3 guarantees under faults'
+    ? `The guarantees of ${KAFKAS[mode]} without their mechanisms`
+    : `What ${KAFKAS[mode]} guarantees under faults`
   output.note(
     `${output.style('bold', title)} (kafka-trial ${packageVersion()}, build ${buildId()}, seed ${flags.seed})`,
   )
@@ -98,12 +110,12 @@ async function guarantees(flags: GuaranteesFlags, output: Output): Promise<ExitC
   for (const outcome of outcomes) await reports.add(outcome, checkers)
 
   const met = outcomes.filter(({ verdict }) => verdict === 'holds' || verdict === 'witnessed').length
-  const page = pageOf(outcomes, reports, { title, flags, summary: summaryOf(outcomes, met, rows, started) })
-  const path =
-    out === undefined ? undefined : join(out, `guarantees${withoutMechanism ? '-without-mechanism' : ''}.html`)
+  const page = pageOf(outcomes, reports, { title, flags, mode, summary: summaryOf(outcomes, met, rows, started) })
+  const name = `guarantees${mode === 'kraft' ? '' : `-${mode}`}${withoutMechanism ? '-without-mechanism' : ''}.html`
+  const path = out === undefined ? undefined : join(out, name)
   const written = path !== undefined && output.attempt(() => writeWhole(path, guaranteesHtml(page))) ? path : undefined
   const results = outcomes.map(outcome => rowJson(outcome, reports))
-  const json = toJson({ seed: flags.seed, build: buildId(), met, page: written ?? null, rows: results })
+  const json = toJson({ seed: flags.seed, build: buildId(), metadata: mode, met, page: written ?? null, rows: results })
   if (flags.json === true) output.data(json.trimEnd())
   else {
     if (flags.verbose === true) printDetails(outcomes, reports, withoutMechanism, output)
@@ -111,6 +123,15 @@ async function guarantees(flags: GuaranteesFlags, output: Output): Promise<ExitC
   }
   if (file !== undefined) output.attempt(() => writeWhole(file, json))
   return interrupt.code ?? strongest(...outcomes.map(exitCodeOf), ExitCode.Valid)
+}
+
+/** @throws TrialError('usage') */
+function rowIdsOf({ row = [] }: GuaranteesFlags, mode: MetadataMode): readonly string[] {
+  const ids = row.flatMap(text => text.split(',')).map(id => oneOf('row', id, ROW_IDS))
+  const foreign = ids.find(id => !ROWS_BY_MODE[mode].some(one => one.id === id))
+  if (foreign !== undefined)
+    throw new TrialError('usage', `only ZooKeeper mode has the row ${foreign}`, 'add --metadata zookeeper')
+  return ids
 }
 
 /** The table needs no folder, so only one that the user has named must be writable. @throws TrialError('usage') */
@@ -140,7 +161,7 @@ function summaryOf(
   const trials = outcomes.reduce((sum, { totals }) => sum + totals.trials, 0)
   const virtualUs = outcomes.reduce((sum, { totals }) => sum + totals.virtualUs, 0)
   return (
-    `${met} of ${count(rows.length, 'expectation')} met; ${count(trials, 'trial')}, ` +
+    `${met} of ${count(rows.filter(({ lacks }) => lacks === undefined).length, 'expectation')} met; ${count(trials, 'trial')}, ` +
     `${timeSpan(virtualUs / 1000)} of virtual time in ${timeSpan(Date.now() - started)}`
   )
 }
@@ -148,13 +169,23 @@ function summaryOf(
 function pageOf(
   outcomes: readonly RowOutcome[],
   reports: RowReports,
-  { title, summary, flags }: Pick<GuaranteesPage, 'title' | 'summary'> & { readonly flags: GuaranteesFlags },
+  {
+    title,
+    summary,
+    flags,
+    mode,
+  }: Pick<GuaranteesPage, 'title' | 'summary'> & { readonly flags: GuaranteesFlags; readonly mode: MetadataMode },
 ): GuaranteesPage {
   const rows = outcomes.map(outcome => matrixRow(outcome, reports))
   const stored = outcomes.filter(({ row }) => reports.pageOf(row) !== undefined)
-  // A broken guarantee matters more than any witness.
-  const { row } = stored.find(({ verdict }) => verdict === 'broken') ?? stored[0] ?? {}
+  // A broken guarantee matters more than any witness, and that of a known issue more than the others.
+  const { row } =
+    stored.find(({ verdict }) => verdict === 'broken') ??
+    stored.find(one => one.row.knownIssue !== undefined) ??
+    stored[0] ??
+    {}
   const replay = row && trialCommand('replay', ...runArguments(reports.pageOf(row)!))
+  const more = trialCommand('guarantees', ...(mode === 'kraft' ? [] : ['--metadata', mode]), '--time', '10m')
   return {
     title,
     summary,
@@ -164,7 +195,7 @@ function pageOf(
     legend: Object.values(VERDICTS).filter(one => rows.some(({ verdict }) => verdict === one)),
     commands: [
       ...(row === undefined ? [] : [{ name: 'replay', line: replay!, what: `the trial of ${row.label}` }]),
-      { name: 'more', line: trialCommand('guarantees', '--time', '10m'), what: 'more trials for the rows that hold' },
+      { name: 'more', line: more, what: 'more trials for the rows that hold' },
       { name: 'next', line: trialCommand('init'), what: 'test your own service, in its folder' },
     ],
   }
@@ -234,6 +265,7 @@ function rowJson(outcome: RowOutcome, reports: RowReports): object {
             report,
             anomaly: witness.finding.anomaly,
             title: witness.finding.title,
+            knownIssue: witness.finding.known?.mend ?? null,
             size: witness.after,
             executions: witness.executions,
             cutShort: witness.cutShort,

@@ -8,6 +8,7 @@ import { DEFAULT_OUT } from '../../artifacts/write-artifacts.ts'
 import { BUGGIFY_SITES } from '../../config/buggify.ts'
 import { DEFECTS } from '../../config/defects.ts'
 import { KNOWN_ISSUES } from '../../config/known-issues/known-issues.ts'
+import { belongsTo, modesOf } from '../../config/metadata-modes.ts'
 import { definitionOf, FAULT_KINDS } from '../../nemesis/fault.ts'
 import { PROFILES } from '../../plan/generate-options.ts'
 import { API_CATALOGUE } from '../../trial/api-catalogue.ts'
@@ -49,19 +50,20 @@ const LISTS: Readonly<
     rows: API_CATALOGUE.map(({ key, name, versions, servedBy }) => [key, name, versions, servedBy.join(' ') || '-']),
   }),
   defects: async () => ({
-    columns: ['id', 'area', 'depth', 'oracle', 'fixed in', 'mechanism'],
-    rows: DEFECTS.map(({ id, area, depth, oracle, fixedIn, mechanism }) => [
+    columns: ['id', 'area', 'depth', 'oracle', 'fixed in', 'metadata', 'mechanism'],
+    rows: DEFECTS.map(({ id, area, depth, oracle, fixedIn, mechanism, ...modes }) => [
       id,
       area,
       depth,
       oracle,
       fixedIn,
+      modesOf(modes).join(' '),
       mechanism,
     ]),
   }),
   fixes: async () => ({
-    columns: ['id', 'known issue of Kafka 4.3.1', 'link'],
-    rows: KNOWN_ISSUES.map(({ id, mechanism, link }) => [id, mechanism, link]),
+    columns: ['id', 'metadata', 'known issue', 'link'],
+    rows: KNOWN_ISSUES.map(issue => [issue.id, modesOf(issue).join(' '), issue.mechanism, issue.link]),
   }),
   checkers: async () => ({
     columns: ['name', 'kind', 'describes'],
@@ -113,9 +115,9 @@ export function defineList(command: Command): void {
 }
 
 /** `trial list mends`: the list of fixes under its released name, with the released keys in JSON. */
-const releasedFixes: typeof LISTS.fixes = async flags => ({
-  ...(await LISTS.fixes(flags)),
+const releasedFixes: typeof LISTS.fixes = async () => ({
   columns: ['id', 'known behaviour of Kafka 4.3.1', 'link'],
+  rows: KNOWN_ISSUES.filter(issue => belongsTo(issue, 'kraft')).map(({ id, mechanism, link }) => [id, mechanism, link]),
 })
 
 function storedRuns(out: string): Row[] {

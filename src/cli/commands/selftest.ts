@@ -1,10 +1,11 @@
 /**
  * `trial selftest`: checks that the harness still finds defects. The checkers must find historical defects from what
  * clients observe, without white-box invariants, and the build without defects must pass trials from the same base
- * seed.
+ * seed. In ZooKeeper mode the monitors count too: its defects leave states that clients notice only at a later fault.
  */
 import type { Command } from 'commander'
 import { historicalDefects } from '../../config/defects.ts'
+import { belongsTo } from '../../config/metadata-modes.ts'
 import { detect } from '../../campaign/detect.ts'
 import { defaultJobs, runCampaign } from '../../campaign/campaign.ts'
 import { WorkerPool } from '../../campaign/executors/worker-pool.ts'
@@ -13,12 +14,15 @@ import { WORKLOADS } from '../../../workloads/index.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode, strongest } from '../../base/exit-code.ts'
 import { defectIds } from '../generate-flags.ts'
+import { checkMetadata, metadataOf } from '../../plan/metadata-mode.ts'
+import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { Output } from '../output.ts'
 import { duration, wholeNumber } from '../suggest.ts'
 import { count } from '../../base/words.ts'
 
 interface SelftestFlags extends CommonFlags {
   readonly defect?: string[]
+  readonly metadata?: string
   readonly all?: boolean
   readonly time: string
   readonly seed: string
@@ -30,6 +34,7 @@ export function defineSelftest(command: Command): void {
   command
     .option('--defect <ID...>', 'which defects; default: those of depth 1 and 2')
     .option('--all', 'every defect')
+    .addOption(metadataOption())
     .option('--time <TIME>', 'wall time for each defect', '120s')
     .option('--seed <SEED>', 'base seed', 'selftest')
     .option('--jobs <N>', 'worker threads; default: all processors')
@@ -41,17 +46,25 @@ async function selftest(flags: SelftestFlags, output: Output): Promise<ExitCode>
   const timeMs = duration('--time', flags.time)
   const jobs = flags.jobs === undefined ? defaultJobs() : wholeNumber('--jobs', flags.jobs, 1, 1_024)
   const clean = wholeNumber('--clean', flags.clean, 1, 1_000_000)
+  const named = flags.defect && defectIds(flags.defect)
+  const asked = metadataSetting(flags.metadata)
+  const options = {
+    ...DEFAULT_GENERATE_OPTIONS,
+    defects: named ?? [],
+    ...(asked === undefined ? {} : { metadata: asked }),
+  }
+  checkMetadata(options, [])
+  const metadata = metadataOf(options)
   const defects =
-    flags.defect !== undefined
-      ? defectIds(flags.defect)
-      : defectIds(
-          historicalDefects('kraft')
-            .filter(({ depth }) => flags.all === true || depth <= 2)
-            .map(({ id }) => id),
-        )
+    named ??
+    defectIds(
+      historicalDefects(metadata)
+        .filter(({ depth }) => flags.all === true || depth <= 2)
+        .map(({ id }) => id),
+    )
   const totals = await runCampaign({
-    generate: DEFAULT_GENERATE_OPTIONS,
-    workloads: WORKLOADS.map(({ name }) => name),
+    generate: { ...DEFAULT_GENERATE_OPTIONS, metadata },
+    workloads: WORKLOADS.filter(workload => belongsTo(workload, metadata)).map(({ name }) => name),
     baseSeed: flags.seed,
     trials: clean,
     jobs,
@@ -73,7 +86,8 @@ async function selftest(flags: SelftestFlags, output: Output): Promise<ExitCode>
     const found = await detect(defect, {
       baseSeed: flags.seed,
       pool,
-      checkers: ['black-box'],
+      metadata,
+      checkers: metadata === 'kraft' ? ['black-box'] : ['all'],
       timeMs,
       trials: Number.POSITIVE_INFINITY,
       jobs,

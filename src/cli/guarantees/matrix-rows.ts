@@ -14,6 +14,7 @@ export const VERDICTS = {
   broken: { word: 'BROKEN', tone: 'bad', meaning: 'a trial broke the guarantee' },
   missing: { word: 'NO WITNESS', tone: 'bad', meaning: 'no trial showed the expected anomaly' },
   unproven: { word: 'UNPROVEN', tone: 'bad', meaning: 'the trials prove too little' },
+  unavailable: { word: 'NOT IN 3.9', tone: 'neutral', meaning: 'ZooKeeper mode cannot have this configuration' },
 } as const satisfies Record<RowOutcome['verdict'] | 'known', MatrixVerdict>
 
 /** Other anomalies are shown by their id. */
@@ -75,8 +76,11 @@ function seenIn({ row, verdict, totals, witness, missedMarks }: RowOutcome, issu
   const harms = [...new Set(issues.flatMap(({ anomalies }) => anomalies.filter(harmsClients)))]
   if (verdict === 'holds') return harms.length === 0 ? (row.holds ?? row.expected) : inBrief(harms)
   if (verdict === 'missing') return 'nothing was found'
-  if (verdict !== 'unproven' && witness !== undefined)
-    return ANOMALY_WORDS[witness.finding.anomaly] ?? witness.finding.anomaly
+  if (row.lacks !== undefined) return row.lacks
+  if (verdict !== 'unproven' && witness !== undefined) {
+    const { anomaly, known } = witness.finding
+    return `${ANOMALY_WORDS[anomaly] ?? anomaly}${known === undefined ? '' : `, caused by ${known.mend}`}`
+  }
   if (missedMarks.length > 0) return `never reached ${listed(missedMarks)}`
   return totals.unknown > 0 ? `${count(totals.unknown, 'trial')} without a verdict` : 'too few trials'
 }

@@ -59,10 +59,14 @@ export function detailLines(
   const field = (label: string, text: string): string[] => wrapped(`  ${label.padEnd(10)}${text}`, widthOf(screen), 12)
   const anomalies = Object.entries(totals.anomalies).map(([name, times]) => `${times} ${name.replace(':', ' ')}`)
   const unknown = totals.unknown === 0 ? '' : `; ${count(totals.unknown, 'trial')} unknown`
-  const lines = [
+  const heading = [
     `${screen.style(STYLES[verdict.tone], verdict.word.padEnd(11))} ${screen.style('bold', row.configuration)}`,
     ...field('row', row.id),
     ...field('claim', row.claim),
+  ]
+  if (row.lacks !== undefined) return [...heading, ...field('not run', row.lacks)]
+  const lines = [
+    ...heading,
     ...field('expected', withoutMechanism ? `breaks without its mechanism: ${row.without?.what}` : row.expected),
     ...field('run', `${count(totals.trials, 'trial')}, ${timeSpan(totals.virtualUs / 1000)} of virtual time`),
     ...field('seen', `${anomalies.join(', ') || 'nothing amiss'}${unknown}`),
