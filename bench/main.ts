@@ -13,6 +13,7 @@
  *                 time
  *   costs         processor time of the standard trial with invariants, coverage, messages as bytes, interleavings and
  *                 each batch codec, relative to the trial without
+ *   zookeeper     the standard trials in ZooKeeper mode and with KRaft, as pairs: speed by processor time
  *   groups        a group of 1000 members over 3000 partitions, by each protocol, until every partition has its owner
  *   transactions  the standard transactional trial: virtual seconds per processor second, and growth by number of
  *                 transactions
@@ -41,6 +42,7 @@ import { benchKernel } from './kernel.ts'
 import { STANDARD, standardTrial } from './standard-trial.ts'
 import { benchServices } from './services.ts'
 import { benchTransactions } from './transactions.ts'
+import { benchZooKeeper } from './zookeeper.ts'
 
 interface Measured {
   readonly wallSeconds: number
@@ -200,6 +202,7 @@ const MEASUREMENTS: Readonly<Record<string, () => unknown>> = {
   'duration-100': () => measureGrowth('duration', 100),
   costs: () => measureCosts(() => process.cpuUsage().user / 1000),
   trials: () => measureTrials(60),
+  zookeeper: () => benchZooKeeper(SCHEDULES, Number(entry ?? 3)),
   groups: () => benchGroups(),
   transactions: () => benchTransactions(),
   services: () => benchServices(20, entry),
@@ -251,6 +254,7 @@ function all(): unknown {
     },
     costs: inOwnProcess('costs'),
     trials: inOwnProcess('trials'),
+    zookeeper: inOwnProcess('zookeeper'),
     groups: inOwnProcess('groups'),
     transactions: inOwnProcess('transactions'),
     services: inOwnProcess('services'),

@@ -53,7 +53,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'service/databases': [...GROUND, 'sim', 'workloads', 'service', 'service/traffic', ...DATABASE_ENGINES],
   'service/workload': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'service/verdict', 'service/node'],
   'service/init': ['base', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'service/verdict'],
-  backend: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'wire'],
+  backend: [...CLUSTER, 'zookeeper', 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'wire'],
   trial: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'backend'],
   reports: ['base', 'env', 'trace', 'history', 'checkers', 'plan', 'nemesis'],
   artifacts: ['base', 'trace', 'history', 'checkers', 'plan', 'workloads', 'backend', 'trial', 'reports'],

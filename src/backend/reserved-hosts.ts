@@ -12,6 +12,8 @@ export const RELEASE_HOST = 'client-release'
 export const CONFIG_HOST = 'client-configs'
 /** Moves leaderships. */
 export const ELECTION_HOST = 'client-elections'
+/** Runs ZooKeeper's shell. */
+export const SHELL_HOST = 'client-zookeeper-shell'
 
 export const RESERVED_HOSTS: readonly string[] = [
   SETUP_HOST,
@@ -20,4 +22,5 @@ export const RESERVED_HOSTS: readonly string[] = [
   RELEASE_HOST,
   CONFIG_HOST,
   ELECTION_HOST,
+  SHELL_HOST,
 ]

@@ -5,11 +5,13 @@
 import { closest } from '../base/closest.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { Check } from '../base/value-checks.ts'
-import type { ServerConfig } from './cluster.ts'
-import { SERVER_CHECKS, SHARE_CHECKS } from './server-checks.ts'
+import type { MetadataMode, ServerConfig } from './cluster.ts'
+import { MODE_NAMES } from './metadata-modes.ts'
+import { SERVER_CHECKS, SHARE_CHECKS, ZOOKEEPER_CHECKS } from './server-checks.ts'
 import type { ShareSettings } from './share.ts'
+import { ZOOKEEPER_SETTING_NAMES, type ZooKeeperSettings } from './zookeeper.ts'
 
-type Field = keyof ServerConfig | keyof ShareSettings
+type Field = keyof ServerConfig | keyof ShareSettings | keyof ZooKeeperSettings
 
 interface Other {
   /** Absent: the name of the field, with dots. */
@@ -104,7 +106,8 @@ const WITHOUT_NAME: ReadonlySet<string> = new Set<Field>([
 
 interface Setting {
   readonly field: Field
-  readonly isOfShareGroups: boolean
+  /** The field of ServerConfig that holds it; undefined: ServerConfig itself. */
+  readonly part: 'share' | 'zookeeper' | undefined
   readonly accepts: Check<unknown>
 }
 
@@ -115,22 +118,44 @@ const IN_OTHER_UNITS: readonly (readonly [name: string, ms: string, unit: number
   ['log.roll.hours', 'log.roll.ms', 60 * MINUTE_MS],
 ]
 
-const SETTINGS: ReadonlyMap<string, Setting> = new Map(
-  [SERVER_CHECKS, SHARE_CHECKS].flatMap((checks, index) =>
+const SETTINGS: ReadonlyMap<string, Setting> = new Map<string, Setting>([
+  ...Object.entries(ZOOKEEPER_SETTING_NAMES).map(
+    ([field, name]) => [name, { field: field as Field, part: 'zookeeper', accepts: ZOOKEEPER_CHECKS[field]! }] as const,
+  ),
+  ...[SERVER_CHECKS, SHARE_CHECKS].flatMap((checks, index) =>
     Object.entries(checks)
       .filter(([field]) => !WITHOUT_NAME.has(field))
       .map(([name, accepts]) => {
         const field = name as Field
-        return [OTHERS[field]?.name ?? dotted(field), { field, isOfShareGroups: index === 1, accepts }] as const
+        return [
+          OTHERS[field]?.name ?? dotted(field),
+          { field, part: index === 1 ? 'share' : undefined, accepts },
+        ] as const
       }),
   ),
-)
+])
 
 function dotted(field: string): string {
   return field.replace(/[A-Z]/g, letter => `.${letter.toLowerCase()}`)
 }
 
 export const SERVER_SETTINGS: readonly string[] = [...SETTINGS.keys(), ...IN_OTHER_UNITS.map(([name]) => name)].sort()
+
+/** Of the quorum, of heartbeats, and of what came with Kafka 4. */
+const KRAFT_FIELDS =
+  /^(?:quorum|metadata|broker(?:Heartbeat|Session)|initialBroker|eligibleLeader|groupConsumer|transactionVersion)/
+
+/** @throws TrialError('usage') if only the other mode has this setting */
+export function checkSettingIn(mode: MetadataMode, name: string): void {
+  const { field = '', part } = SETTINGS.get(name) ?? {}
+  const only = part === 'zookeeper' ? part : part === 'share' || KRAFT_FIELDS.test(field) ? 'kraft' : mode
+  if (only !== mode)
+    throw new TrialError(
+      'usage',
+      `the setting ${name} needs ${MODE_NAMES[only]}`,
+      `leave it out, or use --metadata ${only}`,
+    )
+}
 
 /** Adds a setting to a configuration. @throws TrialError('usage') when Kafka would not take it */
 export function withSetting(server: Partial<ServerConfig>, name: string, text: string): Partial<ServerConfig> {
@@ -148,12 +173,12 @@ export function withSetting(server: Partial<ServerConfig>, name: string, text: s
       near === undefined ? `known: ${SERVER_SETTINGS.join(', ')}` : `did you mean '${near}'?`,
     )
   }
-  const { field, isOfShareGroups, accepts } = setting
+  const { field, part, accepts } = setting
   const { read = plainValue, takes = accepts.accepted } = OTHERS[field] ?? {}
   const value = read(text.trim())
   if (value === undefined || !accepts(value))
     throw new TrialError('usage', `${name} cannot be '${text}'`, `it takes ${takes}`)
-  return isOfShareGroups ? { ...server, share: { ...server.share, [field]: value } } : { ...server, [field]: value }
+  return part === undefined ? { ...server, [field]: value } : { ...server, [part]: { ...server[part], [field]: value } }
 }
 
 function plainValue(text: string): unknown {

@@ -63,6 +63,16 @@ export const DEFAULT_ZOOKEEPER_SETTINGS: ZooKeeperSettings = Object.freeze({
   configNotificationExpiryMs: 900_000,
 })
 
+/** The settings that a broker has in server.properties. */
+export const ZOOKEEPER_SETTING_NAMES: { readonly [F in keyof ZooKeeperSettings]?: string } = {
+  sessionTimeoutMs: 'zookeeper.session.timeout.ms',
+  maxInFlightRequests: 'zookeeper.max.in.flight.requests',
+  controllerSocketTimeoutMs: 'controller.socket.timeout.ms',
+  controlledShutdownMaxRetries: 'controlled.shutdown.max.retries',
+  controlledShutdownRetryBackoffMs: 'controlled.shutdown.retry.backoff.ms',
+  leaderImbalancePerBrokerPercentage: 'leader.imbalance.per.broker.percentage',
+}
+
 export function zookeeperSettings(server: { readonly zookeeper?: Partial<ZooKeeperSettings> }): ZooKeeperSettings {
   return { ...DEFAULT_ZOOKEEPER_SETTINGS, ...server.zookeeper }
 }

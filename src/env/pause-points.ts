@@ -36,8 +36,6 @@ const ZOOKEEPER_POINTS = {
   'controller-event': "before the controller's next event",
   'controller-write': 'before the controller writes to ZooKeeper',
   'controller-written': "between the controller's write to ZooKeeper and its requests",
-  'znode-update': 'between the read of a znode and the write that replaces it',
-  'config-notification': 'between the write of a configuration and its notification',
   'zk-log': "before it writes ZooKeeper's transaction log",
   'zk-sync-sent': 'between the DIFF, TRUNC or SNAP for a follower and NEWLEADER',
   'zk-new-leader': 'before it stores what the new leader has sent',

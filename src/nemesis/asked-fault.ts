@@ -93,7 +93,9 @@ export function askedFault(kind: string, given: ReadonlyMap<string, string>, hos
             ? valueOf(text, accepts)
             : name === 'durationUs' && BRIEF.has(kind)
               ? BRIEFLY
-              : PLAIN[name]
+              : kind === 'break' && name === 'peers'
+                ? undefined
+                : PLAIN[name]
     if (!accepts(value))
       throw new TrialError(
         'usage',

@@ -36,6 +36,7 @@ export class ObservedCluster implements ClusterView, Observer {
   private controllerEpoch = -1
   private votersEpoch = -1
   private readonly unfenced = new Set<string>()
+  private readonly brokerEpochs = new Map<string | undefined, number>()
   /**
    * By partition, ISR members that joined while they were fenced or shutting down, which Kafka forbids. This is kept
    * when the controller changes, because the new controller reports which replicas are in the ISR, but not how they
@@ -120,6 +121,7 @@ export class ObservedCluster implements ClusterView, Observer {
         break
       case 'broker-unfenced':
         this.unfenced.add(this.hostOf(event.brokerId) ?? '')
+        this.brokerEpochs.set(this.hostOf(event.brokerId), event.brokerEpoch)
         break
       case 'broker-fenced':
         this.unfenced.delete(this.hostOf(event.brokerId) ?? '')
@@ -135,6 +137,10 @@ export class ObservedCluster implements ClusterView, Observer {
 
   isUnfenced(host: string): boolean {
     return this.unfenced.has(host)
+  }
+
+  brokerEpochOf(host: string): number {
+    return this.brokerEpochs.get(host) ?? -1
   }
 
   leaderOf(topic: string, partition: number): string | undefined {

@@ -8,6 +8,8 @@ export class ObservedEnsemble implements EnsembleView {
   private epoch = -1
   /** The servers that lead or follow, each with the epoch of its leader. */
   private readonly serving = new Map<string, number>()
+  /** By server: the zxid up to which its disk has the writes. */
+  private readonly logged = new Map<string, number>()
   /** By client. */
   private readonly servers = new Map<string, string>()
   /** By session id. */
@@ -18,7 +20,11 @@ export class ObservedEnsemble implements EnsembleView {
   }
 
   observe(event: Observation, node: string): void {
-    if (event.kind === 'zk-session-state') {
+    if (event.kind === 'zk-logged') this.logged.set(node, event.zxid)
+    else if (event.kind === 'zk-state-loaded') {
+      // A server stores a snapshot before it serves. What it recovers may have been in the page cache only.
+      this.logged.set(node, Math.min(event.lastZxid, event.source === 'SNAP' ? Infinity : this.loggedBy(node)))
+    } else if (event.kind === 'zk-session-state') {
       this.clients.set(event.sessionId, node)
       if (event.state === 'connected') this.servers.set(node, event.server)
       else this.servers.delete(node)
@@ -36,11 +42,20 @@ export class ObservedEnsemble implements EnsembleView {
     return this.leader !== undefined && this.serving.get(host) === this.epoch
   }
 
+  isRedundant(host: string): boolean {
+    const own = this.loggedBy(host)
+    return this.hosts.length > 1 && this.hosts.every(other => this.isServing(other) && this.loggedBy(other) >= own)
+  }
+
   serverOf(client: string): string | undefined {
     return this.servers.get(client)
   }
 
   clientOf(sessionId: number): string | undefined {
     return this.clients.get(sessionId)
+  }
+
+  private loggedBy(host: string): number {
+    return this.logged.get(host) ?? 0
   }
 }

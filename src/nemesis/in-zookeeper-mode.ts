@@ -23,6 +23,7 @@ const ROLES: Partial<Record<Role, Role>> = {
 
 function eventOf(on: TriggerEvent): TriggerEvent {
   if (on.kind === 'raft-role') return { kind: 'zk-role', role: on.role === 'leader' ? 'leading' : 'looking' }
+  if (on.kind === 'raft-append') return on.asLeader === false ? { ...on, kind: 'zk-logged' } : { kind: 'zk-proposed' }
   if (on.kind.startsWith('raft-')) return { kind: 'zk-committed' }
   if (on.apiKey === ApiKey.Vote) return { kind: 'zk-role', role: 'looking' }
   if (on.apiKey === ApiKey.BrokerHeartbeat) return { ...on, apiKey: ApiKey.LeaderAndIsr, orApiKey: ApiKey.StopReplica }
@@ -41,6 +42,10 @@ function actionOf(action: FaultAction): FaultAction {
 }
 
 const occurrenceOf = (when: Occurrence): Occurrence => ({ ...when, on: eventOf(when.on) })
+
+/** These have no counterpart. */
+export const changesQuorum = (action: FaultAction): boolean =>
+  action.kind.endsWith('-voter') || (action.kind === 'rolling-restart' && action.metadataVersion > 0)
 
 /** The fault as it applies to this cluster. */
 export function faultFor<F extends Omit<Fault, 'id'>>({ metadata }: Pick<ClusterConfig, 'metadata'>, fault: F): F {

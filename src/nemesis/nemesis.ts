@@ -145,7 +145,7 @@ export class Nemesis implements Observer {
     const { node, event } = happening
     if (event?.kind === 'request-sent' || event?.kind === 'message-held') return { node, other: event.to }
     if (event?.kind === 'database-commit' || event?.kind === 'dependency-used') return { node, other: event.client }
-    if (event?.kind === 'zk-committed' || event?.kind === 'zk-session-expired')
+    if (event?.kind === 'zk-proposed' || event?.kind === 'zk-committed' || event?.kind === 'zk-session-expired')
       return { node, other: this.view.ensemble.clientOf(event.sessionId) }
     if (event?.kind === 'zk-sync') return { node, other: this.view.hostOf(event.follower) }
     const registered = event?.kind === 'broker-registered' ? this.view.hostOf(event.brokerId) : undefined

@@ -114,6 +114,8 @@ export interface AdminPort {
   moveReplica(host: string, topic: string, partition: number, directoryId: string): void
   /** Asks this controller to reorder replicas and elect the preferred leaders, once, whatever the result. */
   moveLeaders(controller: string, moves: readonly LeaderMove[]): void
+  /** Deletes /controller in ZooKeeper, once, whatever the result. */
+  deleteControllerZnode(): void
   /** Can voters be changed (KIP-853), and is no change under way? */
   readonly canChangeVoters: boolean
   /** Changes the voters of the metadata quorum, in order. */
@@ -192,6 +194,10 @@ export interface EnsembleView {
   readonly leader: string | undefined
   /** Is it the leader, or does it follow that leader? */
   isServing(host: string): boolean
+  /**
+   * Do all others serve, and have they logged all that this server has? It may then forget what it has acknowledged.
+   */
+  isRedundant(host: string): boolean
   /** The server to which the session of a broker is connected. */
   serverOf(client: string): string | undefined
   clientOf(sessionId: number): string | undefined
@@ -210,6 +216,8 @@ export interface ClusterView {
   readonly quorumLeaders: readonly string[]
   hostOf(brokerId: number): string | undefined
   isUnfenced(host: string): boolean
+  /** That of its last registration; -1: none. */
+  brokerEpochOf(host: string): number
   leaderOf(topic: string, partition: number): string | undefined
   /** The broker that led the partition before another broker took over. */
   formerLeaderOf(topic: string, partition: number): string | undefined

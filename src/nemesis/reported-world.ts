@@ -67,6 +67,7 @@ function reportedAdmin(admin: AdminPort, disturb: Disturb): AdminPort {
       const text = moves.map(({ topic, partition, replicas }) => `${replicas[0]} as leader of ${topic}-${partition}`)
       request(text.join(', '), () => admin.moveLeaders(controller, moves))
     },
+    deleteControllerZnode: () => request('delete /controller', () => admin.deleteControllerZnode()),
     changeVoters(changes) {
       const text = changes.map(({ how, host, directoryId }) => `${how} voter ${host} (${directoryId})`).join(', ')
       request(text, () => admin.changeVoters(changes))

@@ -32,6 +32,8 @@ export class Survival {
   private readonly unclean = new Map<string, UncleanBroker>()
   /** Brokers with an unclean start still to come, once for each cause. */
   private readonly doomed: string[] = []
+  /** The epoch that each broker had when it was last counted. */
+  private readonly formerEpochs = new Map<string, number>()
   private isLifted = false
   /** How many brokers counted at the same time at most, while one of them had lost data. */
   worst = 0
@@ -117,12 +119,15 @@ export class Survival {
     const host = this.view.hostOf(event.brokerId)
     const broker = host === undefined ? undefined : this.unclean.get(host)
     if (host === undefined || broker === undefined || !this.isRunning(host)) return
+    // A new controller in ZooKeeper mode also reports the znode that a dead process has left.
+    if (this.view.ensemble.hosts.length > 0 && event.brokerEpoch === this.formerEpochs.get(host)) return
     if (event.kind === 'broker-registered' && broker.state === 'down') broker.state = 'registered'
     if (event.kind === 'broker-unfenced' && broker.state === 'registered') broker.state = 'unfenced'
   }
 
   private count(host: string, broker: UncleanBroker): void {
     this.unclean.set(host, broker)
+    this.formerEpochs.set(host, this.view.brokerEpochOf(host))
     const away = [...this.unclean].filter(([name, { state }]) => state !== 'unfenced' || !this.view.isFullyInSync(name))
     if (away.some(([, { lossy }]) => lossy)) this.worst = Math.max(this.worst, away.length)
   }

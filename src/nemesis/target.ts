@@ -46,6 +46,7 @@ const OTHER_ENDS: Partial<Record<TriggerEvent['kind'], string>> = {
   'broker-registered': 'that broker',
   'message-held': 'the receiver of that message',
   'database-commit': 'the client of that commit',
+  'zk-proposed': 'the client of that write',
   'zk-committed': 'the client of that write',
   'zk-session-expired': 'the client of that session',
   'zk-sync': 'that follower',

@@ -73,6 +73,10 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
     const by = mode === undefined ? '' : ` by ${mode}`
     return words(`synchronization of a ZooKeeper follower${by}`, `begun to synchronize a follower${by}`)
   },
+  'zk-new-leader-acked': () => words('acknowledgement of NEWLEADER', 'acknowledged NEWLEADER'),
+  'zk-proposed': ({ path, operation = 'write' }) =>
+    words(`proposed ${operation} in ZooKeeper${at(path)}`, `proposed a ${operation}${at(path)}`),
+  'zk-logged': () => words('flush of a ZooKeeper log', 'flushed its log'),
   'zk-committed': ({ path }) => words(`write to ZooKeeper${at(path)}`, `committed a write${at(path)}`),
   'zk-session-expired': () => words('expiry of a ZooKeeper session', 'let a session expire'),
   'zk-session-state': ({ state = 'changed' }) =>

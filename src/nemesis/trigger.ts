@@ -40,9 +40,9 @@ export interface TriggerEvent {
   readonly point?: string
   /** Only for events of znodes: a part of the path, such as `/brokers/ids/` or `/state`. */
   readonly path?: string
-  /** Only for zk-committed. */
+  /** Only for zk-proposed: what happens to the znode with that `path`: create, setData or delete. */
   readonly operation?: string
-  /** Only for zk-sync: DIFF, TRUNC or SNAP. */
+  /** Only for zk-sync and zk-new-leader-acked: DIFF, TRUNC or SNAP. */
   readonly mode?: string
 }
 
@@ -91,9 +91,13 @@ export const isOccurrence = isShaped({
 
 export const isTrigger = isShapedBy<Trigger>(when => ('on' in when && !('at' in when) ? isOccurrence : isTime))
 
-function pathsOf(event: Observation): readonly string[] {
-  if (event.kind === 'zk-committed') return event.paths
-  return event.kind === 'zk-watch-fired' || event.kind === 'zk-write-repeated' ? [event.path] : []
+function matchesInZooKeeper({ mode, operation, path: part }: TriggerEvent, event: Observation): boolean {
+  if (mode !== undefined && (!('mode' in event) || event.mode !== mode)) return false
+  if (part === undefined && operation === undefined) return true
+  const fits = (path: string): boolean => path.includes(part ?? '')
+  if (event.kind === 'zk-proposed') return event.changes.some(({ op, path }) => op === (operation ?? op) && fits(path))
+  if (event.kind === 'zk-committed') return event.paths.some(fits)
+  return (event.kind === 'zk-watch-fired' || event.kind === 'zk-write-repeated') && fits(event.path)
 }
 
 /** Is this observation of `node` the event that the trigger waits for? The caller has already compared `kind`. */
@@ -109,9 +113,7 @@ export function matches(on: TriggerEvent, event: Observation, node: string): boo
   if (on.state !== undefined && (!('state' in event) || event.state !== on.state)) return false
   if (on.change !== undefined && (!('change' in event) || event.change !== on.change)) return false
   if (on.point !== undefined && (event.kind !== 'thread-stalled' || event.point !== on.point)) return false
-  if (on.mode !== undefined && (event.kind !== 'zk-sync' || event.mode !== on.mode)) return false
-  if (on.operation !== undefined && (event.kind !== 'zk-committed' || event.operation !== on.operation)) return false
-  if (on.path !== undefined && !pathsOf(event).some(path => path.includes(on.path!))) return false
+  if (!matchesInZooKeeper(on, event)) return false
   if (on.topic !== undefined && (!('topic' in event) || event.topic !== on.topic)) return false
   return on.partition === undefined || ('partition' in event && event.partition === on.partition)
 }

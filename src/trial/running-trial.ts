@@ -93,7 +93,7 @@ export class RunningTrial {
     this.backend = backendOf(plan, options)
     const servers = plan.cluster.servers.map(({ host }) => host)
     this.situations = options.situations === true ? new SituationRecorder(servers) : undefined
-    this.coverage = new Coverage(this.situations)
+    this.coverage = new Coverage(this.situations, plan.cluster.metadata)
     this.recorder = new HistoryRecorder(() => this.simulation.now, this.backend.hasRealClients)
     this.view = new ObservedCluster(plan.cluster.servers)
     this.driver = this.backend.driverFor(this)

@@ -91,6 +91,15 @@ describe('the shape', () => {
   })
 })
 
+it('the shapes of ZooKeeper mode cut a broker from the ensemble, a server from its peers, or all brokers but one', () => {
+  const roles = { ...ROLES, controllers: [], ensemble: ['z1', 'z2', 'z3'] }
+  const cutAt = (shape: PartitionShape, target: string) => texts(cutOf(shape, 'both', { target, pick: 0 }, roles).pairs)
+  expect(cutAt('zookeeper-only', 'b2')).toEqual(across(['b2'], roles.ensemble))
+  expect(cutAt('ensemble-only', 'z2')).toEqual(across(['z2'], ['z1', 'z3']))
+  expect(cutAt('registered-survivor', 'b2')).toEqual(across(['b1', 'b3'], ['b2', ...roles.ensemble]))
+  expect(cutAt('one', 'b2')).toEqual(across(['b2'], ['b1', 'b3', ...roles.ensemble]))
+})
+
 describe('any shape', () => {
   it('one way cuts what goes out of the group, or into it', () => {
     expect(cut('one', { target: 'b2', direction: 'out' })).toEqual(['b2>b1', 'b2>b3', 'b2>c1', 'b2>c2'])
@@ -102,9 +111,10 @@ describe('any shape', () => {
   })
 
   it('cuts known hosts, no host from itself, and no path twice, since cuts are counted', () => {
+    const ensemble = ['z1', 'z2', 'z3']
     for (const shape of PARTITION_SHAPES) {
       for (let pick = 0; pick < 7; pick++) {
-        const { group, pairs } = cutOf(shape, 'both', { target: 'b1', pick }, ROLES)
+        const { group, pairs } = cutOf(shape, 'both', { target: 'b1', pick }, { ...ROLES, ensemble })
         expect(group.length, shape).toBeGreaterThan(0)
         for (const host of group)
           expect(
@@ -115,7 +125,7 @@ describe('any shape', () => {
         expect(new Set(texts(pairs)).size).toBe(pairs.length)
         for (const [from, to] of pairs) {
           expect(from).not.toBe(to)
-          expect(ALL).toEqual(expect.arrayContaining([from, to]))
+          expect([...ALL, ...ensemble]).toEqual(expect.arrayContaining([from, to]))
         }
       }
     }

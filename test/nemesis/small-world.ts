@@ -149,6 +149,12 @@ export class SmallWorld implements WorldPort, AdminPort {
     this.faults.push(`${this.simulation.now / MS} damage ${host} ${topic}-${partition}`)
   }
 
+  controllerDeletions = 0
+
+  deleteControllerZnode(): void {
+    this.controllerDeletions++
+  }
+
   readonly voterChanges: string[] = []
   canChangeVoters = false
 

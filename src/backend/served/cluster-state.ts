@@ -1,5 +1,5 @@
 /** The state of a served cluster, as the control port shows it. */
-import { brokersOf, controllersOf } from '../../config/cluster.ts'
+import { brokersOf, controllersOf, ensembleOf } from '../../config/cluster.ts'
 import type { DrivenTrial } from '../backend.ts'
 
 export type MachineState = 'up' | 'starting' | 'paused' | 'down'
@@ -8,7 +8,10 @@ export interface ClusterState {
   /** All servers are up, and every partition has a leader and all of its replicas in sync. */
   readonly healthy: boolean
   readonly brokers: readonly { readonly host: string; readonly address: string; readonly state: MachineState }[]
+  /** In ZooKeeper mode only the broker that is the controller. */
   readonly controllers: readonly { readonly host: string; readonly state: MachineState; readonly active: boolean }[]
+  /** Only in ZooKeeper mode. */
+  readonly ensemble?: readonly { readonly host: string; readonly state: MachineState; readonly leader: boolean }[]
   /** Names by which faults can aim at the network of a client. */
   readonly clients: readonly string[]
   readonly partitions: readonly {
@@ -29,7 +32,13 @@ export function stateOf(trial: DrivenTrial, addressOf: (host: string) => string)
     address: addressOf(host),
     state: stateOfMachine(trial, host, view.isUnfenced(host)),
   }))
-  const controllers = controllersOf(plan.cluster).map(({ host }) => ({
+  const ensemble = ensembleOf(plan.cluster).map(({ host }) => ({
+    host,
+    state: stateOfMachine(trial, host, view.ensemble.isServing(host)),
+    leader: view.ensemble.leader === host,
+  }))
+  const elected = brokers.filter(({ host }) => host === view.activeController)
+  const controllers = (ensemble.length === 0 ? controllersOf(plan.cluster) : elected).map(({ host }) => ({
     host,
     state: stateOfMachine(trial, host, true),
     active: view.activeController === host,
@@ -43,10 +52,11 @@ export function stateOf(trial: DrivenTrial, addressOf: (host: string) => string)
   }))
   return {
     healthy:
-      [...brokers, ...controllers].every(({ state }) => state === 'up') &&
+      [...brokers, ...controllers, ...ensemble].every(({ state }) => state === 'up') &&
       partitions.every(({ leader, isr, replicas }) => leader !== null && replicas.every(host => isr.includes(host))),
     brokers,
     controllers,
+    ...(ensemble.length === 0 ? {} : { ensemble }),
     clients: world.clients,
     partitions,
     faults: (nemesis?.lasting ?? []).map(({ hosts, text }) => ({ hosts, text })),

@@ -121,8 +121,8 @@ export class ControlPort {
   }
 
   private requireHost(name: string): void {
-    const { brokers, controllers, clients } = this.cluster.state()
-    const hosts = [...[...brokers, ...controllers].map(({ host }) => host), ...clients]
+    const { brokers, controllers, ensemble = [], clients } = this.cluster.state()
+    const hosts = [...new Set([...brokers, ...controllers, ...ensemble].map(({ host }) => host)), ...clients]
     if (hosts.includes(name)) return
     const near = closest(name, hosts)
     throw new TrialError(

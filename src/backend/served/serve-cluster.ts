@@ -2,7 +2,9 @@
 import { randomBytes } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { Micros } from '../../base/time.ts'
-import { BROKER_PORT, brokersOf, controllersOf } from '../../config/cluster.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { BROKER_PORT, brokersOf, controllersOf, ensembleOf } from '../../config/cluster.ts'
+import { changesQuorum, faultFor } from '../../nemesis/in-zookeeper-mode.ts'
 import { askedFault } from '../../nemesis/asked-fault.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
 import { type ClientSocket, isBadRequest } from '../../wire/gateway-connection.ts'
@@ -94,7 +96,15 @@ export class ServedCluster implements Controlled {
   /** @throws TrialError('usage') for a fault that there is not */
   inject(kind: string, fields: ReadonlyMap<string, string>): Injected {
     const { world, nemesis } = this.trial
-    const action = askedFault(kind, fields, [...world.hosts, ...world.clients])
+    const wanted = askedFault(kind, fields, [...world.hosts, ...world.clients])
+    const { cluster } = this.trial.plan
+    if (cluster.metadata === 'zookeeper' && changesQuorum(wanted))
+      throw new TrialError(
+        'usage',
+        `this ${kind} changes the metadata quorum, which ZooKeeper mode does not have`,
+        'crash or replace-disk with target=ensemble-follower hit a ZooKeeper server',
+      )
+    const { action } = faultFor(cluster, { when: { at: 0 }, action: wanted })
     // Drawn faults may fire or be skipped at the same moment.
     const asked = nemesis!.nextId
     this.input(['fault', action])
@@ -166,10 +176,12 @@ export class ServedCluster implements Controlled {
 
   private drawFaults(): void {
     const { options, trial, start } = this
-    const { server } = trial.plan.cluster
+    const { cluster } = trial.plan
+    const { server } = cluster
     if (options.faults === undefined || trial.world.now < start + this.parts * partUs(server)) return
-    const voters = controllersOf(trial.plan.cluster).length
-    this.input(['faults', drawFaults(options.faults, this.parts++, { server, voters, topics: trial.driver.topics })])
+    const voters = controllersOf(cluster).length + ensembleOf(cluster).length
+    const faults = drawFaults(options.faults, this.parts++, { server, voters, topics: trial.driver.topics })
+    this.input(['faults', faults.map(fault => faultFor(cluster, fault))])
   }
 
   private setClocks(): void {

@@ -1,12 +1,16 @@
 /** The plan of a cluster that `trial serve` runs: what a user would start for tests, and Kafka's defaults beyond. */
 import { served } from '../../../workloads/served.ts'
 import {
+  type ClusterConfig,
   DEFAULT_SERVER_CONFIG,
+  type MetadataMode,
   OUTSIDE_CLIENT_SETTINGS,
   type ServerConfig,
   type ServerSpec,
 } from '../../config/cluster.ts'
 import type { TopicSpec } from '../../config/workload.ts'
+import { zookeeperSettings } from '../../config/zookeeper.ts'
+import { inZooKeeperMode } from '../../plan/cluster-of.ts'
 import { settleBoundMs } from '../../plan/generate-plan.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
 import { rootOf } from '../../plan/seed-random.ts'
@@ -14,6 +18,8 @@ import { type Millis, US_PER_MS } from '../../base/time.ts'
 
 export interface ClusterRequest {
   readonly brokers: number
+  /** Absent: `kraft`. */
+  readonly metadata?: MetadataMode | undefined
   /** `partitions` undefined: num.partitions. */
   readonly topics: readonly { readonly name: string; readonly partitions: number | undefined }[]
   /** Settings that differ from those below. */
@@ -36,14 +42,15 @@ export const BEFORE_START_MS = 60_000
 
 export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
   const { seed, beyondBudget } = cluster
-  const server = serverConfigOf(cluster)
+  const config = clusterOf(cluster)
+  const { server } = config
   const timing = { startUs: 0, chaosUs: 0, settleUs: settleBoundMs(server, CLIENT_MS, CLIENT_MS) * US_PER_MS }
   return {
     format: PLAN_FORMAT,
     workload: served.name,
     seed,
     rootKey: rootOf(seed).rootKey,
-    cluster: { clusterId: 'kafkaTrialClusterAAAAA', servers: serversOf(cluster, server), server },
+    cluster: config,
     topics: cluster.topics.map(({ name, partitions }): TopicSpec => ({
       name,
       partitions: partitions ?? server.numPartitions,
@@ -66,6 +73,18 @@ export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
     swarm: [],
     served: { epochMs: nowMs - BEFORE_START_MS, inputs: [] },
   }
+}
+
+function clusterOf(request: ClusterRequest): ClusterConfig {
+  const server = serverConfigOf(request)
+  const cluster = { clusterId: 'kafkaTrialClusterAAAAA', servers: serversOf(request, server), server }
+  if (request.metadata !== 'zookeeper') return cluster
+  const { sessionTimeoutMs, tickTimeMs: usualTickMs } = zookeeperSettings(server)
+  // The ensemble grants a session of 2 to 20 ticks, and must notice a failure of its own within one.
+  const tickTimeMs = Math.max(Math.min(usualTickMs, Math.ceil(sessionTimeoutMs / 9)), Math.ceil(sessionTimeoutMs / 20))
+  // The times of faults are derived from the broker's session timeout in both modes.
+  const brokers = { ...cluster, server: { ...server, brokerSessionTimeoutMs: sessionTimeoutMs } }
+  return inZooKeeperMode(brokers, CONTROLLERS.length, { ...server.zookeeper, tickTimeMs })
 }
 
 /** Kafka's defaults, but for what tests need. docs/guides/real-clients.md lists the differences. */

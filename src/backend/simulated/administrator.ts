@@ -5,8 +5,9 @@ import { BROKER_PORT, brokersOf, type ClusterConfig, CONTROLLER_PORT, controller
 import type { Env } from '../../env/env.ts'
 import type { AdminPort, LeaderMove, VoterChange } from '../../nemesis/ports.ts'
 import type { Simulation } from '../../sim/simulation.ts'
-import { CONFIG_HOST, ELECTION_HOST, OPERATOR_HOST, RELEASE_HOST } from '../reserved-hosts.ts'
+import { CONFIG_HOST, ELECTION_HOST, OPERATOR_HOST, RELEASE_HOST, SHELL_HOST } from '../reserved-hosts.ts'
 import { alterConfigs, type ConfigChange } from './config-operator.ts'
+import { deleteControllerZnode } from './controller-operator.ts'
 import { LeaderOperator } from './leader-operator.ts'
 import { changeVoters, updateMetadataVersion } from './voter-operator.ts'
 
@@ -56,6 +57,10 @@ export class Administrator implements AdminPort {
     }
     const orders = moves.map(move => ({ ...move, replicas: move.replicas.map(host => this.idOf(host)) }))
     this.leaderOperator!.move(controller, orders)
+  }
+
+  deleteControllerZnode(): void {
+    this.operate(SHELL_HOST, env => deleteControllerZnode(env, this.cluster))
   }
 
   get canChangeVoters(): boolean {

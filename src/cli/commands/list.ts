@@ -13,6 +13,7 @@ import { definitionOf, FAULT_KINDS } from '../../nemesis/fault.ts'
 import { PROFILES } from '../../plan/generate-options.ts'
 import { API_CATALOGUE } from '../../trial/api-catalogue.ts'
 import { CORE_MARKS } from '../../trial/coverage/coverage.ts'
+import { ZOOKEEPER_MARKS } from '../../trial/coverage/zookeeper-coverage.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { loadWorkloads } from '../load-workloads.ts'
 import { ExitCode } from '../../base/exit-code.ts'
@@ -84,7 +85,7 @@ const LISTS: Readonly<
     columns: ['site', 'describes'],
     rows: BUGGIFY_SITES.map(({ id, describes }) => [id, describes]),
   }),
-  marks: async () => ({ columns: ['mark'], rows: CORE_MARKS.map(mark => [mark]) }),
+  marks: async () => ({ columns: ['mark'], rows: [...CORE_MARKS, ...ZOOKEEPER_MARKS].map(mark => [mark]) }),
   reporters: async () => ({ columns: ['name'], rows: REPORTER_NAMES.map(name => [name]) }),
   runs: async flags => ({ columns: ['run', 'anomaly', 'what broke'], rows: storedRuns(flags.out) }),
 }

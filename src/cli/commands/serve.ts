@@ -10,6 +10,8 @@ import { TrialError } from '../../base/trial-error.ts'
 import { planProblem } from '../../trial/input/plan-problems.ts'
 import { clusterBugOption } from '../cluster-bug-option.ts'
 import { runAction } from '../command-context.ts'
+import { loadWorkloads } from '../load-workloads.ts'
+import { metadataOption, metadataSetting } from '../metadata-option.ts'
 import type { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
 import { runSession } from '../serve/run-session.ts'
@@ -25,6 +27,7 @@ export function defineServe(command: Command): void {
       '--control-port <PORT>',
       'port for requests of tests, with faults on demand; default: after those of the brokers',
     )
+    .addOption(metadataOption())
     .option('--nodes <N>', 'number of brokers', '3')
     .option('--topic <TOPIC>', 'a topic to begin with, NAME or NAME:PARTITIONS; may be repeated', collect, [])
     .option(
@@ -65,7 +68,8 @@ Exit code: that of the command. 1: the command succeeded, but an acknowledged re
 }
 
 async function serve(words: readonly string[], flags: ServeFlags, output: Output): Promise<ExitCode> {
-  const request = serveRequestOf(words, flags)
+  const metadata = metadataSetting(flags.metadata, (await loadWorkloads(flags)).config)
+  const request = serveRequestOf(words, flags, metadata)
   const plan = servedPlan(request.cluster, Date.now())
   const problem = planProblem(plan)
   if (problem !== undefined) throw new TrialError('usage', `this cluster cannot run: ${problem}`)

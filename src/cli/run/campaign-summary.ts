@@ -5,7 +5,7 @@
 import { sourceOf } from '../../../checkers/known-source.ts'
 import { DELIVERY_TIMEOUT_RAISED } from '../../config/client-problems.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
-import { CORE_MARKS, type MarkCounts } from '../../trial/coverage/coverage.ts'
+import { coreMarksOf, type MarkCounts } from '../../trial/coverage/coverage.ts'
 import { FAULT_EVENTS, firedMark, isFaultMark, underMark } from '../../trial/coverage/fault-coverage.ts'
 import { noteText } from '../../trial/users/notes.ts'
 import { placeLines } from '../../trial/users/place-counts.ts'
@@ -85,14 +85,14 @@ export function totalsOf({ totals, wallSeconds }: CampaignOutcome): string {
 }
 
 /**
- * How often each mark was reached, without the marks of faults. `CORE_MARKS` are always listed, with 0 if they were
+ * How often each mark was reached, without the marks of faults. Those of `coreMarksOf` are always listed, with 0 if they were
  * never reached.
  */
 export function reachedMarks(marks: MarkCounts): [mark: string, count: number][] {
-  const further = Object.keys(marks).filter(
-    mark => !(CORE_MARKS as readonly string[]).includes(mark) && !isFaultMark(mark),
-  )
-  return [...CORE_MARKS, ...further.sort()].map(mark => [mark, marks[mark] ?? 0])
+  // Each trial in ZooKeeper mode has this count, if only 0.
+  const core = coreMarksOf('controller-failover' in marks ? 'zookeeper' : 'kraft')
+  const further = Object.keys(marks).filter(mark => !core.includes(mark) && !isFaultMark(mark))
+  return [...core, ...further.sort()].map(mark => [mark, marks[mark] ?? 0])
 }
 
 function marksOf(marks: MarkCounts): string[] {

@@ -1,8 +1,8 @@
 /** What the flags of `trial serve` ask for, checked. */
 import { randomBytes } from 'node:crypto'
 import { TrialError } from '../../base/trial-error.ts'
-import type { ServerConfig } from '../../config/cluster.ts'
-import { withSetting } from '../../config/server-settings.ts'
+import type { MetadataMode, ServerConfig } from '../../config/cluster.ts'
+import { checkSettingIn, withSetting } from '../../config/server-settings.ts'
 import type { FaultFamily } from '../../nemesis/fault.ts'
 import { FAULT_RATES, type FaultRate } from '../../plan/generate-options.ts'
 import { DRAWN_FAMILIES, type DrawnFaults, USUAL_FAMILIES } from '../../backend/served/drawn-faults.ts'
@@ -14,6 +14,7 @@ import { oneOf, wholeNumber } from '../suggest.ts'
 
 export interface ServeFlags extends CommonFlags, ClusterBugFlags {
   readonly port: string
+  readonly metadata?: string
   readonly nodes: string
   readonly topic: readonly string[]
   readonly server: readonly string[]
@@ -46,7 +47,7 @@ export interface ServeRequest {
 const LAST_PORT = 65_535
 
 /** @throws TrialError('usage') */
-export function serveRequestOf(words: readonly string[], flags: ServeFlags): ServeRequest {
+export function serveRequestOf(words: readonly string[], flags: ServeFlags, metadata?: MetadataMode): ServeRequest {
   const brokers = wholeNumber('--nodes', flags.nodes, 1, 9)
   const seed = flags.seed ?? randomBytes(6).toString('hex')
   const families = familiesOf(flags.faults)
@@ -55,8 +56,9 @@ export function serveRequestOf(words: readonly string[], flags: ServeFlags): Ser
     words,
     cluster: {
       brokers,
+      metadata,
       topics: flags.topic.flatMap(text => text.split(',')).map(topicOf),
-      server: flags.server.reduce(withServerSetting, {}),
+      server: flags.server.reduce((server, text) => withServerSetting(server, text, metadata), {}),
       seed,
       beyondBudget: flags.beyondBudget === true,
     },
@@ -107,9 +109,11 @@ function userOf(text: string): [name: string, password: string] {
   return [text.slice(0, at), text.slice(at + 1)]
 }
 
-function withServerSetting(server: Partial<ServerConfig>, text: string): Partial<ServerConfig> {
+function withServerSetting(server: Partial<ServerConfig>, text: string, mode?: MetadataMode): Partial<ServerConfig> {
   const at = text.indexOf('=')
   if (at < 1)
     throw new TrialError('usage', `--server takes NAME=VALUE, not '${text}'`, 'for example --server num.partitions=6')
-  return withSetting(server, text.slice(0, at).trim(), text.slice(at + 1))
+  const name = text.slice(0, at).trim()
+  checkSettingIn(mode ?? 'kraft', name)
+  return withSetting(server, name, text.slice(at + 1))
 }

@@ -1,30 +1,33 @@
 /** Connections of a host that are reset, or that lead nowhere without either end noticing. */
-import { isCount, isOptional } from '../../base/value-checks.ts'
+import { isCount, isOneOf, isOptional } from '../../base/value-checks.ts'
 import { isTarget } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
 /**
  * `lateUs`: all messages on their way arrive, with this delay. If it is absent, messages may be late, and one message
- * and all that follow it may be lost.
+ * and all that follow it may be lost. `peers`: only the connections to these hosts.
  */
-const breakFields = { target: isTarget, lateUs: isOptional(isCount) }
+const breakFields = { target: isTarget, lateUs: isOptional(isCount), peers: isOneOf(undefined, 'brokers', 'zookeeper') }
+
+const PEER_WORDS = { brokers: ' to brokers', zookeeper: ' to ZooKeeper' } as const
 
 export const breakConnections = defineFault('break', breakFields, {
   family: 'network',
   needs: ['network'],
   summary: 'the connections of a host are reset; messages on their way may still arrive, late',
-  describe: ({ lateUs }, { target }) =>
-    `connections of ${target} are reset` +
+  describe: ({ lateUs, peers }, { target }) =>
+    `connections of ${target}${peers === undefined ? '' : PEER_WORDS[peers]} are reset` +
     (lateUs === undefined ? '' : `, and messages on their way arrive ${duration(lateUs)} late`),
 
   schedule: 'general',
   weight: 2,
   draw: sources => ({ target: sources.server('any-client') }),
 
-  inject(context, { target, lateUs }) {
+  inject(context, { target, lateUs, peers }) {
     const host = context.hostOf(target)
-    for (const other of context.othersThan(host)) context.world.network.breakConnections(host, other, lateUs)
+    for (const other of peers === undefined ? context.othersThan(host) : context.peers(peers))
+      context.world.network.breakConnections(host, other, lateUs)
     return { hosts: [host] }
   },
   cost: () => HARMLESS,

@@ -117,8 +117,9 @@ function damageDisk(
 ): Outcome {
   const { world, survival } = context
   const host = context.runningHost(action.target)
-  if (context.view.voters.has(host) || context.view.ensemble.hosts.includes(host))
-    refuse('a quorum voter keeps its disk')
+  if (context.view.voters.has(host)) refuse('a quorum voter keeps its disk')
+  // Its disk would be replaced at a time when it may hold the only other copy of a write (replace-disk.ts).
+  if (context.view.ensemble.hosts.includes(host)) refuse('a ZooKeeper server keeps its disk')
   if (!isNoticed && !survival.isBeyond) refuse('beyond the survivability budget')
   context.requireBudget([host])
   const { disk, path } = pickFile(context, host, action) ?? refuse('nothing is stored there yet')

@@ -18,13 +18,18 @@ const isApiKeys = check<readonly number[]>('a list of API keys', value => isCoun
 const fields = {
   target: isTarget,
   isSender: isFlag,
-  peers: isOneOf('brokers', 'controllers', 'clients'),
+  peers: isOneOf('brokers', 'controllers', 'clients', 'zookeeper'),
   apiKeys: isApiKeys,
   isResponse: isFlag,
   durationUs: isCount,
 }
 
-const PEER_WORDS = { brokers: 'a broker', controllers: 'a controller', clients: 'a client' } as const
+const PEER_WORDS = {
+  brokers: 'a broker',
+  controllers: 'a controller',
+  clients: 'a client',
+  zookeeper: 'a ZooKeeper server',
+} as const
 
 export const holdMessage = defineFault('hold-message', fields, {
   family: 'network',
@@ -48,11 +53,9 @@ export const holdMessage = defineFault('hold-message', fields, {
   }),
 
   inject(context, { target, isSender, peers, apiKeys, isResponse }) {
-    const { world, view } = context
+    const { world } = context
     const host = context.hostOf(target)
-    // In ZooKeeper mode any broker may be the controller.
-    const controllers = view.controllers.length === 0 ? view.brokers : view.controllers
-    const others = { clients: world.clients, brokers: view.brokers, controllers }[peers]
+    const others = context.peers(peers)
     const [from, to] = isSender ? [[host], others] : [others, [host]]
     return { hosts: [host], heal: world.network.holdNext({ from, to, apiKeys, isResponse }) }
   },

@@ -59,6 +59,13 @@ export class InjectionContext<C extends Capability> {
     return [...this.world.hosts, ...this.world.clients].filter(name => name !== host)
   }
 
+  /** In ZooKeeper mode any broker may be the controller. */
+  peers(group: 'brokers' | 'controllers' | 'clients' | 'zookeeper'): readonly string[] {
+    const { brokers, controllers, ensemble } = this.view
+    if (group === 'controllers') return controllers.length === 0 ? brokers : controllers
+    return { brokers, clients: this.world.clients, zookeeper: ensemble.hosts }[group]
+  }
+
   /** The host that a target stands for now; undefined when there is none. */
   find(target: Target): string | undefined {
     return findTarget(target, this.scene)

@@ -9,15 +9,20 @@ import { isTarget, partitionOf } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 import { refuse } from './injection.ts'
 
-/** `scope`: the partition that the role of `target` refers to, or all partitions that have it in their ISR. */
-const fields = { target: isTarget, scope: isOneOf('partition', 'all') }
+/**
+ * `scope`: the partition that the role of `target` refers to, or all partitions that have it in their ISR.
+ * `controller`, in ZooKeeper mode: the administrator deletes /controller, and any broker may be elected.
+ */
+const fields = { target: isTarget, scope: isOneOf('partition', 'all', 'controller') }
 
 export const moveLeader = defineFault('move-leader', fields, {
   family: 'config',
   needs: ['admin'],
-  summary: 'an administrator makes an in-sync replica the preferred leader, and has it elected',
+  summary: 'an administrator makes an in-sync replica the preferred leader, and has it elected; or deletes /controller',
   describe: ({ scope }, { target }) =>
-    `an administrator has ${target} elected as leader${scope === 'all' ? ' wherever it is in sync' : ''}`,
+    scope === 'controller'
+      ? 'an administrator deletes /controller, so that the brokers elect a controller'
+      : `an administrator has ${target} elected as leader${scope === 'all' ? ' wherever it is in sync' : ''}`,
 
   schedule: 'apart',
   weight: 1,
@@ -27,6 +32,11 @@ export const moveLeader = defineFault('move-leader', fields, {
     const { world, view } = context
     const host = context.hostOf(target)
     const controller = view.activeController ?? refuse('no controller is active')
+    if (scope === 'controller') {
+      if (view.ensemble.hosts.length === 0) refuse('only ZooKeeper mode has /controller')
+      world.admin.deleteControllerZnode()
+      return { hosts: [controller], recordedName: `the controller, from ${controller}` }
+    }
     const moves = (scope === 'all' ? view.partitions() : [partitionOf(target, view)]).flatMap(
       ({ topic, partition }) => {
         if (view.leaderOf(topic, partition) === host || !view.isrOf(topic, partition).includes(host)) return []

@@ -1,4 +1,7 @@
-/** A broker comes back with an empty disk. Voters keep theirs: see `replace-voter`. */
+/**
+ * A broker comes back with an empty disk. Voters keep theirs: see `replace-voter`. A ZooKeeper server forgets the writes
+ * and the epoch that it has acknowledged, and votes again at once, so it loses its disk only when all others have both.
+ */
 import { isCount } from '../../base/value-checks.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, ONE_LOSS } from './define-fault.ts'
@@ -9,7 +12,8 @@ const fields = { target: isTarget, durationUs: isCount }
 export const replaceDisk = defineFault('replace-disk', fields, {
   family: 'disk',
   needs: ['process'],
-  summary: 'a broker comes back with an empty disk; never a quorum voter',
+  summary:
+    'a broker, or a ZooKeeper server whose writes all others have, comes back with an empty disk; never a quorum voter',
   describe: (_, { target, restart }) => `${target} crashes, gets an empty disk ${restart}`,
 
   schedule: 'general',
@@ -18,9 +22,11 @@ export const replaceDisk = defineFault('replace-disk', fields, {
 
   inject(context, { target }) {
     const host = context.runningHost(target)
+    const { ensemble } = context.view
     // All controllers, not only the current voters: a removed voter is added again later.
-    if (context.view.controllers.includes(host) || context.view.ensemble.hosts.includes(host))
-      refuse('a quorum voter keeps its disk')
+    if (context.view.controllers.includes(host)) refuse('a quorum voter keeps its disk')
+    if (ensemble.hosts.includes(host) && !ensemble.isRedundant(host) && !context.survival.isBeyond)
+      refuse('beyond the survivability budget')
     context.requireBudget([host])
     context.survival.replaced(host)
     const machine = context.world.process(host)

@@ -1,6 +1,6 @@
 /** The general ways in which a violated state inside the cluster comes to harm clients, each as a few faults. */
 import { type Micros, US_PER_MS } from '../../base/time.ts'
-import { brokersOf, controllersOf } from '../../config/cluster.ts'
+import { brokersOf, controllersOf, ensembleOf } from '../../config/cluster.ts'
 import type { Fault, FaultAction, Occurrence, Target } from '../../nemesis/fault.ts'
 import type { PartitionShape } from '../../nemesis/partition-shapes.ts'
 import type { Plan } from '../plan.ts'
@@ -94,9 +94,9 @@ const killOthers: Follow = ({ host }, plan) => {
   return { steps, forUs: 2 * sessionUs(plan) }
 }
 
-/** Two active controllers in a row are cut off from the other voters, so that each voter is likely to get its turn. */
+/** Two leaders of the quorum, or of the ensemble, are cut off in a row, so that each voter is likely to get its turn. */
 const changeController: Follow = (_lead, plan) => {
-  if (controllersOf(plan.cluster).length < 3) return undefined
+  if (controllersOf(plan.cluster).length + ensembleOf(plan.cluster).length < 3) return undefined
   const stepUs = sessionUs(plan)
   const action = cutOff('voters-only', { role: 'active-controller', pick: 0 }, stepUs)
   return { steps: [0, stepUs].map(when => ({ when, action })), forUs: 2 * stepUs }

@@ -6,6 +6,7 @@
 import { type Micros, US_PER_MS } from '../../base/time.ts'
 import type { PlanOperation } from '../../config/workload.ts'
 import { actionOf, definitionOf, type Fault, type FaultFamily } from '../../nemesis/fault.ts'
+import { faultFor } from '../../nemesis/in-zookeeper-mode.ts'
 import type { Plan } from '../plan.ts'
 import { withPredecessors } from '../vary-plan.ts'
 import { type Consequence, CONSEQUENCES, type Lead, type Step } from './consequences.ts'
@@ -47,7 +48,10 @@ export function followUpPlan(
     : Math.max(timing.chaosUs, lead.atUs + course.forUs + AFTERMATH_US)
   return {
     ...plan,
-    faults: [...plan.faults, ...course.steps.map((step, index) => faultOf(step, firstId + index, lead.atUs))],
+    faults: [
+      ...plan.faults,
+      ...course.steps.map((step, index) => faultFor(plan.cluster, faultOf(step, firstId + index, lead.atUs))),
+    ],
     operations: withMoreWrites(plan.operations, lead, Math.min(course.forUs, chaosUs - lead.atUs)),
     timing: { ...timing, chaosUs },
   }

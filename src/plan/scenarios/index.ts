@@ -56,6 +56,7 @@ import {
   drawSlowCompletion,
 } from './transactions/transaction-steps.ts'
 import { drawTransactions } from './transactions/transactions.ts'
+import { drawChain, drawEnsembleCounts } from './zookeeper/zookeeper.ts'
 
 type Condition = (bounds: ScenarioBounds) => boolean
 
@@ -85,10 +86,24 @@ const isRateNotLow: Condition = ({ basis }) => basis.options.faultRate !== 'low'
 const takesTransactions: Condition = bounds =>
   isRateNotLow(bounds) && isTransactional(bounds) && mayAddOperations(bounds)
 
+const takesAdmins: Condition = bounds =>
+  mayAddOperations(bounds) && (hasPlainClients(bounds) || isPipeline(bounds) || workloadIn('compacted-table')(bounds))
+
 const allClients = (bounds: ScenarioBounds) => ({ clients: [...bounds.clients, ...addedClientsOf(bounds)] })
+
+const zookeeperChain = (place: 'alone' | 'amid'): Scenario => ({
+  stream: `zookeeper-${place}`,
+  only: 'zookeeper',
+  draw: (bounds, random) => drawChain(bounds, random, place, takesAdmins(bounds)),
+  faults: place === 'alone' ? 'alone' : 'unlimited',
+  // Services have faults of their own.
+  when: bounds => hasRoom(bounds) && bounds.services.length === 0,
+  sees: allClients,
+})
 
 export const SCENARIOS: readonly Scenario[] = [
   { stream: 'quorum', draw: drawQuorum, faults: 'unlimited', only: 'kraft' },
+  { stream: 'ensemble', draw: drawEnsembleCounts, only: 'zookeeper' },
   { stream: 'rolling', draw: drawRolling, faults: 'unlimited' },
   { stream: 'recovery', draw: (_, random) => drawRecovery(random) },
   { stream: 'transactions', draw: ({ basis }, random) => drawTransactions(random, basis.pinned.transactionVersion) },
@@ -108,7 +123,7 @@ export const SCENARIOS: readonly Scenario[] = [
   { stream: 'failing-work', draw: drawFailingWork },
   { stream: 'reassignments', draw: drawRepeatedReassignments },
   { stream: 'absence', draw: drawAbsence, faults: 'unlimited' },
-  { stream: 'cached-controller', draw: drawCachedController, faults: 'unlimited', only: 'kraft' },
+  { stream: 'cached-controller', draw: drawCachedController, faults: 'unlimited' },
 
   // Something happens between two steps of a server.
   { stream: 'long-stall', draw: drawLongStall, faults: 'unlimited', when: hasRoom },
@@ -168,6 +183,9 @@ export const SCENARIOS: readonly Scenario[] = [
     faults: 'unlimited',
     sees: ({ basis }) => ({ clients: basis.draft.clients }),
   },
+
+  zookeeperChain('alone'),
+  zookeeperChain('amid'),
 
   // These come late, because their preludes postpone the faults that were drawn before them.
   { stream: 'role-changes', draw: drawRoleChanges, faults: 'unlimited', sees: allClients },

@@ -9,6 +9,8 @@ import { LateMessages } from './late-messages.ts'
 import { MemberPartitions } from './member-partitions.ts'
 import { FencedProducers } from './fenced-producers.ts'
 import type { SituationRecorder } from './situations.ts'
+import { ZOOKEEPER_MARKS, ZooKeeperCoverage } from './zookeeper-coverage.ts'
+import type { MetadataMode } from '../../config/cluster.ts'
 import { count } from '../../base/words.ts'
 
 /** Marks that every campaign prints, whether reached or not. */
@@ -32,6 +34,16 @@ export const CORE_MARKS = [
 ] as const
 export type CoreMark = (typeof CORE_MARKS)[number]
 
+const KRAFT_MARKS: readonly string[] = [
+  'elr-election',
+  'raft-leader-change',
+  'unclean-broker-restart',
+] satisfies CoreMark[]
+
+export function coreMarksOf(mode: MetadataMode = 'kraft'): readonly string[] {
+  return mode === 'kraft' ? CORE_MARKS : [...CORE_MARKS.filter(mark => !KRAFT_MARKS.includes(mark)), ...ZOOKEEPER_MARKS]
+}
+
 export type MarkCounts = { [mark: string]: number }
 
 const MINUTE_MS = 60_000
@@ -50,7 +62,8 @@ const CLEANED_STATES: ReadonlyMap<string, string> = new Map([
 ])
 
 export class Coverage implements Observer {
-  readonly counts: MarkCounts = Object.fromEntries(CORE_MARKS.map(mark => [mark, 0]))
+  readonly counts: MarkCounts
+  private readonly zookeeper: ZooKeeperCoverage | undefined
   /** Log end of the last leader, by partition. A new leader with a lower log end lacks records of the old leader. */
   private readonly highestEnd = new Map<string, number>()
   /** Ids of brokers that have registered before: only a later registration is a restart. */
@@ -69,7 +82,9 @@ export class Coverage implements Observer {
   private time: Micros = 0
 
   /** `situations` learns where and when each mark is reached. */
-  constructor(situations?: SituationRecorder) {
+  constructor(situations?: SituationRecorder, mode?: MetadataMode) {
+    this.counts = Object.fromEntries(coreMarksOf(mode).map(mark => [mark, 0]))
+    this.zookeeper = mode === 'zookeeper' ? new ZooKeeperCoverage() : undefined
     this.situations = situations
   }
 
@@ -83,6 +98,8 @@ export class Coverage implements Observer {
     this.time = time
     if (event.kind === 'fault' && event.phase === 'start') this.situations?.fault(event.id, event.fault, time)
     this.count(event, time)
+    const mark = this.zookeeper?.follow(event)
+    if (mark !== undefined) this.hit(mark)
     if (event.kind === 'transaction-timed-out' || event.kind === 'client-transaction') this.followFencing(event)
     this.lateMessages.follow(event, node, time)
     this.members.follow(event, node)
@@ -131,7 +148,7 @@ export class Coverage implements Observer {
       case 'client-epoch-bump':
         return this.hit('producer-epoch-bump')
       case 'controller-active':
-        return this.hit('raft-leader-change')
+        return this.zookeeper === undefined ? this.hit('raft-leader-change') : undefined
       case 'broker-fenced':
         return this.hit('broker-fenced')
       case 'broker-registered':

@@ -1,6 +1,7 @@
 /** Finds the parts of a plan from a file or a token that its metadata mode does not have. */
 import { brokersOf, controllersOf, DEFAULT_SERVER_CONFIG, ensembleOf } from '../../config/cluster.ts'
 import { zookeeperSettings } from '../../config/zookeeper.ts'
+import { changesQuorum } from '../../nemesis/in-zookeeper-mode.ts'
 import type { Plan } from '../../plan/plan.ts'
 
 /** The first error, in words. */
@@ -39,8 +40,6 @@ function usesProblem({ clients, faults }: Plan): string | undefined {
     one => one.kind === 'share' || (one.kind === 'app' && one.consumer.groupProtocol === 'consumer'),
   )
   if (client >= 0) return `plan.clients[${client}] needs a group protocol that ZooKeeper mode does not have`
-  const fault = faults.findIndex(
-    ({ action }) => action.kind.endsWith('-voter') || (action.kind === 'rolling-restart' && action.metadataVersion > 0),
-  )
+  const fault = faults.findIndex(({ action }) => changesQuorum(action))
   return fault < 0 ? undefined : `plan.faults[${fault}] changes the metadata quorum, which ZooKeeper mode does not have`
 }

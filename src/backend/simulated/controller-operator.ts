@@ -1,0 +1,17 @@
+/** The administrator that forces the election of a controller in ZooKeeper mode: `zookeeper-shell.sh delete /controller`. */
+import type { Task } from '../../base/task.ts'
+import { type ClusterConfig, ensembleOf } from '../../config/cluster.ts'
+import { zookeeperSettings } from '../../config/zookeeper.ts'
+import type { Env } from '../../env/env.ts'
+import { openSession } from '../../zookeeper/client/open-session.ts'
+import { ANY_VERSION } from '../../zookeeper/session.ts'
+
+/** Sends the request once, whatever its result. */
+export function* deleteControllerZnode(env: Env, cluster: ClusterConfig): Task<void> {
+  const { sessionTimeoutMs, maxReconnectDelayMs } = zookeeperSettings(cluster.server)
+  const servers = ensembleOf(cluster).map(({ host }) => host)
+  const ignore = (): void => undefined
+  const session = openSession(env, { servers, sessionTimeoutMs, maxReconnectDelayMs, onState: ignore, onWatch: ignore })
+  yield* session.submit({ op: 'delete', path: '/controller', version: ANY_VERSION }).wait()
+  yield* session.close().wait()
+}

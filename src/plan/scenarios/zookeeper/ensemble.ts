@@ -1,0 +1,93 @@
+/** Chains inside the ensemble: its servers fail amid a broadcast or a synchronization, or lose their disks. */
+import type { Target, Trigger, TriggerEvent } from '../../../nemesis/fault.ts'
+import { ZkKey } from '../../../protocol/zookeeper/keys.ts'
+import { SUBJECT } from '../fault-chain.ts'
+import { ENSEMBLE_LEADER, ENSEMBLE_LED, OTHER_END, type ZooKeeperChain } from './zookeeper-chain.ts'
+
+const STRUCK: Target = { role: 'struck', pick: 0 }
+
+/** A broker restarts, which takes a dozen writes and more. Returns the moment of one of them. */
+function amidWrites(chain: ZooKeeperChain, on: TriggerEvent): Trigger {
+  chain.bounce(chain.start, chain.anyBroker())
+  return { ...chain.next(on), nth: chain.oneOf([1, 1, 2, 3, 5]) }
+}
+
+/** Only the leader logs a write. The others elect a new leader, and it returns; later it restarts from its disk. */
+export function leaderLogsAlone(chain: ZooKeeperChain): void {
+  const alone = chain.cutFromEnsemble(amidWrites(chain, { kind: 'zk-proposed' }), SUBJECT, chain.sessions(2))
+  chain.end(alone, ENSEMBLE_LED, { after: chain.oneOf([0, 0, chain.sessions(0, 0.5)]) })
+  chain.crash(chain.next(ENSEMBLE_LED, { after: chain.sessions(0.6, 1) }), STRUCK, chain.duration(5, 50))
+}
+
+/** The leader, a majority or all servers stop when a write is on its way, or has just been committed. */
+export function crashAmidBroadcast(chain: ZooKeeperChain): void {
+  const on = chain.oneOf<TriggerEvent>([{ kind: 'zk-proposed' }, { kind: 'zk-logged' }, { kind: 'zk-committed' }])
+  const when = amidWrites(chain, on)
+  if (chain.isDrawn(50)) {
+    chain.crash(when, ENSEMBLE_LEADER, chain.sessions(0.02, 0.6), true)
+    // The next leader is lost, too, before or after its first write.
+    if (chain.isDrawn(40))
+      chain.crash(chain.next(chain.oneOf([ENSEMBLE_LED, on])), SUBJECT, chain.sessions(0.02, 0.6), true)
+    return
+  }
+  for (const server of chain.ensemble().slice(chain.oneOf([0, 0, 1])))
+    chain.crash(when, server, chain.sessions(0.02, 0.5), true)
+}
+
+/** A minority is down while a broker restarts. Returns the faults that keep it down, and a moment after the writes. */
+function leaveBehind(chain: ZooKeeperChain, laggards: readonly Target[]): readonly [readonly number[], Trigger] {
+  const down = laggards.map(server => chain.crash(chain.start, server, chain.sessions(2)))
+  chain.bounce(chain.later(chain.sessions(0.2)), chain.anyBroker())
+  return [down, chain.next({ kind: 'broker-unfenced' }, { after: chain.duration(0, 150), within: chain.sessions(1) })]
+}
+
+/** A follower returns far behind. Its leader dies before NEWLEADER, and it restarts once the next has synchronized it. */
+export function interruptedSync(chain: ZooKeeperChain): void {
+  const [laggard] = chain.ensemble()
+  const [[down], written] = leaveBehind(chain, [laggard!])
+  const newLeader = { isSender: false, peers: 'zookeeper', apiKeys: [ZkKey.ZabNewLeader], isResponse: false } as const
+  const held = chain.add(written, {
+    kind: 'hold-message',
+    target: laggard!,
+    ...newLeader,
+    durationUs: chain.sessions(1),
+  })
+  chain.end(down!, { kind: 'fault' }, { within: 1 })
+  if (chain.isDrawn(20)) return chain.end(held, { kind: 'message-held' })
+  chain.crash(
+    chain.next({ kind: 'message-held' }, { after: chain.duration(3, 10) }),
+    ENSEMBLE_LEADER,
+    chain.sessions(0.1, 0.8),
+    true,
+  )
+  chain.crash(
+    chain.next(ENSEMBLE_LED, { after: chain.sessions(0.3, 0.8), within: chain.sessions(2) }),
+    laggard!,
+    chain.duration(5, 50),
+  )
+}
+
+/**
+ * Followers that were left behind are needed for a majority. They and their leader stop as soon as they have the new
+ * epoch, and they return together with the servers that have only the old one.
+ */
+export function crashAfterNewEpoch(chain: ZooKeeperChain): void {
+  const servers = chain.ensemble()
+  const half = Math.floor(servers.length / 2)
+  const laggards = servers.slice(0, half)
+  const [down, written] = leaveBehind(chain, laggards)
+  const absent = servers.slice(half, 2 * half).map(server => chain.crash(written, server, chain.sessions(2)))
+  for (const id of down) chain.end(id, { kind: 'fault' }, { within: 1 })
+  const acked = { ...chain.next({ kind: 'zk-new-leader-acked' }), nth: half }
+  for (const server of laggards) chain.crash(acked, server, chain.duration(5, 20), true)
+  chain.crash(acked, servers.at(-1)!, chain.sessions(0.4, 0.8))
+  for (const id of absent) chain.end(id, { kind: 'fault' }, { within: 1 })
+}
+
+/** A server returns with an empty disk, and gets a snapshot. Its leader may die meanwhile. */
+export function emptyDisk(chain: ZooKeeperChain): void {
+  const target = chain.oneOf<Target>([ENSEMBLE_LEADER, { role: 'ensemble-follower', pick: chain.oneOf([0, 1]) }])
+  chain.add(chain.start, { kind: 'replace-disk', target, durationUs: chain.sessions(0.02, 1) })
+  const syncing = chain.next({ kind: 'zk-sync', mode: 'SNAP' }, { after: chain.duration(0, 10) })
+  if (chain.isDrawn(50)) chain.crash(syncing, chain.oneOf([SUBJECT, OTHER_END]), chain.sessions(0.02, 0.6), true)
+}

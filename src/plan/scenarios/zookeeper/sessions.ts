@@ -1,0 +1,120 @@
+/** Chains in which the session of a broker ends, or its connection does, at a bad moment. */
+import { zookeeperSettings } from '../../../config/zookeeper.ts'
+import { msToUs } from '../../../base/time.ts'
+import type { Target, Trigger, TriggerEvent } from '../../../nemesis/fault.ts'
+import { ACTIVE_CONTROLLER, SUBJECT } from '../fault-chain.ts'
+import { createSideTopic } from './topic-changes.ts'
+import {
+  ENSEMBLE_LED,
+  NEW_CONTROLLER,
+  OTHER_END,
+  proposed,
+  REGISTERING,
+  SESSION_EXPIRED,
+  STATE_CHANGING,
+  type ZooKeeperChain,
+} from './zookeeper-chain.ts'
+
+/** A broker does not reach ZooKeeper, or is paused, until after its session has expired. It goes on in its roles. */
+export function lostSession(chain: ZooKeeperChain): void {
+  const target = chain.oneOf([ACTIVE_CONTROLLER, chain.leader, chain.leader, chain.follower()])
+  const durationUs = chain.sessions(3)
+  const away = chain.isDrawn(30)
+    ? chain.add(chain.start, { kind: 'pause', target, durationUs })
+    : chain.cutFromZooKeeper(chain.start, target, durationUs, chain.oneOf(['both', 'both', 'out']))
+  chain.end(away, SESSION_EXPIRED, { after: chain.sessions(0, 1) })
+}
+
+/**
+ * A controller has a successor and does not know it. Either its own write is late, or leaders that still know only
+ * this controller ask it for changes of the ISR.
+ */
+export function zombieController(chain: ZooKeeperChain): void {
+  const changing = chain.changeIsr(chain.start)
+  if (chain.isDrawn(50)) {
+    const late = chain.cutFromZooKeeper(changing, ACTIVE_CONTROLLER, chain.sessions(0.6))
+    chain.deleteControllerZnode(chain.atOnce())
+    return chain.end(late, NEW_CONTROLLER, { after: chain.duration(0, 60) })
+  }
+  chain.cutFromZooKeeper({ ...changing, after: chain.duration(60, 120) }, ACTIVE_CONTROLLER, chain.sessions(1.5, 2.5))
+  if (chain.isDrawn(50)) chain.deleteControllerZnode(chain.atOnce())
+  chain.bounce(chain.next(NEW_CONTROLLER, { after: chain.duration(20, 80) }), chain.follower())
+}
+
+/** The controller hears nothing of ZooKeeper from the end of a broker's session to its next registration. */
+export function unseenBounce(chain: ZooKeeperChain): void {
+  const target = chain.oneOf([chain.leader, chain.follower()])
+  if (chain.isDrawn(50)) chain.bounce(chain.start, target)
+  else chain.crash(chain.start, target, chain.duration(1, 10))
+  const deaf = chain.cutFromZooKeeper(
+    chain.next(proposed('delete', '/brokers/ids/')),
+    ACTIVE_CONTROLLER,
+    chain.sessions(0.6),
+  )
+  // With a new connection the controller learns of the change only when it sets its watches again.
+  if (chain.isDrawn(30)) chain.add(chain.atOnce(), { kind: 'break', target: ACTIVE_CONTROLLER, peers: 'zookeeper' })
+  chain.end(deaf, REGISTERING, { after: chain.duration(25, 60) })
+}
+
+/** Brings a write about, and returns the moment at which the ensemble has it. */
+function anyWrite(chain: ZooKeeperChain, hasAdmins: boolean): Trigger {
+  const first = (on: TriggerEvent): Trigger => ({ on, nth: 1, after: 0 })
+  const writes = ['isr', 'isr', 'isr', 'election', 'registration', 'new-session', 'new-session', 'any'] as const
+  switch (chain.oneOf([...writes, ...(hasAdmins ? (['topic', 'topic', 'partition', 'partition'] as const) : [])])) {
+    case 'isr':
+      chain.mark(chain.changeIsr(chain.start))
+      return chain.next(STATE_CHANGING)
+    case 'election':
+      chain.failOver(chain.start)
+      return chain.next(proposed('setData', '/controller_epoch'))
+    case 'registration':
+      chain.bounce(chain.start, chain.anyBroker())
+      return chain.next(REGISTERING)
+    case 'new-session':
+      chain.end(chain.cutFromZooKeeper(chain.start, chain.anyBroker(), chain.sessions(3)), SESSION_EXPIRED)
+      return chain.next(REGISTERING)
+    case 'topic':
+      return first(proposed('create', `/brokers/topics/${createSideTopic(chain).name}`))
+    case 'partition':
+      return first(proposed('create', `/${createSideTopic(chain).name}/partitions/0/state`))
+    case 'any':
+      chain.bounce(chain.start, chain.anyBroker())
+      return { ...chain.next({ kind: 'zk-proposed' }), nth: chain.oneOf([1, 2, 3, 5, 8]) }
+  }
+}
+
+/** A write succeeds, and its response is late, or lost with its connection: the client then repeats the write. */
+export function lostResponse(chain: ZooKeeperChain, hasAdmins: boolean): void {
+  const written = anyWrite(chain, hasAdmins)
+  if (chain.isDrawn(30)) chain.cutFromZooKeeper(written, OTHER_END, chain.sessions(0.1, 0.5), 'in')
+  // Without `peers` the connection is lost, too, on which a leader waits for the controller's response.
+  else chain.add(written, { kind: 'break', target: OTHER_END, ...(chain.isDrawn(75) ? { peers: 'zookeeper' } : {}) })
+  // A leader whose change of the ISR stays pending does harm only when it needs the next.
+  if (chain.isDrawn(50)) chain.shrinkIsr(chain.later(chain.sessions(0.3, 0.6)))
+}
+
+/**
+ * The leader of the ensemble tells a broker that its session has expired, but cannot commit that any more. Under the
+ * next leader the session lives on with its znode. In some chains the broker never learnt that it has registered in it.
+ */
+export function uncommittedExpiry(chain: ZooKeeperChain): void {
+  const broker = chain.anyBroker()
+  let when: Trigger = chain.start
+  if (chain.isDrawn(50)) {
+    chain.end(chain.cutFromZooKeeper(when, broker, chain.sessions(3)), SESSION_EXPIRED)
+    when = chain.next(REGISTERING)
+  }
+  const cut = chain.cutFromZooKeeper(when, broker, chain.sessions(3))
+  // No follower gets the proposal. The leader steps down only after `syncLimit` ticks.
+  const alone = chain.cutFromEnsemble(chain.next(SESSION_EXPIRED), SUBJECT, chain.sessions(2))
+  chain.end(cut, { kind: 'fault' }, { within: 1 })
+  hurryReconnect(chain, broker)
+  chain.end(alone, ENSEMBLE_LED, { after: chain.duration(0, 10) })
+}
+
+/** Only the leader knows of the expiry, so connections to followers end until the broker has tried the leader. */
+function hurryReconnect(chain: ZooKeeperChain, broker: Target): void {
+  const { maxReconnectDelayMs } = zookeeperSettings(chain.bounds.server)
+  for (let attempt = 0; attempt < 2; attempt++)
+    chain.add(chain.later(msToUs(2 * maxReconnectDelayMs + 15)), { kind: 'break', target: broker, peers: 'zookeeper' })
+}
