@@ -9,6 +9,7 @@ import type { GuaranteeId } from '../checkers/guarantees.ts'
 import type { Subjects } from '../checkers/known-issues/subjects.ts'
 import type { Future, Task } from '../src/base/task.ts'
 import type { Micros } from '../src/base/time.ts'
+import type { MetadataMode } from '../src/config/cluster.ts'
 import type { InModes } from '../src/config/metadata-modes.ts'
 import type { ClientSpec, PlanOperation, TopicSpec, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
 import type { Env } from '../src/env/env.ts'
@@ -82,6 +83,8 @@ export interface ClientContext {
   readonly operations: readonly PlanOperation[]
   /** The operations of all clients. */
   readonly allOperations: readonly PlanOperation[]
+  /** Absent: KRaft. */
+  readonly metadata?: MetadataMode | undefined
   readonly topics: readonly TopicSpec[]
   /** Topics that the plan deletes and creates again: the history names them with their topic id. */
   readonly recreated: ReadonlySet<string>

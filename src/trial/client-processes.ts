@@ -154,6 +154,7 @@ export class ClientProcesses implements Observer {
         spec,
         operations,
         allOperations: plan.operations,
+        metadata: plan.cluster.metadata,
         topics: plan.topics,
         recreated,
         recorder: history.client(host),

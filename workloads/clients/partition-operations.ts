@@ -10,6 +10,9 @@ import type { OperationDraft, PlanOperation, TopicSpec, WorkloadShape } from '..
 import type { ClientContext } from '../contract.ts'
 import { finish } from './finish-operation.ts'
 
+const MAX_CREATIONS = 40
+const CREATION_BACKOFF_US = 50_000
+
 /** One to four drawn changes by one admin. */
 export function partitionOperations(
   shape: WorkloadShape,
@@ -142,10 +145,12 @@ function* recreateTopic(context: ClientContext, admin: Admin, topic: string): Ta
   if (described?.ok === true) finish(deleted, (yield* admin.deleteTopicsById([described.value.topicId]))[0])
   else deleted.fail(described?.error ?? 'no answer')
   const created = context.recorder.invoke('create-topic', { topic, partitions: spec.partitions })
-  finish(
-    created,
-    (yield* admin.createTopics([
-      { name: topic, numPartitions: spec.partitions, replicationFactor: spec.replicationFactor, configs: spec.configs },
-    ]))[0],
-  )
+  const { partitions: numPartitions, replicationFactor, configs } = spec
+  for (let attempt = 1; ; attempt++) {
+    const [result] = yield* admin.createTopics([{ name: topic, numPartitions, replicationFactor, configs }])
+    // In ZooKeeper mode the name is taken until all replicas have deleted their logs.
+    const isTaken = result?.ok === false && result.definite && result.error === 'TOPIC_ALREADY_EXISTS'
+    if (!isTaken || context.metadata !== 'zookeeper' || attempt === MAX_CREATIONS) return finish(created, result)
+    yield* context.env.sleep(CREATION_BACKOFF_US).wait()
+  }
 }
