@@ -35,6 +35,7 @@ interface Sample {
 
 /** A write that begins within this time after the commit comes from the same call of the handler. */
 const AT_ONCE_US = 50_000
+const STORED = /^(?:table|collection|key) /
 const SOON_US = 1_000_000
 /** With these errors the offset may be in the coordinator's log all the same. */
 const INDEFINITE: ReadonlySet<string> = new Set(['NOT_COORDINATOR', 'COORDINATOR_NOT_AVAILABLE', 'REQUEST_TIMED_OUT'])
@@ -112,9 +113,13 @@ function samplesBeside(told: RecordCase, { reads, attempts, timeline, trace }: S
 
 /** A row from an earlier delivery has made this one skip its work. */
 function markedDone({ told, read, commit, writes }: Delivery, scene: Scene): FoundCause | undefined {
-  const mark = told.elsewhere.find(
-    ({ isDone, index, place }) => isDone && index < read.index && place.startsWith('table '),
-  )
+  const mark = told.elsewhere.find(({ isDone, index, place }) => isDone && index < read.index && STORED.test(place))
+  // Of `key seen:*` the start, and of `collection shop.seen` the end.
+  const name =
+    mark?.place
+      .replace(/^collection [^.]+\./, '')
+      .replace(STORED, '')
+      .replace(/\*.*/, '') ?? ''
   const found = scene.attempts.find(
     one =>
       one.kind === 'statement' &&
@@ -122,15 +127,15 @@ function markedDone({ told, read, commit, writes }: Delivery, scene: Scene): Fou
       one.index > read.index &&
       one.index < commit.index &&
       isSameProcess(one, read) &&
-      one.what.toLowerCase().includes(mark?.place.slice('table '.length).toLowerCase() ?? ''),
+      one.what.toLowerCase().includes(name.toLowerCase()),
   )
   if (mark === undefined || found === undefined || writes.length > 0) return undefined
   // A row that something reads later, without asking for the id, is an outbox: its relay has lost the record.
   if (told.queries.some(({ data, end }) => !data.sql.includes(told.id) && end?.data.result.includes(told.id)))
     return undefined
   const text =
-    `The first delivery of ${told.name} wrote to ${mark.place}, but not${told.where}. When it came again, ` +
-    `${scene.nameOf(read.event.host)} met that row and committed the offset without the rest of the work.`
+    `The first delivery of ${told.name} wrote to ${mark.place}, but not${told.where || ' its result'}. When it came again, ` +
+    `${scene.nameOf(read.event.host)} met that ${mark.place.startsWith('key ') ? 'key' : 'row'} and committed the offset without the rest of the work.`
   const evidence = { ...recordFields(told), place: mark.place }
   return { cause: causeOf('marked-done-before-work', text, evidence, mark.event.source) }
 }

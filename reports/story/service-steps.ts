@@ -73,7 +73,7 @@ export function recordCase(
   const all = [...writesFor(id, record, timeline, trace), ...queries.writes].sort((a, b) => a.index - b.index)
   const { isInQuestion, where } = placesInQuestion(all, run.finding)
   const writes = all.filter(({ place }) => isInQuestion(place))
-  const elsewhere = where === '' ? [] : all.filter(write => !writes.includes(write))
+  const elsewhere = all.filter(write => !writes.includes(write) && (where !== '' || write.place.startsWith('key ')))
   return {
     name,
     id,
@@ -133,13 +133,17 @@ function placesInQuestion(all: readonly ServiceWrite[], { evidence }: Finding): 
   const isAmong = (places: readonly unknown[]) => (other: string) =>
     places.some(one => plainPlace(String(one)) === plainPlace(other))
   if (Array.isArray(missed)) return { isInQuestion: isAmong(missed), where: ` to ${missed.join(' or ')}` }
+  // Had the key been a result, the record would have a side effect.
+  const isClaim = (other: string): boolean =>
+    place === undefined && other.startsWith('key ') && all.some(write => write.place === other && write.isDone)
   // A trigger or a function may write to a table that no statement names.
   const isThere = isAmong([place])
-  return { isInQuestion: all.some(write => isThere(write.place)) ? isThere : () => true, where: '' }
+  return { isInQuestion: all.some(write => isThere(write.place)) ? isThere : other => !isClaim(other), where: '' }
 }
 
 /** A table without its schema and its file: `table shop.Bills in a.db` is `table bills`. */
-export const plainPlace = (place: string): string => place.replace(/^table (?:\S+\.)?(\S+).*/, 'table $1').toLowerCase()
+export const plainPlace = (place: string): string =>
+  place.replace(/^(?:table|collection) (?:\S+\.)?(\S+).*/, 'table $1').toLowerCase()
 
 function writeSteps({ name, writes }: Case, { nameOf }: ServiceRun): RankedStep[] {
   const told = writes.length <= MAX_WRITES ? writes : [...writes.slice(0, MAX_WRITES - 1), writes.at(-1)!]

@@ -59,7 +59,7 @@ export const REDIS: StoreCases = {
         from: "redis.writeIfLocked('lock', 'journal', token)",
         to: "redis.rpush('journal', `writes ${token}`)",
         anomaly: 'two-workers-in',
-        flags: ['--faults', 'pause'],
+        flags: ['--faults', 'crash'],
         fault: 'pause',
       },
     },

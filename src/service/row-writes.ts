@@ -10,7 +10,7 @@ export const ROW_WRITES = new OutsideKey('service-row-writes', () => new RowWrit
 
 /** What one statement has written to one table. */
 export interface RowWrite {
-  /** As `plainTable` gives it. */
+  /** As `plainTable` gives it; of Redis the place, such as `key bill:*`. */
   readonly table: string
   readonly ids: ReadonlySet<number>
   /** False: it has changed no row. */
@@ -46,6 +46,7 @@ const plainTable = (name: string): string => name.replace(/["`[\]]/g, '').toLowe
 
 /** `bills` of `table shop.Bills in a.db`; undefined for a place that is no table. */
 export function tableOf(place: string): string | undefined {
+  if (place.startsWith('key ')) return place
   const name = /^(?:table|collection) (?:\S+\.)?(\S+)/.exec(place)?.[1]
   return name === undefined ? undefined : plainTable(name)
 }

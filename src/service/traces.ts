@@ -36,6 +36,9 @@ export interface Trace {
   readonly row?: Readonly<Record<string, unknown>>
 }
 
+/** Of a row, a document or a key. Their order among the side effects says nothing. */
+export const isStored = (place: string): boolean => /^(?:table|collection|key) /.test(place)
+
 /** All that the services of a trial have left. Each part that keeps something adds it, at the latest in the drain. */
 export const TRACES = new OutsideKey<Trace[]>('service-traces', () => [])
 

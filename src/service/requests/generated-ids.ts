@@ -2,7 +2,7 @@
  * Follows requests by the UUIDs that a service makes for them. Many APIs keep what the caller sent in a row, and send a
  * record that only names that row.
  */
-import { idsIn, type Trace } from '../traces.ts'
+import { idsIn, isStored, type Trace } from '../traces.ts'
 
 const UUIDS = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi
 
@@ -15,7 +15,7 @@ export function withGeneratedIds(traces: readonly Trace[], requests: ReadonlySet
   const named = new Set<string>()
   for (const [{ place, text }, own] of ids) {
     if (own.length > 0) named.add(place)
-    if (!place.startsWith('table ')) continue
+    if (!isStored(place)) continue
     for (const uuid of text.match(UUIDS) ?? []) owners.set(uuid, new Set([...(owners.get(uuid) ?? []), ...own]))
   }
   return traces.map(trace => {

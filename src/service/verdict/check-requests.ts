@@ -6,7 +6,7 @@ import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { FinishedTrial, UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
 import type { ServiceDefinition } from '../definition.ts'
-import { idsIn, type Trace, TRACES } from '../traces.ts'
+import { idsIn, isStored, type Trace, TRACES } from '../traces.ts'
 import type { LeftTraces } from './default-check.ts'
 import type { ProcessedRecord } from './required-places.ts'
 import { SENT_REQUESTS } from '../requests/sent-requests.ts'
@@ -48,7 +48,7 @@ function tracesById(traces: readonly Trace[]): ReadonlyMap<number, ReadonlyMap<s
 }
 
 const isTopic = (place: string): boolean => place.startsWith('topic ')
-const isRow = (place: string): boolean => place.startsWith('table ') && !ATTEMPTS.test(place)
+const isRow = (place: string): boolean => isStored(place) && !ATTEMPTS.test(place)
 const wasAccepted = ({ response }: SentRequest): boolean => isAccepted(response?.status)
 
 /** The ids in the records before these offsets. */

@@ -9,7 +9,7 @@ import type { Outside, ReadonlyOutside } from '../../../workloads/outside.ts'
 import { BROKEN_IDS } from '../feeds/broken-records.ts'
 import { orderedFeedsOf, type WithFeeds } from '../feeds/options.ts'
 import { ROW_WRITES, type RowWrite, tableOf } from '../row-writes.ts'
-import { FIRST_ID, idsIn, type Trace, TRACES } from '../traces.ts'
+import { FIRST_ID, idsIn, isStored, type Trace, TRACES } from '../traces.ts'
 
 export const OUT_OF_ORDER = 'out-of-order'
 const ADVICE =
@@ -61,10 +61,10 @@ function recordsByKey(definition: WithFeeds, outside: ReadonlyOutside): readonly
 function effectsIn(outside: ReadonlyOutside): readonly Effect[] {
   const sent = TRACES.in(outside).flatMap(({ place, name = '', text }) => {
     const lane = place.startsWith('topic ') ? name.replace(/ at offset.*/, '') : place
-    return place.startsWith('table ') ? [] : [{ place, lane, ids: idsIn(text) }]
+    return isStored(place) ? [] : [{ place, lane, ids: idsIn(text) }]
   })
   const rows = ROW_WRITES.in(outside).committed.flatMap(({ table, ids, time, hasChanged }) =>
-    hasChanged ? [{ place: `table ${table}`, lane: `table ${table}`, ids, time }] : [],
+    hasChanged ? [{ place: isStored(table) ? table : `table ${table}`, lane: `table ${table}`, ids, time }] : [],
   )
   return [...sent, ...rows]
 }

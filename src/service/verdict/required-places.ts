@@ -2,6 +2,7 @@
  * Which places (tables, topics, called addresses) a record must reach, as a run without faults shows. A marker in a
  * table of processed events then does not count as the record's result.
  */
+import { isStored } from '../traces.ts'
 import type { PlaceCounts } from '../../../checkers/contract.ts'
 
 /** A record that the services had to process, and where its id is. */
@@ -21,9 +22,9 @@ export interface RequiredPlace {
   readonly excludes: ReadonlyMap<string, boolean>
 }
 
-const DEAD_LETTERS = /^table \S*(?:dead|dlq|fail|error|reject|poison|quarantin|parked)/i
+const DEAD_LETTERS = /^(?:table|collection|key) \S*(?:dead|dlq|fail|error|reject|poison|quarantin|parked)/i
 
-const isCall = (place: string): boolean => !/^(?:table|topic) /.test(place)
+const isCall = (place: string): boolean => !isStored(place) && !place.startsWith('topic ')
 
 /**
  * Whether a place that no record reached without faults is another outcome, such as a dead-letter topic. A row in an

@@ -13,6 +13,8 @@ export class EverySecond {
   private readonly keyspace: Keyspace
   /** The data before the first write that is not synced; undefined: all are. */
   private synced: RedisSnapshot | undefined = undefined
+  /** How many `RowWrites` there were then. */
+  private syncedRows = 0
   /** The log has a byte for each write. */
   private writes = 0
   private isDue = false
@@ -22,17 +24,22 @@ export class EverySecond {
   }
 
   /** At the start of a process. */
-  recover({ env }: StoreMachine): void {
+  recover({ env, rowWrites: { committed } }: StoreMachine): void {
     const log = env.disk.open(LOG)
-    if (log.size < this.writes && this.synced !== undefined) this.keyspace.restore(this.synced)
+    if (log.size < this.writes && this.synced !== undefined) {
+      this.keyspace.restore(this.synced)
+      committed.push(...committed.splice(this.syncedRows).filter(({ table }) => !table.startsWith('key ')))
+    }
     log.truncate((this.writes = 0))
     for (const path of [LOG, FOLDER, '']) (env.disk as FileSystem).syncNow(path)
     this.synced = undefined
     this.isDue = false
   }
 
-  mayWrite(): void {
-    this.synced ??= this.keyspace.snapshot()
+  mayWrite({ rowWrites }: StoreMachine): void {
+    if (this.synced !== undefined) return
+    this.synced = this.keyspace.snapshot()
+    this.syncedRows = rowWrites.committed.length
   }
 
   wrote(machine: StoreMachine): void {

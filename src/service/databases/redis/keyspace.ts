@@ -1,6 +1,7 @@
 /** The data of one trial: expiry in virtual time, snapshots, and the keys that are results. */
-import type { Millis } from '../../../base/time.ts'
-import type { Trace } from '../../traces.ts'
+import type { Micros, Millis } from '../../../base/time.ts'
+import type { RowWrite } from '../../row-writes.ts'
+import { idsIn, type Trace } from '../../traces.ts'
 import { effectsOfKey, matchesKey, patternOfKey } from './key-effects.ts'
 import { CONTENTS, DUMP, FAR_MS, SWEEP } from './lua.ts'
 import type { RedisProcess } from './redis-process.ts'
@@ -9,6 +10,8 @@ import { type Command, fromUtf8, itemsOf, textOf, textsOf } from './resp.ts'
 /** Database, key, real expiry or -1, and the value as DUMP has it. */
 export type RedisSnapshot = readonly (readonly string[])[]
 
+const MOVES = /^(?:rename|copy|b?[ls]move|b?rpoplpush)/i
+const OVERWRITES = /^(?:h?m?set|p?setex|getset)$/i
 const EVENTS = 'notify-keyspace-events'
 
 export class Keyspace {
@@ -26,8 +29,16 @@ export class Keyspace {
     this.results = results
   }
 
-  isResult(key: string): boolean {
-    return this.results.some(pattern => matchesKey(fromUtf8(pattern), key))
+  /** What these commands write to results. */
+  resultsOf(writes: readonly Command[], time: Micros): readonly RowWrite[] {
+    return writes.flatMap(command => {
+      const [name = '', key = '', second = ''] = command
+      const keys = MOVES.test(name) ? [second] : /^mset/i.test(name) ? command.slice(1) : [key]
+      const pattern = this.results.find(one => keys.some(word => matchesKey(fromUtf8(one), word)))
+      if (pattern === undefined) return []
+      const ids = idsIn(command.join())
+      return [{ table: `key ${pattern}`, ids, hasChanged: true, overwrites: OVERWRITES.test(name), time }]
+    })
   }
 
   /** Deletes the keys whose time is over. @returns whether there were any */

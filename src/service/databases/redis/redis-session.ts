@@ -218,7 +218,7 @@ export class RedisSession implements StoreSession {
     const steps = this.stepsOf(commands, calls)
     const sent = steps.flatMap(({ send }) => (send === undefined ? [] : [send]))
     const mayWrite = this.mayWrite(commands)
-    if (mayWrite) redis.log?.mayWrite()
+    if (mayWrite) redis.log?.mayWrite(redis.machine)
     const body = isMulti ? [['multi'], ...sent, ['exec']] : sent
     const select = wire === this.own ? [] : [['select', String(this.state.database)]]
     const all = [...select, ...(mayWrite ? [CHANGES, ...body, CHANGES] : body)]
@@ -232,7 +232,9 @@ export class RedisSession implements StoreSession {
     if (hasChanged) {
       redis.log?.wrote(redis.machine)
       client.committed()
-      client.changed(idsIn(writes.filter(call => call.slice(1, 3).some(key => redis.keyspace.isResult(key))).join()))
+      const results = redis.keyspace.resultsOf(writes, redis.machine.env.now())
+      redis.machine.rowWrites.committed.push(...results)
+      client.changed(results.flatMap(({ ids }) => [...ids]))
     }
     if (reply === undefined) return
     client.ran(() => ({ sql: commands.map(commandText).join('; '), result: replyText(reply) }))

@@ -31,7 +31,7 @@ export class World {
       disk: { fsyncMinUs: 100, fsyncMaxUs: 100 },
       interleaving: { kind: 'off', probability: 0, depth: 0 },
       // A power loss takes all that is not synced.
-      choices: { mode: 'explicit', fired: [{ key: 'lossy:redis:redis/appendonly.aof:1', value: 0, time: 0 }] },
+      choices: { mode: 'explicit', fired: [{ key: 'lossy:redis:redis/appendonly.aof:1', value: 0 }] },
       defects: new Set(),
       fixes: new Set(),
       buggify: new Set(),
