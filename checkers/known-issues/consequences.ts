@@ -338,6 +338,7 @@ export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> =
   'transaction-timeout-by-wall-clock': new Set(['no-progress', 'fenced-living-producer']),
   'late-init-fences': new Set(['fenced-living-producer']),
   'late-add-opens-transaction': new Set(['fenced-living-producer']),
+  'last-epoch-not-stored': new Set(['fenced-living-producer']),
   'stale-epoch-fences': new Set(['fenced-living-producer']),
   'verified-before-replication': new Set([
     'hanging-transaction',

@@ -108,6 +108,11 @@ const COORDINATORS: Detectors = {
     keys: [transactionKey(event.transactionalId)],
     text: `opens a transaction of ${event.transactionalId} for a delayed request of a transaction that has ended,`,
   }),
+  'epoch-retry-fenced': event => ({
+    issue: 'last-epoch-not-stored',
+    keys: [transactionKey(event.transactionalId)],
+    text: `does not recognise the repeated request of ${event.transactionalId} for the next epoch after loading it,`,
+  }),
   'stale-epoch-taken': event => ({
     issue: 'stale-epoch-fences',
     keys: [transactionKey(event.transactionalId)],

@@ -35,8 +35,9 @@ export interface Env {
   /** Known issues of Kafka that this trial corrects (`--fix`). */
   readonly fixes: Fixes
   /**
-   * The send order of the newest accepted request of each series (coordinator/late-requests.ts). All processes of a
-   * trial share it, which no real servers could, so it serves only observations and fixes.
+   * The send order of the newest accepted request of each series (coordinator/late-requests.ts), or the epoch in it
+   * (raise-epoch.ts). All processes of a trial share it, which no real servers could, so it serves only observations
+   * and fixes.
    */
   readonly newestRequests: Map<string, number>
   /** Enabled buggify sites: rare but legal choices that are forced in this trial. */

@@ -854,6 +854,18 @@ const issues = [
     plans: ['known-empty-state-skips-replay'],
   },
   ...ZOOKEEPER_ISSUES,
+  {
+    id: 'last-epoch-not-stored',
+    area: 'transactions',
+    symptom: "A producer is fenced after a coordinator's failover, although no other instance runs.",
+    mechanism:
+      'With transaction.version 1, a producer requests its next epoch after some errors (KIP-360). The coordinator ' +
+      'recognises a retry of that request by the previous epoch, which it keeps only in memory. If the new epoch is ' +
+      'written and the coordinator changes before the producer has the response, the retry gets PRODUCER_FENCED.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/coordinator/transaction/TransactionLog.scala',
+    methods: ['TransactionLog#readTxnRecordValue', 'TransactionMetadata#prepareIncrementProducerEpoch'],
+    test: 'test/coordinator/transaction/transaction-coordinator.test.ts',
+  },
 ] as const satisfies readonly KnownIssue[]
 
 export type KnownIssueId = (typeof issues)[number]['id']

@@ -26,6 +26,7 @@ import { MarkerChannel } from './marker-channel.ts'
 import { TransactionAges } from './transaction-ages.ts'
 import { newTransaction, NO_EPOCH, NO_PRODUCER_ID, supportsEpochBump } from './transaction-metadata.ts'
 import type { PartitionSet, TransactionFields, TransactionMetadata } from './transaction-metadata.ts'
+import { raiseEpoch } from './raise-epoch.ts'
 import { isPrepared } from './transaction-state.ts'
 import { TransactionStates } from './transaction-states.ts'
 import type { Coordinated } from './transaction-states.ts'
@@ -206,7 +207,7 @@ export class TransactionCoordinator implements ElectedCoordinator {
       this.env.observe({ kind: 'mark', name: 'producer-epochs-exhausted' })
       return metadata.prepareRotation(this.newProducerId(), timeoutMs, now, expected !== undefined)
     }
-    return metadata.prepareIncrementEpoch(timeoutMs, expected?.producerEpoch, now)
+    return raiseEpoch(this.env, metadata, timeoutMs, expected?.producerEpoch, now)
   }
 
   private newProducerId(): number {

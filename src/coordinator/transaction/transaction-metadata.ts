@@ -131,6 +131,11 @@ export class TransactionMetadata {
     if (epoch !== undefined) this.current = { ...this.current, producerEpoch: epoch, lastProducerEpoch: NO_EPOCH }
   }
 
+  /** For the fix last-epoch-not-stored: as if the log had contained it. */
+  restoreLastEpoch(lastProducerEpoch: number): void {
+    this.current = { ...this.current, lastProducerEpoch }
+  }
+
   /**
    * Increases the epoch for a new producer, or for a producer that continues after an error with `expectedEpoch`.
    * @throws ApiError PRODUCER_FENCED, UNKNOWN_SERVER_ERROR when no epoch is left

@@ -205,3 +205,5 @@ export type CoordinatorObservation =
    * transaction.
    */
   | { readonly kind: 'stale-epoch-taken'; readonly transactionalId: string }
+  /** Known issue last-epoch-not-stored: a new coordinator fences the retry of a request for the next epoch. */
+  | { readonly kind: 'epoch-retry-fenced'; readonly transactionalId: string }

@@ -84,6 +84,12 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
     text: `opens a transaction of ${shown(transactionalId)} for a delayed request, without the producer's knowledge`,
     label: 'opened by a late request',
   }),
+  'epoch-retry-fenced': ({ transactionalId }) => ({
+    kind: 'transaction',
+    weight: 2,
+    text: `fences the producer of ${shown(transactionalId)}, which repeats its request for the next epoch`,
+    label: label(`fences ${shown(transactionalId)}`, 'fences a producer'),
+  }),
   'stale-epoch-taken': ({ transactionalId }) => ({
     kind: 'transaction',
     weight: 2,

@@ -246,6 +246,20 @@ it('a producer that was fenced aborts the transaction of its successor when it a
   expect(asked('stale-epoch-fences')).toEqual(['PRODUCER_FENCED', 'Ongoing', 'NONE', 0])
 })
 
+it('a new coordinator fences the retry of a request for the next epoch, unless fixed', () => {
+  const retried = (hasSuccessor: boolean, ...fixes: readonly KnownIssueId[]): unknown => {
+    const f = new CoordinatorFixture(1, { fixes })
+    const old = f.ready()
+    f.ready(hasSuccessor ? undefined : old)
+    f.failOver()
+    return [nameOf(f.init(old)), f.fields!.producerEpoch, f.env.observed('epoch-retry-fenced').length]
+  }
+  expect(retried(false)).toEqual(['PRODUCER_FENCED', 1, 1])
+  expect(retried(false, 'last-epoch-not-stored')).toEqual(['NONE', 1, 0])
+  expect(retried(true)).toEqual(['PRODUCER_FENCED', 1, 0])
+  expect(retried(true, 'last-epoch-not-stored')).toEqual(['PRODUCER_FENCED', 1, 0])
+})
+
 it.each(['late', 'stale'])('with version 2, a %s InitProducerId makes the commit fail with INVALID_TXN_STATE', kind => {
   const f = new CoordinatorFixture(2)
   const old = f.ready()
