@@ -5,9 +5,8 @@
  * listed.
  */
 import type { Finding } from '../checkers/contract.ts'
-import { apiName } from '../src/protocol/api-keys.ts'
 import type { HostTimeline, Messages, Timeline, TimelineEvent } from '../src/trace/timeline/timeline.ts'
-import { ROUTINE_ZK_KEYS } from '../src/trace/words/zookeeper-messages.ts'
+import { ROUTINE_ZK_APIS } from '../src/trace/words/zookeeper-messages.ts'
 import type { DiagramMark, DiagramMessage, DiagramSection, DiagramSpan, MessageFate } from './report-model.ts'
 
 interface TimeWindow {
@@ -29,7 +28,7 @@ const ROUTINE_APIS: ReadonlySet<string> = new Set([
   'ApiVersions',
   'Metadata',
   'BrokerRegistration',
-  ...ROUTINE_ZK_KEYS.map(apiName),
+  ...ROUTINE_ZK_APIS,
 ])
 
 const MARKS: Readonly<Partial<Record<TimelineEvent['kind'], DiagramMark['kind']>>> = {

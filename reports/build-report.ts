@@ -214,6 +214,7 @@ function storySection({ before, after, executions, cutShort, remaining, removed 
 function environmentOf({ cluster, topics, clients, latency, ...plan }: Plan): ReportModel['environment'] {
   return [
     ['servers', cluster.servers.map(({ host, roles }) => `${host} (${roles.join('+')})`).join(', ')],
+    ...(cluster.metadata === 'zookeeper' ? [['metadata', 'ZooKeeper 3.8.4, as in Kafka 3.9'] as const] : []),
     ['topics', topics.map(describeTopic).join('; ')],
     ['clients', clients.map(({ host, kind }) => `${host} (${kind})`).join(', ')],
     ['swarm', plan.swarm.join(', ')],

@@ -19,12 +19,16 @@ export function zookeeperMechanisms(registrations: PartitionRegistrations): Dete
     'isr-change-met-own-write': event => ({
       issue: 'alter-partition-meets-own-write',
       keys: [keyOf(event)],
-      text: 'refuses an ISR change that its own first attempt has written to ZooKeeper,',
+      text:
+        `repeats its write of the ISR of ${keyOf(event)} after a lost connection to ZooKeeper: the first attempt has ` +
+        'raised the version, so it refuses the change that it has made',
     }),
     'partition-creation-met-own-write': event => ({
       issue: 'new-partition-meets-own-write',
       keys: [keyOf(event)],
-      text: 'tells no broker to lead, because its own first attempt has already created the state znode,',
+      text:
+        `repeats its creation of the state znode of ${keyOf(event)} after a lost connection to ZooKeeper: it takes ` +
+        'NODEEXISTS for a failure, and tells no broker to lead',
     }),
     'zk-create-topic-met-own-write': ({ topic }) => ({
       issue: 'create-topic-meets-own-write',
@@ -115,8 +119,8 @@ export function lastReplicaMechanisms(): Detectors {
         issue: 'last-replica-standing',
         keys: [keyOf(event)],
         text:
-          `keeps ${host} in the ISR of ${keyOf(event)}: the controller cannot know that its log now ends at offset ` +
-          `${log.has} instead of ${log.had}`,
+          `keeps ${host} in the ISR of ${keyOf(event)}: as controller it cannot know that this log now ends at ` +
+          `offset ${log.has} instead of ${log.had}`,
       }
     },
   }

@@ -8,6 +8,7 @@ import { isSameBatch } from '../../src/trace/timeline/same-batch.ts'
 import type { BatchCell, PartitionTimeline, Timeline } from '../../src/trace/timeline/timeline.ts'
 import { eventsAt } from './events-at.ts'
 import type { StoryStep } from './story.ts'
+import { lastMemberSteps } from './zookeeper-steps.ts'
 
 /** No steps: the finding names no offset, or every leader had the record. */
 export function lostRecordSteps({ key, offset, steps }: Finding, timeline: Timeline): StoryStep[] {
@@ -31,6 +32,7 @@ export function lostRecordSteps({ key, offset, steps }: Finding, timeline: Timel
   const text = `${begin}, and its log lacks offset ${offset}.`
   return [
     ...forgottenRemoval(timeline, { partition: key, host: leader, time }),
+    ...lastMemberSteps(timeline, key, leader, time),
     ...(dropped == null ? [] : goneStep(timeline, { partition: key, offset, host: leader, time: dropped.time })),
     { text, time, event: elected, operation: null, source: null, isAdded: true },
   ]

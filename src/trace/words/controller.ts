@@ -147,13 +147,14 @@ function elected(event: Of<'leader-elected'>, names: Names): Described {
   const { leader, leaderEpoch, reason } = event
   const place = placeOf(event)
   const host = leader < 0 ? '' : names.host(leader)
+  const whyNone = names.hasZooKeeper === true ? 'no member of its ISR is available' : ELECTED_BY[reason]
   const isRisky = reason === 'unclean' || reason === 'last-known-leader'
   return {
     kind: 'elected',
     weight: isRisky || !isInternal(event.topic) ? 2 : 1,
     text:
       leader < 0
-        ? `leaves ${place} without a leader in epoch ${leaderEpoch}: ${ELECTED_BY[reason]}`
+        ? `leaves ${place} without a leader in epoch ${leaderEpoch}: ${whyNone}`
         : `makes ${host} leader of ${place} in epoch ${leaderEpoch} (${ELECTED_BY[reason]})`,
     label:
       leader < 0

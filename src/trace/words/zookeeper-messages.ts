@@ -1,5 +1,6 @@
 /** What ZooKeeper's frames carry, in words. */
 import { count } from '../../base/words.ts'
+import { apiName } from '../../protocol/api-keys.ts'
 import { ZkKey } from '../../protocol/zookeeper/keys.ts'
 import type {
   QuorumRequest,
@@ -24,6 +25,7 @@ export const ROUTINE_ZK_KEYS = [
   ZkKey.ZabAck,
   ZkKey.ZabCommit,
 ] as const
+export const ROUTINE_ZK_APIS: readonly string[] = ROUTINE_ZK_KEYS.map(apiName)
 
 const session = (id: number): string => `session 0x${id.toString(16)}`
 
