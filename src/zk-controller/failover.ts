@@ -57,6 +57,8 @@ export function* elect(controller: Controller): Task<void> {
   const { zk, context, brokerId } = controller
   controller.activeControllerId = yield* zk.readControllerId()
   if (controller.activeControllerId !== -1) return
+  // This broker's own znode may have gone since `maybeResign` looked, and a failover must begin with an empty context.
+  resign(controller)
   try {
     const { epoch, zkVersion } = yield* zk.registerControllerAndIncrementEpoch(brokerId)
     context.epoch = epoch

@@ -162,11 +162,15 @@ export class Controllers extends Ensemble {
     return errorName(errorCode ?? topics![0]!.partitions![0]!.errorCode ?? ErrorCode.NONE)
   }
 
-  /** Returns the name of the error; null cancels. */
-  reassign(replicas: number[] | null): string {
+  /** For partition 0; null cancels. */
+  askToReassign(replicas: number[] | null): ReturnType<KafkaController['alterPartitionReassignments']> {
     const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, replicas }] }]
-    const request = { timeoutMs: 0, allowReplicationFactorChange: true, topics }
-    const { responses } = this.settled(this.active.alterPartitionReassignments(request))
+    return this.active.alterPartitionReassignments({ timeoutMs: 0, allowReplicationFactorChange: true, topics })
+  }
+
+  /** Returns the name of the error. */
+  reassign(replicas: number[] | null): string {
+    const { responses } = this.settled(this.askToReassign(replicas))
     return errorName(responses![0]!.partitions![0]!.errorCode!)
   }
 

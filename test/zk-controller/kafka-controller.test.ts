@@ -261,8 +261,7 @@ describe('a reassignment', LONG, () => {
   it.each([false, true])('removes a partition that was just added, unless fixed (%s)', isFixed => {
     const world = cluster({ fixes: isFixed ? ['unconditional-znode-write'] : [] }, [1, 2])
     const resume = world.stall(4, 'controller-write')
-    const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, replicas: [1, 3] }] }]
-    void world.active.alterPartitionReassignments({ timeoutMs: 0, allowReplicationFactorChange: true, topics })
+    void world.askToReassign([1, 3])
     world.settle()
     world.admin.call(setData(paths.topicPath(TOPIC), topicData([1, 2], [2, 3])))
     resume()
