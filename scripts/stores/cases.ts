@@ -25,6 +25,8 @@ export interface StoreCases {
   /** Below `scripts/stores`. It has a package.json, and its lock as `lock.json`. */
   readonly folder: string
   readonly cases: readonly StoreCase[]
+  /** By name, programs that assert how the store behaves, or use it through a layer. They run without faults. */
+  readonly features?: Readonly<Record<string, StoreCase['definition']>>
   /** A program with a mistake, which `trial init` and `trial run` must find by themselves. */
   readonly unconfigured: { readonly entry: string; readonly anomaly: string }
   /** Stores one row for each of `READINGS`, as `postgres/readings.js` does. */

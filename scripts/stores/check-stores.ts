@@ -11,7 +11,7 @@ import type { StoreCase, StoreCases } from './cases.ts'
 import { campaign, expectValid, install, type Outcome, project, trial } from './projects.ts'
 import { STORES } from './stores.ts'
 
-const PARTS = ['mistake', 'twin', 'init']
+const PARTS = ['mistake', 'twin', 'init', 'features']
 const FOUND_WITHIN = 30
 const MAX_FAULTS = 2
 const SHARE = { seeds: '8', repeats: '4' }
@@ -98,6 +98,11 @@ async function passesAndRepeats(path: string): Promise<string> {
   return `${first.size} trials valid; ${repeats} have the same digests in another process`
 }
 
+async function hasFeatures(path: string): Promise<string> {
+  await passes(path, 1, ['--faults', 'none', '--verify-determinism'])
+  return 'valid, and the same when it runs again'
+}
+
 async function convictsUnconfigured(path: string, { entry, anomaly }: StoreCases['unconfigured']): Promise<string> {
   const manifest = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8')) as object
   writeFileSync(join(path, 'package.json'), JSON.stringify({ ...manifest, scripts: { start: `node ${entry}` } }))
@@ -115,7 +120,7 @@ const chosen = (ofTurn ? [ofTurn[Math.floor(turn / all.length) % ofTurn.length]!
 
 mkdirSync(folder, { recursive: true })
 for (const store of new Set(chosen.map(one => one.store))) {
-  const { folder: own, cases, unconfigured } = STORES[store]!
+  const { folder: own, cases, unconfigured, features = {} } = STORES[store]!
   const installed = await install(own, folder)
   for (const { one } of chosen.filter(each => each.store === store)) {
     const { name, mistake } = one
@@ -125,6 +130,11 @@ for (const store of new Set(chosen.map(one => one.store))) {
         findsMistake(project(installed, `${name}-mistake`, definition), one),
       )
     if (options.parts.includes('twin')) await check(name, () => passesAndRepeats(project(installed, name, definition)))
+  }
+  const names = Object.keys(options.parts.includes('features') ? features : {})
+  for (const name of ofTurn ? names.splice(Math.floor(turn / all.length) % names.length, 1) : names) {
+    const definition = `{ name: '${name}', ...STORES['${store}'].features['${name}'] }`
+    await check(name, () => hasFeatures(project(installed, name, definition)))
   }
   if (options.parts.includes('init'))
     await check(`${store}, without a config`, () => convictsUnconfigured(project(installed, 'init'), unconfigured))

@@ -22,7 +22,8 @@ export const extensionsIn = (text: string): readonly string[] =>
   )
 
 const PROGRAM = /\.[cm]?[jt]s$/
-const RUNNER = join(PACKAGE, 'dist/src/service/databases/run-migrations.js')
+/** Runs a folder of modules. */
+export const RUNNER = join(PACKAGE, 'dist/src/service/databases/run-migrations.js')
 /** The command that creates tables from the entities of a service. */
 export const SYNCHRONIZE = 'kafka-trial/synchronize'
 const SYNCHRONIZER = join(PACKAGE, 'dist/src/service/databases/synchronize.js')

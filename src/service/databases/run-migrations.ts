@@ -1,6 +1,7 @@
 /**
- * Runs a folder of migrations that are modules, with the project's own TypeORM, Sequelize, MikroORM, Kysely or knex.
- * It is a program of its own, which runs in the simulation as a service does: its argument is the folder.
+ * Runs a folder of migrations that are modules, with the project's own TypeORM, Sequelize, MikroORM, Kysely or knex,
+ * or those of migrate-mongo. It is a program of its own, which runs in the simulation as a service does: its arguments
+ * are the folder, and the URL of a store unless it is for PostgreSQL.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -11,7 +12,8 @@ import { pathToFileURL } from 'node:url'
 // oxlint-disable-next-line typescript/no-explicit-any
 type Foreign = any
 
-const DATABASE = 'postgres://postgres:postgres@postgres:5432/postgres'
+const DATABASE = process.argv[3] ?? 'postgres://postgres:postgres@postgres:5432/postgres'
+const IS_MYSQL = DATABASE.startsWith('mysql:')
 
 const folder = process.argv[2]!
 const load: (name: string) => Foreign = createRequire(join(folder, 'package.json'))
@@ -29,13 +31,28 @@ async function upWith(modules: readonly Foreign[], ...given: readonly unknown[])
   for (const module of modules) await (module.up === undefined ? module.default : module).up(...given)
 }
 
+function installed(name: string, otherwise: string): string {
+  try {
+    load(name)
+    return name
+  } catch {
+    return otherwise
+  }
+}
+
+async function upInMongodb(modules: readonly Foreign[]): Promise<void> {
+  const driver = load(installed('mongodb', 'mongoose'))
+  const client = await (driver.mongo ?? driver).MongoClient.connect(DATABASE)
+  await upWith(modules, client.db(), client)
+}
+
 /** By what the text of their migrations has. */
 const TOOLS: readonly (readonly [RegExp, (modules: readonly Foreign[]) => Promise<unknown>])[] = [
   [
     /queryRunner|MigrationInterface/,
     async modules => {
       const source = new (load('typeorm').DataSource)({
-        type: 'postgres',
+        type: IS_MYSQL ? 'mysql' : 'postgres',
         url: DATABASE,
         migrations: classesIn(modules),
       })
@@ -52,7 +69,7 @@ const TOOLS: readonly (readonly [RegExp, (modules: readonly Foreign[]) => Promis
   [
     /@mikro-orm\/migrations/,
     async modules => {
-      const { MikroORM } = load('@mikro-orm/postgresql')
+      const { MikroORM } = load(IS_MYSQL ? '@mikro-orm/mysql' : '@mikro-orm/postgresql')
       const orm = await MikroORM.init({ clientUrl: DATABASE, entities: [], discovery: { warnWhenNoEntities: false } })
       for (const Migration of classesIn(modules)) {
         const migration = new Migration(orm.em.getDriver(), orm.config)
@@ -64,16 +81,22 @@ const TOOLS: readonly (readonly [RegExp, (modules: readonly Foreign[]) => Promis
   [
     /kysely/i,
     modules => {
-      const { Kysely, PostgresDialect } = load('kysely')
-      const pool = new (load('pg').Pool)({ connectionString: DATABASE })
-      return upWith(modules, new Kysely({ dialect: new PostgresDialect({ pool }) }))
+      const { Kysely, MysqlDialect, PostgresDialect } = load('kysely')
+      const dialect = IS_MYSQL
+        ? new MysqlDialect({ pool: load('mysql2').createPool(DATABASE) })
+        : new PostgresDialect({ pool: new (load('pg').Pool)({ connectionString: DATABASE }) })
+      return upWith(modules, new Kysely({ dialect }))
     },
   ],
-  [/knex/i, modules => upWith(modules, load('knex')({ client: 'pg', connection: DATABASE }))],
+  [
+    /knex/i,
+    modules =>
+      upWith(modules, load('knex')({ client: IS_MYSQL ? installed('mysql2', 'mysql') : 'pg', connection: DATABASE })),
+  ],
 ]
 
 const text = files.map(file => readFileSync(file, 'utf8')).join('\n')
-const run = TOOLS.find(([pattern]) => pattern.test(text))?.[1]
+const run = DATABASE.startsWith('mongodb:') ? upInMongodb : TOOLS.find(([pattern]) => pattern.test(text))?.[1]
 if (run === undefined)
   throw new Error('these are no migrations of TypeORM, Sequelize, MikroORM, Kysely or knex: name their command')
 const modules: Foreign[] = []

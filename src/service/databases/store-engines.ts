@@ -1,7 +1,8 @@
 /** The protocols of the stores. */
 import type { StoreName } from '../stores.ts'
 import { MONGODB } from './mongodb/engine.ts'
+import { MYSQL } from './mysql/engine.ts'
 import { REDIS } from './redis/redis-engine.ts'
 import type { StoreEngine } from './stores/engine.ts'
 
-export const ENGINES: { readonly [Name in StoreName]?: StoreEngine } = { mongodb: MONGODB, redis: REDIS }
+export const ENGINES: { readonly [Name in StoreName]?: StoreEngine } = { mongodb: MONGODB, mysql: MYSQL, redis: REDIS }

@@ -14,7 +14,7 @@ import { storeAt, type StoreName, STORES, storesOf } from '../stores.ts'
 import { type Trace, TRACES } from '../traces.ts'
 import { SERVICE_WATCH } from '../watch.ts'
 import { runMigrationProgram } from './migration-program.ts'
-import { readMigrations } from './migrations.ts'
+import { readMigrations, RUNNER } from './migrations.ts'
 import { ENGINES } from './store-engines.ts'
 import { StatementRefused, type StoreEngine, type StoreServer } from './stores/engine.ts'
 import { findProgram, type FoundProgram } from './stores/find-program.ts'
@@ -148,7 +148,8 @@ export class StoreHost {
     for (const migration of migrations) {
       if ('sql' in migration) this.apply(migration)
       else {
-        const { name, program, args = [] } = migration
+        const { name, program } = migration
+        const args = [...(migration.args ?? []), ...(program === RUNNER ? [STORES[host].url] : [])]
         await runMigrationProgram(runtime, database, name, { ...options, entry: program, args })
       }
     }

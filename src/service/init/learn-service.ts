@@ -10,7 +10,7 @@ import { ChecksLearner } from './learners/checks-learner.ts'
 import { connectionsLearner } from './learners/connections-learner.ts'
 import { guessesLearner } from './learners/guesses-learner.ts'
 import { resultKeysLearner, storesLearner, storesNamedIn, withStores } from './learners/stores-learner.ts'
-import { TablesLearner } from './learners/tables-learner.ts'
+import { migrated, TablesLearner } from './learners/tables-learner.ts'
 import { subscribedTopics, TopicsLearner } from './learners/topics-learner.ts'
 import { VariablesLearner } from './learners/variables-learner.ts'
 import { absentSystems, type Obstacle, obstacleOf } from './obstacles.ts'
@@ -70,7 +70,8 @@ function begin(service: FoundService, isTried: boolean) {
     prelude: [],
   }
   const stores = [...storesIn(service, isTried ? ownFiles(service) : service.files), ...storesNamedIn(draft)]
-  return { draft: withStores(service, draft, stores), tables, variables }
+  const stored = withStores(service, draft, stores)
+  return { draft: hasPostgres ? stored : migrated(stored, migrations), tables, variables }
 }
 
 const FEED = "  feeds: [{ name: 'YOUR_TOPIC', value: id => ({ id }) }],"

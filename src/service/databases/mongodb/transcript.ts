@@ -1,10 +1,11 @@
 /** One connection to MongoDB as the service sees it. */
 import type { BeginStatement, Transcript } from '../stores/engine.ts'
-import { countOf, isInTransaction, kindOf, resultOf, textOf } from './commands.ts'
+import { collectionOf, countOf, hasChanged, isInTransaction, kindOf, resultOf, textOf } from './commands.ts'
+import type { Document } from './documents.ts'
 import { decode, errorOf, sizeOf } from './messages.ts'
 
 export function followMongodb(begin: BeginStatement): Transcript {
-  const running = new Map<number, { readonly end: ReturnType<BeginStatement>; readonly staysOpen: boolean }>()
+  const running = new Map<number, { readonly end: ReturnType<BeginStatement>; readonly command: Document }>()
   return {
     sizeOfRequest: sizeOf,
     sizeOfResponse: sizeOf,
@@ -13,9 +14,11 @@ export function followMongodb(begin: BeginStatement): Transcript {
       const kind = kindOf(body)
       // Commands of no kind may hold passwords.
       if (kind === undefined || kind === 'hello' || kind === 'status') return
-      const end = begin(textOf(body))
-      if (wantsResponse) running.set(id!, { end, staysOpen: isInTransaction(body) && kind !== 'end' })
-      else end({ result: 'not acknowledged', rows: 0 })
+      const place = kind === 'write' ? `collection ${collectionOf(body)}` : null
+      const session = isInTransaction(body) ? -1 - Buffer.from(body['lsid'].id.buffer).readUInt32BE() : undefined
+      const end = begin(textOf(body), place, false, session)
+      if (wantsResponse) running.set(id!, { end, command: body })
+      else end({ result: 'not acknowledged', rows: 1 })
     },
     response(bytes) {
       const id = bytes.readInt32LE(8)
@@ -24,11 +27,13 @@ export function followMongodb(begin: BeginStatement): Transcript {
       running.delete(id)
       const { body } = decode(bytes)!
       const error = errorOf(body)
-      statement.end({
-        result: error === undefined ? resultOf(body) : '',
+      const { end, command } = statement
+      end({
+        result: error !== undefined ? '' : 'commitTransaction' in command ? 'COMMITTED' : resultOf(body),
         rows: countOf(body),
         error: error && { code: String(Number(error['code'])), message: String(error['errmsg']) },
-        isOpen: statement.staysOpen && error === undefined,
+        isOpen: isInTransaction(command) && kindOf(command) !== 'end' && error === undefined,
+        isUnchanged: kindOf(command) === 'write' && !hasChanged(body),
       })
     },
   }

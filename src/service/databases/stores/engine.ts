@@ -66,8 +66,14 @@ export interface Transcript {
  * The service sends a statement, given with its values. Leave out handshakes, heartbeats and passwords.
  * @param place only if it is no SQL: what it writes, such as `collection shop.orders`; null: it writes nothing
  * @param isClaim it takes a lock or marks a record as seen, which is no result
+ * @param session a negative number for it, if a transaction may use several connections
  */
-export type BeginStatement = (text: string, place?: string | null, isClaim?: boolean) => (outcome: Outcome) => void
+export type BeginStatement = (
+  text: string,
+  place?: string | null,
+  isClaim?: boolean,
+  session?: number,
+) => (outcome: Outcome) => void
 
 export interface Outcome {
   /** For stories: `INSERT 0 1`, `OK`, or the first rows. */

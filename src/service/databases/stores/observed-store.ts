@@ -22,8 +22,8 @@ export function observeStore(
   { env, line, number, onEnd }: StatementObserver,
   guarded: (work: () => void) => void,
 ): ByteTap {
-  const connection = number()
-  const transcript = follow((text, place, isClaim = false) => {
+  const own = number()
+  const transcript = follow((text, place, isClaim = false, connection = own) => {
     const [id, source, sql] = [number(), line(), text.replace(/\s+/g, ' ').trim().slice(0, MAX_TEXT)]
     const placed = place === undefined ? {} : { place }
     env.cause = env.observe({ kind: 'service-queried', id, connection, sql, source, ...placed })

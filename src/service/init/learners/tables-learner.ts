@@ -1,4 +1,4 @@
-/** Learns whether a service needs PostgreSQL, and what creates the tables and extensions that its statements miss. */
+/** Learns whether a service needs PostgreSQL, and what creates the tables that it misses there or in MySQL. */
 import { EXTENSIONS } from '../../definition.ts'
 import type { Draft, DraftMigration, DraftPostgres, Learner, Observed, Proposal } from '../draft.ts'
 import { extensionsOf } from '../find-database.ts'
@@ -8,10 +8,10 @@ import { wordsOf, workingTopics } from '../progress.ts'
 import { type FoundService, textOf } from '../survey.ts'
 import { protocolOf } from './connections-learner.ts'
 
-/** PostgreSQL's codes for a table, column, schema, type or function that does not exist. */
-const MISSING = /^(?:42P01|42703|3F000|42704|42883)$/
+/** The codes of PostgreSQL and MySQL for a table, column, schema, type or function that does not exist. */
+const MISSING = /^(?:42P01|42703|3F000|42704|42883|1146|1054|1305)$/
 /** For a table, column or other object that exists already. */
-const EXISTING = /^(?:42P07|42701|42710)$/
+const EXISTING = /^(?:42P07|42701|42710|1050|1060|1061)$/
 /** What a server has before the first migration runs. */
 const PREREQUISITE = /\b(schema|role) "([^"]+)" does not exist/
 const FUNCTIONS: readonly (readonly [RegExp, string])[] = [
@@ -20,6 +20,19 @@ const FUNCTIONS: readonly (readonly [RegExp, string])[] = [
   [/type "citext"/, 'citext'],
 ]
 const MAX_CANDIDATES = 8
+const MISSING_IN_MYSQL = /(?:Table (?='[^']*' doesn't)|Unknown column )'(?:[^']*\.)?(\w+)'/
+
+/** The migrations of the service's database with SQL; undefined: it has none. */
+const migrationsOf = ({ postgres, stores }: Draft): readonly DraftMigration[] | undefined =>
+  (postgres ?? stores?.mysql)?.migrations
+
+export function migrated(draft: Draft, migrations: readonly DraftMigration[]): Draft {
+  const { postgres, stores } = draft
+  if (postgres !== undefined) return { ...draft, postgres: { ...postgres, migrations } }
+  return stores?.mysql === undefined
+    ? draft
+    : { ...draft, stores: { ...stores, mysql: { ...stores.mysql, migrations } } }
+}
 
 export const migrationText = (migration: DraftMigration): string =>
   typeof migration === 'string'
@@ -32,7 +45,7 @@ export const missingNames = ({ failedStatements }: Observed): readonly string[] 
     failedStatements.flatMap(({ fields }) =>
       fields.get('C') === '42P01' || fields.get('C') === '3F000' || fields.get('C') === '42703'
         ? (/(\w+)"?(?: of relation .*)? does not exist/.exec(fields.get('M') ?? '')?.[1] ?? [])
-        : [],
+        : (MISSING_IN_MYSQL.exec(fields.get('M') ?? '')?.[1] ?? []),
     ),
   ),
 ]
@@ -41,7 +54,7 @@ export class TablesLearner implements Learner {
   private readonly service: FoundService
   private readonly candidates: readonly FoundMigrations[]
   private readonly tried = new Set<string>()
-  /** The latest migrations that PostgreSQL has taken. */
+  /** The latest migrations that the database has taken. */
   private accepted: readonly DraftMigration[] = []
   private readonly failures: string[] = []
 
@@ -66,11 +79,10 @@ export class TablesLearner implements Learner {
 
   propose(draft: Draft, observed: Observed): Proposal | undefined {
     const { postgres } = draft
-    if (postgres === undefined) {
-      const connects = observed.connections.some(connection => protocolOf(connection) === 'postgres')
-      return connects ? { draft: { ...draft, postgres: this.first() }, because: 'with PostgreSQL' } : undefined
-    }
-    const { migrations, extensions } = postgres
+    if (postgres === undefined && observed.connections.some(connection => protocolOf(connection) === 'postgres'))
+      return { draft: { ...draft, postgres: this.first() }, because: 'with PostgreSQL' }
+    const migrations = migrationsOf(draft)
+    if (migrations === undefined) return undefined
     this.tried.add(JSON.stringify(migrations))
     if (observed.refusal === undefined) this.accepted = migrations
     const codes = observed.failedStatements.map(({ fields }) => fields.get('C') ?? '')
@@ -80,13 +92,13 @@ export class TablesLearner implements Learner {
       if (this.tried.has(JSON.stringify(all))) return undefined
       this.tried.add(JSON.stringify(all))
       const because = all.length === 0 ? 'without migrations' : `with tables from ${all.map(migrationText).join(', ')}`
-      return { draft: { ...draft, postgres: { ...postgres, migrations: all } }, because, isGuess }
+      return { draft: migrated(draft, all), because, isGuess }
     }
 
     const wanted = /extension "([\w-]+)" is not available/.exec(errors)?.[1] ?? ''
-    if (EXTENSIONS.includes(wanted) && !extensions.includes(wanted))
+    if (EXTENSIONS.includes(wanted) && postgres?.extensions.includes(wanted) === false)
       return {
-        draft: { ...draft, postgres: { ...postgres, extensions: [...extensions, wanted] } },
+        draft: { ...draft, postgres: { ...postgres, extensions: [...postgres.extensions, wanted] } },
         because: `with ${wanted}`,
       }
     const [, kind, name] = PREREQUISITE.exec(errors) ?? []
@@ -97,11 +109,12 @@ export class TablesLearner implements Learner {
       if (proposal !== undefined) return proposal
     }
 
-    if (/migration|PostgreSQL refused|files with SQL/.test(observed.refusal?.message ?? '')) {
+    if (/migration|SQL refused|files with SQL/.test(observed.refusal?.message ?? '')) {
       this.failures.push(
         `${observed.refusal!.message}${observed.refusal!.hint?.startsWith('it wrote') ? `; ${observed.refusal!.hint}` : ''}`,
       )
-      const missed = /relation "(?:\w+\.)?(\w+)" does not exist/.exec(refusal)?.[1]
+      const missed =
+        /relation "(?:\w+\.)?(\w+)" does not exist/.exec(refusal)?.[1] ?? MISSING_IN_MYSQL.exec(refusal)?.[1]
       const before = this.creating(missed === undefined ? [] : [missed]).filter(
         one => !one.some(part => migrations.includes(part)),
       )
@@ -116,7 +129,7 @@ export class TablesLearner implements Learner {
       const { accepted } = this
       return migrations === accepted
         ? undefined
-        : { draft: { ...draft, postgres: { ...postgres, migrations: accepted } }, because: 'without those migrations' }
+        : { draft: migrated(draft, accepted), because: 'without those migrations' }
     }
     if (codes.some(code => EXISTING.test(code)) && observed.isStuck) return withMigrations([], true)
     if (!codes.some(code => MISSING.test(code))) return undefined
@@ -130,20 +143,24 @@ export class TablesLearner implements Learner {
   }
 
   tell(draft: Draft, observed: Observed) {
-    const lacksTable = observed.failedStatements.some(({ fields }) => fields.get('C') === '42P01')
+    const lacksTable = observed.failedStatements.some(({ fields }) => /^(?:42P01|1146)$/.test(fields.get('C') ?? ''))
     const lacksIndex = observed.failedStatements.some(({ fields }) => /ON CONFLICT spec/.test(fields.get('M') ?? ''))
     const missing = [...missingNames(observed), ...(lacksIndex ? ['the unique index that ON CONFLICT needs'] : [])]
     const names = lacksTable || workingTopics(observed).length === 0 ? missing : []
-    if (draft.postgres === undefined || names.length === 0) return {}
+    if (migrationsOf(draft) === undefined || names.length === 0) return {}
     const { sources, folder } = this.service
     const near = sources.project.files.filter(file => isBelow(folder, file))
+    const [title, field, dump] =
+      draft.postgres === undefined
+        ? ['MySQL', 'mysql', 'mysqldump --no-data DATABASE']
+        : ['PostgreSQL', 'postgres', 'pg_dump --schema-only --no-owner']
     const command = near.some(file => /drizzle\.config\.\w+$/.test(file))
       ? 'npx drizzle-kit export > schema.sql'
-      : 'pg_dump --schema-only --no-owner > schema.sql'
+      : `${dump} > schema.sql`
     return {
       lacks: [
-        `PostgreSQL lacks ${names.join(', ')}. Write the tables to a file (${command}), and name it:`,
-        "  postgres: { migrations: './schema.sql' },",
+        `${title} lacks ${names.join(', ')}. Write the tables to a file (${command}), and name it:`,
+        `  ${field}: { migrations: './schema.sql' },`,
         ...this.failures.slice(0, 1).map(failure => `  (${failure})`),
       ],
     }

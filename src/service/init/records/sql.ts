@@ -8,7 +8,7 @@ export interface Assignment {
   readonly value: string
 }
 
-const NAME = String.raw`(?:"[^"]+"|\w+)`
+const NAME = String.raw`(?:"[^"]+"|\x60[^\x60]+\x60|\w+)`
 const TABLE = String.raw`${NAME}(?:\.${NAME})?`
 const LITERAL = String.raw`E?'(?:[^']|'')*'|-?\d+(?:\.\d+)?|true|false`
 const TABLES = new RegExp(
@@ -21,7 +21,7 @@ const EQUALS = new RegExp(
 )
 const INSERT = new RegExp(String.raw`insert\s+into\s+(${TABLE})(?:\s+as\s+${NAME})?\s*\(([^)]*)\)\s*values\s*\(`, 'i')
 
-const plain = (name: string): string => (name.startsWith('"') ? name.slice(1, -1) : name.toLowerCase())
+const plain = (name: string): string => (/^["`]/.test(name) ? name.slice(1, -1) : name.toLowerCase())
 
 /** Of an array, its only item. */
 const unquoted = (literal: string): string =>

@@ -1,0 +1,177 @@
+/** The real MariaDB or MySQL on a Unix socket, and connections to it. */
+import { existsSync, readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import type { FoundProgram } from '../stores/find-program.ts'
+import { RealServer, type Wire } from '../stores/real-server.ts'
+import { COMMAND, command, type Login, loginPayload, OWN_LOGIN, packets, payloadOf, Reader, sizeOf } from './packets.ts'
+import { Response } from './response.ts'
+import type { Row } from './values.ts'
+
+const SOCKET = 'mysqld.sock'
+/** Waits for rows end by the virtual clock. */
+export const NO_TIMEOUT = 1_000_000
+/** Nothing needs to be durable, and nothing may happen in the background. */
+const OPTIONS = `--skip-networking --socket=${SOCKET} --innodb-flush-log-at-trx-commit=0 --innodb-doublewrite=0
+  --innodb-buffer-pool-size=64M --innodb-file-per-table=0 --innodb-stats-persistent=0 --innodb-use-native-aio=0
+  --innodb-flush-method=fsync --innodb-autoinc-lock-mode=2 --innodb-lock-wait-timeout=${NO_TIMEOUT} --sysdate-is-now
+  --default-time-zone=+00:00 --character-set-server=utf8mb4 --max-connections=1000 --event-scheduler=OFF
+  --wait-timeout=2000000 --max-allowed-packet=16776192`
+const OF_MARIADB = `--skip-grant-tables --debug-no-sync --innodb-log-file-size=16M --lock-wait-timeout=0
+  --loose-innodb-snapshot-isolation=0`
+const OF_MYSQL = `--lock-wait-timeout=1 --skip-log-bin --loose-mysqlx=OFF --loose-innodb-redo-log-capacity=16M
+  --auto-generate-certs=0 --tls-version= --loose-innodb-log-writer-threads=0
+  --loose-innodb-log-spin-cpu-abs-lwm=1000000`
+
+export class Connection {
+  /** The server's own number for it. */
+  readonly id: number
+  readonly version: string
+  private readonly wire: Wire
+  private readonly server: RealServer
+  /** Those that have not arrived whole, oldest first. */
+  private readonly awaited: Response[] = []
+
+  constructor(server: RealServer, login: Login) {
+    this.server = server
+    const wire = (this.wire = server.connect(`data/${SOCKET}`, sizeOf))
+    const greeting = new Reader(payloadOf(wire.read()), 1)
+    this.version = greeting.terminated()
+    this.id = greeting.integer(4)
+    wire.write(packets([loginPayload(login)], 1))
+    let reply = wire.read()
+    // It asks for another method, for which the empty password is the same.
+    if (reply[4] === 254) {
+      wire.write(packets([Buffer.alloc(0)], reply[3]! + 1))
+      reply = wire.read()
+    }
+    if (reply[4] !== 0) throw new Error(`the login has failed: ${reply.toString('utf8', 7)}`)
+  }
+
+  /** Sends requests in one go. @returns their responses, which fill as `isIdle` is asked */
+  send(...payloads: readonly Buffer[]): Response[] {
+    this.wire.write(Buffer.concat(payloads.map(payload => packets([payload], 0))))
+    const responses = payloads.map(payload => new Response(payload[0]!))
+    for (const response of responses) this.awaited.push(response)
+    return responses
+  }
+
+  /** For a request without a response. */
+  tell(payload: Buffer): void {
+    this.wire.write(packets([payload], 0))
+  }
+
+  /** All responses have arrived. Never blocks. */
+  get isIdle(): boolean {
+    const { awaited, wire } = this
+    while (awaited.length > 0 && wire.hasMessage) {
+      awaited[0]!.take(payloadOf(wire.read()))
+      if (awaited[0]!.isWhole) awaited.shift()
+    }
+    return awaited.length === 0
+  }
+
+  wait(): void {
+    this.server.waitFor(() => this.isIdle || this.wire.isClosed)
+    if (!this.isIdle) this.server.fail('has closed a connection')
+  }
+
+  ask(...payloads: readonly Buffer[]): Response[] {
+    const responses = this.send(...payloads)
+    this.wait()
+    return responses
+  }
+
+  run(statements: readonly string[]): Response[] {
+    return this.ask(...statements.map(sql => command(COMMAND.query, sql)))
+  }
+
+  /** For statements of the harness, which must succeed. */
+  call(statements: readonly string[]): Response[] {
+    const responses = this.run(statements)
+    for (const [at, { error }] of responses.entries())
+      if (error !== undefined) throw new Error(`${statements[at]!.slice(0, 80)}: ${error.message}`)
+    return responses
+  }
+
+  rows(sql: string): Row[] {
+    return this.call([sql])[0]!.rows()
+  }
+
+  /** The server would free its locks only a little later. */
+  close(): void {
+    this.ask(command(COMMAND.resetConnection))
+    this.tell(command(COMMAND.quit))
+    this.wire.close()
+  }
+}
+
+export class Mysqld {
+  readonly real: RealServer
+  readonly isMariadb: boolean
+  readonly control: Connection
+  /** The least that the server takes: a statement that meets a metadata lock fails, and is tried again. */
+  readonly metadataTimeout: number
+  private readonly oldestReader: Connection
+
+  constructor({ path, version }: FoundProgram) {
+    const real = (this.real = new RealServer(version))
+    this.isMariadb = version.startsWith('MariaDB')
+    this.metadataTimeout = this.isMariadb ? 0 : 1
+    const data = join(real.folder, 'data')
+    const options = [
+      '--no-defaults',
+      `--datadir=${data}`,
+      ...(process.getuid?.() === 0 ? ['--user=root'] : []),
+      ...`${OPTIONS} ${this.isMariadb ? OF_MARIADB : OF_MYSQL}`.split(/\s+/),
+    ]
+    if (this.isMariadb) real.run('/bin/mkdir', [data])
+    else real.run(path, [...options, '--initialize-insecure'])
+    real.start(path, options)
+    this.control = this.connect()
+    this.oldestReader = this.connect()
+    this.control.call(['set lock_wait_timeout = 10, innodb_lock_wait_timeout = 1'])
+    if (this.isMariadb) this.createTableOfRoutines()
+  }
+
+  connect(login = OWN_LOGIN): Connection {
+    return new Connection(this.real, login)
+  }
+
+  /** Purging a deleted row moves the locks on it, at a time of its own. It must leave what an open snapshot sees. */
+  holdPurge(isHeld: boolean): void {
+    this.oldestReader.call([isHeld ? 'start transaction with consistent snapshot' : 'commit'])
+  }
+
+  /** Whether exactly so many statements wait for a row, and the server has found no deadlock among them. */
+  hasWaiting(count: number): boolean {
+    if (!this.isMariadb) return this.waitsWithoutCycle() === count
+    // A wait is counted after the search for a deadlock, but still for a moment after its end.
+    const counters = "show global status like 'Innodb_row_lock%waits'"
+    const [before, status, after] = this.control.call([counters, 'show engine innodb status', counters])
+    const [current] = before!.rows()
+    const transactions = String(status!.rows()[0]!['Status']).split('LIST OF TRANSACTIONS').at(-1)!
+    return (
+      Number(current!['Value']) === count &&
+      transactions.match(/^LOCK WAIT /gm)?.length === count &&
+      JSON.stringify(before!.rows()) === JSON.stringify(after!.rows())
+    )
+  }
+
+  /** MySQL looks for deadlocks in the background. */
+  private waitsWithoutCycle(): number {
+    let edges = this.control.rows(`select requesting_engine_transaction_id as waiter,
+      blocking_engine_transaction_id as holder from performance_schema.data_lock_waits`)
+    const count = new Set(edges.map(({ waiter }) => waiter)).size
+    for (let left = count; left > 0; left--)
+      edges = edges.filter(({ holder }) => edges.some(({ waiter }) => waiter === holder))
+    return edges.length === 0 ? count : -1
+  }
+
+  /** MariaDB needs no other system table, and creating all takes seconds. Without its scripts it has no routines. */
+  private createTableOfRoutines(): void {
+    const folder = dirname(String(this.control.rows('select @@character_sets_dir as folder')[0]!['folder']))
+    const file = ['mariadb', 'mysql'].map(name => join(folder, `${name}_system_tables.sql`)).find(existsSync)
+    const table = file && /^CREATE TABLE IF NOT EXISTS proc .*/m.exec(readFileSync(file, 'utf8'))?.[0]
+    if (table) this.control.run(['create database if not exists mysql', 'use mysql', table])
+  }
+}

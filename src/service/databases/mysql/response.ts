@@ -1,0 +1,118 @@
+/** Collects the packets of one response of MySQL. */
+import { COMMAND, Reader } from './packets.ts'
+import { binaryValue, type Column, isNullAt, readColumn, type Row, textValue } from './values.ts'
+
+export const IN_TRANSACTION = 1
+export const AUTOCOMMIT = 2
+const MORE_RESULTS = 8
+const MAX_SHOWN_ROWS = 3
+
+export interface MysqlError {
+  readonly code: number
+  readonly message: string
+}
+
+const isEof = (payload: Buffer): boolean => payload[0] === 254 && payload.length < 9
+
+export class Response {
+  readonly payloads: Buffer[] = []
+  /** Which of them define columns. */
+  readonly definitions: number[] = []
+  isWhole = false
+  error: MysqlError | undefined = undefined
+  /** Undefined after an error, and for a statement that is prepared. */
+  status: number | undefined = undefined
+  changed = 0
+  /** Of the latest result with rows. */
+  columns: Column[] = []
+  private rowPayloads: Buffer[] = []
+  private readonly command: number
+  private expects: 'result' | 'columns' | 'rows' = 'result'
+  /** Lists of definitions that are still to come. */
+  private lists = 0
+  private statusAt = 0
+
+  constructor(command: number) {
+    this.command = command
+  }
+
+  /** One that the harness gives in the place of the server. */
+  static of(payload: Buffer): Response {
+    const response = new Response(COMMAND.query)
+    response.take(payload)
+    return response
+  }
+
+  take(payload: Buffer): void {
+    this.payloads.push(payload)
+    if (payload[0] === 255) {
+      this.error = { code: payload.readUInt16LE(1), message: payload.toString('utf8', payload[3] === 35 ? 9 : 3) }
+      this.status = undefined
+      this.isWhole = true
+    } else if (this.expects === 'result') this.begin(payload)
+    else if (this.expects === 'rows') {
+      if (isEof(payload)) this.endResult(payload, 3)
+      else this.rowPayloads.push(payload)
+    } else if (!isEof(payload)) {
+      this.definitions.push(this.payloads.length - 1)
+      this.columns.push(readColumn(payload))
+    } else if (this.command === COMMAND.prepare) this.isWhole = --this.lists === 0
+    else this.expects = 'rows'
+  }
+
+  /** Tells the client that the response to a further statement follows. */
+  announceMore(): void {
+    this.payloads.at(-1)![this.statusAt]! |= MORE_RESULTS
+  }
+
+  get count(): number {
+    return this.rowPayloads.length + this.changed
+  }
+
+  rows(limit = Infinity): Row[] {
+    const { columns } = this
+    const isBinary = this.command === COMMAND.execute
+    return this.rowPayloads.slice(0, limit).map(payload => {
+      const reader = new Reader(payload, isBinary ? 1 : 0)
+      const nulls = reader.take(isBinary ? (columns.length + 9) >> 3 : 0)
+      const valueOf = (column: Column, at: number) =>
+        !isBinary ? textValue(reader, column) : isNullAt(nulls, at, 2) ? null : binaryValue(reader, column)
+      return Object.fromEntries(columns.map((column, at) => [column.name, valueOf(column, at)]))
+    })
+  }
+
+  /** For stories. */
+  describe(sql: string): string {
+    if (this.error !== undefined) return this.error.message
+    const end = /^\s*(commit|rollback)\b/i.exec(sql)?.[1]?.toUpperCase()
+    if (end !== undefined) return end
+    if (this.columns.length === 0) return `${this.changed} ${this.changed === 1 ? 'row' : 'rows'} changed`
+    const shown = (_: string, one: unknown) => (one instanceof Uint8Array ? Buffer.from(one).toString('hex') : one)
+    const rows = this.rows(MAX_SHOWN_ROWS).map(row => JSON.stringify(row, shown))
+    return [`SELECT ${this.rowPayloads.length}`, ...rows].join(' ')
+  }
+
+  private begin(payload: Buffer): void {
+    if (this.command === COMMAND.prepare) {
+      this.lists = [5, 7].filter(at => payload.readUInt16LE(at) > 0).length
+      this.isWhole = this.lists === 0
+      this.expects = 'columns'
+    } else if (payload[0] === 0) {
+      const reader = new Reader(payload, 1)
+      this.changed += reader.count()
+      reader.count()
+      this.endResult(payload, reader.at)
+    } else {
+      this.expects = 'columns'
+      this.columns = []
+      this.rowPayloads = []
+    }
+  }
+
+  private endResult(payload: Buffer, statusAt: number): void {
+    this.statusAt = statusAt
+    this.status = payload.readUInt16LE(statusAt)
+    this.isWhole = (this.status & MORE_RESULTS) === 0
+    this.expects = 'result'
+  }
+}

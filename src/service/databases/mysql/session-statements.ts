@@ -1,0 +1,249 @@
+/** Runs the statements of one session in the real server: in the trial's time, with its faults, and with waits. */
+import { msToUs } from '../../../base/time.ts'
+import type { Timer } from '../../../env/env.ts'
+import type { Operation } from '../../../env/injected-errors.ts'
+import { idsIn } from '../../traces.ts'
+import type { StoreClient } from '../stores/store-machine.ts'
+import { pinning, unlessExists } from './databases.ts'
+import type { Statement } from './lock-waits.ts'
+import { type Connection, NO_TIMEOUT } from './mysqld.ts'
+import { COMMAND, command, errorPayload, type Login, okPayload } from './packets.ts'
+import { AUTOCOMMIT, IN_TRANSACTION, Response } from './response.ts'
+import type { MysqlProcess } from './session.ts'
+import { codeOf, databaseIn, isAboutUsers, isQuery, isWrite, outlineOf, secondsOf } from './sql.ts'
+
+const LOCK_WAIT_TIMEOUT = 1205
+const DEADLOCK = 1213
+const INJECTED = {
+  conflict: [DEADLOCK, '40001', 'Deadlock found when trying to get lock; try restarting transaction'],
+  unavailable: [LOCK_WAIT_TIMEOUT, 'HY000', 'Lock wait timeout exceeded; try restarting transaction'],
+  full: [1114, 'HY000', 'The table is full'],
+  'read-only': [1290, 'HY000', 'The server is running with the --read-only option so it cannot execute this statement'],
+} as const
+/** Seconds, as `innodb_lock_wait_timeout` and `lock_wait_timeout`. */
+const DEFAULT_TIMEOUTS = { rows: 50, metadata: 86_400 }
+/** They ask about the previous statement, which must not be ours. */
+const LOOKS_BACK = /\brow_count\s*\(|\b(?:warning|error)_count\b|^\s*(?:show\s+(?:warnings|errors)|get\s+diagnostics)/i
+const FREES_LOCKS = /^\s*(?:commit|rollback|begin|start|unlock|lock|call)\b|\brelease_/i
+const SETS_TIMEOUT = /^\s*set\b[^]*(?:timeout|max_statement_time|max_execution_time)/i
+
+const errorOf = (name: keyof typeof INJECTED): Response => {
+  const [code, state, message] = INJECTED[name]
+  return Response.of(errorPayload(code, state, message))
+}
+
+export interface Request {
+  /** As the client has written it, with its values. */
+  readonly text: string
+  readonly payload: Buffer
+}
+
+export class SessionStatements {
+  readonly connection: Connection
+  private readonly process: MysqlProcess
+  private readonly client: StoreClient
+  private status = AUTOCOMMIT
+  private timeouts = { ...DEFAULT_TIMEOUTS }
+  private waiting: { readonly statement: Statement; readonly timer: Timer } | undefined = undefined
+  /** Of the open transaction: whether it has run anything, and the ids in what it has changed. */
+  private holdsLocks = false
+  private changes: Set<number> | undefined = undefined
+  private previous = ''
+
+  constructor(process: MysqlProcess, client: StoreClient, login: Login) {
+    this.process = process
+    this.client = client
+    this.connection = process.mysqld.connect(login)
+  }
+
+  get isInTransaction(): boolean {
+    return (this.status & IN_TRANSACTION) > 0
+  }
+
+  ok(): Response {
+    return Response.of(okPayload(this.status & (IN_TRANSACTION | AUTOCOMMIT)))
+  }
+
+  /** @param database empty: none */
+  use(database: string): Response {
+    if (database === '') return this.ok()
+    this.process.databases.provide(database)
+    return this.connection.ask(command(COMMAND.use, database))[0]!
+  }
+
+  reset(): void {
+    this.undo(command(COMMAND.resetConnection))
+    this.timeouts = { ...DEFAULT_TIMEOUTS }
+  }
+
+  close(): void {
+    if (this.waiting !== undefined) this.process.waits.cancel(this.waiting.statement)
+    this.waiting?.timer.cancel()
+    this.connection.close()
+  }
+
+  run(given: Request, done: (response: Response) => void): void {
+    const { client } = this
+    const { text } = given
+    const runs = given.payload[0] !== COMMAND.prepare
+    const code = runs ? codeOf(text) : ''
+    if (isAboutUsers(code)) return done(this.ok())
+    const request = runs ? this.withDatabase(given) : given
+    const respond = (response: Response): void => {
+      if (runs) client.ran(() => ({ sql: text, result: response.describe(text) }))
+      done(response)
+    }
+    const isAlone = !this.isInTransaction && (this.status & AUTOCOMMIT) > 0
+    const commits = isWrite(code) ? isAlone : /^\s*commit\b/i.test(code) && this.changes !== undefined
+    const operations: Operation[] = [
+      ...(isWrite(code) ? (['store-write'] as const) : []),
+      ...(isWrite(code) || isQuery(code) ? (['store-statement'] as const) : []),
+      ...(commits ? (['store-commit'] as const) : []),
+    ]
+    const error = client.injected(operations, text, new Set([...(this.changes ?? []), ...idsIn(text)]))
+    if (error === 'closed' || error === 'too-many-clients') return
+    if (error === 'conflict') this.undo(command(COMMAND.query, 'rollback'))
+    if (error !== undefined) respond(errorOf(error))
+    else if (commits) client.beginCommit(() => this.start(request, code, respond))
+    else this.start(request, code, respond)
+  }
+
+  private withDatabase(request: Request): Request {
+    const { databases, machine, mysqld } = this.process
+    const { text, payload } = request
+    // TypeORM takes MariaDB's LONGTEXT for another type, and would drop the column with its data at each start.
+    const added = /^ALTER TABLE (\S+) ADD (\S+) json\b/.exec(text)
+    if (mysqld.isMariadb && added !== null && this.previous === `ALTER TABLE ${added[1]} DROP COLUMN ${added[2]}`)
+      machine.refuse(
+        'a synchronized JSON column',
+        "MariaDB has no such type; name MySQL's mysqld as `server` of `mysql`",
+      )
+    this.previous = text
+    if (/^\s*drop\s+(?:database|schema)\b/i.test(text)) databases.changed()
+    const database = databaseIn(text)
+    if (database === undefined || payload[0] !== COMMAND.query) return request
+    databases.provide(database)
+    return { text, payload: command(COMMAND.query, unlessExists(text)) }
+  }
+
+  private start({ text, payload }: Request, code: string, respond: (response: Response) => void): void {
+    const { client, connection, process } = this
+    const { machine, waits } = process
+    const [sleeps = 0, asksLock = 0] = this.waitsIn(text, code)
+    const pin = pinning(machine.env.wallClock() / 1_000, process.draw(), process.draw())
+    const before = code === '' || LOOKS_BACK.test(code) ? [] : [command(COMMAND.query, pin)]
+    let response = undefined as Response | undefined
+    let refusal = undefined as Response | undefined
+    const goOn = (seconds: number): void =>
+      void machine.timer(msToUs(seconds * 1_000), () => {
+        if (client.isClosed) return
+        client.release()
+        respond(response!)
+      })
+    const canRepeat = !/^\s*call\b/i.test(code)
+    const statement: Statement = {
+      connection,
+      holdsLocks: this.holdsLocks,
+      canRepeat,
+      send: () => connection.send(...before, payload).at(-1)!,
+      mustWait: one => {
+        const meetsMetadata = one.error?.code === LOCK_WAIT_TIMEOUT && canRepeat && !/\bnowait\b/i.test(code)
+        const meetsName = asksLock !== 0 && Object.values(one.rows(1)[0] ?? {})[0] === 0
+        refusal = meetsMetadata || meetsName ? one : undefined
+        return refusal !== undefined
+      },
+      ended: one => {
+        const hasWaited = this.waiting !== undefined
+        this.waiting?.timer.cancel()
+        this.waiting = undefined
+        response = one
+        if (hasWaited) goOn(sleeps)
+        return this.note(text, code, one) || hasWaited
+      },
+    }
+    const others = [...process.sessions].some(other => other !== this && other.isInTransaction)
+    let waitsNow = waits.run(statement, others)
+    // The server's own threads take metadata locks for moments.
+    for (let tries = 0; waitsNow && !others && refusal?.error !== undefined && tries < 3; tries++) {
+      process.mysqld.real.waitAtMost(20, () => false)
+      waits.freed()
+      waitsNow = response === undefined
+    }
+    if (!waitsNow && sleeps === 0) return respond(response!)
+    client.hold()
+    if (!waitsNow) return goOn(sleeps)
+    const { rows, metadata } = this.timeouts
+    const seconds = refusal === undefined ? rows : asksLock > 0 ? asksLock : metadata
+    const timer = machine.timer(msToUs(seconds * 1_000), () => {
+      waits.cancel(statement)
+      statement.ended(refusal ?? errorOf('unavailable'))
+      waits.freed()
+    })
+    this.waiting = { statement, timer }
+  }
+
+  /** The seconds of SLEEP and of GET_LOCK. */
+  private waitsIn(text: string, code: string): readonly (number | undefined)[] {
+    if (!/\b(?:sleep|get_lock)\s*\(/i.test(code)) return []
+    return (['sleep', 'get_lock'] as const).map(name => {
+      const seconds = secondsOf(name, text)
+      const what = name.toUpperCase()
+      if (Number.isNaN(seconds))
+        this.process.machine.refuse(
+          `${what} within a larger statement`,
+          `run SELECT ${what}(…) by itself, with a number`,
+        )
+      return seconds
+    })
+  }
+
+  /** Tells the trial what a statement has done. @returns whether it may have freed locks */
+  private note(text: string, code: string, response: Response): boolean {
+    if (code === '') return false
+    const { client, connection } = this
+    const { machine } = this.process
+    const { error } = response
+    const wasInTransaction = this.isInTransaction
+    this.status = response.status ?? connection.ask(command(COMMAND.ping))[0]!.status!
+    if (SETS_TIMEOUT.test(code)) this.takeTimeouts()
+    // A procedure reports only its last statement.
+    const hasChanged = error === undefined && isWrite(code) && (response.count > 0 || /^\s*call\b/i.test(code))
+    if (hasChanged) this.changes = new Set([...(this.changes ?? []), ...idsIn(text)])
+    const isUndone = error?.code === DEADLOCK || /^\s*rollback\b/i.test(code)
+    const end = this.isInTransaction ? 'open' : isUndone ? 'undone' : 'committed'
+    const ran = {
+      statements: [outlineOf(text)],
+      values: () => text,
+      hasFailed: error !== undefined,
+      hasChanged,
+      end,
+    } as const
+    machine.rowWrites.ran(this, ran, machine.env.now())
+    if (end === 'committed' && this.changes !== undefined) {
+      client.changed(this.changes)
+      client.committed()
+    }
+    if (end !== 'open') this.changes = undefined
+    this.holdsLocks = end === 'open' && (this.holdsLocks || isWrite(code) || isQuery(code))
+    return wasInTransaction ? end !== 'open' || FREES_LOCKS.test(code) : /^\s*(?:un)?lock\b|\brelease_/i.test(code)
+  }
+
+  /** The server must not count them in real time. */
+  private takeTimeouts(): void {
+    const { isMariadb, metadataTimeout } = this.process.mysqld
+    const [read] = this.connection.call([
+      'select @@innodb_lock_wait_timeout as of_rows, @@lock_wait_timeout as of_metadata',
+      `set innodb_lock_wait_timeout = default, lock_wait_timeout = default, wait_timeout = default,
+        ${isMariadb ? 'max_statement_time' : 'max_execution_time'} = 0`,
+    ])
+    const { of_rows: rows, of_metadata: metadata } = read!.rows()[0]!
+    if (rows !== NO_TIMEOUT) this.timeouts.rows = Number(rows)
+    if (metadata !== metadataTimeout) this.timeouts.metadata = Number(metadata)
+  }
+
+  private undo(payload: Buffer): void {
+    const [response] = this.connection.ask(payload)
+    this.note('rollback', 'rollback', response!)
+    this.process.waits.freed()
+  }
+}
