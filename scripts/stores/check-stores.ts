@@ -67,7 +67,7 @@ async function findsMistake(path: string, { mistake }: StoreCase): Promise<strin
   if (pieces.length !== 2) throw new Error(`${file} does not have this piece once: ${from}`)
   writeFileSync(join(path, file), pieces.join(to))
   const { trials, failures } = await convicts(path, anomaly, flags)
-  const shrunk = readFileSync(resolve(path, dirname(failures[0]!.report!), 'plan.trial.json'), 'utf8')
+  const shrunk = readFileSync(resolve(path, dirname(failures[0]!.report!), 'repro.trial.json'), 'utf8')
   const { plan } = JSON.parse(shrunk) as { plan: { faults: { action: { kind: string } }[] } }
   const kinds = plan.faults.map(({ action }) => action.kind)
   const text = `${anomaly} found in trial ${trials}, shrunk to ${kinds.join(', ') || 'no fault'}`
