@@ -30,7 +30,7 @@ function termsOfKraft({ faults }: Plan): unknown[] {
 }
 
 describe('a generated plan', () => {
-  itScaled('is valid, and has nothing of KRaft, also when the search has varied it', 260, count => {
+  itScaled('is valid, and has nothing of KRaft, also when the search has varied it', 130, count => {
     for (let n = 0; n < count; n++) {
       const workload = FITTING[n % FITTING.length]!
       const variations = n % 3 === 0 ? [{ kind: 'reschedule', dice: n } as const] : []

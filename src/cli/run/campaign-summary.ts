@@ -89,8 +89,7 @@ export function totalsOf({ totals, wallSeconds }: CampaignOutcome): string {
  * never reached.
  */
 export function reachedMarks(marks: MarkCounts): [mark: string, count: number][] {
-  // Each trial in ZooKeeper mode has this count, if only 0.
-  const core = coreMarksOf('controller-failover' in marks ? 'zookeeper' : 'kraft')
+  const core = coreMarksOf(isOfZooKeeper(marks) ? 'zookeeper' : 'kraft')
   const further = Object.keys(marks).filter(mark => !core.includes(mark) && !isFaultMark(mark))
   return [...core, ...further.sort()].map(mark => [mark, marks[mark] ?? 0])
 }
@@ -105,6 +104,9 @@ function marksOf(marks: MarkCounts): string[] {
   ]
 }
 
+/** Each trial in ZooKeeper mode has this count, if only 0. */
+const isOfZooKeeper = (marks: MarkCounts): boolean => 'controller-failover' in marks
+
 /** One row for each kind of fault that occurred: how often, and what happened during these faults. */
 function faultTable(marks: MarkCounts): string[] {
   const kinds = FAULT_KINDS.filter(kind => (marks[firedMark(kind)] ?? 0) > 0)
@@ -114,5 +116,8 @@ function faultTable(marks: MarkCounts): string[] {
     marks[firedMark(kind)] ?? 0,
     ...FAULT_EVENTS.map(event => marks[underMark(event, kind)] ?? 0),
   ])
-  return ['', ...table(['fault', 'fired', ...FAULT_EVENTS.map(event => `x ${event}`)], rows).map(line => `  ${line}`)]
+  const events = FAULT_EVENTS.map(event =>
+    isOfZooKeeper(marks) && event === 'raft-leader-change' ? 'controller-failover' : event,
+  )
+  return ['', ...table(['fault', 'fired', ...events.map(event => `x ${event}`)], rows).map(line => `  ${line}`)]
 }

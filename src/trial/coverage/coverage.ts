@@ -34,11 +34,7 @@ export const CORE_MARKS = [
 ] as const
 export type CoreMark = (typeof CORE_MARKS)[number]
 
-const KRAFT_MARKS: readonly string[] = [
-  'elr-election',
-  'raft-leader-change',
-  'unclean-broker-restart',
-] satisfies CoreMark[]
+const KRAFT_MARKS: readonly string[] = ['elr-election', 'raft-leader-change'] satisfies CoreMark[]
 
 export function coreMarksOf(mode: MetadataMode = 'kraft'): readonly string[] {
   return mode === 'kraft' ? CORE_MARKS : [...CORE_MARKS.filter(mark => !KRAFT_MARKS.includes(mark)), ...ZOOKEEPER_MARKS]

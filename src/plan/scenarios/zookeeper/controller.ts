@@ -50,6 +50,21 @@ export function lateAlterPartition(chain: ZooKeeperChain): void {
   chain.end(starved, { kind: 'became-leader', ...focus })
 }
 
+/** The proposal to add a follower to the ISR arrives when that follower has shut down again. */
+export function alterPartitionAfterShutdown(chain: ZooKeeperChain): void {
+  const { focus, leader } = chain
+  const request = { isSender: true, peers: 'controllers', apiKeys: [ApiKey.AlterPartition], isResponse: false } as const
+  chain.bounce(chain.start, chain.follower())
+  const expanding = chain.next({ kind: 'isr-proposed', change: 'expand', ...focus })
+  const held = chain.add(expanding, { kind: 'hold-message', target: leader, ...request, durationUs: chain.sessions(1) })
+  chain.add(chain.atOnce(), {
+    kind: 'restart',
+    target: replica('out-of-isr', focus),
+    durationUs: chain.sessions(0.5, 2),
+  })
+  chain.end(held, { kind: 'broker-fenced' }, { after: chain.duration(0, 20) })
+}
+
 /** The response to an AlterPartition request that the controller has accepted is lost, and then a follower lags. */
 export function repeatedAlterPartition(chain: ZooKeeperChain): void {
   chain.mark(chain.changeIsr(chain.start))
@@ -70,6 +85,15 @@ export function failoverAmidBrokerChange(chain: ZooKeeperChain): void {
     change === 'start' ? REGISTERING : chain.oneOf([sent(ApiKey.ControlledShutdown), STATE_CHANGING]),
   )
   chain.failOver(when)
+}
+
+/** A broker starts while the controller is stalled, so the first that it hears is the failover to the next. */
+export function startBeforeFailover(chain: ZooKeeperChain): void {
+  chain.add(chain.start, { kind: 'restart', target: chain.anyBroker(), durationUs: chain.sessions(0.6) })
+  const stall = { target: ACTIVE_CONTROLLER, point: 'controller-event', durationUs: chain.sessions(2) } as const
+  const stalled = chain.add(chain.later(chain.sessions(0.5)), { kind: 'stall', ...stall })
+  chain.deleteControllerZnode(chain.next(REGISTERING))
+  chain.end(stalled, NEW_CONTROLLER, { after: chain.duration(0, 100) })
 }
 
 /** The thread of the controller stalls amid a change while a broker restarts, and may lose its role meanwhile. */

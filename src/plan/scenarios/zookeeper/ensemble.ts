@@ -1,6 +1,5 @@
 /** Chains inside the ensemble: its servers fail amid a broadcast or a synchronization, or lose their disks. */
 import type { Target, Trigger, TriggerEvent } from '../../../nemesis/fault.ts'
-import { ZkKey } from '../../../protocol/zookeeper/keys.ts'
 import { SUBJECT } from '../fault-chain.ts'
 import { ENSEMBLE_LEADER, ENSEMBLE_LED, OTHER_END, type ZooKeeperChain } from './zookeeper-chain.ts'
 
@@ -41,30 +40,22 @@ function leaveBehind(chain: ZooKeeperChain, laggards: readonly Target[]): readon
   return [down, chain.next({ kind: 'broker-unfenced' }, { after: chain.duration(0, 150), within: chain.sessions(1) })]
 }
 
-/** A follower returns far behind. Its leader dies before NEWLEADER, and it restarts once the next has synchronized it. */
+/** A follower returns far behind. Its leader dies before NEWLEADER, and it restarts after the first write of the next. */
 export function interruptedSync(chain: ZooKeeperChain): void {
   const [laggard] = chain.ensemble()
   const [[down], written] = leaveBehind(chain, [laggard!])
-  const newLeader = { isSender: false, peers: 'zookeeper', apiKeys: [ZkKey.ZabNewLeader], isResponse: false } as const
-  const held = chain.add(written, {
-    kind: 'hold-message',
-    target: laggard!,
-    ...newLeader,
-    durationUs: chain.sessions(1),
-  })
+  const point = 'zk-sync-sent'
+  const stalled = chain.add(written, { kind: 'stall', target: ENSEMBLE_LEADER, point, durationUs: chain.sessions(1) })
   chain.end(down!, { kind: 'fault' }, { within: 1 })
-  if (chain.isDrawn(20)) return chain.end(held, { kind: 'message-held' })
   chain.crash(
-    chain.next({ kind: 'message-held' }, { after: chain.duration(3, 10) }),
-    ENSEMBLE_LEADER,
+    chain.next({ kind: 'thread-stalled', point }, { after: chain.duration(3, 10) }),
+    SUBJECT,
     chain.sessions(0.1, 0.8),
-    true,
   )
-  chain.crash(
-    chain.next(ENSEMBLE_LED, { after: chain.sessions(0.3, 0.8), within: chain.sessions(2) }),
-    laggard!,
-    chain.duration(5, 50),
-  )
+  chain.end(stalled, { kind: 'fault' }, { within: 1 })
+  chain.bounce(chain.next({ kind: 'zk-role', role: 'following', ...laggard }), chain.anyBroker())
+  const logged = chain.next({ kind: 'zk-logged', ...laggard }, { after: chain.duration(0, 20) })
+  chain.crash(logged, laggard!, chain.duration(5, 50))
 }
 
 /**

@@ -36,8 +36,11 @@ export function zombieController(chain: ZooKeeperChain): void {
     chain.deleteControllerZnode(chain.atOnce())
     return chain.end(late, NEW_CONTROLLER, { after: chain.duration(0, 60) })
   }
-  chain.cutFromZooKeeper({ ...changing, after: chain.duration(60, 120) }, ACTIVE_CONTROLLER, chain.sessions(1.5, 2.5))
-  if (chain.isDrawn(50)) chain.deleteControllerZnode(chain.atOnce())
+  const keepsSession = chain.isDrawn(50)
+  const awayUs = keepsSession ? chain.sessions(0.6) : chain.sessions(2, 2.5)
+  chain.cutFromZooKeeper({ ...changing, after: chain.duration(60, 120) }, ACTIVE_CONTROLLER, awayUs)
+  chain.buggify.push('cached-controller')
+  if (keepsSession) chain.deleteControllerZnode(chain.atOnce())
   chain.bounce(chain.next(NEW_CONTROLLER, { after: chain.duration(20, 80) }), chain.follower())
 }
 
@@ -54,6 +57,14 @@ export function unseenBounce(chain: ZooKeeperChain): void {
   // With a new connection the controller learns of the change only when it sets its watches again.
   if (chain.isDrawn(30)) chain.add(chain.atOnce(), { kind: 'break', target: ACTIVE_CONTROLLER, peers: 'zookeeper' })
   chain.end(deaf, REGISTERING, { after: chain.duration(25, 60) })
+}
+
+/** A broker has registered in a new session, and the controller knows its new epoch before it does. */
+export function slowRegistration(chain: ZooKeeperChain): void {
+  const [target, point] = [chain.anyBroker(), 'broker-registration' as const]
+  chain.end(chain.cutFromZooKeeper(chain.start, target, chain.sessions(3)), SESSION_EXPIRED)
+  const stalled = chain.add(chain.atOnce(), { kind: 'stall', target, point, durationUs: chain.sessions(3) })
+  chain.end(stalled, { kind: 'thread-stalled', point }, { after: chain.duration(20, 300) })
 }
 
 /** Brings a write about, and returns the moment at which the ensemble has it. */

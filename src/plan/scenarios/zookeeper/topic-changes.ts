@@ -67,18 +67,20 @@ export function stalledReassignment(chain: ZooKeeperChain): void {
  * created again, or the partition has moved away and back.
  */
 export function lateDeletion(chain: ZooKeeperChain): void {
-  const spec = createSideTopic(chain)
-  const topic = spec.name
-  const all = brokerIds(chain).slice(0, 3)
-  const moves = [all, all.slice(0, 2), all].map(replicas => ({ f: 'reassign', topic, partition: 0, replicas }) as const)
-  const requests = chain.isDrawn(50)
-    ? moves
-    : ([
-        { f: 'delete-topic', topic },
-        { f: 'create-topic', spec },
-      ] as const)
-  requests.forEach((request, index) => chain.request((index + 1) * STEP_US, request))
-  chain.mark({ at: chain.start.at + (requests.length - 1) * STEP_US })
+  const ids = brokerIds(chain)
+  const { replicationFactor } = chain.bounds.topics.find(({ name }) => name === chain.focus.topic)!
+  const home = ids.slice(0, replicationFactor)
+  // Without a broker to take the place of the last, at least two replicas must remain.
+  const away = [...home.slice(0, -1), ...ids.slice(replicationFactor, replicationFactor + 1)]
+  if (away.length >= Math.min(2, replicationFactor) && chain.isDrawn(60)) {
+    for (const [step, replicas] of [home, away, home].entries())
+      chain.request(step * STEP_US, { f: 'reassign', ...chain.focus, replicas })
+  } else {
+    const spec = createSideTopic(chain)
+    chain.request(STEP_US, { f: 'delete-topic', topic: spec.name })
+    chain.request(2 * STEP_US, { f: 'create-topic', spec })
+  }
+  chain.mark({ at: chain.start.at + STEP_US })
   const sent = { ...chain.next({ kind: 'request-sent', apiKey: ApiKey.StopReplica }), nth: chain.oneOf([1, 2]) }
   chain.add(sent, { kind: 'break', target: { role: 'other-end', pick: 0 }, lateUs: 2 * STEP_US })
 }

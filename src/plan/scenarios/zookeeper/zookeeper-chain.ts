@@ -1,6 +1,7 @@
 /** A chain of faults in ZooKeeper mode (`fault-chain.ts`), with the steps that its scenarios share. */
 import type { Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
+import type { BuggifySite } from '../../../config/buggify.ts'
 import { brokersOf, ensembleOf } from '../../../config/cluster.ts'
 import type { OperationDraft } from '../../../config/workload.ts'
 import { zookeeperSettings } from '../../../config/zookeeper.ts'
@@ -30,6 +31,7 @@ export class ZooKeeperChain extends FaultChain {
   readonly focus: Focus
   /** Operations of administrators that the chain brings along. */
   readonly requests: OperationDraft[] = []
+  readonly buggify: BuggifySite[] = []
   readonly sessionUs: Micros
 
   constructor(bounds: ScenarioBounds, random: Random, latestMs: number) {
@@ -54,7 +56,7 @@ export class ZooKeeperChain extends FaultChain {
   }
 
   /** All servers of the ensemble, from any of them on. */
-  ensemble(): readonly Target[] {
+  ensemble(): readonly { readonly host: string }[] {
     const hosts = ensembleOf(this.bounds.cluster).map(({ host }) => ({ host }))
     const first = hosts.indexOf(this.oneOf(hosts))
     return [...hosts.slice(first), ...hosts.slice(0, first)]

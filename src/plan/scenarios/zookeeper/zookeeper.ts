@@ -38,12 +38,20 @@ export const CHAINS: readonly Chain[] = [
   { words: 'a zombie controller', weight: 3, build: sessions.zombieController, needs: 'followers' },
   { words: 'an unseen bounce', weight: 2, build: sessions.unseenBounce },
   { words: 'a lost response of ZooKeeper', weight: 6, build: sessions.lostResponse },
-  { words: 'an uncommitted expiry', weight: 2, build: sessions.uncommittedExpiry },
+  { words: 'a slow registration', weight: 1, build: sessions.slowRegistration },
+  { words: 'an uncommitted expiry', weight: 1, build: sessions.uncommittedExpiry },
   { words: 'a late control request', weight: 3, build: controller.lateControlRequest, needs: 'followers' },
   { words: 'held control requests', weight: 1, build: controller.heldControlRequests },
-  { words: 'a late AlterPartition', weight: 3, build: controller.lateAlterPartition, needs: 'followers' },
+  { words: 'a late AlterPartition', weight: 2, build: controller.lateAlterPartition, needs: 'followers' },
+  {
+    words: 'an AlterPartition after a shutdown',
+    weight: 1,
+    build: controller.alterPartitionAfterShutdown,
+    needs: 'followers',
+  },
   { words: 'a repeated AlterPartition', weight: 1, build: controller.repeatedAlterPartition, needs: 'followers' },
   { words: 'a failover while a broker comes or goes', weight: 3, build: controller.failoverAmidBrokerChange },
+  { words: 'a start before a failover', weight: 1, build: controller.startBeforeFailover },
   { words: 'a stalled controller', weight: 2, build: controller.stalledController },
   { words: 'the last ISR member dies', weight: 2, build: controller.lastMemberDies, needs: 'followers' },
   { words: 'a failover amid a change of a topic', weight: 3, build: topics.failoverAmidChange, needs: 'admins' },
@@ -80,7 +88,7 @@ export function drawChain(
   const fitting = CHAINS.filter(({ needs }) => needs === undefined || has[needs])
   const { words, build } = chain.oneOf(fitting.flatMap(one => Array<Chain>(one.weight).fill(one)))
   build(chain, takesAdmins)
-  const { faults, requests, start, sessionUs } = chain
+  const { faults, buggify, requests, start, sessionUs } = chain
   const longerUs = Math.max(0, start.at + LONGEST * sessionUs - chaosUs)
   const isAllowed = faults.every(
     ({ action, isMoment }) => isMoment === true || families.includes(definitionOf(action.kind).family),
@@ -88,7 +96,7 @@ export function drawChain(
   if (!isAllowed || (bounds.isChaosFixed && longerUs > 0)) return {}
   const admins = [...new Set(requests.map(({ client }) => client))].sort().map(host => adminAt(host, bounds))
   const added = requests.length === 0 ? {} : { operations: withDrafts(operations, requests), addedClients: admins }
-  return { faults, longerUs, wordsOfFaults: [words], ...added }
+  return { faults, buggify, longerUs, wordsOfFaults: [words], ...added }
 }
 
 function adminAt(host: string, { basis, requestTimeoutMs }: ScenarioBounds): ClientSpec {
