@@ -51,6 +51,7 @@ export const lostWork: Detector = scene => {
   if (delivery === undefined) return failedEarlyCommit(told, samples, scene)
   const found =
     markedDone(delivery, scene) ??
+    metOwnClaim(delivery, scene) ??
     overtaken(delivery, scene) ??
     swallowed(delivery, samples, scene) ??
     committedEarly(delivery, samples, scene)
@@ -138,6 +139,20 @@ function markedDone({ told, read, commit, writes }: Delivery, scene: Scene): Fou
     `${scene.nameOf(read.event.host)} met that ${mark.place.startsWith('key ') ? 'key' : 'row'} and committed the offset without the rest of the work.`
   const evidence = { ...recordFields(told), place: mark.place }
   return { cause: causeOf('marked-done-before-work', text, evidence, mark.event.source) }
+}
+
+/** A claim had its effect but no response, so its repetition found the record claimed. */
+function metOwnClaim({ told, read, writes }: Delivery, scene: Scene): FoundCause | undefined {
+  const met = told.elsewhere.findLast(({ isUnchanged, index }) => isUnchanged === true && index > read.index)
+  const claim = scene.attempts.find(
+    one => one.place === met?.place && one.index < met.index && one.ids.includes(told.id) && one.end === undefined,
+  )
+  if (claim === undefined || writes.length > 0) return undefined
+  const text =
+    `The ${claim.what} for ${told.name} had its effect, but no response. When it was sent again, ` +
+    `${scene.nameOf(read.event.host)} met that mark and committed the offset without the rest of the work.`
+  const evidence = { ...recordFields(told), place: claim.place }
+  return { cause: causeOf('marked-done-before-work', text, evidence, claim.event.source) }
 }
 
 function swallowed(delivery: Delivery, samples: readonly Sample[], scene: Scene): FoundCause | undefined {

@@ -100,6 +100,7 @@ function writeOf(query: Query, all: readonly Query[], losses: readonly Loss[]): 
     place: placeOf(data),
     text: (name, again) => `writes ${name}${again} to ${storeOf(data)}${outcome ?? ''}: ${resultText(data.sql, end)}`,
     isDone: outcome === undefined && loss === undefined,
+    isUnchanged: end?.data.isUnchanged === true,
     loss,
   }
 }

@@ -135,7 +135,9 @@ function placesInQuestion(all: readonly ServiceWrite[], { evidence }: Finding): 
   if (Array.isArray(missed)) return { isInQuestion: isAmong(missed), where: ` to ${missed.join(' or ')}` }
   // Had the key been a result, the record would have a side effect.
   const isClaim = (other: string): boolean =>
-    place === undefined && other.startsWith('key ') && all.some(write => write.place === other && write.isDone)
+    place === undefined &&
+    other.startsWith('key ') &&
+    all.some(write => write.place === other && (write.isDone || write.isUnchanged))
   // A trigger or a function may write to a table that no statement names.
   const isThere = isAmong([place])
   return { isInQuestion: all.some(write => isThere(write.place)) ? isThere : other => !isClaim(other), where: '' }

@@ -19,6 +19,8 @@ export interface ServiceWrite {
   readonly text: (name: string, again: string) => string
   /** False: it had no effect. */
   readonly isDone: boolean
+  /** The store has responded that there was nothing to change. */
+  readonly isUnchanged?: boolean
   /** The power failure that took it after its commit. */
   readonly loss?: Fact<'machine-crash-loss'> | undefined
 }

@@ -173,6 +173,7 @@ export function describeTimeout({ on, within = 0 }: Occurrence): string {
 
 function databaseCommit(phase: string | undefined) {
   if (phase === 'written') return words('open transaction of SQLite', 'written to SQLite, and not yet committed')
+  if (phase === 'leased') return words('write of a key that expires soon', 'written a key that expires soon')
   if (phase === 'committed') return words('commit to SQLite', 'committed to SQLite')
   return phase === 'begun'
     ? words('commit that the database begins', 'begun to commit a transaction')

@@ -14,9 +14,9 @@ define(
 define('writeIfLocked', `return ${IS_OWN} and redis.call('RPUSH', KEYS[2], 'writes ' .. ARGV[1])`)
 define('leave', `return ${IS_OWN} and redis.call('DEL', KEYS[1])`)
 
-consume(async () => {
+consume(async ({ readingId }) => {
   for (let hasWritten = false; !hasWritten;) {
-    const token = randomUUID()
+    const token = `${readingId}/${randomUUID()}`
     while (!(await redis.enter('lock', 'journal', token))) await sleep(500)
     hasWritten = await redis.writeIfLocked('lock', 'journal', token)
     await redis.leave('lock', 'journal', token)

@@ -17,7 +17,10 @@ export type PostgresObservation =
    */
   | {
       readonly kind: 'database-commit'
-      /** The last two are of SQLite, in the client itself: an open transaction has its first row; it is over. */
-      readonly phase: 'begun' | 'durable' | 'written' | 'committed'
+      /**
+       * `leased` follows `durable` for a key that expires soon, as a lock does. The last two are of SQLite, in the
+       * client itself: an open transaction has its first row; it is over.
+       */
+      readonly phase: 'begun' | 'durable' | 'leased' | 'written' | 'committed'
       readonly client: string
     }

@@ -28,7 +28,7 @@ import { type AimBounds, chainsOfAnAim } from './aims.ts'
 import { DEPLOY_SHARE, deployChain, timeForSteps } from './deploy-chains.ts'
 import { isFirstDeployment } from './deployment.ts'
 import { killedAtAnyTime, killedBeforeFirstCommit } from './plain-kills.ts'
-import { storePowerLoss } from './store-power-loss.ts'
+import { pauseInLock, storePowerLoss } from './store-faults.ts'
 import { windowKills } from './window-kills.ts'
 
 /** Numbers of aimed chains, and of faults beside them. */
@@ -46,6 +46,8 @@ const BEYOND_SESSION_US = msToUs(36_000)
 const ERROR_SHARE = 75
 /** Percentage of the plans in which a store that does not sync each write loses power. */
 const POWER_LOSS_SHARE = 40
+/** Percentage of the plans with Redis in which a service is paused if it takes a lock. */
+const LOCK_PAUSE_SHARE = 25
 /** `--faults` may allow none of the chains. */
 const MAX_DRAWS = 20
 
@@ -94,12 +96,14 @@ export function drawTypicalFaults(basis: PlanBasis, random: Random): TypicalFaul
   if (isFirst) aimed.push(...allowed(fc.tuple(killedBeforeFirstCommit())))
   if (draft.unsyncedStore !== undefined && inPercent(POWER_LOSS_SHARE))
     aimed.push(...allowed(storePowerLoss(draft.unsyncedStore)))
+  const isPausedInLock = draft.clients.some(({ host }) => host === 'redis') && mayKill && inPercent(LOCK_PAUSE_SHARE)
+  if (isPausedInLock) aimed.push(...allowed(pauseInLock()))
   const first = [deploy, ...aimed]
   const fed = new Set(draft.operations.flatMap(operation => (operation.f === 'send' ? [operation.topic] : [])))
   const count = Math.max(drawOne(fc.constantFrom(...counts.beside), random), first.flat().length === 0 ? 1 : 0)
   const beside = Array.from({ length: count }, () => allowed(fc.tuple(operationalFault(bounds, [...fed])))).flat()
   const drawn = numberChains([...first, ...beside], 0).map(fault => drawOne(withPowerLoss(fault, bounds), random))
-  const isLong = drawOne(fc.boolean(), random) || isFirst
+  const isLong = drawOne(fc.boolean(), random) || isFirst || isPausedInLock
   // A kill would hide what a deploy loses. So kills wait for the deploy, in a phase with the time for both.
   const kills = numberChains(isDeployed && !isLong ? [] : windows, drawn.length)
   const faults = [...drawn, ...(isDeployed ? kills.map(after(deploy.length - 1)) : kills)].map(alsoInTransactions)

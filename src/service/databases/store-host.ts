@@ -58,6 +58,10 @@ export class StoreHost {
     return (this.found ??= findProgram(this.name, this.engine.program, this.definition.server, this.folder))
   }
 
+  get hasCheck(): boolean {
+    return this.service.check !== undefined
+  }
+
   get server(): StoreServer {
     const { program } = this
     if (!servers.has(program.path)) servers.set(program.path, this.engine.start(program))
@@ -222,6 +226,8 @@ export class StoreTrial {
       const rows = host.server.effects()
       const effects = this.seeded ? withoutSeeds(this.seeded, rows, this.seeds!.ids, INCREMENTS.of(outside)) : rows
       for (const effect of effects) TRACES.of(outside).push(effect)
+      // Otherwise a service whose own check reads only its keys would count as one that has done nothing.
+      if (host.hasCheck && rows.length === 0) TRACES.of(outside).push(...(host.server.otherData?.() ?? []))
       SERVICE_WATCH.in(outside)?.keys.push(...(host.server.otherData?.() ?? []))
     })
   }

@@ -15,12 +15,14 @@ export const POSTGRES_WORDS: WordsFor<PostgresObservation> = {
   'database-commit': ({ client, phase }) => ({ kind: 'database', weight: 0, ...commitWords(phase, client) }),
 }
 
-function commitWords(phase: 'begun' | 'durable' | 'written' | 'committed', client: string) {
+function commitWords(phase: 'begun' | 'durable' | 'leased' | 'written' | 'committed', client: string) {
   switch (phase) {
     case 'begun':
       return { text: `begins to commit for ${client}`, label: 'begins to commit', about: [client] }
     case 'durable':
       return { text: `has committed for ${client}, and is about to say so`, label: 'has committed', about: [client] }
+    case 'leased':
+      return { text: `has written a key for ${client} that expires soon`, label: 'gives a lease', about: [client] }
     case 'written':
       return { text: 'has written to SQLite, and not yet committed', label: 'has written' }
     case 'committed':

@@ -73,12 +73,13 @@ export class RedisProcess {
   /** Sends all at once. @param pushed takes messages of RESP3 that are no replies */
   send(wire: Wire, commands: readonly Command[], pushed?: (message: Reply) => void): Reply[] {
     wire.write(toBytes(commands.map(encodeCommand).join('')))
-    const replies: Reply[] = []
+    const [replies, messages]: [Reply[], Reply[]] = [[], []]
     while (replies.length < commands.length) {
       const reply = parseReply(wire.read())
-      if (reply.type === '>') pushed?.(reply)
-      else replies.push(reply)
+      ;(reply.type === '>' ? messages : replies).push(reply)
     }
+    // Not before: one that is passed on may close the connection.
+    for (const message of messages) pushed?.(message)
     return replies
   }
 

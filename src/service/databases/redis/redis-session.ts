@@ -1,5 +1,5 @@
 /** One connection of a service to Redis. */
-import { msToUs } from '../../../base/time.ts'
+import { type Millis, msToUs } from '../../../base/time.ts'
 import type { Timer } from '../../../env/env.ts'
 import type { Operation } from '../../../env/injected-errors.ts'
 import { idsIn } from '../../traces.ts'
@@ -26,6 +26,8 @@ const [READ, WRITE]: readonly (readonly Operation[])[] = [
   ['store-write', 'store-statement', 'store-commit'],
 ]
 const CHANGES: Command = ['info', 'persistence']
+/** A pause can outlast it. */
+const MAX_LEASE_MS = 30_000
 const MARK = 'kafka-trial: end of messages'
 
 const changesIn = (info: Reply): string | undefined => /changes_since_last_save:(\d+)/.exec(textOf(info))?.[1]
@@ -215,7 +217,8 @@ export class RedisSession implements StoreSession {
   private run(commands: readonly Command[], wire: Wire, isMulti: boolean, response: (all: Reply) => Reply | undefined) {
     const { redis, client } = this
     const calls: Command[] = []
-    const steps = this.stepsOf(commands, calls)
+    let isLease = false
+    const steps = this.stepsOf(commands, calls, time => (isLease ||= time - redis.now <= MAX_LEASE_MS))
     const sent = steps.flatMap(({ send }) => (send === undefined ? [] : [send]))
     const mayWrite = this.mayWrite(commands)
     if (mayWrite) redis.log?.mayWrite(redis.machine)
@@ -232,6 +235,7 @@ export class RedisSession implements StoreSession {
     if (hasChanged) {
       redis.log?.wrote(redis.machine)
       client.committed()
+      if (isLease) redis.machine.env.observe({ kind: 'database-commit', phase: 'leased', client: client.peer })
       const results = redis.keyspace.resultsOf(writes, redis.machine.env.now())
       redis.machine.rowWrites.committed.push(...results)
       client.changed(results.flatMap(({ ids }) => [...ids]))
@@ -244,7 +248,7 @@ export class RedisSession implements StoreSession {
   }
 
   /** @param calls takes the commands that have run, also within scripts */
-  private stepsOf(commands: readonly Command[], calls: Command[]): readonly Step[] {
+  private stepsOf(commands: readonly Command[], calls: Command[], expires: (time: Millis) => void): readonly Step[] {
     const { redis, state } = this
     const { process, keyspace, scripts, now } = redis
     let { database } = state
@@ -256,6 +260,7 @@ export class RedisSession implements StoreSession {
         scripts,
         now,
         database,
+        expires,
         client: state,
         isResp3: state.isResp3,
         appendfsync: redis.log === undefined ? 'always' : 'everysec',

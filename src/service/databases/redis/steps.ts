@@ -23,6 +23,8 @@ export interface StepContext {
   draw(): number
   /** Is told of each command that has run, also within a script. */
   ran(command: Command): void
+  /** Is told the soonest expiry that a command has set. */
+  expires?(time: Millis): void
 }
 
 export const answer = (reply: Reply): Step => ({ reply: () => reply })
@@ -69,7 +71,9 @@ function wrappedStep(name: string, sha: Reply, args: Command, context: StepConte
     reply(reply) {
       if (isError(reply)) return reply
       const [soonest, calls, result = { type: isResp3 ? '_' : '$', value: null }] = itemsOf(reply)
-      keyspace.soonest = Math.min(keyspace.soonest, Number(textOf(soonest)) || Infinity)
+      const time = Number(textOf(soonest)) || Infinity
+      keyspace.soonest = Math.min(keyspace.soonest, time)
+      context.expires?.(time)
       for (const call of itemsOf(calls)) context.ran(textsOf(call))
       return result
     },
