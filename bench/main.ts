@@ -13,7 +13,8 @@
  *                 time
  *   costs         processor time of the standard trial with invariants, coverage, messages as bytes, interleavings and
  *                 each batch codec, relative to the trial without
- *   zookeeper     the standard trials in ZooKeeper mode and with KRaft, as pairs: speed by processor time
+ *   zookeeper     the standard trials in ZooKeeper mode and with KRaft, as pairs: speed by processor time. With a
+ *                 number after it, only that many fault schedules run, once each
  *   groups        a group of 1000 members over 3000 partitions, by each protocol, until every partition has its owner
  *   transactions  the standard transactional trial: virtual seconds per processor second, and growth by number of
  *                 transactions
@@ -202,7 +203,7 @@ const MEASUREMENTS: Readonly<Record<string, () => unknown>> = {
   'duration-100': () => measureGrowth('duration', 100),
   costs: () => measureCosts(() => process.cpuUsage().user / 1000),
   trials: () => measureTrials(60),
-  zookeeper: () => benchZooKeeper(SCHEDULES, Number(entry ?? 3)),
+  zookeeper: () => benchZooKeeper(Number(entry ?? SCHEDULES), entry === undefined ? 3 : 1),
   groups: () => benchGroups(),
   transactions: () => benchTransactions(),
   services: () => benchServices(20, entry),
