@@ -10,6 +10,8 @@ import type {
   measureGuarantees as MeasureGuarantees,
   RowOutcome,
 } from '../../src/campaign/guarantees.ts'
+import { ZOOKEEPER_ROWS } from '../../src/campaign/zookeeper-rows.ts'
+import { losesData } from '../../src/nemesis/fault.ts'
 import { PROFILES } from '../../src/plan/generate-options.ts'
 import { ANOMALIES } from '../../checkers/anomalies.ts'
 import { LONG } from '../long.ts'
@@ -92,5 +94,30 @@ describe('a row', () => {
     const short = { ...row('idempotent'), marks: [], leastTrials: 1 }
     const { verdict, totals } = await outcomeOf(short, { timeMs: 3_600_000, signal: interrupt.signal, onTrial })
     expect([verdict, totals.trials]).toEqual(['holds', 3])
+  })
+})
+
+describe('in ZooKeeper mode', () => {
+  const zookeeperRow = (id: string): GuaranteeRow => ZOOKEEPER_ROWS.find(one => one.id === id)!
+
+  it('a row that Kafka 3.9 cannot have runs no trial', async () => {
+    expect(ZOOKEEPER_ROWS.filter(({ lacks }) => lacks !== undefined).map(({ id }) => id)).toEqual([
+      'share-group',
+      'exactly-once-tv2',
+    ])
+    expect(await outcomeOf(zookeeperRow('share-group'))).toMatchObject({
+      verdict: 'unavailable',
+      totals: { trials: 0 },
+    })
+  })
+
+  it('one power failure loses an acknowledged record, which the same faults do not with KRaft', LONG, async () => {
+    const asked = zookeeperRow('last-replica-standing')
+    const { verdict, witness } = await outcomeOf(asked)
+    expect(verdict).toBe('witnessed')
+    expect(witness!.finding).toMatchObject({ status: 'known', known: { mend: 'last-replica-standing' } })
+    expect(witness!.plan.faults.filter(({ action }) => losesData(action))).toHaveLength(1)
+    const withKraft = await outcomeOf({ ...asked, metadata: 'kraft' }, { maxSearchTrials: 20 })
+    expect(withKraft).toMatchObject({ verdict: 'missing', missedMarks: [] })
   })
 })
