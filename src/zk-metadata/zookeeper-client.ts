@@ -183,6 +183,8 @@ export class ZooKeeperClient {
       lost = lost.filter(index => isLost(responses[index]!))
       if (lost.length === 0) return responses
       yield* this.waitUntilConnected()
+      // A session that is being closed is still connected, and refuses every request at once.
+      if (this.isClosed) throw new KeeperError('SESSIONEXPIRED')
       for (const index of lost) {
         const path = writtenPath(requests[index]!)
         if (path !== undefined) this.env.observe({ kind: 'zk-write-repeated', path })

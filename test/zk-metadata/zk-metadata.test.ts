@@ -105,6 +105,12 @@ function expireOnlyAtLeader(ensemble: Ensemble, host: Host, reconnect: () => voi
   ensemble.next('zk-session-state', ({ node, state }) => node === host.name && state === 'connected')
 }
 
+it('does not repeat a request for ever while its session is being closed', () => {
+  const [, one] = start()
+  one.begin(one.zk.client.close())
+  expect(one.run(one.zk.client.request(create('/late')))).toBe('SESSIONEXPIRED')
+})
+
 describe('the registration of a broker', () => {
   it('has the czxid of its znode as epoch, also if the response is lost', () => {
     const [ensemble, one, two] = start()

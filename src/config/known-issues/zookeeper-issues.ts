@@ -14,6 +14,7 @@ export const ZOOKEEPER_ISSUES = [
     notes: 'Also ZOOKEEPER-4643 and ZOOKEEPER-4646. Fixed in ZooKeeper 3.8.5 and 3.9.2; Kafka 3.9.1 ships 3.8.4.',
     link: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4785',
     methods: ['Learner#syncWithLeader'],
+    test: 'test/zookeeper/zab.test.ts',
   },
   {
     id: 'isr-ignores-broker-epoch',
@@ -28,6 +29,7 @@ export const ZOOKEEPER_ISSUES = [
     notes: 'KIP-903 closed this only for KRaft.',
     link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/controller/KafkaController.scala',
     methods: ['KafkaController#tryProcessAlterPartition', 'Partition#isReplicaIsrEligible'],
+    test: 'test/zk-controller/kafka-controller.test.ts',
   },
   {
     id: 'last-replica-standing',
@@ -46,6 +48,7 @@ export const ZOOKEEPER_ISSUES = [
       'ZkReplicaStateMachine#doRemoveReplicasFromIsr',
       'PartitionLeaderElectionAlgorithms#offlinePartitionLeaderElection',
     ],
+    plans: ['known-last-replica-standing'],
   },
   {
     id: 'alter-partition-meets-own-write',
@@ -63,6 +66,7 @@ export const ZOOKEEPER_ISSUES = [
       'KafkaZkClient#updateLeaderAndIsr',
       'KafkaZkClient#retryRequestsUntilConnected',
     ],
+    plans: ['known-alter-partition-meets-own-write'],
   },
   {
     id: 'new-partition-meets-own-write',
@@ -75,6 +79,7 @@ export const ZOOKEEPER_ISSUES = [
       'lead it. With the fix, the controller reads the znode and takes its own state as success.',
     link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/controller/PartitionStateMachine.scala',
     methods: ['ZkPartitionStateMachine#initializeLeaderAndIsrForPartitions'],
+    plans: ['known-new-partition-meets-own-write'],
   },
   {
     id: 'KAFKA-14845',
@@ -87,6 +92,7 @@ export const ZOOKEEPER_ISSUES = [
       'not try again. With the fix, it tries until the znode is gone.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-14845',
     methods: ['KafkaZkClient#registerBroker', 'KafkaController#processRegisterBrokerAndReelect'],
+    test: 'test/zk-metadata/zk-metadata.test.ts',
   },
   {
     id: 'unconditional-znode-write',
@@ -104,6 +110,7 @@ export const ZOOKEEPER_ISSUES = [
       'KafkaZkClient#setOrCreateEntityConfigs',
       'AdminZkClient#createPartitionsWithAssignment',
     ],
+    test: 'test/zk-metadata/admin-trials.test.ts',
   },
   {
     id: 'late-control-request',
@@ -117,6 +124,7 @@ export const ZOOKEEPER_ISSUES = [
       'drops such a copy.',
     link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/server/metadata/ZkMetadataCache.scala',
     methods: ['RequestSendThread#doWork', 'ZkMetadataCache#updateMetadata', 'ReplicaManager#stopReplicas'],
+    test: 'test/broker/control-plane/zookeeper.test.ts',
   },
   {
     id: 'create-topic-meets-own-write',
@@ -129,5 +137,6 @@ export const ZOOKEEPER_ISSUES = [
       'With the fix, the broker takes a znode with its own topic id as success.',
     link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/zk/AdminZkClient.scala',
     methods: ['AdminZkClient#writeTopicPartitionAssignment', 'KafkaZkClient#createTopicAssignment'],
+    test: 'test/zk-metadata/zk-metadata.test.ts',
   },
 ] as const satisfies readonly KnownIssue[]
