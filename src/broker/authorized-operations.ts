@@ -21,6 +21,7 @@ const setOf = (...operations: readonly number[]): number => operations.reduce((s
 export const NO_AUTHORIZED_OPERATIONS = -2147483648
 export const TOPIC_OPERATIONS = setOf(READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS)
 export const GROUP_OPERATIONS = setOf(READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS)
+export const GROUP_OPERATIONS_WITHOUT_CONFIGS = setOf(READ, DELETE, DESCRIBE)
 export const CLUSTER_OPERATIONS = setOf(
   CREATE,
   ALTER,

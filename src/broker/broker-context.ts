@@ -52,7 +52,10 @@ export interface BrokerContext {
   readonly sharePersister: SharePersister
   readonly latestOffsets: Pick<LatestOffsets, 'find'>
   readonly topicCreation: TopicCreation
-  readonly controlPlane: Pick<ControlPlane, 'controllerIdFor' | 'offlineReplicas' | 'waitsForStableOffsets'>
+  readonly controlPlane: Pick<
+    ControlPlane,
+    'controllerIdFor' | 'offlineReplicas' | 'release' | 'replicaTopicId' | 'currentLeader'
+  >
   topicConfig(topic: string): TopicConfig
   /** The settings in server.properties. */
   properties(): ReadonlyMap<string, string>
@@ -68,14 +71,15 @@ export function namedTopic(image: MetadataImage, topicId: string, name: string):
   return topicId === ZERO_UUID ? image.topicByName(name) : image.topics.get(topicId)
 }
 
+export interface CurrentLeader {
+  readonly leaderId: number
+  readonly leaderEpoch: number
+}
+
 /**
  * The leader that a client should use after NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH (KIP-951); -1 when unknown.
  */
-export function currentLeader(
-  image: MetadataImage,
-  topicId: string,
-  partition: number,
-): { leaderId: number; leaderEpoch: number } {
+export function currentLeader(image: MetadataImage, topicId: string, partition: number): CurrentLeader {
   const registration = image.partition(topicId, partition)
   return { leaderId: registration?.leader ?? -1, leaderEpoch: registration?.leaderEpoch ?? -1 }
 }

@@ -103,6 +103,7 @@ export class Broker implements PartitionHost, ManagedBroker {
       directory => env.spawn('log-dir-failure', this.handleLogDirFailure(directory)),
     )
     const controlPlane = (this.controlPlane = createControlPlane(this))
+    const { release } = controlPlane
     this.image = controlPlane.image
     this.forwarding = controlPlane.forwarding
     this.metadataResponses = new MetadataResponses(this.image)
@@ -138,7 +139,7 @@ export class Broker implements PartitionHost, ManagedBroker {
       ...metadata,
       topics: this.topicCreation,
     }))
-    this.groups = new GroupCoordinator(env, { ...metadata, logs: this.stateLogs, persister })
+    this.groups = new GroupCoordinator(env, { ...metadata, logs: this.stateLogs, persister, release })
     this.shareCoordinator = new ShareCoordinator(env, { ...metadata, logs: this.stateLogs })
     this.sharePartitions = new SharePartitions({
       env,

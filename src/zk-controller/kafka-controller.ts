@@ -180,7 +180,14 @@ export class KafkaController {
 
   electLeaders(request: Request<'ElectLeaders'>): Future<Response<'ElectLeaders'>> {
     const type = ELECTION_TYPES[request.electionType]
-    if (type === undefined) return Future.completed({ errorCode: ErrorCode.UNKNOWN_SERVER_ERROR })
+    if (type === undefined) {
+      const errorCode = ErrorCode.UNKNOWN_SERVER_ERROR
+      const replicaElectionResults = (request.topicPartitions ?? []).map(({ topic, partitions }) => ({
+        topic,
+        partitionResult: partitions.map(partitionId => ({ partitionId, errorCode })),
+      }))
+      return Future.completed({ errorCode, replicaElectionResults })
+    }
     const asked = this.partitionsToElect(request)
     const response = new Future<Response<'ElectLeaders'>>()
     const respond = (results: ElectionResult[]): void => {

@@ -5,15 +5,16 @@
 import type { Task } from '../../base/task.ts'
 import type { Millis } from '../../base/time.ts'
 import type { ServerConfig, ServerSpec } from '../../config/cluster.ts'
+import type { KafkaRelease } from '../../config/kafka-release.ts'
 import { ControllerChannel, type ControllerLocator } from '../../controller/controller-channel.ts'
 import type { ElectedCoordinator } from '../../coordinator/elected-coordinator.ts'
 import type { Env } from '../../env/env.ts'
-import type { MetadataImage, PartitionImage } from '../../metadata/metadata-image.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../../metadata/metadata-image.ts'
 import type { HighestVersions } from '../../rpc/rpc-client.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import type { LogDirectory } from '../../storage/log-directory.ts'
 import type { LogManager } from '../../storage/log-manager.ts'
-import type { BrokerContext } from '../broker-context.ts'
+import type { BrokerContext, CurrentLeader } from '../broker-context.ts'
 import type { ReplicaFetchers } from '../replication/replica-fetchers.ts'
 import type { DirectoryReports } from '../replication/log-dir-moves.ts'
 import type { TopicCreation } from '../topic-creation.ts'
@@ -28,8 +29,7 @@ export interface ControlPlane {
   readonly topicCreation: TopicCreation
   /** For requests to other brokers; absent: the newest. */
   readonly highestVersions?: HighestVersions
-  /** Whether OffsetFetch with `requireStable` waits for commits under way. The coordinator of 3.9 reports them. */
-  readonly waitsForStableOffsets: boolean
+  readonly release: KafkaRelease
   /** -1 until the broker is registered. */
   brokerEpoch(): number
   /** Loads the logs, registers the broker and calls `serve`. */
@@ -41,6 +41,13 @@ export interface ControlPlane {
   /** The controller that Metadata and DescribeCluster name; -1: none. */
   controllerIdFor(request: RpcRequest): number
   offlineReplicas(partition: PartitionImage): readonly number[]
+  /**
+   * The topic id of the replica that a Produce or Fetch request reaches; undefined: the request does not reach it.
+   * `isByName`: the request has no topic id.
+   */
+  replicaTopicId(topic: TopicImage, partition: number, isByName: boolean): string | undefined
+  /** The leader that Produce and Fetch name after NOT_LEADER_OR_FOLLOWER or FENCED_LEADER_EPOCH (KIP-951). */
+  currentLeader(topicId: string, partition: number): CurrentLeader
   /** Takes the replicas of a failed log directory offline, and tells the controller. */
   handleLogDirFailure(directory: LogDirectory): Task<void>
 }

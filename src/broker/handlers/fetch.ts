@@ -8,7 +8,7 @@ import { partitionName } from '../../base/partition-name.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
-import { currentLeader, isExact, namedTopic, nodeEndpoints } from '../broker-context.ts'
+import { isExact, namedTopic, nodeEndpoints } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { newFetchContext } from '../fetch-context.ts'
 import type { RequestedPartition, FetchSelection, FetchContext } from '../fetch-context.ts'
@@ -109,7 +109,10 @@ function resolveTopics(
       return
     }
     partition.resolvedName = topicImage.name
-    targets.push({ topicId: topicImage.id, topic: topicImage.name, fetch: partition.fetch })
+    const { fetch } = partition
+    const topicId = context.controlPlane.replicaTopicId(topicImage, fetch.partition, version < TOPIC_IDS_VERSION)
+    if (topicId === undefined) unknown.set(index, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    else targets.push({ topicId, topic: topicImage.name, fetch })
   })
   return { targets, unknown }
 }
@@ -209,7 +212,7 @@ function bodyOf(
     const isElsewhere = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || errorCode === ErrorCode.FENCED_LEADER_EPOCH
     const leader =
       isElsewhere && request.apiVersion >= LEADER_DISCOVERY_VERSION
-        ? currentLeader(context.image, namedTopic(context.image, topicId, name)?.id ?? topicId, fetch.partition)
+        ? context.controlPlane.currentLeader(namedTopic(context.image, topicId, name)?.id ?? topicId, fetch.partition)
         : undefined
     if (leader !== undefined) leaders.push(leader.leaderId)
     topic.partitions.push({

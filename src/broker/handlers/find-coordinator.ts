@@ -38,10 +38,11 @@ interface Found {
 export function handleFindCoordinator(context: BrokerContext, request: RpcRequest<'FindCoordinator'>): void {
   const { key, keyType, coordinatorKeys } = request.body
   const topic = TOPIC_OF_KEY_TYPE[keyType]
-  const find = (id: string): Found =>
-    topic === undefined || (keyType === SHARE && !isShareRequest(request.apiVersion, id))
-      ? nowhere(ErrorCode.INVALID_REQUEST)
-      : findLeader(context, topic, id)
+  const find = (id: string): Found => {
+    if (topic === undefined) return nowhere(ErrorCode.INVALID_REQUEST)
+    const errorCode = keyType === SHARE ? problemOfShareKey(context, request.apiVersion, id) : ErrorCode.NONE
+    return errorCode === ErrorCode.NONE ? findLeader(context, topic, id) : nowhere(errorCode)
+  }
   if (request.apiVersion >= BATCHED_VERSION) {
     request.respond({ coordinators: coordinatorKeys.map(id => ({ key: id, ...find(id) })) })
     return
@@ -50,8 +51,10 @@ export function handleFindCoordinator(context: BrokerContext, request: RpcReques
   request.respond(isExact(context) ? { ...found, errorMessage: MESSAGES.get(found.errorCode) ?? null } : found)
 }
 
-function isShareRequest(apiVersion: number, key: string): boolean {
-  return apiVersion >= SHARE_VERSION && SHARE_PARTITION_KEY.test(key)
+function problemOfShareKey({ controlPlane }: BrokerContext, apiVersion: number, key: string): number {
+  if (apiVersion < SHARE_VERSION) return ErrorCode.INVALID_REQUEST
+  if (!controlPlane.release.hasShareCoordinator) return ErrorCode.COORDINATOR_NOT_AVAILABLE
+  return SHARE_PARTITION_KEY.test(key) ? ErrorCode.NONE : ErrorCode.INVALID_REQUEST
 }
 
 function nowhere(errorCode: number): Found {

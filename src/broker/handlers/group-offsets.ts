@@ -200,13 +200,22 @@ function withError(
 export function* handleOffsetFetch(context: BrokerContext, request: RpcRequest<'OffsetFetch'>): Task<void> {
   const { body } = request
   if (request.apiVersion >= BATCHED_FETCH_VERSION) {
-    const fetches = body.groups.map(group => fetchGroup(context, group, body.requireStable, request.apiVersion))
+    const fetches = body.groups.map(group =>
+      fetchGroup(
+        context,
+        { ...group, topics: topicsToFetch(context, group.topics) },
+        body.requireStable,
+        request.apiVersion,
+      ),
+    )
     const groups = []
     for (const fetch of fetches) groups.push(yield* fetch())
     return request.respond({ groups })
   }
-  const topics =
-    body.topics?.map(({ name, partitionIndexes }) => ({ name, topicId: ZERO_UUID, partitionIndexes })) ?? null
+  const topics = topicsToFetch(
+    context,
+    body.topics?.map(({ name, partitionIndexes }) => ({ name, topicId: ZERO_UUID, partitionIndexes })) ?? null,
+  )
   const response = yield* fetchGroup(
     context,
     { groupId: body.groupId, memberId: null, memberEpoch: -1, topics },
@@ -226,6 +235,16 @@ export function* handleOffsetFetch(context: BrokerContext, request: RpcRequest<'
     })
   }
   request.respond({ topics: response.topics, errorCode: response.errorCode })
+}
+
+type FetchedTopics = OffsetFetchRequestOffsetFetchRequestGroup['topics']
+
+function topicsToFetch({ controlPlane }: BrokerContext, topics: FetchedTopics): FetchedTopics {
+  if (topics === null || !controlPlane.release.fetchesOffsetsByPartition) return topics
+  const merged = new Map<string, Set<number>>()
+  for (const { name, partitionIndexes } of topics)
+    for (const index of partitionIndexes) merged.set(name, (merged.get(name) ?? new Set<number>()).add(index))
+  return [...merged].map(([name, indexes]) => ({ name, topicId: ZERO_UUID, partitionIndexes: [...indexes] }))
 }
 
 /**
@@ -314,7 +333,7 @@ function readLatest<T>(
       records: [recordWithoutEffect(groupId)],
       response: read(scope),
     }))
-  return requireStable && controlPlane.waitsForStableOffsets
+  return requireStable && controlPlane.release.waitsForStableOffsets
     ? groups.readLatest(groupId, 'fetch-offsets', read)
     : undefined
 }

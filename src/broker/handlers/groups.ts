@@ -12,7 +12,7 @@ import { deleteGroups } from '../../coordinator/group/offsets/remove.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
-import { GROUP_OPERATIONS } from '../authorized-operations.ts'
+import { GROUP_OPERATIONS, GROUP_OPERATIONS_WITHOUT_CONFIGS } from '../authorized-operations.ts'
 import { type BrokerContext, isExact } from '../broker-context.ts'
 import { deleteShareGroupStates } from './share-group-offsets.ts'
 
@@ -21,7 +21,9 @@ export function handleDescribeGroups(context: BrokerContext, request: RpcRequest
   const described = describeEach(context, groups, (scope, groupId) =>
     describeClassicGroup(scope, groupId, request.apiVersion),
   )
-  request.respond({ groups: includeAuthorizedOperations ? described.map(withOperations) : described })
+  request.respond({
+    groups: includeAuthorizedOperations ? described.map(one => withOperations(context, one)) : described,
+  })
 }
 
 export function handleConsumerGroupDescribe(
@@ -30,13 +32,13 @@ export function handleConsumerGroupDescribe(
 ): void {
   const { groupIds, includeAuthorizedOperations } = request.body
   const groups = describeNamed(context, groupIds, describeConsumerGroup)
-  request.respond({ groups: includeAuthorizedOperations ? groups.map(withOperations) : groups })
+  request.respond({ groups: includeAuthorizedOperations ? groups.map(one => withOperations(context, one)) : groups })
 }
 
 export function handleShareGroupDescribe(context: BrokerContext, request: RpcRequest<'ShareGroupDescribe'>): void {
   const { groupIds, includeAuthorizedOperations } = request.body
   const groups = describeNamed(context, groupIds, describeShareGroup)
-  request.respond({ groups: includeAuthorizedOperations ? groups.map(withOperations) : groups })
+  request.respond({ groups: includeAuthorizedOperations ? groups.map(one => withOperations(context, one)) : groups })
 }
 
 interface Described {
@@ -44,8 +46,9 @@ interface Described {
   readonly authorizedOperations?: number
 }
 
-function withOperations(group: Described): Described {
-  return group.errorCode === ErrorCode.NONE ? { ...group, authorizedOperations: GROUP_OPERATIONS } : group
+function withOperations({ controlPlane: { release } }: BrokerContext, group: Described): Described {
+  const authorizedOperations = release.hasGroupConfigs ? GROUP_OPERATIONS : GROUP_OPERATIONS_WITHOUT_CONFIGS
+  return group.errorCode === ErrorCode.NONE ? { ...group, authorizedOperations } : group
 }
 
 /** Only classic groups may have an empty id. */

@@ -45,7 +45,6 @@ export function handleListOffsets(context: BrokerContext, request: RpcRequest<'L
     body.replicaId !== CONSUMER ? 'log-end' : body.isolationLevel === 1 ? 'committed' : 'high-watermark'
   const requireLeader = body.replicaId !== DEBUGGING_REPLICA
   const how = { isolation, requireLeader, version: request.apiVersion }
-  // The response has each partition once, and no topic without partitions.
   const topics = new Map<string, Map<number, object>>()
   for (const { name, partitions } of body.topics) {
     for (const requested of partitions) {
@@ -57,7 +56,14 @@ export function handleListOffsets(context: BrokerContext, request: RpcRequest<'L
       topics.set(name, answers.set(partitionIndex, result))
     }
   }
-  request.respond({ topics: [...topics].map(([name, answers]) => ({ name, partitions: [...answers.values()] })) })
+  request.respond({
+    topics: context.controlPlane.release.listsOffsetsByEntry
+      ? body.topics.map(({ name, partitions }) => ({
+          name,
+          partitions: partitions.map(({ partitionIndex }) => topics.get(name)!.get(partitionIndex)!),
+        }))
+      : [...topics].map(([name, answers]) => ({ name, partitions: [...answers.values()] })),
+  })
 }
 
 function answer(context: BrokerContext, name: string, requested: Requested, how: Lookup): object {

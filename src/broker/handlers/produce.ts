@@ -33,7 +33,7 @@ import type { RpcRequest } from '../../rpc/rpc-server.ts'
 import { RecordValidationError } from '../../storage/record-validation-error.ts'
 import type { VerificationGuard } from '../../storage/verification.ts'
 import type { PartitionOperation } from '../add-partitions-sender.ts'
-import { currentLeader, isExact, namedTopic, nodeEndpoints } from '../broker-context.ts'
+import { isExact, namedTopic, nodeEndpoints } from '../broker-context.ts'
 import type { BrokerContext } from '../broker-context.ts'
 import { DelayedProduce, pendingAppend } from '../delayed-produce.ts'
 import type { PendingAppend } from '../delayed-produce.ts'
@@ -181,7 +181,8 @@ function appendAll(
         if (body.acks !== 0 && body.acks !== 1 && body.acks !== -1) throw new ApiError(ErrorCode.INVALID_REQUIRED_ACKS)
         if (isInternalTopic(name) && clientId !== ADMIN_CLIENT_ID)
           throw new ApiError(ErrorCode.INVALID_TOPIC_EXCEPTION, `${name} is an internal topic`)
-        partition = context.replicas.require(topicImage.id, index, ErrorCode.UNKNOWN_TOPIC_ID)
+        const hostedId = context.controlPlane.replicaTopicId(topicImage, index, apiVersion < TOPIC_IDS_VERSION)!
+        partition = context.replicas.require(hostedId, index, ErrorCode.UNKNOWN_TOPIC_ID)
         outcomes.push(appendOne(context, partition, records, body.acks, verdict?.guard))
       } catch (error) {
         if (!(error instanceof ApiError)) throw error
@@ -282,7 +283,7 @@ function respond(context: BrokerContext, request: RpcRequest<'Produce'>, outcome
     let topic = topics.findLast(one => one.topicId === topicId && one.name === name)
     if (topic === undefined) topics.push((topic = { name, topicId, partitionResponses: [] }))
     const isElsewhere = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER && request.apiVersion >= LEADER_DISCOVERY_VERSION
-    const leader = isElsewhere ? currentLeader(context.image, topicId, index) : undefined
+    const leader = isElsewhere ? context.controlPlane.currentLeader(topicId, index) : undefined
     if (leader !== undefined) leaders.push(leader.leaderId)
     topic.partitionResponses.push({
       index,

@@ -28,7 +28,7 @@ export function describeClassicGroup(
   apiVersion: number,
 ): Draft<DescribeGroupsResponseDescribedGroup> {
   const isVisible =
-    scope.shard.committed().groups.get(groupId)?.kind === 'classic' || scope.classic.unrecordedIds().includes(groupId)
+    visibleState(scope).groups.get(groupId)?.kind === 'classic' || scope.classic.unrecordedIds().includes(groupId)
   const group = isVisible ? scope.classic.find(groupId) : undefined
   if (group === undefined) {
     const reportsError = apiVersion >= GROUP_NOT_FOUND_VERSION
@@ -52,7 +52,7 @@ export function describeClassicGroup(
       clientId: member.clientId,
       clientHost: member.clientHost,
       memberMetadata: isStable ? member.metadata(group.protocolName) : EMPTY_ASSIGNMENT,
-      memberAssignment: member.assignment,
+      memberAssignment: isStable || scope.release.showsAssignmentsInRebalance ? member.assignment : EMPTY_ASSIGNMENT,
     })),
   }
 }
@@ -137,6 +137,9 @@ export function describeShareGroup(
   }
 }
 
+const visibleState = ({ release, shard }: GroupScope) =>
+  release.createsGroupsInMemory ? shard.state : shard.committed()
+
 export interface ListFilter {
   /** Case-insensitive; empty: all states. */
   readonly states: readonly string[]
@@ -148,7 +151,7 @@ export function listGroups(scope: GroupScope, filter: ListFilter): ListGroupsRes
   const types = new Set(filter.types.map(type => type.toLowerCase()))
   const listed: ListGroupsResponseListedGroup[] = []
   const unrecorded = scope.classic.unrecordedIds().map(groupId => [groupId, { kind: 'classic' }] as const)
-  for (const [groupId, record] of [...scope.shard.committed().groups, ...unrecorded]) {
+  for (const [groupId, record] of [...visibleState(scope).groups, ...unrecorded]) {
     const live: ClassicGroup | undefined = record.kind === 'classic' ? scope.classic.find(groupId) : undefined
     const one =
       record.kind === 'share'

@@ -7,6 +7,7 @@
 import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
+import { KAFKA_4_3, type KafkaRelease } from '../../config/kafka-release.ts'
 import type { Env } from '../../env/env.ts'
 import type { MetadataDelta } from '../../metadata/metadata-delta.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -63,6 +64,7 @@ export class GroupCoordinator implements ElectedCoordinator {
   readonly runtime: CoordinatorRuntime<GroupState>
   private readonly env: Env
   private readonly server: ServerConfig
+  private readonly release: KafkaRelease
   private readonly image: MetadataImage
   private readonly topicHashes: TopicHashes
   private readonly persister: Pick<SharePersister, 'initialize'>
@@ -75,10 +77,12 @@ export class GroupCoordinator implements ElectedCoordinator {
       readonly image: MetadataImage
       readonly logs: StateLogs
       readonly persister?: Pick<SharePersister, 'initialize'>
+      readonly release?: KafkaRelease
     },
   ) {
     this.env = env
     this.server = o.server
+    this.release = o.release ?? KAFKA_4_3
     this.image = o.image
     this.topicHashes = new TopicHashes(o.image)
     this.persister = o.persister ?? NO_PERSISTER
@@ -169,7 +173,8 @@ export class GroupCoordinator implements ElectedCoordinator {
       groupId,
       'classic-group-join',
       scope => joinGroup(scope, sender, request, response),
-      errorCode => void response.complete({ errorCode, memberId: '' }),
+      errorCode =>
+        void response.complete({ errorCode, memberId: this.release.returnsMemberIdOfRefusedJoin ? memberId : '' }),
     )
     return response
   }
@@ -315,7 +320,7 @@ export class GroupCoordinator implements ElectedCoordinator {
   private scope(shard: Shard<GroupState>): GroupScope {
     const existing = this.scopes.get(shard.partition)
     if (existing?.shard === shard) return existing
-    const scope = new GroupScope(shard, this.server, this.image, this.topicHashes)
+    const scope = new GroupScope(shard, this.server, this.image, this.topicHashes, this.release)
     this.scopes.set(shard.partition, scope)
     return scope
   }

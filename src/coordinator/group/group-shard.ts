@@ -5,6 +5,7 @@
 import type { Millis } from '../../base/time.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
 import { withGroupConfigs } from '../../config/group-configs.ts'
+import type { KafkaRelease } from '../../config/kafka-release.ts'
 import { shareSettings } from '../../config/share.ts'
 import type { ShareSettings } from '../../config/share.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -36,6 +37,7 @@ export class GroupScope {
   readonly shard: GroupShard
   readonly settings: GroupSettings
   readonly share: ShareSettings
+  readonly release: KafkaRelease
   /** Updated in place when metadata is published. */
   readonly image: MetadataImage
   readonly topicHashes: TopicHashes
@@ -49,8 +51,15 @@ export class GroupScope {
   private readonly initializing = new Set<string>()
   private drawn = 0
 
-  constructor(shard: GroupShard, settings: ServerConfig, image: MetadataImage, topicHashes: TopicHashes) {
+  constructor(
+    shard: GroupShard,
+    settings: ServerConfig,
+    image: MetadataImage,
+    topicHashes: TopicHashes,
+    release: KafkaRelease,
+  ) {
     this.shard = shard
+    this.release = release
     // A broker's own settings are complete, and change in place when an administrator changes them.
     this.settings = isComplete(settings) ? settings : { ...GROUP_DEFAULTS, ...settings }
     this.share = shareSettings(settings)

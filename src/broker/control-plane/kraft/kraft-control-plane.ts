@@ -8,16 +8,18 @@
 import { below } from '../../../base/random.ts'
 import type { Task } from '../../../base/task.ts'
 import { type Millis, msToUs } from '../../../base/time.ts'
+import { KAFKA_4_3 } from '../../../config/kafka-release.ts'
 import type { ControllerChannel } from '../../../controller/controller-channel.ts'
 import type { Env } from '../../../env/env.ts'
 import type { MetadataDelta } from '../../../metadata/metadata-delta.ts'
-import type { MetadataImage, PartitionImage } from '../../../metadata/metadata-image.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../../../metadata/metadata-image.ts'
 import { directoryOf } from '../../../metadata/partition-image.ts'
 import type { RaftClient } from '../../../raft/raft-client.ts'
 import type { SnapshotGenerator } from '../../../raft/snapshot-generator.ts'
 import type { RpcRequest } from '../../../rpc/rpc-server.ts'
 import type { LogDirectory } from '../../../storage/log-directory.ts'
 import { type AssignedDirectory, recoverAbandonedFutureLogs } from '../../../storage/recover-future-logs.ts'
+import { type CurrentLeader, currentLeader } from '../../broker-context.ts'
 import { type DirectoryReports, NO_DIRECTORY_REPORTS } from '../../replication/log-dir-moves.ts'
 import type { TopicCreation } from '../../topic-creation.ts'
 import { controllerChannels, type ControlPlane, type ManagedBroker, NO_TIMEOUT_MS } from '../control-plane.ts'
@@ -40,7 +42,7 @@ export class KRaftControlPlane implements ControlPlane {
   readonly forwarding: ControllerChannel
   readonly directoryReports: DirectoryReports
   readonly topicCreation: TopicCreation
-  readonly waitsForStableOffsets = true
+  readonly release = KAFKA_4_3
   private readonly env: Env
   private readonly broker: ManagedBroker
   private readonly raft: RaftClient
@@ -143,6 +145,14 @@ export class KRaftControlPlane implements ControlPlane {
 
   offlineReplicas({ replicas }: PartitionImage): readonly number[] {
     return replicas.filter(id => this.image.brokers.get(id)?.fenced !== false)
+  }
+
+  replicaTopicId({ id }: TopicImage): string {
+    return id
+  }
+
+  currentLeader(topicId: string, partition: number): CurrentLeader {
+    return currentLeader(this.image, topicId, partition)
   }
 
   *handleLogDirFailure(directory: LogDirectory): Task<void> {

@@ -86,6 +86,8 @@ function apisWith(highest: Versions): ApisOfBroker {
 const APIS = apisWith({ ...HIGHEST, ...HIGHEST_OF_TV1 })
 const APIS_WITH_TV2 = apisWith(HIGHEST)
 
+export const SERVED_VERSIONS = APIS.simulated
+
 export const apisOf = ({ fixes }: Env): ApisOfBroker => (fixes.has('KAFKA-17754') ? APIS_WITH_TV2 : APIS)
 
 export class ZooKeeperApis {

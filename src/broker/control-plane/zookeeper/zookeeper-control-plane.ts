@@ -7,10 +7,11 @@
  */
 import type { Task } from '../../../base/task.ts'
 import { BROKER_PORT, ensembleOf } from '../../../config/cluster.ts'
+import { KAFKA_3_9 } from '../../../config/kafka-release.ts'
 import { zookeeperSettings } from '../../../config/zookeeper.ts'
 import type { ControllerChannel } from '../../../controller/controller-channel.ts'
 import type { Env } from '../../../env/env.ts'
-import type { MetadataImage, PartitionImage } from '../../../metadata/metadata-image.ts'
+import type { MetadataImage, PartitionImage, TopicImage } from '../../../metadata/metadata-image.ts'
 import { DirectoryId } from '../../../protocol/directory-id.ts'
 import type { HighestVersions } from '../../../rpc/rpc-client.ts'
 import type { RpcRequest } from '../../../rpc/rpc-server.ts'
@@ -21,6 +22,7 @@ import type { ConfigType } from '../../../zk-metadata/paths.ts'
 import { ZkConfigManager } from '../../../zk-metadata/zk-config-manager.ts'
 import { KeeperError, ZooKeeperClient } from '../../../zk-metadata/zookeeper-client.ts'
 import { openSession } from '../../../zookeeper/client/open-session.ts'
+import { type CurrentLeader, currentLeader } from '../../broker-context.ts'
 import { NO_DIRECTORY_REPORTS } from '../../replication/log-dir-moves.ts'
 import type { TopicCreation } from '../../topic-creation.ts'
 import { controllerChannels, type ControlPlane, type ManagedBroker, NO_TIMEOUT_MS } from '../control-plane.ts'
@@ -38,7 +40,7 @@ export class ZooKeeperControlPlane implements ControlPlane {
   readonly directoryReports = NO_DIRECTORY_REPORTS
   readonly topicCreation: TopicCreation
   readonly highestVersions: HighestVersions
-  readonly waitsForStableOffsets = false
+  readonly release = KAFKA_3_9
   private readonly env: Env
   private readonly broker: ManagedBroker
   private readonly cache = new ZkMetadataCache()
@@ -164,6 +166,22 @@ export class ZooKeeperControlPlane implements ControlPlane {
 
   offlineReplicas(partition: PartitionImage): readonly number[] {
     return (partition as CachedPartition).offlineReplicas
+  }
+
+  /** LeaderAndIsr may have created a replica that the cache does not have, or has under the id of an earlier topic. */
+  replicaTopicId(topic: TopicImage, partition: number, isByName: boolean): string | undefined {
+    const hosted = this.broker.replicas.findNamed(topic.name, partition)
+    if (hosted === undefined) return topic.id
+    if (!topic.partitions.has(partition)) return undefined
+    return isByName ? hosted.topicId : topic.id
+  }
+
+  /** The broker's own replica counts before the cache (KafkaApis#getCurrentLeader). */
+  currentLeader(topicId: string, partition: number): CurrentLeader {
+    const topic = this.image.topics.get(topicId)
+    const hosted = topic && this.broker.replicas.findNamed(topic.name, partition)
+    if (hosted === undefined) return currentLeader(this.image, topicId, partition)
+    return { leaderId: hosted.leaderId ?? -1, leaderEpoch: hosted.leaderEpoch }
   }
 
   /** The notification names only the broker. The controller finds the replicas by sending LeaderAndIsr for all. */

@@ -6,7 +6,7 @@
  * live group is dropped (Kafka rolls back its snapshot).
  *
  * A commit creates its group even if all its offsets are rejected. Such a group has no record, and exists only until
- * the coordinator moves.
+ * the coordinator moves. In Kafka 3.9 every group begins like this.
  */
 import type { GroupMetadataValue } from '../../../protocol/generated/types.ts'
 import type { ClassicRecord, GroupState } from '../group-state.ts'

@@ -66,6 +66,8 @@ export function joinGroup(
   // A classic group replaces an empty KIP-848 group with the same id.
   const tombstones = existing === undefined ? [] : groupTombstones(existing)
   if (existing !== undefined) scope.noteDeletion(groupId, existing.groupEpoch)
+  if (scope.release.createsGroupsInMemory && memberId === UNKNOWN_MEMBER && !scope.classic.isTaken(groupId))
+    scope.classic.createUnrecorded(groupId, scope.nowMs())
   const found = scope.classic.find(groupId)
   if (found === undefined && memberId !== UNKNOWN_MEMBER) return refuse(ErrorCode.UNKNOWN_MEMBER_ID)
   const group = found ?? scope.classic.create(groupId, scope.nowMs())

@@ -41,14 +41,25 @@ export function leaveGroup(scope: GroupScope, request: LeaveGroupRequest): Left 
   const group = scope.classic.find(request.groupId)
   if (group === undefined) throw new ApiError(ErrorCode.UNKNOWN_MEMBER_ID)
   if (group.state === 'Dead') throw new ApiError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
-  const members = request.members.map(identity => ({
+  if (!scope.release.removesMembersOneByOne) return leaveTogether(scope, group, request.members, true)
+  const left = request.members.map(one => leaveTogether(scope, group, [one], !group.pendingJoin.has(one.memberId)))
+  return { records: left.flatMap(({ records }) => records), members: left.flatMap(({ members }) => members) }
+}
+
+function leaveTogether(
+  scope: GroupScope,
+  group: ClassicGroup,
+  leaving: readonly LeaveGroupRequestMemberIdentity[],
+  startsRebalance: boolean,
+): Left {
+  const members = leaving.map(identity => ({
     memberId: identity.memberId,
     groupInstanceId: identity.groupInstanceId,
     errorCode: leaveOne(scope, group, identity),
   }))
   if (!members.some(({ errorCode }) => errorCode === ErrorCode.NONE)) return { records: [], members }
   scope.mark('group-member-left')
-  if (group.state === 'Stable' || group.state === 'CompletingRebalance')
+  if (startsRebalance && (group.state === 'Stable' || group.state === 'CompletingRebalance'))
     return { records: rebalanceOrCompleteJoin(scope, group), members }
   return { records: maybeCompleteJoin(scope, group), members }
 }

@@ -78,6 +78,8 @@ export function commitTransactionalOffsets(
   request: TxnOffsetCommitRequest,
 ): Decision<Draft<TxnOffsetCommitResponse>> {
   const { groupId, memberId, groupInstanceId, generationId, producerId, producerEpoch } = request
+  if (scope.release.createsGroupsInMemory && !scope.classic.isTaken(groupId))
+    scope.classic.createUnrecorded(groupId, scope.nowMs())
   validateCommit(
     scope,
     { groupId, memberId, groupInstanceId, generationId, isTransactional: true, apiVersion: sender.apiVersion },

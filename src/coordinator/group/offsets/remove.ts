@@ -7,6 +7,7 @@
  * while a transaction that commits the same partition is open. A group without members and offsets is removed, except
  * for a share group.
  */
+import { partitionName } from '../../../base/partition-name.ts'
 import { ApiError } from '../../../protocol/api-error.ts'
 import type { Draft } from '../../../protocol/codec.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -44,6 +45,11 @@ export function deleteOffsets(
       return { partitionIndex, errorCode: ErrorCode.NONE }
     }),
   }))
+  const deleted = responses.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex }) => partitionName(name, partitionIndex)),
+  )
+  if (deleted.length > 0)
+    records.push(...removeIfBare(scope, groupId, (topic, index) => deleted.includes(partitionName(topic, index))))
   return { records, response: { errorCode: ErrorCode.NONE, topics: responses } }
 }
 
@@ -72,12 +78,32 @@ function deletionProblem(scope: GroupScope, groupId: string): number {
 
 /** Tombstones for the offsets of deleted topics. Offsets of a new topic with the same name stay. */
 export function forgetTopics(
-  { state: { offsets } }: GroupScope,
+  scope: GroupScope,
   topics: readonly { readonly id: string; readonly name: string }[],
 ): CoordinatorRecord[] {
-  return topics.flatMap(({ id, name }) =>
+  const { offsets, groups } = scope.state
+  const records = topics.flatMap(({ id, name }) =>
     offsets.holdersOf(name, id).map(([groupId, partition]) => offsetTombstone(groupId, name, partition)),
   )
+  const isDeleted = (groupId: string) => (topic: string, index: number) =>
+    topics.some(
+      ({ id, name }) =>
+        name === topic && offsets.holdersOf(name, id).some(([holder, held]) => holder === groupId && held === index),
+    )
+  for (const groupId of [...groups.keys(), ...scope.classic.unrecordedIds()])
+    records.push(...removeIfBare(scope, groupId, isDeleted(groupId)))
+  return records
+}
+
+/** Tombstones for an empty group that loses all its offsets, or has none (GroupMetadataManager#cleanupGroupMetadata). */
+function removeIfBare(
+  scope: GroupScope,
+  groupId: string,
+  isDeleted: (topic: string, partition: number) => boolean,
+): CoordinatorRecord[] {
+  if (!scope.release.removesGroupsWithOffsets || !isEmpty(scope, groupId)) return []
+  const isBare = scope.state.offsets.partitionsOf(groupId).every(([topic, index]) => isDeleted(topic, index))
+  return isBare ? tombstonesOf(scope, groupId) : []
 }
 
 /** Tombstones for all offsets and groups that expire now. */

@@ -60,7 +60,7 @@ export function validateCommit(
   if (group !== undefined) return validateClassic(group, committer)
   if (generationId < 0) return
   throw new ApiError(
-    !isTransactional && apiVersion >= CONSUMER_PROTOCOL_VERSION
+    !isTransactional && apiVersion >= CONSUMER_PROTOCOL_VERSION && scope.release.reportsUnknownGroupOfCommit
       ? ErrorCode.GROUP_ID_NOT_FOUND
       : ErrorCode.ILLEGAL_GENERATION,
   )

@@ -57,7 +57,11 @@ export function* describeScram({ zk }: AdminContext, request: RpcRequest<'Descri
       .map(([{ name }, configs]) => [desanitize(name) ?? '', credentialsOf(configs)] as const)
       .filter(([, credentials]) => credentials.size > 0)
       .sort(([a], [b]) => (a < b ? -1 : 1))
-    request.respond(describeScramCredentials(new Map(users), request.body))
+    // The empty name is not found, even if the request has it twice.
+    const asked = request.body.users?.filter(
+      ({ name }, at, all) => name !== '' || all.findIndex(one => one.name === '') === at,
+    )
+    request.respond(describeScramCredentials(new Map(users), { users: asked ?? null }))
   } catch (error) {
     request.respond(failure(error))
   }
