@@ -1,12 +1,12 @@
 /** What a conversation needs of a cluster, real or simulated, and the settings that both have. */
-import type { ServerConfig, ServerSpec } from '../../src/config/cluster.ts'
+import type { MetadataMode, ServerConfig, ServerSpec } from '../../src/config/cluster.ts'
 import { type ClusterRequest, servedPlan } from '../../src/backend/served/served-plan.ts'
 import type { Address } from '../../src/wire/addresses.ts'
 
 export const BROKERS = [1, 2, 3] as const
 /** Leads the internal topics, so it coordinates all groups and transactions. It is the broker that restarts. */
 export const COORDINATOR = 1
-/** The only voter of the metadata quorum, and a broker as well. */
+/** The controller, and a broker as well. With KRaft it is the only voter of the metadata quorum. */
 export const CONTROLLER = 3
 
 const REQUEST: ClusterRequest = {
@@ -37,13 +37,17 @@ export const SERVER: ServerConfig = PLAN.cluster.server
 
 /** The servers of a cluster. Clients reach the broker of a server, or its controller if it has no broker. */
 export interface Setup {
+  readonly metadata: MetadataMode
   readonly servers: readonly ServerSpec[]
   readonly server: ServerConfig
   /** The server that `Cluster#restart` restarts. */
   readonly restarted: number
+  /** Servers that start one after another, each when the last is ready, and before all others. */
+  readonly startFirst?: readonly number[]
 }
 
 export const THREE_BROKERS: Setup = {
+  metadata: 'kraft',
   servers: BROKERS.map(nodeId => ({
     nodeId,
     host: `broker-${nodeId}`,
@@ -71,6 +75,7 @@ export interface Expected {
 }
 
 export interface Cluster {
+  readonly setup: Setup
   /** Whether `wait` lets real time pass. Conversations with such a cluster run side by side. */
   readonly isReal: boolean
   addressOf(server: number): Address

@@ -1,4 +1,5 @@
 /** Finds the first field in which the responses of the two clusters differ. */
+import type { MetadataMode } from '../../src/config/cluster.ts'
 import type { Exchange, Transcript } from './dialogue.ts'
 import { explanationOf } from './explained.ts'
 import type { Plain } from './placeholders.ts'
@@ -22,12 +23,12 @@ export interface Comparison {
   readonly agreed: number
 }
 
-export function compare(kafka: Transcript, simulated: Transcript): Comparison {
+export function compare(kafka: Transcript, simulated: Transcript, mode: MetadataMode = 'kraft'): Comparison {
   const explained: string[] = []
   for (const [at, exchange] of kafka.entries()) {
     for (const field of differingFields(exchange.answer, simulated[at]!.answer, '')) {
       const difference = { at, exchange, ...field }
-      const explanation = explanationOf(difference, simulated)
+      const explanation = explanationOf(difference, simulated, mode)
       if (explanation === undefined) return { difference, explained, agreed: at }
       explained.push(explanation.reason)
       if (explanation.partsWays === true) return { difference: undefined, explained, agreed: at }

@@ -1,4 +1,5 @@
 /** Draws conversations: requests of three clients, one after another. A seed decides all of it. */
+import type { MetadataMode } from '../../src/config/cluster.ts'
 import { apiDescription } from '../../src/protocol/api-keys.ts'
 import { Dice } from './dice.ts'
 import { CLIENTS } from './memory.ts'
@@ -17,6 +18,8 @@ export interface Step {
 export interface Conversation {
   readonly seed: string
   readonly theme: string
+  readonly metadata: MetadataMode
+  readonly prepare?: Theme['prepare']
   /** It is held with a lone controller, not with the three brokers. */
   readonly isForController?: boolean
   readonly steps: readonly Step[]
@@ -55,5 +58,6 @@ export function drawConversation(seed: string, theme: Theme, themes: readonly Th
   const afterRestart = restarts ? drawSteps() : undefined
   const last = afterRestart ?? steps
   if (dice.withProbability(ENDINGS)) for (const move of theme.ending ?? []) last.push(stepOf(move, 0, false))
-  return { seed, theme: theme.name, isForController, steps, afterRestart }
+  const { name, metadata = 'kraft', prepare } = theme
+  return { seed, theme: name, metadata, prepare, isForController, steps, afterRestart }
 }

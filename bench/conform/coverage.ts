@@ -1,7 +1,9 @@
 /** Counts in which APIs, versions and error codes the clusters have agreed. */
-import { ALL_API_KEYS, apiDescription } from '../../src/protocol/api-keys.ts'
+import type { MetadataMode } from '../../src/config/cluster.ts'
+import { apiName } from '../../src/protocol/api-keys.ts'
 import { errorName } from '../../src/protocol/errors.ts'
 import type { Exchange } from './dialogue.ts'
+import { MODES } from './modes.ts'
 
 export class Coverage {
   private readonly apis = new Map<string, { count: number; versions: Set<number>; errors: Set<string> }>()
@@ -16,9 +18,13 @@ export class Coverage {
       seen.errors.add(errorName(Number(code)))
   }
 
-  /** A line for each API that was compared, and one for the others, if there are any. */
-  get lines(): string[] {
-    const apis = ALL_API_KEYS.map(apiDescription)
+  /** A line for each API of the mode that was compared, and one for the others, if there are any. */
+  lines(mode: MetadataMode): string[] {
+    const apis = MODES[mode].apis.map(({ apiKey, minVersion: min, maxVersion: max }) => ({
+      name: apiName(apiKey),
+      min,
+      max,
+    }))
     const compared = apis.flatMap(({ name, min, max }) => {
       const seen = this.apis.get(name)
       if (seen === undefined) return []

@@ -1,6 +1,7 @@
 /** Holds conversations with one cluster, and writes down what was asked and answered. */
 import { ApiKey, apiName } from '../../src/protocol/api-keys.ts'
 import { projectMessage } from '../../src/protocol/codec.ts'
+import { batchesOf } from './batches.ts'
 import { type Cluster, CONTROLLER, COORDINATOR } from './cluster.ts'
 import { ask, type Call, Connection } from './connection.ts'
 import type { Conversation, Step } from './conversation.ts'
@@ -44,9 +45,9 @@ interface Asked {
 }
 
 class Dialogue {
+  readonly memory = new Memory(`q${(dialogues++).toString(36).padStart(5, '0')}_`)
   private readonly cluster: Cluster
   private readonly pace: Pace
-  private readonly memory = new Memory(`q${(dialogues++).toString(36).padStart(5, '0')}_`)
   private readonly asked: Asked[] = []
   /** By client and broker. A client opens another connection while its request waits. */
   private readonly latest = new Map<string, Connection>()
@@ -66,12 +67,20 @@ class Dialogue {
       // Two batches must not get the same log append time in only one of the clusters.
       if (move.apiKey === ApiKey.Produce) await this.cluster.wait(CLOCK_TICK_MS)
       if (asking.settles === 'metadata') await this.cluster.spreadMetadata()
+      if (asking.settles === 'replicas') await this.awaitReplicas()
       if (asking.settles === 'groups') await writeToGroupLog(this.cluster)
       // A broker ends the sessions of a closed connection in the background.
       const isAtWork = asking.settles === 'background' || call.answer === 'connection closed'
       if (isAtWork || this.asked.some(one => !one.call.isDone)) await this.cluster.wait(this.pace.pauseMs)
       this.learn()
     }
+  }
+
+  /** Followers get their roles and catch up, and the controller acts on the new ISR. */
+  private async awaitReplicas(): Promise<void> {
+    await this.cluster.spreadMetadata()
+    await this.cluster.wait(2 * this.pace.pauseMs)
+    await this.cluster.spreadMetadata()
   }
 
   /** Requests that still wait get no response. */
@@ -90,12 +99,15 @@ class Dialogue {
     }
   }
 
-  async end(): Promise<Transcript> {
+  end(): Transcript {
     const transcript = this.asked.map(one => this.exchangeOf(one))
     this.hangUp()
+    return transcript
+  }
+
+  async deleteTopics(): Promise<void> {
     const body = { topicNames: TOPICS.map(name => this.memory.name(name)), timeoutMs: 30_000 }
     await ask(this.cluster, CONTROLLER, { apiKey: ApiKey.DeleteTopics, apiVersion: 5, body })
-    return transcript
   }
 
   private async send({ move, client, version, isMalformed }: Step, asking: Asking): Promise<Call> {
@@ -152,27 +164,48 @@ export function cut(bytes: Uint8Array): Uint8Array {
 /** Those with a restart share one, which takes Kafka many seconds. */
 export async function hold(cluster: Cluster, all: readonly Conversation[], pace: Pace): Promise<Transcript[]> {
   const transcripts: Transcript[] = []
-  const interrupted: (readonly [number, Dialogue])[] = []
-  const together = cluster.isReal ? pace.together : 1
-  // Those with a restart come last, so that nothing of theirs expires meanwhile.
-  const order = [...all.keys()].sort((a, b) => Number(!!all[a]!.afterRestart) - Number(!!all[b]!.afterRestart))
-  await forEach(order, together, async index => {
+  const interrupted = new Map<number, Dialogue>()
+  const inBatches = async (indexes: readonly number[], work: (index: number) => Promise<Dialogue | undefined>) => {
+    for (const batch of batchesOf(indexes, all, cluster.isReal ? pace.together : 1)) {
+      const ended: Dialogue[] = []
+      await forEach(batch.indexes, batch.together, async index => {
+        const dialogue = await work(index)
+        if (dialogue !== undefined && batch.keepsTopics) ended.push(dialogue)
+        else await dialogue?.deleteTopics()
+      })
+      await forEach(ended, batch.together, dialogue => dialogue.deleteTopics())
+    }
+  }
+  const begin = async (index: number): Promise<Dialogue | undefined> => {
     const dialogue = new Dialogue(cluster, pace)
+    await all[index]!.prepare?.(cluster, dialogue.memory)
     await dialogue.take(all[index]!.steps)
-    if (all[index]!.afterRestart === undefined) transcripts[index] = await dialogue.end()
-    else interrupted.push([index, dialogue])
-  })
-  if (interrupted.length === 0) return transcripts
-  await Promise.all(interrupted.map(([, dialogue]) => dialogue.hangUpInTurn()))
+    if (all[index]!.afterRestart !== undefined) return void interrupted.set(index, dialogue)
+    transcripts[index] = dialogue.end()
+    return dialogue
+  }
+  // Those with a restart come last, so that nothing of theirs expires meanwhile.
+  for (const restarts of [false, true])
+    await inBatches(
+      [...all.keys()].filter(at => (all[at]!.afterRestart !== undefined) === restarts),
+      begin,
+    )
+  if (interrupted.size === 0) return transcripts
+  await Promise.all([...interrupted.values()].map(dialogue => dialogue.hangUpInTurn()))
   await cluster.restart()
   await awaitCoordinators(cluster)
-  const warmUp = new Dialogue(cluster, pace)
-  await warmUp.take(SHARE_WARM_UP)
-  await warmUp.end()
-  await forEach(interrupted, together, async ([index, dialogue]) => {
+  if (cluster.setup.metadata === 'kraft') {
+    const warmUp = new Dialogue(cluster, pace)
+    await warmUp.take(SHARE_WARM_UP)
+    warmUp.end()
+    await warmUp.deleteTopics()
+  }
+  await inBatches([...interrupted.keys()], async index => {
+    const dialogue = interrupted.get(index)!
     await dialogue.take(all[index]!.afterRestart!)
     const before = all[index]!.steps.length
-    transcripts[index] = (await dialogue.end()).map((one, at) => (at < before ? one : { ...one, isAfterRestart: true }))
+    transcripts[index] = dialogue.end().map((one, at) => (at < before ? one : { ...one, isAfterRestart: true }))
+    return dialogue
   })
   return transcripts
 }

@@ -1,11 +1,14 @@
-/** Differences that are meant. Each stands in "Unlike Kafka" of docs/internals/simulation.md. */
+/** Intended differences. Each stands in "Unlike Kafka" of docs/internals/simulation.md, or in zookeeper.md. */
 import { isDeepStrictEqual } from 'node:util'
+import type { MetadataMode } from '../../src/config/cluster.ts'
 import type { CreateTopicsRequest, ShareGroupHeartbeatResponse } from '../../src/protocol/generated/types.ts'
 import type { Difference } from './compare.ts'
 import type { Exchange, Transcript } from './dialogue.ts'
 
 export interface Explanation {
   readonly reason: string
+  /** Absent: in both modes. */
+  readonly only?: MetadataMode
   readonly api: RegExp
   readonly path: RegExp
   /** `soFar`: the simulated side of the conversation, up to and including the exchange that differs. */
@@ -17,11 +20,13 @@ export interface Explanation {
 const EXPLANATIONS: readonly Explanation[] = [
   {
     reason: 'Kafka names a broker at random as its controller',
+    only: 'kraft',
     api: /^(?:Metadata|DescribeCluster)$/,
     path: /^controllerId$/,
   },
   {
     reason: 'offsets in the metadata log depend on all that the cluster has done',
+    only: 'kraft',
     api: /^(?:DescribeQuorum|ApiVersions)$/,
     path: /(?:highWatermark|logEndOffset|leaderEpoch|finalizedFeaturesEpoch)$/,
     // Those of a lone controller are compared, as texts that count from the beginning of the conversation.
@@ -37,6 +42,7 @@ const EXPLANATIONS: readonly Explanation[] = [
   },
   {
     reason: 'the feature streams.version cannot be switched on',
+    only: 'kraft',
     api: /^(?:ApiVersions|Fetch)$/,
     path: /^supportedFeatures$|RegisterControllerRecord\.features$/,
     when: ({ kafka, simulated }) =>
@@ -44,6 +50,13 @@ const EXPLANATIONS: readonly Explanation[] = [
         (kafka as readonly { name: string }[]).filter(({ name }) => name !== 'streams.version'),
         simulated,
       ),
+  },
+  {
+    reason: 'the request versions that Kafka 4.0 removed are not served',
+    only: 'zookeeper',
+    api: /^ApiVersions$/,
+    path: /^apiKeys\.minVersion$/,
+    when: ({ kafka }) => kafka === 0,
   },
   {
     reason: 'simulated disks have no size',
@@ -105,6 +118,7 @@ const EXPLANATIONS: readonly Explanation[] = [
   },
   {
     reason: 'a broker of Kafka that restarts may give a topic the settings of a deleted topic of that name',
+    only: 'kraft',
     api: /^(?:Produce|DeleteRecords|Fetch|ListOffsets)$/,
     path: /./,
     when: (_, soFar) => soFar.at(-1)!.isAfterRestart === true && replacesConfiguredTopic(soFar),
@@ -144,10 +158,17 @@ function replacesConfiguredTopic(soFar: Transcript): boolean {
   )
 }
 
-export function explanationOf(difference: Difference, simulated: Transcript): Explanation | undefined {
+export function explanationOf(
+  difference: Difference,
+  simulated: Transcript,
+  mode: MetadataMode,
+): Explanation | undefined {
   const [soFar, rest] = [simulated.slice(0, difference.at + 1), simulated.slice(difference.at + 1)]
   return EXPLANATIONS.find(
-    ({ api, path, when }) =>
-      api.test(difference.exchange.api) && path.test(difference.path) && (when?.(difference, soFar, rest) ?? true),
+    ({ only = mode, api, path, when }) =>
+      only === mode &&
+      api.test(difference.exchange.api) &&
+      path.test(difference.path) &&
+      (when?.(difference, soFar, rest) ?? true),
   )
 }

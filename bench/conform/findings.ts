@@ -26,7 +26,7 @@ export async function shrink(
     const transcripts = await askKafka(tries)
     const same: Finding[] = []
     for (const [index, conversation] of tries.entries()) {
-      const { difference } = compare(transcripts[index]!, await simulate(conversation))
+      const { difference } = compare(transcripts[index]!, await simulate(conversation), conversation.metadata)
       if (difference !== undefined && kindOf(difference) === kindOf(found.difference))
         same.push({ conversation, kafka: transcripts[index]!, difference })
     }

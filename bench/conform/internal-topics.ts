@@ -3,21 +3,32 @@ import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { ErrorCode } from '../../src/protocol/errors.ts'
 import { BROKERS, type Cluster, CONTROLLER, COORDINATOR } from './cluster.ts'
 import { type Answer, ask, type Request } from './connection.ts'
+import { MARKER } from './markers.ts'
 
-const NAMES = ['__consumer_offsets', '__transaction_state', '__share_group_state']
+const OFFSETS = '__consumer_offsets'
+/** With the broker that has the only replica. */
+const TOPICS = {
+  kraft: { [OFFSETS]: COORDINATOR, __transaction_state: COORDINATOR, __share_group_state: COORDINATOR },
+  zookeeper: { [OFFSETS]: COORDINATOR, __transaction_state: COORDINATOR, [MARKER]: CONTROLLER },
+}
+const DESCRIBE_CLUSTER = { apiKey: ApiKey.DescribeCluster, apiVersion: 0, body: {} }
 const ATTEMPTS = 900
 const PAUSE_MS = 100
 
 /** With these errors a coordinator says that it does not serve yet. */
 const NOT_YET = [ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR]
 
+export function awaitController(cluster: Cluster): Promise<void> {
+  return repeat(cluster, CONTROLLER, DESCRIBE_CLUSTER, text => text.includes(`"controllerId":${CONTROLLER}`))
+}
+
 export async function createInternalTopics(cluster: Cluster): Promise<void> {
-  const assignments = [{ partitionIndex: 0, brokerIds: [COORDINATOR] }]
   const configs = [{ name: 'cleanup.policy', value: 'compact' }]
-  const topics = NAMES.map(name => ({ name, numPartitions: -1, replicationFactor: -1, assignments, configs }))
-  await repeat(cluster, CONTROLLER, { apiKey: ApiKey.DescribeCluster, apiVersion: 0, body: {} }, text =>
-    BROKERS.every(id => text.includes(`"brokerId":${id}`)),
-  )
+  const topics = Object.entries(TOPICS[cluster.setup.metadata]).map(([name, broker]) => {
+    const assignments = [{ partitionIndex: 0, brokerIds: [broker] }]
+    return { name, numPartitions: -1, replicationFactor: -1, assignments, configs }
+  })
+  await repeat(cluster, CONTROLLER, DESCRIBE_CLUSTER, text => BROKERS.every(id => text.includes(`"brokerId":${id}`)))
   await ask(cluster, CONTROLLER, { apiKey: ApiKey.CreateTopics, apiVersion: 7, body: { topics, timeoutMs: 30_000 } })
   await awaitCoordinators(cluster)
 }
@@ -35,7 +46,7 @@ export async function awaitCoordinators(cluster: Cluster): Promise<void> {
 
 /** Kafka's reads show a group that has no record only after the next write of its coordinator, for whatever group. */
 export async function writeToGroupLog(cluster: Cluster): Promise<void> {
-  const topics = [{ name: NAMES[0], partitions: [{ partitionIndex: 0, committedOffset: 0 }] }]
+  const topics = [{ name: OFFSETS, partitions: [{ partitionIndex: 0, committedOffset: 0 }] }]
   await ask(cluster, COORDINATOR, { apiKey: ApiKey.OffsetCommit, apiVersion: 8, body: { groupId: 'marker', topics } })
 }
 

@@ -1,5 +1,5 @@
 /** Holds conversations with Apache Kafka. Its servers start when the first conversation needs them. */
-import { THREE_BROKERS } from './cluster.ts'
+import type { Setup } from './cluster.ts'
 import { ControllerDialogues } from './controller/controller-dialogue.ts'
 import { LONE_CONTROLLER } from './controller/lone-controller.ts'
 import type { Conversation } from './conversation.ts'
@@ -9,9 +9,15 @@ import { KafkaServers } from './kafka-servers.ts'
 import { RealCluster } from './real-cluster.ts'
 
 export class KafkaSide {
+  private readonly setup: Setup
   private readonly started: KafkaServers[] = []
   private cluster: RealCluster | undefined = undefined
   private controller: ControllerDialogues | undefined = undefined
+
+  /** `setup`: the cluster with the three brokers. */
+  constructor(setup: Setup) {
+    this.setup = setup
+  }
 
   async hold(all: readonly Conversation[], pace: Pace): Promise<Transcript[]> {
     const transcripts = new Map<Conversation, Transcript>()
@@ -31,10 +37,16 @@ export class KafkaSide {
     for (const servers of this.started) servers.remove()
   }
 
+  private async start(setup: Setup): Promise<RealCluster> {
+    this.started.push(await KafkaServers.prepare(setup))
+    const cluster = new RealCluster(this.started.at(-1)!)
+    await cluster.start()
+    return cluster
+  }
+
   private async threeBrokers(): Promise<RealCluster> {
     if (this.cluster === undefined) {
-      this.started.push(await KafkaServers.start(THREE_BROKERS))
-      this.cluster = new RealCluster(this.started.at(-1)!)
+      this.cluster = await this.start(this.setup)
       await createInternalTopics(this.cluster)
     }
     return this.cluster
@@ -42,8 +54,7 @@ export class KafkaSide {
 
   private async loneController(): Promise<ControllerDialogues> {
     if (this.controller === undefined) {
-      this.started.push(await KafkaServers.start(LONE_CONTROLLER))
-      this.controller = await ControllerDialogues.start(new RealCluster(this.started.at(-1)!))
+      this.controller = await ControllerDialogues.start(await this.start(LONE_CONTROLLER))
     }
     return this.controller
   }

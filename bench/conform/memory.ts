@@ -1,5 +1,6 @@
 /** What the clients of one conversation have learned from one cluster: ids and epochs differ between the clusters. */
 import { ZERO_UUID } from '../../src/protocol/uuid.ts'
+import type { Address } from '../../src/wire/addresses.ts'
 
 /** No topic has it. */
 export const UNKNOWN_ID = 'dW5rbm93bi10b3BpYy1pZA'
@@ -23,6 +24,11 @@ export interface Member {
   acquired: readonly [first: number, last: number] | undefined
 }
 
+export interface KnownBroker extends Address {
+  readonly id: number
+  readonly epoch: number
+}
+
 export const CLIENTS = [0, 1, 2] as const
 
 export class Memory {
@@ -41,6 +47,9 @@ export class Memory {
   }))
   /** Shared by the clients, so that they also meet each other's limits. */
   telemetry = { clientInstanceId: ZERO_UUID, subscriptionId: 0 }
+  /** In ZooKeeper mode, for clients that imitate the controller or the leader of partition 0. */
+  brokers: readonly KnownBroker[] = []
+  readonly partition = { leaderEpoch: 0, partitionEpoch: 0 }
   private readonly topicIds = new Map<string, string>()
 
   constructor(prefix: string) {

@@ -2,8 +2,10 @@
  * A move is one kind of request that a client can make in a conversation. A theme is a set of moves that belong
  * together.
  */
+import type { MetadataMode } from '../../src/config/cluster.ts'
 import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../src/protocol/api-keys.ts'
 import type { Draft } from '../../src/protocol/codec.ts'
+import type { Cluster } from './cluster.ts'
 import type { Dice } from './dice.ts'
 import type { Memory } from './memory.ts'
 
@@ -25,8 +27,8 @@ export interface Asking<Request = object, Response = never> {
   readonly mayWait?: boolean
   /** The request is repeated while the response says this: the cluster is at work. */
   readonly isBusy?: (response: Response) => boolean
-  /** What must settle before the next request: metadata, groups, or work that brokers do in the background. */
-  readonly settles?: 'metadata' | 'groups' | 'background'
+  /** What must settle before the next request: metadata, groups, work in the background, or replicas and ISRs. */
+  readonly settles?: 'metadata' | 'groups' | 'background' | 'replicas'
 }
 
 export interface Move {
@@ -49,6 +51,10 @@ export function move<Api extends ApiName>(
 
 export interface Theme {
   readonly name: string
+  /** Default: `kraft`. */
+  readonly metadata?: MetadataMode
+  /** Lets the clients learn what no single response tells. */
+  readonly prepare?: (cluster: Cluster, memory: Memory) => Promise<void>
   /** Every conversation begins with these moves, by client 0. */
   readonly opening: readonly Move[]
   readonly moves: readonly Move[]

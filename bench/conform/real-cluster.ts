@@ -1,27 +1,41 @@
 /** Apache Kafka on loopback ports of this machine, as the other end of conversations. */
+import { once } from 'node:events'
 import { connect } from 'node:net'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
-import type { DescribeClientQuotasResponse } from '../../src/protocol/generated/types.ts'
 import type { Address } from '../../src/wire/addresses.ts'
 import { BROKERS, type Cluster, CONTROLLER, type Expected, type Socket } from './cluster.ts'
-import type { SocketEvents } from './cluster.ts'
+import type { Setup, SocketEvents } from './cluster.ts'
 import { Connection, PATIENCE_MS, type Request } from './connection.ts'
-import { type KafkaServers, LOOPBACK } from './kafka-servers.ts'
+import { awaitController } from './internal-topics.ts'
+import { LOOPBACK } from './kafka-releases.ts'
+import type { KafkaServers } from './kafka-servers.ts'
+import { MARKERS } from './markers.ts'
 
-/** A client id whose quota counts the markers of `spreadMetadata`. */
-const MARKER = 'marker'
 const POLL_MS = 4
+const START_MS = 180_000
+const START_POLL_MS = 200
 
 export class RealCluster implements Cluster {
   readonly isReal = true
+  readonly setup: Setup
   private readonly servers: KafkaServers
   private readonly connections = new Map<number, Connection>()
+  private markers = 0
   private latestMarker: Promise<void> = Promise.resolve()
   /** A marker that is not written yet. All calls until then wait for the same one. */
   private nextMarker: Promise<void> | undefined = undefined
 
   constructor(servers: KafkaServers) {
     this.servers = servers
+    this.setup = servers.setup
+  }
+
+  async start(): Promise<void> {
+    for (const first of this.setup.startFirst ?? []) {
+      this.servers.launch(first)
+      await this.awaitPort(first)
+      if (first === CONTROLLER) await awaitController(this)
+    }
+    for (const { nodeId } of this.setup.servers.toReversed()) this.servers.launch(nodeId)
   }
 
   addressOf(server: number): Address {
@@ -62,6 +76,16 @@ export class RealCluster implements Cluster {
     for (const connection of this.connections.values()) connection.close()
   }
 
+  private async awaitPort(server: number): Promise<void> {
+    for (const deadline = Date.now() + START_MS; Date.now() < deadline; await this.wait(START_POLL_MS)) {
+      const socket = connect(this.addressOf(server))
+      const isOpen = await once(socket, 'connect').then(Boolean, () => false)
+      socket.destroy()
+      if (isOpen) return
+    }
+    throw new Error(`server ${server} of Kafka has not opened its port`)
+  }
+
   private passMarker(): Promise<void> {
     return (this.nextMarker ??= this.latestMarker =
       this.latestMarker.then(() => {
@@ -70,27 +94,20 @@ export class RealCluster implements Cluster {
       }))
   }
 
-  /** Changes a quota, and waits until every broker shows it. */
+  /** Raises the marker, and waits until every broker shows it. */
   private async writeMarker(): Promise<void> {
-    const value = Number(process.hrtime.bigint() / 1_000n)
-    const entity = [{ entityType: 'client-id', entityName: MARKER }]
-    const entries = [{ entity, ops: [{ key: 'producer_byte_rate', value }] }]
-    await this.ask(CONTROLLER, { apiKey: ApiKey.AlterClientQuotas, apiVersion: 1, body: { entries } })
+    const marker = MARKERS[this.setup.metadata]
+    const value = ++this.markers
+    await this.ask(CONTROLLER, marker.raise(value))
     const deadline = Date.now() + PATIENCE_MS
     await Promise.all(
       BROKERS.map(async broker => {
-        while ((await this.markerAt(broker)) < value) {
+        while (marker.valueIn(await this.ask(broker, marker.read)) < value) {
           if (Date.now() > deadline) throw new Error(`broker ${broker} of Kafka does not follow the metadata`)
           await this.wait(POLL_MS)
         }
       }),
     )
-  }
-
-  private async markerAt(broker: number): Promise<number> {
-    const body = { components: [{ entityType: 'client-id', matchType: 0, match: MARKER }] }
-    const answer = await this.ask(broker, { apiKey: ApiKey.DescribeClientQuotas, apiVersion: 1, body })
-    return (answer as Partial<DescribeClientQuotasResponse>).entries?.[0]?.values[0]?.value ?? 0
   }
 
   private async ask(broker: number, request: Request): Promise<unknown> {

@@ -14,18 +14,23 @@ import type { SocketEvents } from './cluster.ts'
 
 const CLIENT = 'client-conform'
 const SPREAD_MS = 20
+const START_MS = 2_000
 const SHUTDOWN_MS = 60_000
 
 export class SimulatedCluster implements Cluster {
   readonly isReal = false
-  private readonly setup: Setup
+  readonly setup: Setup
   private readonly world: World
   private client!: Env
 
   constructor(setup: Setup) {
-    const { servers, server } = (this.setup = setup)
-    const plan = { ...PLAN, cluster: { ...PLAN.cluster, servers, server } }
+    const { metadata, servers, server, startFirst = [] } = (this.setup = setup)
+    const plan = { ...PLAN, cluster: { ...PLAN.cluster, metadata, servers, server } }
     this.world = new World(plan, { backend: SERVED, observers: [], epochMs: PLAN.served!.epochMs })
+    for (const first of startFirst) {
+      this.world.startServer(this.addressOf(first).host)
+      this.world.simulation.run(this.world.now + msToUs(START_MS))
+    }
     this.world.startServers()
     this.world.addOutsideClient(CLIENT)
     this.world.machine(CLIENT).start(env => (this.client = env))

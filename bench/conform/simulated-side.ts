@@ -1,10 +1,10 @@
 /** Holds conversations with the simulated cluster. */
-import { THREE_BROKERS } from './cluster.ts'
 import { ControllerDialogues } from './controller/controller-dialogue.ts'
 import { LONE_CONTROLLER } from './controller/lone-controller.ts'
 import type { Conversation } from './conversation.ts'
 import { hold, type Transcript } from './dialogue.ts'
 import { createInternalTopics } from './internal-topics.ts'
+import { MODES } from './modes.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 
 /** Longer than any work in the background takes, in virtual time. */
@@ -14,7 +14,7 @@ const PACE = { pauseMs: 200, together: 1 }
 export async function simulate(conversation: Conversation): Promise<Transcript> {
   if (conversation.isForController)
     return (await ControllerDialogues.start(new SimulatedCluster(LONE_CONTROLLER))).hold(conversation)
-  const cluster = new SimulatedCluster(THREE_BROKERS)
+  const cluster = new SimulatedCluster(MODES[conversation.metadata].setup)
   await createInternalTopics(cluster)
   const [transcript] = await hold(cluster, [conversation], PACE)
   // No request may kill a server. A response tells of it, so that it shows as a difference.

@@ -31,7 +31,7 @@ oneIn(12).each(THEMES.map(({ name }) => name))('answers conversations about %s a
 it('has recorded responses of every API', () => {
   const coverage = new Coverage()
   for (const [, transcript] of RECORDED) for (const exchange of transcript) coverage.add(exchange)
-  expect(coverage.lines.filter(line => line.startsWith('not compared'))).toEqual([])
+  expect(coverage.lines('kraft').filter(line => line.startsWith('not compared'))).toEqual([])
 })
 
 it.each(recorded('once-different.json.gz'))('answers %s, which once differed, as Kafka did', async (seed, kafka) => {

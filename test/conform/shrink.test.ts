@@ -21,7 +21,7 @@ it('keeps one of two requests that can stand in for each other, and drops all ne
   const steps = [OFFSET_FETCH, CREATE_FIRST, APPEND, OFFSET_FETCH, APPEND, DELETE_FIRST, OFFSET_FETCH].map(
     (move, at) => ({ move, client: 0, version: move === DELETE_FIRST ? 5 : 7, seed: `${at}`, isMalformed: false }),
   )
-  const conversation = { seed: 'shrink', theme: 'log', steps, afterRestart: undefined }
+  const conversation = { seed: 'shrink', theme: 'log', metadata: 'kraft', steps, afterRestart: undefined } as const
   const kafka = await answersOf(conversation)
   const difference = compare(kafka, await simulate(conversation)).difference!
   const shrunk = await shrink(tries => Promise.all(tries.map(answersOf)), { conversation, kafka, difference })

@@ -7,6 +7,7 @@ import { CONTROLLER, SERVER, type Setup } from '../cluster.ts'
 const DAY_MS = 86_400_000
 
 export const LONE_CONTROLLER: Setup = {
+  metadata: 'kraft',
   servers: [{ nodeId: CONTROLLER, host: 'controller', roles: ['controller'], rack: null }],
   restarted: CONTROLLER,
   server: {
