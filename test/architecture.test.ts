@@ -16,6 +16,7 @@ const CLUSTER = [...GROUND, 'rpc', 'storage', 'metadata', 'raft', 'controller', 
 const ZOOKEEPER_MODE = ['zookeeper', 'zk-metadata', 'zk-controller']
 const SERVICE_GROUND = [...GROUND, 'client', 'history', 'checkers', 'wire', 'workloads']
 const SERVICE_PARTS = ['service', 'service/traffic', 'service/databases']
+const RUNTIMES = ['service/node', 'service/command']
 const DATABASE_ENGINES = ['service/databases/postgres', 'service/databases/sqlite']
 /** Folder -> other folders that it may import. A subfolder that is listed does not count as part of its parent. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
@@ -51,7 +52,20 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'service/node': ['base', 'env', 'wire', 'workloads', 'service', 'service/databases/sqlite'],
   'service/databases/postgres': ['base', 'env', 'service'],
   'service/databases': [...GROUND, 'sim', 'workloads', 'service', 'service/traffic', ...DATABASE_ENGINES],
-  'service/workload': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'service/verdict', 'service/node'],
+  'service/command': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'plan', 'backend'],
+  'service/workload': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'service/verdict', ...RUNTIMES],
+  'service/rounds': [
+    ...SERVICE_GROUND,
+    ...SERVICE_PARTS,
+    'service/verdict',
+    'service/command',
+    'service/workload',
+    'trace',
+    'nemesis',
+    'plan',
+    'backend',
+    'trial',
+  ],
   'service/init': ['base', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'service/verdict'],
   backend: [...CLUSTER, 'zookeeper', 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'wire'],
   trial: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'backend'],
@@ -70,6 +84,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'workloads',
     'service',
     'service/init',
+    'service/rounds',
+    'service/workload',
     'reports',
     'plan',
     'backend',

@@ -20,6 +20,8 @@ export type SessionInput =
   | readonly [at: Micros, what: 'heal', host?: string]
   /** The wall clocks of all machines step forward, to the real time. */
   | readonly [at: Micros, what: 'clock', stepMs: Millis]
+  /** Something that the real process of a service on this machine did. Only its workload reads `event`. */
+  | readonly [at: Micros, what: 'service', host: string, event: unknown]
   /** The last input, at the end of the session. */
   | readonly [at: Micros, what: 'end']
 
@@ -41,6 +43,7 @@ const REST: { readonly [W in SessionInput[1]]: readonly Check<unknown>[] } = {
   faults: [isListOf(isFault)],
   heal: [check('a host, or nothing', value => value === undefined || isText(value))],
   clock: [isWholeNumber],
+  service: [isText, check('an event', value => value !== undefined)],
   end: [],
 }
 

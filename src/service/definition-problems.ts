@@ -18,6 +18,7 @@ import {
   type RedisDefinition,
   type ServiceDefinition,
 } from './definition.ts'
+import { checkCommands } from './command-problems.ts'
 import { checkFeedOptions, OPTION_FIELDS } from './feeds/option-problems.ts'
 import { checkRecords, checkSurroundings } from './feeds/problems.ts'
 import { TopicSchemas } from './registry/topic-schemas.ts'
@@ -27,6 +28,7 @@ import { checkFields } from './unknown-fields.ts'
 
 const PROGRAM_FIELDS = [
   'entry',
+  'command',
   'args',
   'preload',
   'cwd',
@@ -94,8 +96,11 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   if (typeof services !== 'object' || services === null || Array.isArray(services))
     refuse(`has services: ${shown(services)}`, "give programs by their host names: { prices: { entry: 'prices.js' } }")
   for (const [host, program] of Object.entries(services)) checkOther(host, program, { name, folder, refuse })
+  checkCommands(definition, refuse)
   checkRequests(definition, refuse)
-  if (!Array.isArray(feeds) || feeds.length + (definition.requests?.length ?? 0) === 0)
+  // The topics of a command are learned from a run without faults.
+  const needsTopics = definition.command === undefined
+  if (!Array.isArray(feeds) || (needsTopics && feeds.length + (definition.requests?.length ?? 0) === 0))
     refuse(
       'has no feeds and no requests',
       "name the topics that it reads: feeds: [{ name: 'orders', partitions: 3 }], or the HTTP requests that it " +
@@ -106,13 +111,14 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   for (const topic of writes) checkFields(topic, TOPIC_FIELDS, ' in `writes`', refuse)
   // A topic may be fed and written.
   const topics = [...feeds, ...writes.filter(({ name: one }) => !feeds.some(fed => fed.name === one))]
-  if (topics.length === 0)
+  if (needsTopics && topics.length === 0)
     refuse('has neither feeds nor writes', "name the topics that it writes: writes: [{ name: 'orders' }]")
-  checkTopics(topics, refuse, index => {
-    const topic = topics[index]!
-    const position = feeds.indexOf(topic)
-    return position < 0 ? `writes[${writes.indexOf(topic)}]` : `feeds[${position}]`
-  })
+  if (topics.length > 0)
+    checkTopics(topics, refuse, index => {
+      const topic = topics[index]!
+      const position = feeds.indexOf(topic)
+      return position < 0 ? `writes[${writes.indexOf(topic)}]` : `feeds[${position}]`
+    })
   if (records !== undefined) checkRecordCount(records, refuse)
   checkStandIns(standIns, folder, refuse)
   if (definition.postgres !== undefined && definition.postgres !== true) checkPostgres(definition.postgres, refuse)
@@ -183,13 +189,7 @@ function checkOther(
 
 function checkProgram(program: ProgramDefinition, folder: string, place: string, refuse: Refuse): void {
   const { entry, args = [], preload = [], cwd = '.', env = {}, instances = 1, restart = 'always' } = program
-  if (typeof entry !== 'string' || entry === '')
-    refuse(`has no entry${place}`, "name the file that `node` starts: entry: './src/main.js'")
-  if (!existsSync(resolve(folder, entry)))
-    refuse(
-      `has an entry that does not exist${place}: ${entry}`,
-      'the path begins at the folder of the config file; a program that must be built needs its build first',
-    )
+  if (program.command === undefined) checkEntry(entry, folder, place, refuse)
   if (!Array.isArray(args) || !args.every(arg => typeof arg === 'string'))
     refuse(`has args: ${shown(args)}${place}`, "a list of texts, such as ['--verbose']")
   if (!Array.isArray(preload) || !preload.every(id => typeof id === 'string'))
@@ -211,6 +211,19 @@ function checkProgram(program: ProgramDefinition, folder: string, place: string,
     refuse(`has instances: ${shown(instances)}${place}`, `a whole number from 1 to ${MAX_INSTANCES}`)
   if (!RESTARTS.includes(restart)) refuse(`has restart: ${shown(restart)}${place}`, `one of: ${RESTARTS.join(', ')}`)
   checkDeploys(program, place, refuse)
+}
+
+function checkEntry(entry: unknown, folder: string, place: string, refuse: Refuse): void {
+  if (typeof entry !== 'string' || entry === '')
+    return refuse(
+      `has no entry${place}`,
+      "name the file that `node` starts: entry: './src/main.js', or any program: command: ['python', 'main.py']",
+    )
+  if (!existsSync(resolve(folder, entry)))
+    refuse(
+      `has an entry that does not exist${place}: ${entry}`,
+      'the path begins at the folder of the config file; a program that must be built needs its build first',
+    )
 }
 
 function checkDeploys({ gracePeriodMs = 1, scales = true }: ProgramDefinition, place: string, refuse: Refuse): void {

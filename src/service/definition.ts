@@ -15,12 +15,18 @@ export type { FedTopicDefinition }
 
 export type PortProtocol = 'kafka' | 'postgres' | 'redis' | 'mongodb' | 'mysql' | 'http'
 
-/** A program for Node, as a user would start it. */
+/** A program, as a user would start it. It has either `entry` or `command`. */
 export interface ProgramDefinition {
   /** The file that `node` starts, relative to the file of the definition: JavaScript or TypeScript. */
-  readonly entry: string
+  readonly entry?: string
   /**
-   * Its arguments.
+   * In place of `entry`: a program in any language, with its arguments. Each instance is then a real process, and
+   * faults are aimed at the moments of a record. Its words may have the placeholders of `env`.
+   * @example ['java', '-jar', 'target/app.jar']
+   */
+  readonly command?: readonly string[]
+  /**
+   * The arguments of `entry`.
    * @default []
    */
   readonly args?: readonly string[]

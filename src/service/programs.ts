@@ -69,7 +69,7 @@ export interface StartOptions {
  * @param databases hosts of those that the trial has; true: PostgreSQL
  */
 export function startOptions(
-  { entry, args = [], preload = [], env = {}, cwd = '.' }: ProgramDefinition,
+  { entry = '', args = [], preload = [], env = {}, cwd = '.' }: ProgramDefinition,
   folder: string,
   brokers: readonly string[],
   databases: boolean | readonly string[],

@@ -56,6 +56,7 @@ export class OutsideClients {
         return this.nemesis()?.healLasting(input[2])
       case 'clock':
         return this.world.simulation.stepClocks(input[2])
+      case 'service':
       case 'end':
     }
   }

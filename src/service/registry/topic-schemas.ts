@@ -38,7 +38,7 @@ export class TopicSchemas {
   /** @throws TrialError('config') */
   constructor({ name, entry, feeds, writes = [], registry }: ServiceDefinition, folder: string) {
     this.folder = folder
-    this.libraries = librariesOf([dirname(resolve(folder, entry)), folder])
+    this.libraries = librariesOf([dirname(resolve(folder, entry ?? 'package.json')), folder])
     this.initial = new SchemaStore(parserOf(this.libraries))
     const load = (subject: string, schema: SchemaDefinition): TopicSchema => {
       const options = optionsOf(schema)

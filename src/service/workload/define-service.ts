@@ -85,7 +85,7 @@ export function defineService(options: ServiceOptions): Workload {
   const stores = StoreHost.allOf(definition, folder)
   const databases = [...(postgres === undefined ? [] : [postgres]), ...stores]
   const sqlite = SqliteStart.of(definition, folder)
-  const entries = new Map(programs.map(program => [program.name, resolve(folder, program.definition.entry)]))
+  const entries = new Map(programs.map(program => [program.name, resolve(folder, program.definition.entry ?? '')]))
   const codecs = readableCodecs([...entries.values()])
   const lostResults = new LostResults(definition)
   const repeatedUpdates = new RepeatedUpdates()

@@ -1,0 +1,34 @@
+/** Rejects a `command` that is none, and the parts of a definition that only programs inside the simulation can have. */
+import type { Refuse } from '../../workloads/user/scripts/definition-problems.ts'
+import { shownValue as shown } from '../base/shown-value.ts'
+import type { ProgramDefinition, ServiceDefinition } from './definition.ts'
+
+const OF_PROGRAM: { readonly [Field in keyof ProgramDefinition]?: string } = {
+  entry: 'keep one of them: `entry` runs inside the simulation, `command` as a real process',
+  args: 'put the arguments into `command`',
+  preload: "put it into `command`: ['node', '--require', 'dotenv/config', 'main.js']",
+}
+
+const OF_SERVICE: { readonly [Field in keyof ServiceDefinition]?: string } = {
+  standIns: 'a real process loads its own modules',
+  sqlite: 'the files of a real process are not seen; use `postgres`, or check the topics that it writes',
+  requests: 'a real process is only fed with records',
+}
+
+export function checkCommands(definition: ServiceDefinition, refuse: Refuse): void {
+  const programs = [definition, ...Object.values(definition.services ?? {})]
+  if (programs.every(({ command }) => command === undefined)) return
+  const refuseFields = (given: object, hints: object): void => {
+    for (const [field, hint] of Object.entries(hints))
+      if (Reflect.get(given, field) !== undefined) refuse(`has both \`command\` and \`${field}\``, hint as string)
+  }
+  for (const program of programs) {
+    const { command } = program
+    if (command === undefined)
+      refuse('has programs with `command` and with `entry`', "give each a command: ['node', 'main.js']")
+    if (!Array.isArray(command) || !command.every(word => typeof word === 'string') || !command[0])
+      refuse(`has command: ${shown(command)}`, "a program and its arguments, such as ['java', '-jar', 'app.jar']")
+    refuseFields(program, OF_PROGRAM)
+  }
+  refuseFields(definition, OF_SERVICE)
+}
