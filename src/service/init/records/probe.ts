@@ -19,7 +19,8 @@ import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
 import { type Found, Search, type SearchOptions } from './search.ts'
 import { fieldsOf, leafValue, pathOf, type Shape, valueAt } from './shape.ts'
 import { placeOf, writtenTable } from './sql.ts'
-import { Tables } from './tables.ts'
+import { storeTablesIn } from './store-tables.ts'
+import { type ProbedTables, Tables } from './tables.ts'
 import { Watcher } from './watcher.ts'
 
 /** Of virtual time, for all topics. */
@@ -67,7 +68,7 @@ export class Probe implements ServiceProbe {
   private running: Running | undefined
   private previous: Running | undefined
   private libraries = new Libraries()
-  private tables: Tables | undefined
+  private tables: ProbedTables | undefined
   private process!: ProbedProcess
   /** Records, calls, and rows of SQLite. */
   private readonly sent: Trace[] = []
@@ -134,7 +135,7 @@ export class Probe implements ServiceProbe {
     yield* this.until(MAX_START_MS, () => this.waiting.every(isReady))
     yield* this.until(WARM_UP_MS, () => false)
     const database = POSTGRES_DATABASE.in(process.outside)
-    this.tables ??= database && new Tables(database)
+    this.tables ??= database === undefined ? storeTablesIn(process.outside) : new Tables(database)
     for (let options, handled = 0; (options = this.waiting[0]) !== undefined;) {
       if (this.search === undefined && !isReady(options)) this.waiting.shift()
       else {
@@ -274,7 +275,7 @@ export class Probe implements ServiceProbe {
   private outcomeOf(running: Running): Outcome {
     const { id, watcher, statements, fatal, from, experiment, delayMs } = running
     const reader = this.tables && new StatementReader(experiment.shape, id, this.tables, this.hints)
-    for (const statement of statements) if (statement.place === undefined) reader?.take(statement)
+    reader?.read(statements, watcher.errors)
     const refused = statements.find(({ error }) => error !== undefined)?.error?.get('M')
     const caught = watcher.errors.length > 0 ? textOf(watcher.errors[0]) : undefined
     const log = this.watch.log.slice(from.log)

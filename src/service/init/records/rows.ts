@@ -4,6 +4,7 @@
  */
 import type { EndedStatement } from '../../probe.ts'
 import { type Demand, meeting } from './demands.ts'
+import { completedDocuments, missedDocument } from './documents.ts'
 import type { Hints } from './hints.ts'
 import {
   type Change,
@@ -23,7 +24,7 @@ import {
   valueAt,
 } from './shape.ts'
 import { assignmentsOf, conditionsOf, readTable } from './sql.ts'
-import type { Column, Tables } from './tables.ts'
+import type { Column, ProbedTables } from './tables.ts'
 
 export interface SeededRow {
   readonly table: string
@@ -42,7 +43,7 @@ const OFF = /delet|remov|block|bann|disabl|suspend|archiv|cancel|expire|lock|clo
 const STATE = /^(?:status|state)$|_(?:status|state)$|(?:Status|State)$/
 
 /** Parents before their children. A row is named by its table and by the field that refers to it. */
-export function seededRows(shape: Shape, tables: Tables | undefined): readonly SeededRow[] {
+export function seededRows(shape: Shape, tables: ProbedTables | undefined): readonly SeededRow[] {
   const depthOf = (table: string, seen: readonly string[] = []): number => {
     const parents = (tables?.columnsOf(table) ?? []).flatMap(({ parent }) => parent?.table ?? [])
     const others = parents.filter(parent => parent !== table && !seen.includes(parent))
@@ -69,18 +70,28 @@ export class StatementReader {
   readonly others: (readonly Change[])[] = []
   private readonly shape: Shape
   private readonly id: number
-  private readonly tables: Tables
+  private readonly tables: ProbedTables
   private readonly hints: Hints
 
-  constructor(shape: Shape, id: number, tables: Tables, hints: Hints) {
+  constructor(shape: Shape, id: number, tables: ProbedTables, hints: Hints) {
     this.shape = shape
     this.id = id
     this.tables = tables
     this.hints = hints
   }
 
-  take({ sql, rows, error }: EndedStatement): void {
-    if (error !== undefined) this.refused(sql, error)
+  /** @param caught the errors that the service has met */
+  read(statements: readonly EndedStatement[], caught: readonly unknown[]): void {
+    if (this.tables.hasDocuments === true) {
+      this.missed.push(...statements.map(statement => missedDocument(statement, this.id)))
+      this.needed.push(...completedDocuments(this.shape, caught, SUPPLY))
+    } else for (const statement of statements) if (statement.place === undefined) this.take(statement)
+  }
+
+  private take({ sql, rows, error }: EndedStatement): void {
+    // Only PostgreSQL refuses to compare a number with a word.
+    if (error === undefined && rows === 0 && this.tables.inTermsOfPostgres !== undefined) this.misfits(sql, '')
+    if (error !== undefined) this.refused(sql, this.tables.inTermsOfPostgres?.(sql, error) ?? error)
     else if (rows === 0 || readTable(sql) !== undefined) this.lookedFor(sql, rows > 0)
   }
 
@@ -116,7 +127,8 @@ export class StatementReader {
 
   private misfits(sql: string, message: string): void {
     const found = assignmentsOf(sql).flatMap(({ table, column, value }) => {
-      const { demand } = this.tables.columnsOf(table).find(({ name }) => name === column) ?? {}
+      const { demand } =
+        this.tables.columnsOf(table).find(({ name }) => name === column || name.toLowerCase() === column) ?? {}
       return demand === undefined || fits(value, demand) ? [] : this.pathsOf(value).map(path => ({ ...demand, path }))
     })
     const [, type, value = ''] = /(?:for type|for enum) ([\w ]+): "(.*)"$/.exec(message) ?? []
@@ -151,8 +163,10 @@ export class StatementReader {
     const path = pathOf('rows', `${table}\n${source ? shownPath(source) : key.replace(String(this.id), ID)}`)
     return this.tables.columnsOf(table).flatMap((column): readonly Change[] => {
       const at = pathOf(path, column.name)
-      if (column.isGenerated || (!given.has(column.name) && this.shape.has(at))) return []
-      const field = given.get(column.name) ?? this.filled(column, at, isShared, isFull)
+      // MySQL takes the name of a column in any case.
+      const own = given.get(column.name) ?? given.get(column.name.toLowerCase())
+      if (column.isGenerated || (own === undefined && this.shape.has(at))) return []
+      const field = own ?? this.filled(column, at, isShared, isFull)
       if (field === undefined) return []
       const { parent } = column
       const parents =

@@ -41,6 +41,13 @@ const TABLES = `select c.oid::regclass::text as name from pg_class c join pg_nam
 
 type Constraint = Readonly<Record<'name' | 'kind' | 'text' | 'table' | 'column', string>>
 
+/** The database that takes the seeds of a probed service. */
+export interface ProbedTables extends Pick<Tables, 'refusal' | 'nameOf' | 'columnsOf' | 'rowsWith' | 'insert'> {
+  readonly hasDocuments?: boolean
+  /** The fields that PostgreSQL has for the same error. */
+  inTermsOfPostgres?(sql: string, error: ReadonlyMap<string, string>): ReadonlyMap<string, string>
+}
+
 export class Tables {
   private readonly database: PostgresDatabase
   private readonly columns = new Map<string, readonly Column[]>()

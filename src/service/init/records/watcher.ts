@@ -6,6 +6,7 @@
 import { isUserPath } from '../../../../workloads/user/scripts/user-place.ts'
 import { complaintsIn, type Foreign, namedInText, requiredBy } from './complaints.ts'
 import { type Demand, isConstant } from './demands.ts'
+import { ofMongoose } from './documents.ts'
 import {
   constant,
   type Field,
@@ -222,8 +223,21 @@ export class Watcher {
     if (this.errors.includes(error) || this.id === 0) return
     this.errors.push(error)
     const complaints = attempt(() => this.located(complaintsIn(error, ''), this.subject)) ?? []
-    this.demands.push(...complaints)
+    this.demands.push(...complaints, ...(attempt(() => this.ofDocuments(error)) ?? []))
     if (complaints.length === 0) this.complained(attempt(() => String((error as Error).message ?? error)) ?? '')
+  }
+
+  /** mongoose names the fields of its document, and the driver does not say which value is no ObjectId. */
+  private ofDocuments(error: unknown): readonly Demand[] {
+    const own = [...this.shape].filter(([path]) => isBelow(path, 'value'))
+    if (/\b24[ -](?:character )?hex/.test(String(error)))
+      for (const [path] of own) if (/id$/i.test(path)) this.ideas.push({ path, type: 'objectid' })
+    return ofMongoose(error).flatMap(({ names, value, ...demand }) => {
+      const named = own.flatMap(([path]) => (path.endsWith(pathOf('', ...names)) ? path : []))
+      const objects = this.objects.flatMap(([path]) => (path.startsWith('value') ? pathOf(path, ...names) : []))
+      const paths = value === undefined ? objects : [named, this.pathsOf(value)].find(({ length }) => length > 0)
+      return (paths ?? []).map(path => ({ ...demand, path }))
+    })
   }
 
   /** Reads a message or a log. An ORM names its own fields there, which most records call the same. */
