@@ -226,3 +226,13 @@ function isPure(node: Node | null): boolean {
       return false
   }
 }
+
+/** On one line, and without what the instrumentation has put into it. */
+export function textOf(error: unknown): string {
+  const { message = error } = Object(error) as { readonly message?: unknown }
+  return String(message)
+    .replace(/\p{Cc}\[[\d;]*m/gu, '')
+    .replace(/\$trialWatcher\.\w+(?:\(\.\.\.\)| is not a function or its return value)?/g, '(a field)')
+    .replace(/\s+/g, ' ')
+    .slice(0, 200)
+}

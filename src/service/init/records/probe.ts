@@ -12,7 +12,7 @@ import { FIRST_ID, idsIn, type Trace, TRACES } from '../../traces.ts'
 import { SERVICE_WATCH } from '../../watch.ts'
 import { BackgroundRetries, isErrorLine } from './background-retries.ts'
 import type { Hints } from './hints.ts'
-import { WATCHER } from './instrument.ts'
+import { textOf, WATCHER } from './instrument.ts'
 import { LIBRARIES, Libraries, type ProbedRecord, rewriterOf } from './libraries.ts'
 import { type Experiment, isForFailures, type Outcome, REPLIES } from './outcome.ts'
 import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
@@ -388,13 +388,3 @@ function begun(options: SearchOptions): NonNullable<Probe['search']> {
 
 const setGlobal = (name: string, value: unknown): void =>
   void Object.defineProperty(globalThis, name, { value, configurable: true, writable: true })
-
-/** On one line, and without what the instrumentation has put into it. */
-function textOf(error: unknown): string {
-  const { message = error } = Object(error) as { readonly message?: unknown }
-  return String(message)
-    .replace(/\p{Cc}\[[\d;]*m/gu, '')
-    .replace(/\$trialWatcher\.\w+(?:\(\.\.\.\)| is not a function or its return value)?/g, '(a field)')
-    .replace(/\s+/g, ' ')
-    .slice(0, 200)
-}
