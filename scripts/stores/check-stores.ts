@@ -20,7 +20,7 @@ const options = new Command('check-stores')
   .description('are mistakes of services with real stores found, and do the right programs pass and repeat?')
   .addOption(new Option('--store <NAME...>', 'only these stores').choices(Object.keys(STORES)))
   .addOption(new Option('--parts <NAME...>', 'what to check').choices(PARTS).default(PARTS))
-  .option('--only <NAME...>', 'only these services')
+  .option('--only <NAME...>', 'only these services and programs of features')
   .addOption(new Option('--share <N>', 'for CI: the N-th service of all, counted round and round').implies(SHARE))
   .option('--seeds <N>', 'trials of each right program', '100')
   .option('--repeats <N>', 'how many of them run again, in another process', '30')
@@ -114,15 +114,15 @@ async function convictsUnconfigured(path: string, { entry, anomaly }: StoreCases
 const all = (options.store ?? Object.keys(STORES)).map(store => STORES[store]!.cases.map(one => ({ store, one })))
 const turn = Number(options.share)
 const ofTurn = all[turn % all.length]
-const chosen = (ofTurn ? [ofTurn[Math.floor(turn / all.length) % ofTurn.length]!] : all.flat()).filter(
-  ({ one }) => options.only?.includes(one.name) ?? true,
-)
+const chosen = ofTurn ? [ofTurn[Math.floor(turn / all.length) % ofTurn.length]!] : all.flat()
+const isAsked = (name: string): boolean => options.only?.includes(name) ?? true
 
 mkdirSync(folder, { recursive: true })
 for (const store of new Set(chosen.map(one => one.store))) {
   const { folder: own, cases, unconfigured, features = {} } = STORES[store]!
+  if (![...cases.map(({ name }) => name), ...Object.keys(features)].some(isAsked)) continue
   const installed = await install(own, folder)
-  for (const { one } of chosen.filter(each => each.store === store)) {
+  for (const { one } of chosen.filter(each => each.store === store && isAsked(each.one.name))) {
     const { name, mistake } = one
     const definition = `{ name: 'with-${name}', ...STORES['${store}'].cases[${cases.indexOf(one)}].definition }`
     if (options.parts.includes('mistake'))
@@ -131,7 +131,7 @@ for (const store of new Set(chosen.map(one => one.store))) {
       )
     if (options.parts.includes('twin')) await check(name, () => passesAndRepeats(project(installed, name, definition)))
   }
-  const names = Object.keys(options.parts.includes('features') ? features : {})
+  const names = Object.keys(options.parts.includes('features') ? features : {}).filter(isAsked)
   for (const name of ofTurn ? names.splice(Math.floor(turn / all.length) % names.length, 1) : names) {
     const definition = `{ name: '${name}', ...STORES['${store}'].features['${name}'] }`
     await check(name, () => hasFeatures(project(installed, name, definition)))

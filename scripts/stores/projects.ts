@@ -16,9 +16,12 @@ export async function install(folder: string, below: string): Promise<string> {
   const [lock, own] = [join(path, 'package-lock.json'), join(path, 'node_modules/kafka-trial')]
   cpSync(join(HERE, folder), path, { recursive: true })
   const wanted = readFileSync(join(path, 'lock.json'), 'utf8')
-  if (existsSync(own) && readFileSync(lock, 'utf8') === wanted) return path
-  writeFileSync(lock, wanted)
-  await promisify(execFile)('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--silent'], { cwd: path })
+  if (!existsSync(own) || readFileSync(lock, 'utf8') !== wanted) {
+    writeFileSync(lock, wanted)
+    await promisify(execFile)('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--silent'], { cwd: path })
+  }
+  // A folder that is kept may lead to another checkout.
+  rmSync(own, { force: true })
   symlinkSync(ROOT, own, 'dir')
   return path
 }
