@@ -9,12 +9,12 @@ const DRIVERS = {
   mongodb4: 'mongodb://a:27017,b:27018,c:27019/shop?replicaSet=other&w=majority',
   mongodb: 'mongodb://user:secret@localhost:27017/shop?authSource=admin',
   mongodb7: 'mongodb+srv://user:secret@cluster0.example.net/shop?retryWrites=true',
-  mongoose6: 'mongodb://root:secret@db/shop?directConnection=true',
+  mongoose6: 'mongodb://root:secret@db/admin?directConnection=true',
   mongoose9: 'mongodb://127.0.0.1/shop?readPreference=secondaryPreferred',
 }
 
 function* findsDocuments(trial: JudgedTrial): Iterable<UserFinding> {
-  const found = [trial.mongodb('shop.settings', { name: { $ne: 'migrated' } }), trial.mongodb('things3', { _id: 2 })]
+  const found = [trial.mongodb('settings', { name: { $ne: 'migrated' } }), trial.mongodb('things3', { _id: 2 })]
   if (found[0]?.[0]?.['name'] !== 'seeded' || JSON.stringify(found[1]) !== '[{"_id":2,"n":11}]')
     yield { anomaly: 'wrong-documents', title: JSON.stringify(found) }
 }

@@ -114,6 +114,11 @@ const features = {
     await assert.rejects(connection.query('select 1; select * from missing'), { errno: 1146 })
     await connection.end()
   },
+  async 'the catalog'(a) {
+    const sql = 'select * from information_schema.tables where table_schema = database() and table_name = ?'
+    for (const [[table]] of [await a.query(sql, ['things']), await a.execute(sql, ['things'])])
+      assert.deepEqual([table.TABLE_NAME, table.CREATE_TIME, table.TABLE_COMMENT], ['things', null, ''])
+  },
   async 'the package mysql'() {
     const connection = require('mysql').createConnection(login)
     const rows = await require('node:util').promisify(connection.query.bind(connection))('select name from settings')

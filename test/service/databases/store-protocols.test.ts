@@ -80,7 +80,10 @@ describe('MongoDB', () => {
   it('learns the document that a command has missed', () => {
     const wanted = { _id: { $oid: 'aaaaaaaaaaaaaaaaf1000007' }, state: 'new', number: 1_000_007 }
     const filter = fromUser({ ...wanted, deletedAt: { $exists: false } })
-    const changes = missedDocument({ sql: textOf({ find: 'orders', filter }), rows: 0, error: undefined }, 1_000_007)
+    const changes = missedDocument(
+      { sql: textOf({ update: 'orders', updates: [{ q: filter, u: { $set: { a: 1 } } }] }), rows: 0, error: undefined },
+      1_000_007,
+    )
     expect(Object.values(valueAt(changed(new Map(), changes), 'rows', 1_000_007) as object)).toEqual([wanted])
     expect(plain(filter)).toMatchObject({ _id: wanted._id.$oid })
   })

@@ -51,8 +51,9 @@ export class Collections {
   }
 
   /** The server's name of a database that a client uses. */
-  databaseFor(name: string): string {
-    if (isSystemDatabase(name)) return name
+  databaseFor(given: string): string {
+    // Connection strings often end in `/admin`, whose data must not stay for the next trial.
+    const name = isSystemDatabase(given) ? `own_${given}` : given
     const isFirst = this.isDefaultFree && (name === DEFAULT_DATABASE || !this.databases.has(name))
     if (isFirst) this.isDefaultFree = false
     if (!this.databases.has(name)) this.databases.set(name, isFirst ? DEFAULT_DATABASE : name)
@@ -103,7 +104,8 @@ export class Collections {
     for (const command of commands) {
       if (!isDocument(command) || (kindOf(command) !== 'write' && kindOf(command) !== 'schema'))
         throw new StatementRefused(`${JSON.stringify(command)} is no command that writes or changes the schema`, step)
-      this.write(command['$db'] ?? this.homeOf(command[nameOf(command)]), command, step)
+      const named: string | undefined = command['$db']
+      this.write(named ? this.databaseFor(named) : this.homeOf(command[nameOf(command)]), command, step)
     }
   }
 

@@ -40,7 +40,7 @@ export function textOf(command: Document): string {
     [shown(q), ...(u === undefined ? [] : [shown(u)]), ...(upsert === true ? ['upsert'] : [])].join(' '),
   )
   const parts = SHOWN.flatMap(field => {
-    const value: unknown = command[field]
+    const value: unknown = field === nameOf(command) ? undefined : command[field]
     if (value === undefined || typeof value === 'boolean') return value === true ? [field] : []
     return field === 'documents' && Array.isArray(value) ? value.map(idLast).map(shown).join(', ') : shown(value)
   })

@@ -10,7 +10,7 @@ import { batchOf, collectionOf, hasChanged, isInTransaction, kindOf, resultOf, t
 import type { Cursors } from './cursors.ts'
 import type { Document } from './documents.ts'
 import { decode, encode, errorOf, failure, type Message, nameOf, sizeOf } from './messages.ts'
-import { ALL, AT_ONCE, isSystemDatabase, type Mongod } from './mongod.ts'
+import { ALL, AT_ONCE, type Mongod } from './mongod.ts'
 import { makeRepeatable, type Pins } from './repeatable-commands.ts'
 import { helloResponse, repeatableResponse } from './repeatable-responses.ts'
 import type { Transactions } from './transactions.ts'
@@ -106,9 +106,8 @@ export class MongodbProcess {
     if (command['renameCollection'] !== undefined)
       for (const field of ['renameCollection', 'to'])
         command[field] = String(command[field]).replace(/^[^.]+/, name => collections.databaseFor(name))
-    else if (isSystemDatabase(command['$db']) && (changes || kind === 'read'))
-      this.machine.refuse(`the database ${command['$db']}`, 'name a database of its own in the connection string')
-    command['$db'] = collections.databaseFor(command['$db'])
+    else if (kind !== 'end' && command['listDatabases'] === undefined)
+      command['$db'] = collections.databaseFor(command['$db'])
     makeRepeatable(command, this.pins)
   }
 

@@ -1,11 +1,13 @@
 /** Collects the packets of one response of MySQL. */
 import { COMMAND, Reader } from './packets.ts'
-import { binaryValue, type Column, isNullAt, readColumn, type Row, textValue } from './values.ts'
+import { binaryValue, type Column, isNullAt, NULL_VALUE, readColumn, type Row, textValue } from './values.ts'
 
 export const IN_TRANSACTION = 1
 export const AUTOCOMMIT = 2
 const MORE_RESULTS = 8
 const MAX_SHOWN_ROWS = 3
+const UNREPEATABLE =
+  /^(?:(?:create|update|check)_time|created|modified|last_altered|(?:table_)?rows|cardinality|data_free|(?:data|index|avg_row)_length)$/i
 
 export interface MysqlError {
   readonly code: number
@@ -79,6 +81,29 @@ export class Response {
         !isBinary ? textValue(reader, column) : isNullAt(nulls, at, 2) ? null : binaryValue(reader, column)
       return Object.fromEntries(columns.map((column, at) => [column.name, valueOf(column, at)]))
     })
+  }
+
+  /** Of a single result from the catalog: no real times, no estimates, and no order of the server's files. */
+  makeCatalogRepeatable(isOrdered: boolean): void {
+    const { columns, payloads, rowPayloads } = this
+    if (this.error !== undefined || rowPayloads.length === 0) return
+    const isBinary = this.command === COMMAND.execute
+    const names = this.rows().map(row => String(row['TABLE_NAME'] ?? row['table_name'] ?? ''))
+    const rows = rowPayloads.map((payload, index) => {
+      const reader = new Reader(payload)
+      const head = reader.take(isBinary ? 1 + ((columns.length + 9) >> 3) : 0)
+      const cells = columns.map((column, at) => {
+        const from = reader.at
+        if (!isBinary) textValue(reader, column)
+        else if (!isNullAt(head, at, 10)) binaryValue(reader, column)
+        if (!UNREPEATABLE.test(column.name)) return payload.subarray(from, reader.at)
+        if (isBinary) head[(at + 10) >> 3]! |= 1 << ((at + 10) & 7)
+        return isBinary ? Buffer.alloc(0) : Buffer.of(NULL_VALUE)
+      })
+      return { name: isOrdered ? '' : names[index]!, payload: Buffer.concat([head, ...cells]) }
+    })
+    this.rowPayloads = rows.sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name)).map(row => row.payload)
+    payloads.splice(-1 - rows.length, rows.length, ...this.rowPayloads)
   }
 
   /** For stories. */

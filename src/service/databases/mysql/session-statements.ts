@@ -90,6 +90,8 @@ export class SessionStatements {
     if (isAboutUsers(code)) return done(this.ok())
     const request = runs ? this.withDatabase(given) : given
     const respond = (response: Response): void => {
+      if (/^\s*show\b|\binformation_schema\b/i.test(outlineOf(text)))
+        response.makeCatalogRepeatable(/\border\s+by\b/i.test(code))
       if (runs) client.ran(() => ({ sql: text, result: response.describe(text) }))
       done(response)
     }

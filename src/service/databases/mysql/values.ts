@@ -17,7 +17,7 @@ const INTEGER_SIZES: Readonly<Record<number, number>> = { 1: 1, 2: 2, 3: 4, 8: 8
 const [FLOAT, DOUBLE, NULL, TIME, BIT, JSON_TYPE, BLOB] = [4, 5, 6, 11, 16, 245, 252]
 const DATES: ReadonlySet<number> = new Set([7, 10, 12])
 const BINARY_COLLATION = 63
-const NULL_VALUE = 251
+export const NULL_VALUE = 251
 const [KEY_FLAG, UNSIGNED_FLAG, BINARY_FLAG] = [2, 32, 128]
 /** From the end of a column's definition. */
 const AT = { collation: 12, length: 10, type: 6, flags: 5 }
