@@ -1,0 +1,3 @@
+package com.example.shipping;
+
+public record Order(long orderId, String customer, int cents) {}

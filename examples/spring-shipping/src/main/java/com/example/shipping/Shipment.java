@@ -1,0 +1,3 @@
+package com.example.shipping;
+
+public record Shipment(long orderId, String recipient) {}
