@@ -51,6 +51,7 @@ export function produceRequest(
       topics.set(topic, data)
       names.set(data.topicId, topic)
     }
+    batch.requestedTopicId = data.topicId
     data.partitionData.push({ index: partition, records: batch.close() })
   }
   const request: Draft<ProduceRequest> = {

@@ -60,6 +60,8 @@ export class ProducerBatch {
   /** Handed to the network, without a response yet. */
   onTheWire = false
   mayBeWritten = false
+  /** The id that the producer's metadata had for the topic at the last attempt. */
+  requestedTopicId = ZERO_UUID
   /** With `--fix KAFKA-14034`: the batch failed instead of being renumbered. A late response is ignored. */
   isAbandoned = false
 
@@ -242,6 +244,7 @@ export class ProducerBatch {
         ok: true,
         topic,
         topicId,
+        ...(topicId === ZERO_UUID && { requestedTopicId: this.requestedTopicId }),
         partition,
         offset: baseOffset < 0 ? -1 : baseOffset + index,
         timestamp,

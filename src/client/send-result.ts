@@ -15,6 +15,8 @@ export type SendResult =
       readonly ok: true
       readonly topic: string
       readonly topicId: string
+      /** Only if the response has no id: the one that the producer knew when it sent the request. */
+      readonly requestedTopicId?: string
       readonly partition: number
       readonly offset: number
       readonly timestamp: number

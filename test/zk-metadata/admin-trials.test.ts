@@ -1,6 +1,7 @@
 /** Whole trials without faults in which admins change topics in ZooKeeper mode. */
 import { describe, expect, it } from 'vitest'
-import type { OperationDraft } from '../../src/config/workload.ts'
+import { Scan } from '../../checkers/kafka-log/scan.ts'
+import type { OperationDraft, PlanOperation } from '../../src/config/workload.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
@@ -27,6 +28,25 @@ describe('a trial in ZooKeeper mode', LONG, () => {
     const { history, verdict } = await runAttributed(plan, produceConsume, {})
     expect(history.filter(({ f }) => f === 'create-topic').map(({ type }) => type)).toEqual(['invoke', 'ok'])
     expect(verdict).toBe('valid')
+  })
+
+  it('judges the acknowledgements of the last incarnation of a topic', async () => {
+    const admin = planOf(topic => [{ at: 500_000, client: ADMINS[0]!, f: 'recreate-topic', topic }])
+    const topic = admin.topics[0]!.name
+    const sends = [0, 2_000_000, 3_000_000].map((at, index): PlanOperation => {
+      return { id: index + 1, at, client: 'client-1', f: 'send', topic, partition: 0, key: null, size: 20 }
+    })
+    const config = { ...admin.clients[0]!.config, acks: -1, metadataMaxAgeMs: 200 } as const
+    const plan: Plan = {
+      ...admin,
+      clients: [...admin.clients, { host: 'client-1', kind: 'producer', config }],
+      operations: [...admin.operations, ...sends],
+    }
+    const { history, verdict } = await runAttributed(plan, produceConsume, {})
+    expect(verdict).toBe('valid')
+    const acknowledged = Scan.of(history).partitions.get(`${topic}-0`)?.acknowledged
+    expect(history.filter(({ f, type }) => f === 'send' && type === 'ok')).toHaveLength(3)
+    expect(acknowledged?.length).toBe(2)
   })
 
   it('attributes a config that an overlapping change has lost to unconditional-znode-write', async () => {

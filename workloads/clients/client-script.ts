@@ -18,7 +18,7 @@ import { finish } from './finish-operation.ts'
 import { runPartitionOperation } from './partition-operations.ts'
 import { asSent, encodeRecord, type PayloadOf, type SendOperation, valueOf } from './records.ts'
 import { RecordedPolls } from './recorded-polls.ts'
-import { logName } from './topic-incarnations.ts'
+import { acknowledgedLogName } from './topic-incarnations.ts'
 import { watchOffsets } from './watch-offsets.ts'
 import { watchProducers } from './watch-producers.ts'
 
@@ -73,7 +73,7 @@ function* runProducer(context: ClientContext, payload: PayloadOf): Task<void> {
     sent.onSettled(() => {
       const result = sent.result()
       if (result.ok && result.offset >= 0)
-        invoked.ok([['send', logName(context.recreated, result), [result.offset, operation.id]]])
+        invoked.ok([['send', acknowledgedLogName(context, result), [result.offset, operation.id]]])
       else if (result.ok) invoked.info('acks=0')
       else if (result.definite) invoked.fail(result.error)
       else invoked.info(result.error)

@@ -5,6 +5,8 @@
  * records.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
+import type { SendResult } from '../../src/client/send-result.ts'
+import type { MetadataMode } from '../../src/config/cluster.ts'
 import type { PlanOperation } from '../../src/config/workload.ts'
 
 export function recreatedTopics(operations: readonly PlanOperation[]): ReadonlySet<string> {
@@ -17,4 +19,17 @@ export function logName(
   { topic, topicId, partition }: { readonly topic: string; readonly topicId: string; readonly partition: number },
 ): string {
   return partitionName(recreated.has(topic) ? `${topic}@${topicId}` : topic, partition)
+}
+
+/**
+ * The log that has acknowledged a record. A Produce response of Kafka 3.9 has no topic id. But in ZooKeeper mode a name
+ * is free only when all replicas have deleted their logs, so no incarnation older than the one that the producer knew
+ * can have responded. If that one is the last, it has the record.
+ */
+export function acknowledgedLogName(
+  { recreated, metadata }: { readonly recreated: ReadonlySet<string>; readonly metadata?: MetadataMode | undefined },
+  result: Extract<SendResult, { readonly ok: true }>,
+): string {
+  const topicId = metadata === 'zookeeper' ? result.requestedTopicId : undefined
+  return logName(recreated, topicId === undefined ? result : { ...result, topicId })
 }
