@@ -25,6 +25,10 @@ export class PollingClient {
     this.wakeup = wakeup
   }
 
+  get features(): BrokerRpc['features'] {
+    return this.rpc.features
+  }
+
   send<K extends ApiKey>(
     node: BrokerNode,
     apiKey: K,

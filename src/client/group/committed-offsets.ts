@@ -128,7 +128,8 @@ export class CommittedOffsets {
   private startAt(state: FetchState, committed: CommittedOffset | null | undefined, topicId: string): void {
     state.awaitsCommitted = false
     // Without a committed offset, auto.offset.reset decides (PositionResolver).
-    if (committed === undefined || committed === null) return
+    if (committed === undefined || committed === null || this.origins.isOfOtherTopic(committed.metadata, topicId))
+      return
     this.origins.startsAt({ topic: state.topic, partition: state.partition, offset: committed.offset }, topicId)
     if (committed.leaderEpoch >= 0)
       this.metadata.observeLeaderEpoch(state.topic, state.partition, committed.leaderEpoch)

@@ -126,11 +126,11 @@ export class OffsetCommits {
     const membership = this.membership()
     const sender = membership?.commitIdentity() ?? noMember(this.coordinator.groupId)
     if ('error' in sender) return onDone({ ok: false, error: sender.error, isRetriable: false, definite: true })
-    const topics = byTopic(offsets, ({ partition, offset, leaderEpoch = -1, metadata = '' }) => ({
+    const topics = byTopic(offsets, ({ topic, partition, offset, leaderEpoch = -1, metadata = '' }) => ({
       partitionIndex: partition,
       committedOffset: offset,
       committedLeaderEpoch: leaderEpoch,
-      committedMetadata: metadata,
+      committedMetadata: this.origins.committedMetadata(topic, metadata),
     })).map(([name, partitions]) => ({ name, topicId: this.origins.committedId(name), partitions }))
     const { groupId, generationId, memberId, groupInstanceId } = sender
     const request = { groupId, generationIdOrMemberEpoch: generationId, memberId, groupInstanceId, topics }

@@ -2,6 +2,7 @@
  * Known issue offsets-by-name: the classic consumer knows the topic of an offset only by its name, so an offset of
  * a deleted topic counts for a new topic of that name. This class notes the topic id that each position belongs to, for
  * the trace. With `--fix offsets-by-name` the consumer uses these ids, and begins a new topic at its first record.
+ * Kafka 3.9 has no topic ids in OffsetCommit and OffsetFetch, so there the id goes into the metadata of the offset.
  */
 import { partitionName } from '../../base/partition-name.ts'
 import type { Env } from '../../env/env.ts'
@@ -9,16 +10,19 @@ import { ZERO_UUID } from '../../protocol/uuid.ts'
 import type { ClusterMetadata } from '../cluster-metadata.ts'
 import type { ConsumerRecord } from '../completed-fetch.ts'
 import type { ConsumerContext } from '../consumer-context.ts'
+import type { PollingClient } from '../polling-client.ts'
 import type { TopicPartition } from '../topic-partition.ts'
 
 /** Newest version of OffsetCommit and OffsetFetch with topic names; later versions have topic ids only. */
 const NAMES_VERSION = 9
+const ID_PREFIX = 'topic-id='
 
 type Offset = TopicPartition & { readonly offset: number }
 
 export class OffsetOrigins {
   private readonly env: Env
   private readonly metadata: ClusterMetadata
+  private readonly client: PollingClient
   private readonly groupId: string
   private readonly isClassic: boolean
   /** By topic: the id of the last record that was returned. */
@@ -26,9 +30,10 @@ export class OffsetOrigins {
   /** By partition: the committed offset that it began at, until its first record is returned. */
   private readonly starts = new Map<string, { readonly offset: number; readonly topicId: string }>()
 
-  constructor({ env, config, metadata }: ConsumerContext, groupId: string) {
+  constructor({ env, config, metadata, client }: ConsumerContext, groupId: string) {
     this.env = env
     this.metadata = metadata
+    this.client = client
     this.groupId = groupId
     this.isClassic = config.groupProtocol === 'classic'
   }
@@ -51,6 +56,19 @@ export class OffsetOrigins {
   /** The topic id for a commit. */
   committedId(topic: string): string {
     return (this.isFixed ? this.readIds.get(topic) : undefined) ?? this.metadata.topicId(topic)
+  }
+
+  /** The metadata for a commit; `own` is that of the application. */
+  committedMetadata(topic: string, own: string): string {
+    if (own !== '' || !this.isFixed) return own
+    const { epoch, levels } = this.client.features
+    // Only KRaft has this feature.
+    return epoch < 0 || levels.has('metadata.version') ? own : ID_PREFIX + this.committedId(topic)
+  }
+
+  /** True if the metadata of a committed offset names another incarnation of its topic. */
+  isOfOtherTopic(metadata: string, topicId: string): boolean {
+    return metadata.startsWith(ID_PREFIX) && ![topicId, ZERO_UUID].includes(metadata.slice(ID_PREFIX.length))
   }
 
   commits(offsets: readonly Offset[]): void {
