@@ -303,7 +303,9 @@ function rejectOutsideWait({ simulation, workload }: RunningTrial): void {
 function* awaitAgreement(trial: RunningTrial): Steps<void> {
   if (!hasRecovered(trial)) return
   const { simulation, invariants, isRunning, plan } = trial
-  yield* until(trial, plan.timing.settleUs / 2, () => invariants.inSyncReplicasAgree(isRunning))
+  // ZooKeeper mode also waits for pending changes of ISRs, and one of them may remove a replica, which must return.
+  const isWhole = (): boolean => plan.cluster.metadata !== 'zookeeper' || hasRecovered(trial)
+  yield* until(trial, plan.timing.settleUs / 2, () => invariants.inSyncReplicasAgree(isRunning) && isWhole())
   invariants.checkSettled(isRunning, simulation.now)
 }
 
