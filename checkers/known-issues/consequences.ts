@@ -135,7 +135,7 @@ export const RETURN_OF_REPLICAS: ReadonlySet<string> = new Set([
 ])
 
 /** Anomalies that can follow when znodes step back: epochs are used twice, and removed members return to an ISR. */
-const LOSS_OF_ZNODES = [
+export const LOSS_OF_ZNODES = [
   'lost-znode-write',
   'lost-metadata',
   'epoch-regression',
@@ -377,6 +377,7 @@ export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> =
   'isr-ignores-broker-epoch': new Set(['quorum-superset', ...LOSS_OF_COMMITTED]),
   // If no controller saw it go, the broker leads again in its old epoch, and writes other batches at the same offsets.
   'last-replica-standing': new Set(['no-convergence', ...LOSS_OF_COMMITTED]),
+  'removed-replica-stays-in-isr': new Set(LOSS_OF_COMMITTED),
   'alter-partition-meets-own-write': new Set(['no-progress', 'leader-out-of-step']),
   'new-partition-meets-own-write': new Set([
     'no-progress',

@@ -1,9 +1,11 @@
 /**
  * Detects ZOOKEEPER-4785. Followers store an epoch before their log in most synchronizations, so that counts only if
- * the follower then stopped without these writes on its disk, and the ensemble has lost one of them.
+ * the follower then stopped without these writes on its disk, and the ensemble has lost one of them. Also detects
+ * damage of a server's files that no checksum covers.
  */
 import type { Observation } from '../../src/env/observation.ts'
 import { describeWrite, type Write, WriteHistory } from '../invariants/zookeeper/write-history.ts'
+import { LOSS_OF_ZNODES } from './consequences.ts'
 import type { Detection, Detectors } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 import { ENSEMBLE, znodeKey } from './subjects.ts'
@@ -42,6 +44,13 @@ export function ensembleMechanisms(registrations: PartitionRegistrations): Detec
     'zk-committed': follow,
     'zk-role': follow,
     'zk-epoch-before-log': ({ zxid }, node, time) => void unlogged.set(node, { node, zxid, time }),
+    'zk-damaged-beyond-checksum': ({ host }) => ({
+      issue: 'served-beyond-crc',
+      keys: [znodeKey(ENSEMBLE), ...registrations.keys()],
+      alsoCauses: new Set(['divergent-znodes', ...LOSS_OF_ZNODES]),
+      node: host,
+      text: 'has a log or snapshot with damage that no checksum covers: it may start without some of its writes',
+    }),
     'zk-logged': ({ zxid }, node) => void (zxid >= (unlogged.get(node)?.zxid ?? Infinity) && unlogged.delete(node)),
     'process-stopped': (_event, node) => {
       const diff = unlogged.get(node)

@@ -16,6 +16,11 @@ export function zookeeperMechanisms(registrations: PartitionRegistrations): Dete
       keys: [keyOf(event)],
       text: `accepts broker ${event.brokerId} into the ISR for a fetch of its previous incarnation,`,
     }),
+    'removed-isr-member-passed': event => ({
+      issue: 'removed-replica-stays-in-isr',
+      keys: [keyOf(event)],
+      text: `commits records without broker ${event.brokerId}, which is no replica any more but still in the ISR,`,
+    }),
     'isr-change-met-own-write': event => ({
       issue: 'alter-partition-meets-own-write',
       keys: [keyOf(event)],

@@ -1,5 +1,6 @@
 /** Follows the roles of ZooKeeper's servers and the sessions of brokers from observations. Empty with KRaft. */
 import type { Observation } from '../env/observation.ts'
+import { epochOf } from '../protocol/zookeeper/transactions.ts'
 import type { EnsembleView } from './ports.ts'
 
 export class ObservedEnsemble implements EnsembleView {
@@ -45,6 +46,13 @@ export class ObservedEnsemble implements EnsembleView {
   isRedundant(host: string): boolean {
     const own = this.loggedBy(host)
     return this.hosts.length > 1 && this.hosts.every(other => this.isServing(other) && this.loggedBy(other) >= own)
+  }
+
+  isReplaceable(host: string): boolean {
+    const own = this.loggedBy(host)
+    const others = this.hosts.filter(other => other !== host)
+    const isSettled = !this.isServing(host) && epochOf(own) < this.epoch
+    return others.every(other => this.isServing(other) && (isSettled || this.loggedBy(other) >= own))
   }
 
   serverOf(client: string): string | undefined {

@@ -173,6 +173,7 @@ export class Nemesis implements Observer {
       losesData: losesData(action),
       revive: host => this.revive(host, world),
       isOver: () => this.isOver,
+      hasPermanentFaults: this.faults.some(other => other.permanent === true),
     })
     const outcome = definitionOf(action.kind).inject(context, action)
     const { hosts, heal } = outcome

@@ -176,8 +176,8 @@ export interface CommonPort {
   reconfigure(host: string, server: Partial<ServerConfig>): void
   /** Do file systems have checksums of their own? Then damaged files cannot be read. */
   readonly checksFiles: boolean
-  /** Reports that a log of this host is damaged where no CRC of Kafka covers it. */
-  observeDamage(host: string, topic: string, partition: number): void
+  /** Reports that a log of this host is damaged where no CRC covers it. Without a topic: a file of ZooKeeper. */
+  observeDamage(host: string, topic?: string, partition?: number): void
   /**
    * Reports that a fault begins or ends. `text` is for readers, `recorded` for the history; both are empty at the
    * end.
@@ -198,6 +198,8 @@ export interface EnsembleView {
    * Do all others serve, and have they logged all that this server has? It may then forget what it has acknowledged.
    */
   isRedundant(host: string): boolean
+  /** The same for a server that may be unable to start: what it has logged in an earlier epoch is settled. */
+  isReplaceable(host: string): boolean
   /** The server to which the session of a broker is connected. */
   serverOf(client: string): string | undefined
   clientOf(sessionId: number): string | undefined

@@ -37,6 +37,8 @@ export class Survival {
   private isLifted = false
   /** How many brokers counted at the same time at most, while one of them had lost data. */
   worst = 0
+  /** ZooKeeper servers that may not start again before their disk is replaced. */
+  readonly damagedServers = new Set<string>()
 
   constructor(view: ClusterView, budget: SurvivalBudget, isRunning: (host: string) => boolean) {
     this.view = view
@@ -99,10 +101,12 @@ export class Survival {
   /** Counts a broker with a damaged disk. Restarts do not end that, only `replaced` does. */
   damaged(host: string): void {
     if (this.view.brokers.includes(host)) this.count(host, { state: 'damaged', lossy: true })
+    else this.damagedServers.add(host)
   }
 
   /** Counts a broker that is down and has an empty disk in place of its own. */
   replaced(host: string): void {
+    this.damagedServers.delete(host)
     if (this.view.brokers.includes(host)) this.count(host, { state: 'down', lossy: true })
   }
 

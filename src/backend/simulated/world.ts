@@ -17,7 +17,7 @@ import { zookeeperSettings } from '../../config/zookeeper.ts'
 import type { Env } from '../../env/env.ts'
 import type { Observer } from '../../env/observation.ts'
 import type { Capability, InstancesPort, WorldPort } from '../../nemesis/ports.ts'
-import type { Fixes } from '../../config/known-issues/known-issues.ts'
+import { type Fixes, fixesIn } from '../../config/known-issues/known-issues.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { bytesFrameCodec, objectFrameCodec } from '../../protocol/frame-codec.ts'
 import { diskId } from '../../sim/disk-id.ts'
@@ -81,7 +81,7 @@ export class World implements WorldPort {
               host,
             })),
     }
-    const ofPlan: Fixes = new Set(plan.mends)
+    const ofPlan = fixesIn(cluster.metadata, plan.mends)
     this.fixes = options.lateFixes?.switches(ofPlan, () => this.simulation) ?? ofPlan
     this.specs = new Map(plan.cluster.servers.map(spec => [spec.host, spec]))
     this.hosts = plan.cluster.servers.map(spec => spec.host)
@@ -179,8 +179,9 @@ export class World implements WorldPort {
     this.overrides.set(host, { ...this.overrides.get(host), ...server })
   }
 
-  observeDamage(host: string, topic: string, partition: number): void {
-    this.simulation.observe({ kind: 'damaged-beyond-crc', host, topic, partition })
+  observeDamage(host: string, topic?: string, partition = 0): void {
+    if (topic === undefined) this.simulation.observe({ kind: 'zk-damaged-beyond-checksum', host })
+    else this.simulation.observe({ kind: 'damaged-beyond-crc', host, topic, partition })
   }
 
   /** Set by the trial, which records faults in its history. */

@@ -26,6 +26,8 @@ export function maybeIncrementHighWatermark(partition: Partition, now: Millis): 
   }
   const candidate = replicatedEnd(partition, now)
   if (candidate <= previous) return false
+  const brokerId = unassignedMember(partition)
+  if (brokerId !== undefined) env.observe({ kind: 'removed-isr-member-passed', ...partition.names(), brokerId })
   const offset = log.updateHighWatermark(candidate)
   invariant(offset === candidate, 'a leader moves its high watermark within its own log')
   const { topicId, topic, partition: index, leaderEpoch } = partition
@@ -76,8 +78,9 @@ function replicatedEnd(partition: Partition, now: Millis): number {
   const {
     log: { logEndOffset },
     isrState: { maximalIsr },
-    host: { server },
+    host: { server, env },
   } = partition
+  if (unassignedMember(partition) !== undefined && env.fixes.has('removed-replica-stays-in-isr')) return 0
   let end = logEndOffset
   for (const follower of partition.remoteReplicas) {
     const { state, brokerId } = follower
@@ -89,4 +92,14 @@ function replicatedEnd(partition: Partition, now: Millis): number {
       end = state.logEndOffset
   }
   return end
+}
+
+/**
+ * Known issue removed-replica-stays-in-isr: a member of the ISR that is no replica any more. Kafka waits only for
+ * replicas. With the fix, the leader commits nothing until the controller has removed the member.
+ */
+function unassignedMember(partition: Partition): number | undefined {
+  for (const id of partition.isrState.maximalIsr)
+    if (id !== partition.host.brokerId && partition.remoteReplica(id) === undefined) return id
+  return undefined
 }

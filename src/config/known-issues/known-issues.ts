@@ -3,6 +3,8 @@
  * counts as `known` only if the trace shows the mechanism, and a replay with the fix removes the anomaly.
  * `npm run docs` writes docs/reference/known-issues.md from this list. Its order decides ties between suspects.
  */
+import type { MetadataMode } from '../cluster.ts'
+import { belongsTo } from '../metadata-modes.ts'
 import type { KnownIssue } from './known-issue.ts'
 import { ZOOKEEPER_ISSUES } from './zookeeper-issues.ts'
 
@@ -438,7 +440,9 @@ const issues = [
       'The CRC of a batch does not cover its offset, its length, its leader epoch or its place in the file. If these ' +
       'are damaged on disk, the broker serves the batch as it is. With the fix, the file system has its own ' +
       'checksums, like ZFS and Btrfs, and a damaged file cannot be read.',
-    notes: 'Occurs only with `--beyond-budget`.',
+    notes:
+      'Occurs only with `--beyond-budget`. Likewise, the checksum in the log of a ZooKeeper server covers neither ' +
+      'the length nor the place of a write, so a server may start without writes that it has acknowledged.',
     link: 'https://kafka.apache.org/documentation/#recordbatch',
     methods: ['DefaultRecordBatch'],
     plans: ['corruption-outside-crc', 'corruption-misdirected-write'],
@@ -783,7 +787,9 @@ const issues = [
       'The classic consumer commits and fetches offsets by the name of their topic. If the topic is deleted and ' +
       'created again before a commit arrives, the offset counts for the new topic, whose first records are skipped.',
     notes: 'The same happens if the topic is created again between fetching the offset and the first records.',
-    inZooKeeperMode: CLIENTS_OF_4_3,
+    inZooKeeperMode:
+      `${CLIENTS_OF_4_3} Requests of 3.9 have no topic ids, so with the fix the consumer keeps the id in the ` +
+      'metadata of its offset.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/clients/src/main/java/org/apache/kafka/clients/consumer/internals/ConsumerCoordinator.java',
     methods: [
       'ConsumerCoordinator#sendOffsetCommitRequest',
@@ -874,6 +880,12 @@ export const KNOWN_ISSUES: readonly KnownIssue[] = issues
 export type FixSwitch = KnownIssueId | 'drop-late-transaction-requests'
 export interface Fixes {
   has(name: FixSwitch): boolean
+}
+
+/** A fix for the other metadata mode has no effect: it may rely on what only that mode does. */
+export function fixesIn(mode: MetadataMode | undefined, ids: readonly KnownIssueId[]): Fixes {
+  const foreign = KNOWN_ISSUES.filter(issue => !belongsTo(issue, mode))
+  return new Set(ids.filter(id => !foreign.some(issue => issue.id === id)))
 }
 
 /**

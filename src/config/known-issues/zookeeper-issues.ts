@@ -139,4 +139,24 @@ export const ZOOKEEPER_ISSUES = [
     methods: ['AdminZkClient#writeTopicPartitionAssignment', 'KafkaZkClient#createTopicAssignment'],
     test: 'test/zk-metadata/zk-metadata.test.ts',
   },
+  {
+    id: 'removed-replica-stays-in-isr',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'A replica that a reassignment removes is elected without acknowledged records.',
+    mechanism:
+      'To end a reassignment, the controller first sends the leader the target replicas with the old ISR, and only ' +
+      'then takes the removed replicas out of the ISR and the assignment. The leader waits only for replicas, so it ' +
+      'commits records that a member of its ISR lacks. If the controller fails between these steps and the target ' +
+      'replicas are down, the next one elects that member. With the fix, a leader commits nothing while its ISR has ' +
+      'a member that is no replica.',
+    notes: 'Read from the source; no report is known. KRaft changes replicas and ISR in one record.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/controller/KafkaController.scala',
+    methods: [
+      'KafkaController#onPartitionReassignment',
+      'Partition#updateAssignmentAndIsr',
+      'Partition#maybeIncrementLeaderHW',
+    ],
+    plans: ['known-removed-replica-stays-in-isr'],
+  },
 ] as const satisfies readonly KnownIssue[]

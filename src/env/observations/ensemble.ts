@@ -23,6 +23,8 @@ export type EnsembleObservation =
   | { readonly kind: 'zk-state-loaded'; readonly source: 'recovery' | 'TRUNC' | 'SNAP'; readonly lastZxid: number }
   /** ZOOKEEPER-4785: a follower is about to store the new epoch, and has not logged the DIFF up to `zxid`. */
   | { readonly kind: 'zk-epoch-before-log'; readonly epoch: number; readonly zxid: number }
+  /** Known issue served-beyond-crc: a file of the server `host` has damage that no checksum covers. */
+  | { readonly kind: 'zk-damaged-beyond-checksum'; readonly host: string }
   | { readonly kind: 'zk-new-leader-acked'; readonly epoch: number; readonly mode: 'DIFF' | 'TRUNC' | 'SNAP' }
   /** The leader proposed a write. `history` is a hash of it and of all writes before it. */
   | {

@@ -5,6 +5,9 @@
  * the wrong place unnoticed, so such damage occurs only beyond the survivability budget (`--beyond-budget`): the number
  * of brokers that may fail at a time before the guarantees no longer hold.
  *
+ * The same holds for the logs and snapshots of a ZooKeeper server, whose records count as batches here. It may be unable
+ * to start again, so all others must serve, and its disk is replaced only when they have its writes (replace-disk.ts).
+ *
  * All choices of a fault come from its `pick`: `mix(pick, n)` is the n-th number derived from it.
  */
 import fc from 'fast-check'
@@ -17,6 +20,8 @@ import { isTarget, partitionOf, type Target } from '../target.ts'
 import { duration } from '../../base/words.ts'
 import { defineFault, ONE_LOSS } from './define-fault.ts'
 import { type Outcome, refuse, type InjectionContext } from './injection.ts'
+
+const RETRY_US = 10_000
 
 const replaced = (durationUs: Micros): string => `the disk is replaced after ${duration(durationUs)}`
 
@@ -36,10 +41,9 @@ export const bitFlip = defineFault('bit-flip', bitFlipFields, {
   draw: sources => ({ target: sources.broker(), covered: fc.boolean(), pick, durationUs: sources.outageUs() }),
 
   inject: (context, action) =>
-    damageDisk(context, action, action.covered, ({ bytes, batch }) => {
-      const crcAt = batch.start + CRC_AT
-      const [from, to] = action.covered ? [crcAt, batch.end] : [batch.start, crcAt]
-      const position = from + below(mix(action.pick, 2) >>> 0, to - from)
+    damageDisk(context, action, action.covered, ({ bytes, batch, layout }) => {
+      const [from, to] = action.covered ? [layout.coveredFrom, batch.end - batch.start] : layout.uncovered
+      const position = batch.start + from + below(mix(action.pick, 2) >>> 0, to - from)
       const flipped = bytes[position]! ^ (1 << (mix(action.pick, 3) & 7))
       return { position, bytes: Uint8Array.of(flipped), where: ` at ${position}` }
     }),
@@ -98,6 +102,7 @@ interface Batch {
 
 /** The content of a log file, and the batch in it that the fault has picked. */
 interface Stored {
+  readonly layout: Layout
   readonly bytes: Uint8Array
   readonly batches: readonly Batch[]
   readonly batch: Batch
@@ -118,36 +123,48 @@ function damageDisk(
   const { world, survival } = context
   const host = context.runningHost(action.target)
   if (context.view.voters.has(host)) refuse('a quorum voter keeps its disk')
-  // Its disk would be replaced at a time when it may hold the only other copy of a write (replace-disk.ts).
-  if (context.view.ensemble.hosts.includes(host)) refuse('a ZooKeeper server keeps its disk')
-  if (!isNoticed && !survival.isBeyond) refuse('beyond the survivability budget')
+  const { ensemble } = context.view
+  const isInEnsemble = ensemble.hosts.includes(host)
+  const isSpare =
+    isInEnsemble && ensemble.isRedundant(host) && survival.damagedServers.size === 0 && !context.hasPermanentFaults
+  if ((!isNoticed || (isInEnsemble && !isSpare)) && !survival.isBeyond) refuse('beyond the survivability budget')
   context.requireBudget([host])
   const { disk, path } = pickFile(context, host, action) ?? refuse('nothing is stored there yet')
-  const stored = pickBatch(disk.read(path), action.pick) ?? refuse('nothing is stored there yet')
+  const stored =
+    pickBatch(disk.read(path), isInEnsemble ? ZOOKEEPER : KAFKA, action.pick) ?? refuse('nothing is stored there yet')
   const damage = damageOf(stored) ?? refuse('nothing is stored there yet')
   if (damage === 'unreadable' || (world.checksFiles && !isNoticed)) disk.spoil(path)
   else disk.damage(path, damage.position, damage.bytes)
-  if (!isNoticed) world.observeDamage(host, ...partitionAt(path))
+  if (!isNoticed && isInEnsemble) world.observeDamage(host)
+  else if (!isNoticed) world.observeDamage(host, ...partitionAt(path))
   survival.damaged(host)
   const name = `${host} (${path}${damage === 'unreadable' ? ' cannot be read' : damage.where})`
   return {
     hosts: [host],
     name,
     recordedName: name,
-    heal: () => replaceMedium(context, host, disk.id),
+    heal: () => replaceMedium(context, host, disk.id, () => !isSpare || ensemble.isReplaceable(host)),
   }
 }
 
 /** Replaces the damaged disk, unless another fault has done so already: the data on the new disk may be needed. */
-function replaceMedium(context: InjectionContext<'process' | 'disks'>, host: string, damagedId: string): void {
+function replaceMedium(
+  context: InjectionContext<'process' | 'disks'>,
+  host: string,
+  damagedId: string,
+  isSafe: () => boolean,
+): void {
   const machine = context.world.process(host)
   if (!context.world.disks(host).some(({ id }) => id === damagedId)) return
+  if (!isSafe()) return void context.world.schedule(RETRY_US, () => replaceMedium(context, host, damagedId, isSafe))
   if (machine.isPaused) machine.resume()
   machine.crashProcess()
   machine.replaceDisk()
   context.survival.replaced(host)
   context.world.schedule(1_000, () => context.revive(host))
 }
+
+const OF_ZOOKEEPER = /version-2\/(log|snapshot)\.[\da-f]+$/
 
 interface LogFile {
   readonly disk: DiskPort
@@ -160,7 +177,7 @@ function pickFile(context: InjectionContext<'disks'>, host: string, action: Acti
   const all = context.world
     .disks(host)
     .flatMap(disk => disk.files().map(path => ({ disk, path })))
-    .filter(({ path }) => path.endsWith('.log') && !path.includes('__cluster_metadata'))
+    .filter(({ path }) => (path.endsWith('.log') && !path.includes('__cluster_metadata')) || OF_ZOOKEEPER.test(path))
   const own = all.filter(({ path }) => path.includes(`/${topic}-${partition}/`))
   const files = own.length > 0 ? own : all
   return files[action.pick % Math.max(1, files.length)]
@@ -172,29 +189,36 @@ function partitionAt(path: string): [topic: string, partition: number] {
   return [topic!, Number(partition)]
 }
 
-function pickBatch(bytes: Uint8Array, chosen: number): Stored | undefined {
-  const batches = batchesIn(bytes)
+function pickBatch(bytes: Uint8Array, layout: Layout, chosen: number): Stored | undefined {
+  const batches = batchesIn(bytes, layout)
   // Half of the time one of the newest, which followers and consumers may not have fetched yet.
   const among = (chosen & 1) === 0 ? batches : batches.slice(-3)
   const batch = among[(mix(chosen, 1) >>> 0) % Math.max(1, among.length)]
-  return batch === undefined ? undefined : { bytes, batches, batch }
+  return batch === undefined ? undefined : { layout, bytes, batches, batch }
 }
 
-/**
- * Positions in a record batch v2: of its length, which counts from `LENGTH_END`, and of its CRC, which covers the rest.
- */
-const LENGTH_AT = 8
-const LENGTH_END = 12
-const CRC_AT = 17
+/** Positions in a batch. */
+interface Layout {
+  /** The length counts from its own end. */
+  readonly lengthAt: number
+  /** From here on the checksum notices a change. */
+  readonly coveredFrom: number
+  readonly uncovered: readonly [from: number, to: number]
+}
+
+/** A record batch v2, and a record of src/zookeeper/server/data-files.ts. */
+const KAFKA: Layout = { lengthAt: 8, coveredFrom: 17, uncovered: [0, 17] }
+const ZOOKEEPER: Layout = { lengthAt: 4, coveredFrom: 8, uncovered: [4, 8] }
 
 /** The whole record batches of a log file. */
-function batchesIn(bytes: Uint8Array): readonly Batch[] {
+function batchesIn(bytes: Uint8Array, { lengthAt, coveredFrom }: Layout): readonly Batch[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const batches: Batch[] = []
+  const lengthEnd = lengthAt + 4
   let start = 0
-  while (start + LENGTH_END <= bytes.length) {
-    const end = start + LENGTH_END + view.getInt32(start + LENGTH_AT)
-    if (end <= start + CRC_AT || end > bytes.length) break
+  while (start + lengthEnd <= bytes.length) {
+    const end = start + lengthEnd + view.getInt32(start + lengthAt)
+    if (end <= start + coveredFrom || end > bytes.length) break
     batches.push({ start, end })
     start = end
   }

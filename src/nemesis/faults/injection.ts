@@ -31,6 +31,7 @@ interface InjectionRules {
   readonly losesData: boolean
   readonly revive: (host: string) => void
   readonly isOver: () => boolean
+  readonly hasPermanentFaults: boolean
 }
 
 export class InjectionContext<C extends Capability> {
@@ -41,6 +42,8 @@ export class InjectionContext<C extends Capability> {
   readonly revive: (host: string) => void
   /** Has the fault phase ended? Then a fault may not begin anything more. */
   readonly isOver: () => boolean
+  /** May a fault of the plan take a host away permanently, now or later? */
+  readonly hasPermanentFaults: boolean
   private readonly scene: Scene
   private readonly losesData: boolean
 
@@ -52,6 +55,7 @@ export class InjectionContext<C extends Capability> {
     this.losesData = rules.losesData
     this.revive = rules.revive
     this.isOver = rules.isOver
+    this.hasPermanentFaults = rules.hasPermanentFaults
   }
 
   /** All servers and clients except `host`. */

@@ -56,6 +56,7 @@ import {
   drawSlowCompletion,
 } from './transactions/transaction-steps.ts'
 import { drawTransactions } from './transactions/transactions.ts'
+import { drawDamagedServer } from './zookeeper/damaged-server.ts'
 import { drawChain, drawEnsembleCounts } from './zookeeper/zookeeper.ts'
 
 type Condition = (bounds: ScenarioBounds) => boolean
@@ -186,6 +187,7 @@ export const SCENARIOS: readonly Scenario[] = [
 
   zookeeperChain('alone'),
   zookeeperChain('amid'),
+  { stream: 'damaged-server', draw: drawDamagedServer, faults: 'unlimited', only: 'zookeeper', when: hasRoom },
 
   // These come late, because their preludes postpone the faults that were drawn before them.
   { stream: 'role-changes', draw: drawRoleChanges, faults: 'unlimited', sees: allClients },

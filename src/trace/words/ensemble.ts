@@ -51,6 +51,12 @@ export const ENSEMBLE_WORDS: WordsFor<EnsembleObservation> = {
     text: `stores epoch ${epoch} before it has logged the leader's writes up to zxid ${zxidText(zxid)}`,
     label: 'epoch before log',
   }),
+  'zk-damaged-beyond-checksum': ({ host }) => ({
+    kind: 'fault',
+    weight: 2,
+    text: `damage on the disk of ${host} hits a file of ZooKeeper where no checksum covers it`,
+    label: 'damage outside the checksum',
+  }),
   'zk-new-leader-acked': ({ epoch }) => ({
     kind: 'quorum',
     weight: 0,

@@ -43,6 +43,14 @@ export const ZK_CONTROLLER_WORDS: WordsFor<ZkControllerObservation> = {
       `${event.brokerEpoch} and has registered again since, with epoch ${event.registeredEpoch}`,
     label: 'stale replica joins ISR',
   }),
+  'removed-isr-member-passed': (event, names) => ({
+    kind: 'isr',
+    weight: 2,
+    text:
+      `commits records of ${placeOf(event)} without ${names.host(event.brokerId)}, which a reassignment has removed ` +
+      'from the replicas but not yet from the ISR',
+    label: 'commits without ISR member',
+  }),
   'unclean-replica-trusted': (event, names) => ({
     kind: 'isr',
     weight: 2,

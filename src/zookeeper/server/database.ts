@@ -8,7 +8,7 @@ import type { ZooKeeperSettings } from '../../config/zookeeper.ts'
 import type { Env } from '../../env/env.ts'
 import type { Response } from '../../protocol/zookeeper/operations.ts'
 import type { Snapshot, Txn } from '../../protocol/zookeeper/transactions.ts'
-import { CorruptDataError, pathOf } from './data-files.ts'
+import { CorruptDataError, pathOf, zxidsOf } from './data-files.ts'
 import { DataTree, EMPTY_SNAPSHOT, type Notify } from './data-tree.ts'
 import {
   newestValidSnapshot,
@@ -52,7 +52,8 @@ export class Database {
   /** @throws CorruptDataError */
   *open(): Task<void> {
     const { disk } = this.env
-    if (this.log.filesFrom(0).length === 0 && newestValidSnapshot(disk) === undefined)
+    // With a damaged snapshot the server is not new: it has forgotten writes, and would vote with its old epoch.
+    if (this.log.filesFrom(0).length === 0 && zxidsOf(disk, 'snapshot').length === 0)
       yield* writeDurableSnapshot(disk, EMPTY_SNAPSHOT)
     yield* this.log.sync()
     this.load('recovery')
@@ -62,7 +63,7 @@ export class Database {
   /** The newest valid snapshot and the whole log after it, also what was never committed. */
   load(source: 'recovery' | 'TRUNC'): void {
     const snapshot = newestValidSnapshot(this.env.disk)
-    if (snapshot === undefined) throw new CorruptDataError('no snapshot found, but there are log entries')
+    if (snapshot === undefined) throw new CorruptDataError('no valid snapshot found')
     this.snapshotZxid = snapshot.zxid
     this.reset(snapshot)
     for (const txn of this.log.readFrom(snapshot.zxid + 1)) if (txn.zxid > this.tree.lastZxid) this.apply(txn)
