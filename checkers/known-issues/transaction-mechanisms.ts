@@ -66,7 +66,7 @@ function decisionsAndTimeouts(): Detectors {
     'transaction-timed-out': (event, _node, time) => {
       const since = ongoing.get(event.transactionalId)
       const isEarly = since !== undefined && time - since < msToUs(event.timeoutMs)
-      if (!isEarly) return undefined
+      if (!isEarly || event.isForced === true) return undefined
       return {
         issue: 'transaction-timeout-by-wall-clock',
         keys: [transactionKey(event.transactionalId)],

@@ -6,6 +6,7 @@ import type { Task } from '../base/task.ts'
 import { controllersOf } from '../config/cluster.ts'
 import type { ClusterConfig, ServerSpec } from '../config/cluster.ts'
 import { startController } from '../controller/start-controller.ts'
+import { type SilentClient, timeOutEarly } from '../coordinator/silent-client.ts'
 import { DiskError } from '../env/disk.ts'
 import type { Env } from '../env/env.ts'
 import { SnapshotGenerator } from '../raft/snapshot-generator.ts'
@@ -23,6 +24,8 @@ export interface ServerHandle {
    * disables that.
    */
   shutdown(): void
+  /** Only brokers have coordinators. */
+  timeOut?(client: SilentClient): void
 }
 
 /**
@@ -60,7 +63,10 @@ function startZooKeeperBroker(env: Env, cluster: ClusterConfig, spec: ServerSpec
     yield* broker.controlPlane.start()
   }
   env.spawn('server', start())
-  return { shutdown: () => (broker === undefined ? env.halt('shutdown') : broker.controlPlane.shutdown()) }
+  return {
+    shutdown: () => (broker === undefined ? env.halt('shutdown') : broker.controlPlane.shutdown()),
+    timeOut: client => broker && timeOutEarly(broker, client),
+  }
 }
 
 function startKRaftServer(env: Env, cluster: ClusterConfig, spec: ServerSpec): ServerHandle {
@@ -94,5 +100,6 @@ function startKRaftServer(env: Env, cluster: ClusterConfig, spec: ServerSpec): S
       if (broker === undefined) env.spawn('shutdown', stop())
       else broker.controlPlane.shutdown()
     },
+    timeOut: client => broker && timeOutEarly(broker, client),
   }
 }

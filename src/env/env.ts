@@ -28,6 +28,8 @@ export interface Env {
   readonly disk: Disk
   /** False when the process has ended. Code of users can still run then, in promise jobs. */
   readonly isAlive: boolean
+  /** True while a fault has frozen the process. Only code outside of it can see that. */
+  readonly isPaused?: boolean
   /** All disks of the machine; `disk` is the first. */
   readonly disks: readonly Disk[]
   /** Historical bugs of Kafka that this trial brings back (`--defect`). */

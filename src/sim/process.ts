@@ -112,6 +112,10 @@ export class Process implements Env {
     return this.machine.clock.wallClock()
   }
 
+  get isPaused(): boolean {
+    return this.isAlive && this.machine.isPaused
+  }
+
   get isTraced(): boolean {
     return this.kernel.trace !== undefined
   }

@@ -74,8 +74,10 @@ function* configure(env: Env, admin: Admin, { name, configs }: TopicSpec): Task<
 }
 
 /** Creates the offsets topic, and waits until each broker has the topics in its metadata and replicates them. */
-function* warmUp(env: Env, admin: Admin, { cluster }: Plan): Task<void> {
+function* warmUp(env: Env, admin: Admin, { cluster, served }: Plan): Task<void> {
   yield* admin.groups.listOffsets('setup')
+  // Real clients wait for seconds when a coordinator is not available.
+  if (served !== undefined) yield* admin.transactions.describe(['setup'])
   // Its refreshes of the metadata would be a tenth of all requests. Other plans keep them, and with them their digests.
   admin.close()
   // A follower adds a partition only after its current fetch.

@@ -31,6 +31,11 @@ export interface DueTimer {
   take(): boolean
 }
 
+interface Scheduled {
+  readonly timer: Timer
+  readonly operation: DueTimer['operation']
+}
+
 interface Step {
   readonly offset: number
   readonly apply: (state: CoordinatorState) => void
@@ -46,7 +51,7 @@ export class Shard<S extends CoordinatorState> {
   private readonly committedState: S
   /** Changes that `state` includes and `committedState` does not, in order of offsets. */
   private readonly ahead = new Fifo<Step>()
-  private readonly timers = new Map<string, Timer>()
+  private readonly timers = new Map<string, Scheduled>()
   private readonly runTimer: (shard: Shard<S>, timer: DueTimer) => void
   private readonly onCommitted: ((state: S, offset: number) => void) | undefined
   private lastWritten = -1
@@ -114,18 +119,25 @@ export class Shard<S extends CoordinatorState> {
   schedule(name: string, delayMs: Millis, operation: () => readonly CoordinatorRecord[]): void {
     this.cancel(name)
     const timer = this.env.timer(msToUs(delayMs), () => {
-      this.runTimer(this, { name, operation, take: () => this.timers.get(name) === timer && this.timers.delete(name) })
+      const take = (): boolean => this.timers.get(name)?.timer === timer && this.timers.delete(name)
+      this.runTimer(this, { name, operation, take })
     })
-    this.timers.set(name, timer)
+    this.timers.set(name, { timer, operation })
+  }
+
+  /** Lets the timer with this name fire now, if there is one. */
+  fireEarly(name: string): void {
+    const scheduled = this.timers.get(name)
+    if (scheduled !== undefined) this.schedule(name, 0, scheduled.operation)
   }
 
   cancel(name: string): void {
-    this.timers.get(name)?.cancel()
+    this.timers.get(name)?.timer.cancel()
     this.timers.delete(name)
   }
 
   cancelAll(): void {
-    for (const timer of this.timers.values()) timer.cancel()
+    for (const { timer } of this.timers.values()) timer.cancel()
     this.timers.clear()
   }
 

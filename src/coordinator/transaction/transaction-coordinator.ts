@@ -332,12 +332,17 @@ export class TransactionCoordinator implements ElectedCoordinator {
     return { producerId, producerEpoch, commit: false, isFromClient: false, clientVersion: this.o.transactionVersion() }
   }
 
-  private *abortTimedOut(): Task<void> {
+  /** Treats the open transactions of these ids as if their timeouts were over. */
+  timeOutEarly(transactionalIds: ReadonlySet<string>): void {
+    this.env.spawn('transaction-abort', this.abortTimedOut(transactionalIds))
+  }
+
+  private *abortTimedOut(forced?: ReadonlySet<string>): Task<void> {
     const late = [...this.states.all()].filter(
       ({ metadata }) =>
         metadata.pendingState === undefined &&
         metadata.fields.state === 'Ongoing' &&
-        this.ages.ageMs(metadata) > metadata.fields.timeoutMs,
+        (forced?.has(metadata.transactionalId) ?? this.ages.ageMs(metadata) > metadata.fields.timeoutMs),
     )
     for (const { metadata, coordinatorEpoch } of late) {
       yield* this.env.pause('transaction-timed-out')
@@ -347,7 +352,8 @@ export class TransactionCoordinator implements ElectedCoordinator {
         continue
       if (metadata.pendingState !== undefined || metadata.fields.state !== 'Ongoing') continue
       this.env.observe({ kind: 'mark', name: 'transaction-timed-out' })
-      this.env.observe({ kind: 'transaction-timed-out', transactionalId, timeoutMs: metadata.fields.timeoutMs })
+      const { timeoutMs } = metadata.fields
+      this.env.observe({ kind: 'transaction-timed-out', transactionalId, timeoutMs, ...(forced && { isForced: true }) })
       // Defect: the producer does not notice the abort. It continues in its epoch with what looks like a new
       // transaction.
       const epoch = metadata.prepareFence({ raisesEpoch: !this.env.defects.has('KAFKA-6119') })

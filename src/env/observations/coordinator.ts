@@ -193,7 +193,13 @@ export type CoordinatorObservation =
       readonly partitions: readonly string[]
     }
   /** A transaction is aborted, because by its coordinator's clock it has exceeded its timeout. */
-  | { readonly kind: 'transaction-timed-out'; readonly transactionalId: string; readonly timeoutMs: number }
+  | {
+      readonly kind: 'transaction-timed-out'
+      readonly transactionalId: string
+      readonly timeoutMs: number
+      /** The trial has not waited for the timeout, because the producer is dead or paused. */
+      readonly isForced?: true
+    }
   /**
    * Known issue late-init-fences: a delayed InitProducerId request is treated as that of a newer producer instance.
    */

@@ -66,10 +66,12 @@ export const TRANSACTION_WORDS: WordsFor<TransactionObservation> = {
     label: 'begins in the future',
     about: [transactionalId, ...placesOf(partitions, names)],
   }),
-  'transaction-timed-out': ({ transactionalId, timeoutMs }) => ({
+  'transaction-timed-out': ({ transactionalId, timeoutMs, isForced }) => ({
     kind: 'transaction',
     weight: 2,
-    text: `aborts the transaction of ${shown(transactionalId)}, open for longer than ${duration(timeoutMs * US_PER_MS)}`,
+    text:
+      `aborts the transaction of ${shown(transactionalId)}, ${isForced ? 'as if ' : ''}` +
+      `open for longer than ${duration(timeoutMs * US_PER_MS)}`,
     label: label(`${shown(transactionalId)} timed out`, 'transaction timed out'),
   }),
   'late-init-taken': ({ transactionalId }) => ({

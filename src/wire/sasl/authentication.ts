@@ -12,6 +12,8 @@ import { bearer, plain } from './plain.ts'
 import { scram } from './scram.ts'
 
 const LENGTH_SIZE = 4
+/** For services. With SCRAM, the broker proves that it knows the password, so it cannot accept every one. */
+export const SCRAM_PASSWORD = 'secret'
 
 export interface AuthenticationOptions {
   readonly users: Users

@@ -21,7 +21,7 @@ const NOTHING: Records = []
 
 const joinTimer = (groupId: string): string => `join-${groupId}`
 const syncTimer = (groupId: string): string => `sync-${groupId}`
-const heartbeatTimer = (groupId: string, memberId: string): string => `heartbeat-${groupId}-${memberId}`
+export const heartbeatTimer = (groupId: string, memberId: string): string => `heartbeat-${groupId}-${memberId}`
 
 /**
  * Call after a member joined, left or changed. Starts a rebalance, or completes the current one if no JoinGroup is

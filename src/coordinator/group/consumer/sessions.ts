@@ -10,7 +10,7 @@ import type { ConsumerMember } from './consumer-member.ts'
 import { observeAssignment } from './observe-member.ts'
 import { groupEpochRecord, memberTombstones, regexTombstone } from './consumer-records.ts'
 
-const sessionTimer = (groupId: string, memberId: string): string => `session-${groupId}-${memberId}`
+export const sessionTimer = (groupId: string, memberId: string): string => `session-${groupId}-${memberId}`
 const rebalanceTimer = (groupId: string, memberId: string): string => `rebalance-${groupId}-${memberId}`
 
 export function scheduleSession(scope: GroupScope, groupId: string, memberId: string): void {

@@ -283,7 +283,7 @@ function removeShareMember(scope: GroupScope, group: ShareGroup, memberId: strin
   ]
 }
 
-const sessionTimer = (groupId: string, memberId: string): string => `share-session-${groupId}-${memberId}`
+export const sessionTimer = (groupId: string, memberId: string): string => `share-session-${groupId}-${memberId}`
 
 export function scheduleShareSession(scope: GroupScope, groupId: string, memberId: string): void {
   scope.shard.schedule(

@@ -7,11 +7,9 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { workerData } from 'node:worker_threads'
+import { spawnKeeper } from '../../keeper.ts'
 import type { BridgeData, Order, Report } from './bridge-messages.ts'
 
-/** Servers inherit its pipe, so the folder is removed only when the last of them is gone. */
-const KEEP_FOLDER = `trap '' HUP INT TERM PIPE; PATH=$PATH:/bin:/usr/bin
-mkdir -m 700 "$1" || exit; echo; read _; rm -rf "$1"`
 /** It has a process group of its own, which also holds whatever the server starts. */
 const KEEP_SERVER = `exec 4<&0
 (trap '' HUP INT TERM; read _ <&4; kill -s KILL 0) &
@@ -52,7 +50,8 @@ function carryOut(order: Order): void {
   switch (order.kind) {
     case 'folder':
       paths.set(id, order.path)
-      return keep(id, spawn('/bin/sh', ['-c', KEEP_FOLDER, 'trial-folder', order.path], { detached: true, cwd: '/' }))
+      // Servers inherit its pipe, so the folder is removed only when the last of them is gone.
+      return keep(id, spawnKeeper(order.path))
     case 'spawn': {
       // Variables such as MYSQL_HOST or MYSQL_HOME belong to the user's own servers.
       const { PATH, LD_LIBRARY_PATH } = process.env

@@ -8,7 +8,7 @@ import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isInPackages, withSlashes } from '../../../../base/native-path.ts'
 import type { Disk, File, FileSystem } from '../../../../env/disk.ts'
-import { readForService } from '../../env-files.ts'
+import { readForService } from '../../../env-files.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import { fileError } from '../system-error.ts'
 

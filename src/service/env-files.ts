@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import util from 'node:util'
-import { isEnvFile, isExampleFile, isHarmless } from '../../base/env-file.ts'
-import { decodeLeniently } from '../../base/file-text.ts'
-import { addSecret } from '../../base/secrets.ts'
+import { isEnvFile, isExampleFile, isHarmless } from '../base/env-file.ts'
+import { decodeLeniently } from '../base/file-text.ts'
+import { addSecret } from '../base/secrets.ts'
 
 type Variables = Readonly<Record<string, string>>
 
@@ -54,13 +54,22 @@ export function noteGiven(values: readonly string[], folder: string): void {
       if (values.some(given => given.includes(value))) addSecrets({ [name]: value })
 }
 
+/** What the `.env` files of a folder set, for a process whose reads cannot be seen. Their secrets are masked. */
+export function variablesOfFolder(folder: string): Variables {
+  const names = namesIn(folder).filter(name => isEnvFile(name) && !isExampleFile(name))
+  // The plain `.env` comes last, and wins.
+  const files = names.sort((a, b) => b.length - a.length).flatMap(name => variablesAt(join(folder, name)))
+  files.forEach(addSecrets)
+  return Object.assign({}, ...files) as Variables
+}
+
 function filesFor(folder: string): readonly string[] {
   const flagged = process.execArgv.join('\0').matchAll(/--env-file(?:-if-exists)?[=\0]([^\0]+)/g)
   const near = [folder, process.cwd()].flatMap(place => namesIn(place).map(name => join(place, name)))
   return [...near.filter(isEnvFile), ...[...flagged].map(([, path]) => path!)].filter(path => !isExampleFile(path))
 }
 
-function namesIn(folder: string): readonly string[] {
+function namesIn(folder: string): string[] {
   try {
     return readdirSync(folder, { withFileTypes: true }).flatMap(entry => (entry.isFIFO() ? [] : entry.name))
   } catch {

@@ -1,0 +1,71 @@
+/**
+ * Lets the sessions and transactions of a dead or paused client time out at once. It learns on the wire which member
+ * ids and transactional ids belong to which process. It is part of the simulation, so a replay does the same.
+ */
+import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
+import { US_PER_MS, US_PER_SECOND } from '../../base/time.ts'
+import type { Env } from '../../env/env.ts'
+import type { Subscriber } from '../../wire/tap/tap.ts'
+import type { World } from '../simulated/world.ts'
+
+/** Once is not enough: a parked JoinGroup counts as a heartbeat, and a new coordinator starts all timers again. */
+const REPEAT_US = 25 * US_PER_MS
+/** Longer than the default session, after which the timers have fired by themselves. */
+const MAX_REPEAT_US = 60 * US_PER_SECOND
+
+interface ClientIds {
+  readonly members: Map<string, string>
+  readonly transactionalIds: Set<string>
+}
+
+interface Membership {
+  readonly request: { readonly groupId: string; readonly memberId: string }
+  readonly onResponse: (listener: (response: { readonly memberId: string | null }) => void) => void
+}
+
+type Servers = Pick<World, 'simulation'> & { timeOut(client: ClientIds): void }
+
+/** By process, not by machine: its successor has other member ids. */
+const CLIENT_IDS = new OutsideKey('client-ids', () => new Map<Env, ClientIds>())
+
+/** For the taps of all connections of a process to brokers. */
+export function followClientIds(outside: Outside, process: Env): Subscriber {
+  const all = CLIENT_IDS.of(outside)
+  const own: ClientIds = { members: new Map(), transactionalIds: new Set() }
+  all.set(process, own)
+  const note = ({ request, onResponse }: Membership): void => {
+    const join = ({ memberId }: { readonly memberId: string | null }): void => {
+      if (memberId) own.members.set(memberId, request.groupId)
+    }
+    join(request)
+    onResponse(join)
+  }
+  return {
+    joinGroup: note,
+    consumerGroupHeartbeat: note,
+    shareGroupHeartbeat: note,
+    initProducerId({ request: { transactionalId } }) {
+      if (transactionalId === null) return
+      // The transactions of a successor with the same id must not time out.
+      for (const other of all.values()) other.transactionalIds.delete(transactionalId)
+      own.transactionalIds.add(transactionalId)
+    },
+  }
+}
+
+/** For the processes of this machine that are dead, and for a paused one until it resumes. */
+export function timeOutEarly(world: Servers, outside: Outside, host: string): void {
+  const { simulation } = world
+  const all = CLIENT_IDS.of(outside)
+  const until = simulation.now + MAX_REPEAT_US
+  for (const [process, ids] of all) {
+    if (process.node !== host) continue
+    const fire = (): void => {
+      if (process.isAlive && process.isPaused !== true) return
+      world.timeOut(ids)
+      if (simulation.now < until) simulation.schedule(REPEAT_US, fire)
+      else if (!process.isAlive) all.delete(process)
+    }
+    simulation.schedule(0, fire)
+  }
+}

@@ -1,0 +1,176 @@
+/**
+ * One run of a real command, with all that it starts. Like a container it gets signals as a whole, and ends as a whole.
+ * A keeper (../keeper.ts) kills what is left when the harness ends.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { stripVTControlCharacters } from 'node:util'
+import { masked } from '../../base/secrets.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { spawnKeeper } from '../keeper.ts'
+import { livingGroups, signalGroup } from './process-table.ts'
+
+const MAX_LINE_LENGTH = 2_000
+/** New descendants are looked for often at first, when wrappers start them, and then ever more rarely. */
+const FIRST_SCAN_MS = 50
+const MAX_SCAN_MS = 1_000
+const POLL_MS = 20
+/** A daemon that has escaped may keep the pipes open. */
+const MAX_OUTPUT_WAIT_MS = 200
+
+export interface CommandOptions {
+  readonly command: readonly string[]
+  readonly cwd: string
+  /** All variables: none is inherited. */
+  readonly env: Readonly<Record<string, string>>
+  /** Gets each line of standard output and standard error, with secrets masked. */
+  readonly onLine?: ((line: string) => void) | undefined
+}
+
+export interface ProcessEnd {
+  /** `exit code 1`, `SIGKILL` */
+  readonly reason: string
+  /** The command could not be started at all. */
+  readonly error?: TrialError
+}
+
+/** Starts commands, and has a private folder for their files. Neither outlives `close` or the harness. */
+export class Processes {
+  readonly folder = join(resolve(tmpdir()), `trial-command-${randomBytes(6).toString('hex')}`)
+  private readonly keeper = spawnKeeper(this.folder)
+  private readonly running = new Set<ProcessGroup>()
+  private readonly keeperEnded = new Promise(ended => this.keeper.on('close', ended).on('error', ended))
+
+  /** @throws TrialError('usage') on Windows, TrialError('output') if the folder cannot be created */
+  static async open(platform = process.platform): Promise<Processes> {
+    if (platform === 'win32')
+      throw new TrialError(
+        'usage',
+        'a service with `command` cannot run on Windows, which has no process groups, SIGSTOP or SIGTERM',
+        'run the trial in WSL or in a Linux container',
+      )
+    const processes = new Processes()
+    const { keeper, keeperEnded, folder } = processes
+    keeper.stdin.on('error', () => {})
+    keeper.stderr.resume()
+    const isReady = new Promise(ready => keeper.stdout.on('data', () => ready(true)))
+    if ((await Promise.race([isReady, keeperEnded])) === true) return processes
+    throw new TrialError('output', `the folder ${folder} could not be created`, 'set TMPDIR to a writable folder')
+  }
+
+  private constructor() {}
+
+  start(options: CommandOptions): ProcessGroup {
+    const started = new ProcessGroup(options, () => this.tellKeeper())
+    this.running.add(started)
+    this.tellKeeper()
+    void started.ended.then(() => this.running.delete(started))
+    return started
+  }
+
+  /** Kills all that still runs, and removes the folder. */
+  async close(): Promise<void> {
+    for (const one of this.running) one.signal('SIGKILL')
+    await Promise.all([...this.running].map(({ ended }) => ended))
+    this.keeper.stdin.end()
+    await this.keeperEnded
+  }
+
+  /** Also when a group is gone: the system may give its number to a process that is not ours. */
+  private tellKeeper(): void {
+    this.keeper.stdin.write(`${[...this.running].flatMap(({ groups }) => [...groups]).join(' ')}\n`)
+  }
+}
+
+export class ProcessGroup {
+  /** Resolves when all of its processes are gone and their output has been read. Never rejects. */
+  readonly ended: Promise<ProcessEnd>
+  /** Its own, and those that its descendants have made. */
+  groups: ReadonlySet<number> = new Set()
+  private readonly onGroups: () => void
+  private isTerminating = false
+  private timer: NodeJS.Timeout | undefined = undefined
+
+  constructor(options: CommandOptions, onGroups: () => void) {
+    this.onGroups = onGroups
+    this.ended = this.run(options).catch((error: NodeJS.ErrnoException) => ({
+      reason: 'not started',
+      error: notStarted(options, error),
+    }))
+  }
+
+  /** Reaches all of its processes. No-op when they are gone. */
+  signal(signal: NodeJS.Signals): void {
+    // A process that runs on while the table is read could send one more request.
+    const known = this.groups
+    const isFreezing = signal === 'SIGKILL' || signal === 'SIGSTOP'
+    if (isFreezing) for (const group of known) signalGroup(group, 'SIGSTOP')
+    this.scan()
+    this.isTerminating ||= signal === 'SIGTERM' || signal === 'SIGINT'
+    for (const group of this.groups) signalGroup(group, signal)
+  }
+
+  private async run({
+    command: [program = '', ...args],
+    cwd,
+    env,
+    onLine = () => {},
+  }: CommandOptions): Promise<ProcessEnd> {
+    const child = spawn(program, args, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
+    const closed = new Promise(resolve => child.on('close', resolve))
+    if (child.pid !== undefined) {
+      this.groups = new Set([child.pid])
+      this.scanAfter(FIRST_SCAN_MS)
+      for (const input of [child.stdout, child.stderr])
+        createInterface({ input, crlfDelay: Infinity }).on('line', line =>
+          onLine(masked(stripVTControlCharacters(line)).slice(0, MAX_LINE_LENGTH)),
+        )
+    }
+    const reason = await exitOf(child)
+    // SIGTERM ends a shell at once, while the service that it has started is still shutting down.
+    for (this.scan(); this.groups.size > 0; this.scan()) {
+      if (!this.isTerminating) this.signal('SIGKILL')
+      await sleep(POLL_MS)
+    }
+    clearTimeout(this.timer)
+    await Promise.race([closed, sleep(MAX_OUTPUT_WAIT_MS, undefined, { ref: false })])
+    for (const stream of [child.stdout, child.stderr]) stream.destroy()
+    return { reason }
+  }
+
+  private scanAfter(ms: number): void {
+    this.timer = setTimeout(() => {
+      this.scan()
+      this.scanAfter(Math.min(2 * ms, MAX_SCAN_MS))
+    }, ms).unref()
+  }
+
+  private scan(): void {
+    const before = this.groups
+    if (before.size === 0) return
+    this.groups = livingGroups(before)
+    if (this.groups.size !== before.size || [...before].some(group => !this.groups.has(group))) this.onGroups()
+  }
+}
+
+const exitOf = (child: ChildProcess): Promise<string> =>
+  new Promise((resolve, reject) => {
+    child.on('error', reject).on('exit', (code, signal) => resolve(signal ?? `exit code ${code}`))
+  })
+
+function notStarted({ command: [program], cwd }: CommandOptions, { code, message }: NodeJS.ErrnoException): TrialError {
+  if (!existsSync(cwd)) return new TrialError('config', `there is no folder ${cwd}`, 'see `cwd` of the service')
+  if (code === 'EACCES')
+    return new TrialError('config', `'${program}' is not executable`, 'use chmod +x, or name its interpreter before it')
+  if (code !== 'ENOENT') return new TrialError('config', masked(`cannot start '${program}': ${message}`))
+  return new TrialError(
+    'config',
+    masked(`there is no command '${program}'`),
+    `it is looked for in PATH, or with a slash from ${cwd}; no shell reads it, so for a line of shell use sh -c "..."`,
+  )
+}

@@ -1,0 +1,73 @@
+/** Finds the process groups that descend from a command: wrappers such as Gradle start the service in a new one. */
+import { execFileSync } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
+
+interface Row {
+  readonly pid: number
+  readonly parent: number
+  readonly group: number
+}
+
+/** @returns those of `groups` that have a living process, and the groups of all their descendants */
+export function livingGroups(groups: ReadonlySet<number>): Set<number> {
+  const rows = livingProcesses()
+  if (rows === undefined) return new Set([...groups].filter(group => signalGroup(group, 0)))
+  return new Set(descendants(rows, groups).map(({ group }) => group))
+}
+
+/** The ids of the processes in these groups, and of all their descendants. */
+export const processesOf = (groups: ReadonlySet<number>): readonly number[] =>
+  descendants(livingProcesses() ?? [], groups).map(({ pid }) => pid)
+
+function descendants(rows: readonly Row[], groups: ReadonlySet<number>): readonly Row[] {
+  const [found, pids] = [new Set<number>(), new Set<number>()]
+  for (let known = -1; pids.size > known;) {
+    known = pids.size
+    for (const { pid, parent, group } of rows) {
+      if (!groups.has(group) && !found.has(group) && !pids.has(parent)) continue
+      pids.add(pid)
+      found.add(group)
+    }
+  }
+  return rows.filter(({ pid }) => pids.has(pid))
+}
+
+/** @returns false if the group is gone */
+export function signalGroup(group: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(-group, signal)
+  } catch {
+    return false
+  }
+}
+
+/** Without zombies, which stay for ever in a container that has no init process. Undefined: it cannot be known. */
+function livingProcesses(): readonly Row[] | undefined {
+  try {
+    return (process.platform === 'linux' ? linesOfProc() : linesOfPs()).flatMap(line => {
+      const [pid, state = 'Z', parent, group] = line.trim().split(/\s+/, 4)
+      return /^[ZX]/.test(state) ? [] : [{ pid: Number(pid), parent: Number(parent), group: Number(group) }]
+    })
+  } catch {
+    return undefined
+  }
+}
+
+const linesOfPs = (): readonly string[] =>
+  execFileSync('/bin/ps', ['-A', '-o', 'pid=', '-o', 'state=', '-o', 'ppid=', '-o', 'pgid='], {
+    encoding: 'utf8',
+  }).split('\n')
+
+/** Small images have no `ps`. */
+function linesOfProc(): readonly string[] {
+  return readdirSync('/proc').flatMap(pid => {
+    if (!/^\d+$/.test(pid)) return []
+    try {
+      const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
+      return `${pid}${stat.slice(stat.lastIndexOf(')') + 1)}`
+    } catch {
+      // It has just ended.
+      return []
+    }
+  })
+}

@@ -1,0 +1,141 @@
+/** Carries one TCP connection of a real process into the simulation and back, past the gate that may hold a message. */
+import { randomBytes } from 'node:crypto'
+import type { Socket } from 'node:net'
+import { isBadRequest } from '../../wire/gateway-connection.ts'
+import { Authentication, SCRAM_PASSWORD } from '../../wire/sasl/authentication.ts'
+import type { Hold, LiveSession, Wire } from './contract.ts'
+import type { ProcessEvent } from './events.ts'
+
+/** What a connection or call needs of its process. */
+export interface Caller {
+  readonly host: string
+  readonly session: LiveSession
+  /** No-op once the simulated process has ended. */
+  enter(event: ProcessEvent): void
+  /** Adds a line of the harness to the output of the process. */
+  tell(text: string): void
+}
+
+interface Step {
+  readonly gate?: () => Hold
+  readonly pass: () => void
+}
+
+/** One direction. Its steps run in order, and never within an event of the simulation. */
+class Lane {
+  private readonly steps: Step[] = []
+  private readonly onError: (error: unknown) => void
+  private isRunning = false
+
+  constructor(onError: (error: unknown) => void) {
+    this.onError = onError
+  }
+
+  add(step: Step): void {
+    this.steps.push(step)
+    if (this.isRunning) return
+    this.isRunning = true
+    queueMicrotask(() => void this.run().catch(this.onError))
+  }
+
+  drop(): void {
+    this.steps.length = 0
+  }
+
+  private async run(): Promise<void> {
+    for (let step = this.steps[0]; step !== undefined; step = this.steps[0]) {
+      const hold = step.gate?.()
+      if (hold !== undefined) await hold
+      if (this.steps[0] === step) this.steps.shift()!.pass()
+    }
+    this.isRunning = false
+  }
+}
+
+export class Relay {
+  /** Resolves when all that the process has written has entered the simulation, or was dropped. */
+  readonly closed: Promise<void>
+  private readonly socket: Socket
+  private readonly requests: Lane
+  private readonly responses: Lane
+  private readonly gateResponse: (bytes: Uint8Array) => Hold
+
+  constructor(caller: Caller, id: number, socket: Socket, { protocol, peer }: Omit<Wire, 'host'>) {
+    const { session, host } = caller
+    this.socket = socket
+    this.requests = new Lane(error => session.fail(error))
+    this.responses = new Lane(error => session.fail(error))
+    const gate = session.gate({ host, protocol, peer }, () => this.cut())
+    this.gateResponse = bytes => gate.response(bytes)
+    const split = protocol === 'kafka' ? requestSplitter(caller, socket) : (chunk: Uint8Array) => [chunk]
+    caller.enter({ kind: 'open', id, protocol, peer })
+    socket.on('error', () => {})
+    socket.on('data', chunk => {
+      for (const bytes of split(chunk))
+        this.requests.add({
+          gate: () => gate.request(bytes),
+          pass: () => caller.enter({ kind: 'data', id, bytes: Buffer.from(bytes).toString('base64') }),
+        })
+    })
+    this.closed = new Promise(resolve =>
+      socket.on('close', () => {
+        this.drop()
+        caller.enter({ kind: 'close', id })
+        resolve()
+      }),
+    )
+  }
+
+  write(bytes: Uint8Array): void {
+    if (this.socket.destroyed) return
+    // The simulation may use its buffer again.
+    const copy = new Uint8Array(bytes)
+    this.responses.add({ gate: () => this.gateResponse(copy), pass: () => void this.socket.write(copy) })
+  }
+
+  end(): void {
+    this.responses.add({ pass: () => this.socket.destroySoon() })
+  }
+
+  cut(): void {
+    this.drop()
+    reset(this.socket)
+  }
+
+  private drop(): void {
+    this.requests.drop()
+    this.responses.drop()
+  }
+}
+
+export function reset(socket: Socket): void {
+  // The system refuses to reset a socket that is being shut down.
+  if (socket.writable) socket.resetAndDestroy()
+  else socket.destroy()
+}
+
+/** SASL ends here, so that no password is recorded. */
+function requestSplitter(caller: Caller, socket: Socket): (chunk: Uint8Array) => readonly Uint8Array[] {
+  const authentication = new Authentication({
+    users: undefined,
+    scramPassword: SCRAM_PASSWORD,
+    randomBytes,
+    write: bytes => void socket.write(bytes),
+    end(reason) {
+      caller.tell(`the broker refused to log the service in: ${reason}`)
+      socket.destroySoon()
+    },
+  })
+  return chunk => {
+    try {
+      return authentication.push(chunk)
+    } catch (error) {
+      if (!isBadRequest(error)) caller.session.fail(error)
+      else if (chunk[0] === TLS_HANDSHAKE) caller.tell('The brokers of a trial have no TLS: use PLAINTEXT.')
+      socket.destroy()
+      return []
+    }
+  }
+}
+
+const TLS_HANDSHAKE = 0x16
