@@ -14,6 +14,7 @@ import {
   type ServerSpec,
 } from '../../config/cluster.ts'
 import { zookeeperSettings } from '../../config/zookeeper.ts'
+import type { SilentClient } from '../../coordinator/silent-client.ts'
 import type { Env } from '../../env/env.ts'
 import type { Observer } from '../../env/observation.ts'
 import type { Capability, InstancesPort, WorldPort } from '../../nemesis/ports.ts'
@@ -169,6 +170,14 @@ export class World implements WorldPort {
     this.simulation.schedule(1, () => {
       if (this.simulation.machine(host).isRunning) this.handles.get(host)?.shutdown()
     })
+  }
+
+  /** The coordinators of all running brokers let the sessions and transactions of a client time out now. */
+  timeOut(client: SilentClient): void {
+    for (const [host, handle] of this.handles) {
+      const { isRunning, isPaused } = this.machine(host)
+      if (isRunning && !isPaused) handle.timeOut?.(client)
+    }
   }
 
   isShuttingDown(host: string): boolean {
