@@ -25,6 +25,8 @@ const RECONNECT_BACKOFF_MS = 50
 export interface ControllerLocator {
   readonly leaderAndEpoch: { readonly leaderId: number }
   endpointOf(nodeId: number): { readonly host: string; readonly port: number } | undefined
+  /** It forgets a controller that has lost its session and may still run. Kafka's channel keeps that address. */
+  readonly knowsOnlyLiveBrokers?: boolean
 }
 
 export type ControllerReply<Response = object> =
@@ -48,6 +50,7 @@ export class ControllerChannel {
   private readonly isCaching: boolean
   /** Node id of the cached controller. */
   private cached: number | undefined = undefined
+  private cachedEndpoint: ReturnType<ControllerLocator['endpointOf']> = undefined
 
   constructor(
     env: Env,
@@ -139,7 +142,9 @@ export class ControllerChannel {
 
   private controller(): ReturnType<ControllerLocator['endpointOf']> {
     const id = this.cached ?? this.locator.leaderAndEpoch.leaderId
-    const endpoint = this.locator.endpointOf(id)
+    const isKept = this.cached !== undefined && this.locator.knowsOnlyLiveBrokers === true
+    const endpoint = isKept ? this.cachedEndpoint : this.locator.endpointOf(id)
+    this.cachedEndpoint = endpoint
     if (this.isCaching) this.cached = endpoint === undefined ? undefined : id
     return endpoint
   }

@@ -30,6 +30,7 @@ export class ZkMetadataCache implements ControllerLocator {
   /** Its offset counts the changes, because responses are cached by it. */
   readonly image = new MetadataImage()
   readonly leaderAndEpoch = { leaderId: -1 }
+  readonly knowsOnlyLiveBrokers = true
 
   get controllerId(): number {
     return this.leaderAndEpoch.leaderId
