@@ -25,12 +25,13 @@ import { MeasuredBuild } from './detect/measured-build.ts'
 import { FREQUENT_DEFECTS, measureRates, rateLines, type RateOptions } from './detect/rates.ts'
 import { SavedResults } from './detect/saved-results.ts'
 import { HEADING, lineOf, summaryOf } from './detect/search-summary.ts'
-import { type Effort, type Oracle, Searches } from './detect/searches.ts'
+import { DEFAULT_BASE_SEED, type Effort, type Oracle, Searches } from './detect/searches.ts'
 
 interface Flags {
   readonly defect?: string[]
   readonly metadata: string
   readonly seeds: string
+  readonly baseSeed: string
   readonly time: string
   readonly seedTime?: string
   readonly trials: string
@@ -102,6 +103,7 @@ function effortOf(flags: Flags): Effort {
     throw new TrialError('usage', `'${flags.without}' cannot be left out`, `one of ${MEANS.join(', ')}`)
   return {
     seeds,
+    baseSeed: flags.baseSeed,
     timeMs:
       flags.seedTime === undefined
         ? Math.ceil(duration('--time', flags.time) / seeds)
@@ -198,6 +200,7 @@ const program = new Command('detection')
   .option('--defect <ID...>', 'only these')
   .option('--metadata <MODE>', 'kraft, or zookeeper: the defects that only this mode has', 'kraft')
   .option('--seeds <N>', 'base seeds', '5')
+  .option('--base-seed <NAME>', 'the base seeds are NAME-1, NAME-2 and so on', DEFAULT_BASE_SEED)
   .option('--time <TIME>', 'wall time a defect and oracle, shared by the base seeds', '120s')
   .option('--seed-time <TIME>', 'wall time for each base seed, instead of --time')
   .option('--trials <N>', 'trials at most for each base seed; 0: as many as there is time for', '0')

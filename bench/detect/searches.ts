@@ -17,9 +17,13 @@ import type { SavedResults } from './saved-results.ts'
 export const ORACLES = { 'black-box': ['black-box'], 'white-box': ['invariants'], campaign: ['all'] } as const
 export type Oracle = keyof typeof ORACLES
 
+export const DEFAULT_BASE_SEED = 'detect'
+
 /** How searches run. The limits count for each base seed. */
 export interface Effort {
   readonly seeds: number
+  /** The base seeds are this name with a number. Absent: `DEFAULT_BASE_SEED`. */
+  readonly baseSeed?: string
   /** 0: no limit. */
   readonly timeMs: number
   readonly trials: number
@@ -135,7 +139,8 @@ export class Searches {
   }
 
   private baseSeeds(): string[] {
-    return Array.from({ length: this.effort.seeds }, (_, index) => `detect-${index + 1}`)
+    const { seeds, baseSeed = DEFAULT_BASE_SEED } = this.effort
+    return Array.from({ length: seeds }, (_, index) => `${baseSeed}-${index + 1}`)
   }
 
   private keyOf({ id }: Defect, oracle: Oracle, baseSeed: string, effort = this.effort): string[] {
