@@ -19,6 +19,7 @@ const OPTIONS: GenerateOptions = { ...DEFAULT_GENERATE_OPTIONS, metadata: 'zooke
 const SIGNS: Readonly<Record<string, string | object>> = {
   'a lost session': 'session-expired',
   'a zombie controller': { kind: 'controller-write-fenced' },
+  'a request to a deposed controller': 'request-to-cached-controller',
   'an unseen bounce': 'broker-bounced',
   'a lost response of ZooKeeper': { kind: 'isr-change-met-own-write' },
   'a slow registration': 'stalled-at-broker-registration',
@@ -35,6 +36,7 @@ const SIGNS: Readonly<Record<string, string | object>> = {
   'a failover amid a change of a topic': 'controller-failover',
   'a stalled reassignment': { kind: 'message-held' },
   'a late deletion of a replica': { kind: 'control-request', api: 'StopReplica', isLate: true },
+  'a late StopReplica': { kind: 'control-request', api: 'StopReplica', isLate: true },
   'concurrent changes of a topic': { kind: 'zk-update-overwritten' },
   'a write that only the leader logs': 'zab-trunc',
   'crashes amid a broadcast': 'ensemble-election',

@@ -13,6 +13,8 @@ function amidWrites(chain: ZooKeeperChain, on: TriggerEvent): Trigger {
 
 /** Only the leader logs a write. The others elect a new leader, and it returns; later it restarts from its disk. */
 export function leaderLogsAlone(chain: ZooKeeperChain): void {
+  // After a snapshot, a restart would not read that part of the log.
+  if (chain.isDrawn(80)) chain.counts = { commitLogCount: 500, snapCount: 1_000 }
   const alone = chain.cutFromEnsemble(amidWrites(chain, { kind: 'zk-proposed' }), SUBJECT, chain.sessions(2))
   chain.end(alone, ENSEMBLE_LED, { after: chain.oneOf([0, 0, chain.sessions(0, 0.5)]) })
   chain.crash(chain.next(ENSEMBLE_LED, { after: chain.sessions(0.6, 1) }), STRUCK, chain.duration(5, 50))
@@ -42,6 +44,8 @@ function leaveBehind(chain: ZooKeeperChain, laggards: readonly Target[]): readon
 
 /** A follower returns far behind. Its leader dies before NEWLEADER, and it restarts after the first write of the next. */
 export function interruptedSync(chain: ZooKeeperChain): void {
+  // Far enough behind for a SNAP.
+  if (chain.isDrawn(70)) chain.counts = { commitLogCount: 2, snapCount: 10 }
   const [laggard] = chain.ensemble()
   const [[down], written] = leaveBehind(chain, [laggard!])
   const point = 'zk-sync-sent'

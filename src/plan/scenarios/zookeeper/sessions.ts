@@ -25,23 +25,22 @@ export function lostSession(chain: ZooKeeperChain): void {
   chain.end(away, SESSION_EXPIRED, { after: chain.sessions(0, 1) })
 }
 
-/**
- * A controller has a successor and does not know it. Either its own write is late, or leaders that still know only
- * this controller ask it for changes of the ISR.
- */
+/** A controller has a successor and does not know it. Its write for a change of the ISR arrives late. */
 export function zombieController(chain: ZooKeeperChain): void {
-  const changing = chain.changeIsr(chain.start)
-  if (chain.isDrawn(50)) {
-    const late = chain.cutFromZooKeeper(changing, ACTIVE_CONTROLLER, chain.sessions(0.6))
-    chain.deleteControllerZnode(chain.atOnce())
-    return chain.end(late, NEW_CONTROLLER, { after: chain.duration(0, 60) })
-  }
-  const keepsSession = chain.isDrawn(50)
-  const awayUs = keepsSession ? chain.sessions(0.6) : chain.sessions(2, 2.5)
-  chain.cutFromZooKeeper({ ...changing, after: chain.duration(60, 120) }, ACTIVE_CONTROLLER, awayUs)
+  const late = chain.cutFromZooKeeper(chain.changeIsr(chain.start), ACTIVE_CONTROLLER, chain.sessions(0.6))
+  chain.deleteControllerZnode(chain.atOnce())
+  chain.end(late, NEW_CONTROLLER, { after: chain.duration(0, 60) })
+}
+
+/** Leaders get new epochs from the next controller, and still send their changes of the ISR to the deposed one. */
+export function requestToDeposedController(chain: ZooKeeperChain): void {
+  const keepsSession = chain.isDrawn(20)
+  const away = chain.cutFromZooKeeper(chain.start, ACTIVE_CONTROLLER, chain.sessions(keepsSession ? 0.6 : 3))
   chain.buggify.push('cached-controller')
   if (keepsSession) chain.deleteControllerZnode(chain.atOnce())
-  chain.bounce(chain.next(NEW_CONTROLLER, { after: chain.duration(20, 80) }), chain.follower())
+  // After the failover a controller without a session has left the ISR, so it is not the follower that restarts.
+  chain.bounce(chain.next({ kind: 'controller-ready' }, { after: chain.duration(20, 80) }), chain.follower())
+  chain.end(away, { kind: 'isr-proposed', change: 'expand' }, { after: chain.sessions(0.1, 0.5) })
 }
 
 /** The controller hears nothing of ZooKeeper from the end of a broker's session to its next registration. */

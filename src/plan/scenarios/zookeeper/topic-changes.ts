@@ -4,7 +4,7 @@ import { brokersOf } from '../../../config/cluster.ts'
 import type { TopicSpec } from '../../../config/workload.ts'
 import type { Trigger } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
-import type { ZooKeeperChain } from './zookeeper-chain.ts'
+import { OTHER_END, type ZooKeeperChain } from './zookeeper-chain.ts'
 
 /** Enough for a change of a topic in a healthy cluster. */
 const STEP_US: Micros = 350_000
@@ -62,27 +62,33 @@ export function stalledReassignment(chain: ZooKeeperChain): void {
   chain.request(STEP_US + chain.sessions(0.2, 0.6), { f: 'reassign', ...where, replicas })
 }
 
-/**
- * A broker gets the request to delete its replica twice, the second time when it has that replica again: the topic was
- * created again, or the partition has moved away and back.
- */
+/** The connection of a StopReplica request of the second step breaks, and the first copy arrives after the third. */
+function delayStopReplica(chain: ZooKeeperChain): void {
+  chain.mark({ at: chain.start.at + STEP_US })
+  const sent = { ...chain.next({ kind: 'request-sent', apiKey: ApiKey.StopReplica }), nth: chain.oneOf([1, 2]) }
+  // The administrator keeps its connection, or the third step would wait for a timeout.
+  chain.add(sent, { kind: 'break', target: OTHER_END, peers: 'brokers', lateUs: 2 * STEP_US })
+}
+
+/** A broker gets the request to delete its replica twice, the second time when the topic has been created again. */
 export function lateDeletion(chain: ZooKeeperChain): void {
+  const spec = createSideTopic(chain)
+  chain.request(STEP_US, { f: 'delete-topic', topic: spec.name })
+  chain.request(2 * STEP_US, { f: 'create-topic', spec })
+  delayStopReplica(chain)
+}
+
+/** A broker gets the request to stop its replica twice, the second time when the replica has moved away and back. */
+export function lateStopReplica(chain: ZooKeeperChain): void {
   const ids = brokerIds(chain)
   const { replicationFactor } = chain.bounds.topics.find(({ name }) => name === chain.focus.topic)!
   const home = ids.slice(0, replicationFactor)
   // Without a broker to take the place of the last, at least two replicas must remain.
   const away = [...home.slice(0, -1), ...ids.slice(replicationFactor, replicationFactor + 1)]
-  if (away.length >= Math.min(2, replicationFactor) && chain.isDrawn(60)) {
-    for (const [step, replicas] of [home, away, home].entries())
-      chain.request(step * STEP_US, { f: 'reassign', ...chain.focus, replicas })
-  } else {
-    const spec = createSideTopic(chain)
-    chain.request(STEP_US, { f: 'delete-topic', topic: spec.name })
-    chain.request(2 * STEP_US, { f: 'create-topic', spec })
-  }
-  chain.mark({ at: chain.start.at + STEP_US })
-  const sent = { ...chain.next({ kind: 'request-sent', apiKey: ApiKey.StopReplica }), nth: chain.oneOf([1, 2]) }
-  chain.add(sent, { kind: 'break', target: { role: 'other-end', pick: 0 }, lateUs: 2 * STEP_US })
+  if (away.length < Math.min(2, replicationFactor)) return lateDeletion(chain)
+  for (const [step, replicas] of [home, away, home].entries())
+    chain.request(step * STEP_US, { f: 'reassign', ...chain.focus, replicas })
+  delayStopReplica(chain)
 }
 
 /** Two administrators change one topic at the same time. Each reads the znode, and writes all of it. */

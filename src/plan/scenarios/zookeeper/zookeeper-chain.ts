@@ -4,7 +4,7 @@ import { type Micros, msToUs } from '../../../base/time.ts'
 import type { BuggifySite } from '../../../config/buggify.ts'
 import { brokersOf, ensembleOf } from '../../../config/cluster.ts'
 import type { OperationDraft } from '../../../config/workload.ts'
-import { zookeeperSettings } from '../../../config/zookeeper.ts'
+import { type ZooKeeperSettings, zookeeperSettings } from '../../../config/zookeeper.ts'
 import type { Focus } from '../../../nemesis/draw-fields.ts'
 import type { Occurrence, Target, Trigger, TriggerEvent } from '../../../nemesis/fault.ts'
 import type { Direction } from '../../../nemesis/partition-shapes.ts'
@@ -32,6 +32,8 @@ export class ZooKeeperChain extends FaultChain {
   /** Operations of administrators that the chain brings along. */
   readonly requests: OperationDraft[] = []
   readonly buggify: BuggifySite[] = []
+  /** Replace the drawn counts, for a chain that is about one kind of synchronization. */
+  counts: Pick<ZooKeeperSettings, 'commitLogCount' | 'snapCount'> | undefined
   readonly sessionUs: Micros
 
   constructor(bounds: ScenarioBounds, random: Random, latestMs: number) {

@@ -35,28 +35,35 @@ interface Chain {
 
 export const CHAINS: readonly Chain[] = [
   { words: 'a lost session', weight: 2, build: sessions.lostSession },
-  { words: 'a zombie controller', weight: 3, build: sessions.zombieController, needs: 'followers' },
-  { words: 'an unseen bounce', weight: 2, build: sessions.unseenBounce },
+  { words: 'a zombie controller', weight: 2, build: sessions.zombieController, needs: 'followers' },
+  {
+    words: 'a request to a deposed controller',
+    weight: 3,
+    build: sessions.requestToDeposedController,
+    needs: 'followers',
+  },
+  { words: 'an unseen bounce', weight: 3, build: sessions.unseenBounce },
   { words: 'a lost response of ZooKeeper', weight: 6, build: sessions.lostResponse },
-  { words: 'a slow registration', weight: 1, build: sessions.slowRegistration },
-  { words: 'an uncommitted expiry', weight: 1, build: sessions.uncommittedExpiry },
+  { words: 'a slow registration', weight: 3, build: sessions.slowRegistration },
+  { words: 'an uncommitted expiry', weight: 3, build: sessions.uncommittedExpiry },
   { words: 'a late control request', weight: 3, build: controller.lateControlRequest, needs: 'followers' },
   { words: 'held control requests', weight: 1, build: controller.heldControlRequests },
   { words: 'a late AlterPartition', weight: 2, build: controller.lateAlterPartition, needs: 'followers' },
   {
     words: 'an AlterPartition after a shutdown',
-    weight: 1,
+    weight: 2,
     build: controller.alterPartitionAfterShutdown,
     needs: 'followers',
   },
-  { words: 'a repeated AlterPartition', weight: 1, build: controller.repeatedAlterPartition, needs: 'followers' },
+  { words: 'a repeated AlterPartition', weight: 2, build: controller.repeatedAlterPartition, needs: 'followers' },
   { words: 'a failover while a broker comes or goes', weight: 3, build: controller.failoverAmidBrokerChange },
-  { words: 'a start before a failover', weight: 1, build: controller.startBeforeFailover },
+  { words: 'a start before a failover', weight: 3, build: controller.startBeforeFailover },
   { words: 'a stalled controller', weight: 2, build: controller.stalledController },
   { words: 'the last ISR member dies', weight: 2, build: controller.lastMemberDies, needs: 'followers' },
   { words: 'a failover amid a change of a topic', weight: 3, build: topics.failoverAmidChange, needs: 'admins' },
   { words: 'a stalled reassignment', weight: 2, build: topics.stalledReassignment, needs: 'admins' },
-  { words: 'a late deletion of a replica', weight: 2, build: topics.lateDeletion, needs: 'admins' },
+  { words: 'a late deletion of a replica', weight: 1, build: topics.lateDeletion, needs: 'admins' },
+  { words: 'a late StopReplica', weight: 3, build: topics.lateStopReplica, needs: 'admins' },
   { words: 'concurrent changes of a topic', weight: 1, build: topics.concurrentChanges, needs: 'admins' },
   { words: 'a write that only the leader logs', weight: 2, build: ensemble.leaderLogsAlone },
   { words: 'crashes amid a broadcast', weight: 2, build: ensemble.crashAmidBroadcast },
@@ -66,7 +73,9 @@ export const CHAINS: readonly Chain[] = [
 ]
 
 /** Percentages of the plans with a chain alone, and of the remaining plans with one amid other faults. */
-const SHARES = { alone: 40, amid: 50 }
+const SHARES = { alone: 40, amid: 85 }
+/** Percentage of the plans with a chain alone that have `auto.leader.rebalance.enable=false`. */
+const SHARE_WITHOUT_REBALANCE = 70
 /** No chain takes longer, in session timeouts. */
 const LONGEST = 4
 
@@ -88,7 +97,7 @@ export function drawChain(
   const fitting = CHAINS.filter(({ needs }) => needs === undefined || has[needs])
   const { words, build } = chain.oneOf(fitting.flatMap(one => Array<Chain>(one.weight).fill(one)))
   build(chain, takesAdmins)
-  const { faults, buggify, requests, start, sessionUs } = chain
+  const { faults, buggify, requests, start, sessionUs, counts } = chain
   const longerUs = Math.max(0, start.at + LONGEST * sessionUs - chaosUs)
   const isAllowed = faults.every(
     ({ action, isMoment }) => isMoment === true || families.includes(definitionOf(action.kind).family),
@@ -96,7 +105,12 @@ export function drawChain(
   if (!isAllowed || (bounds.isChaosFixed && longerUs > 0)) return {}
   const admins = [...new Set(requests.map(({ client }) => client))].sort().map(host => adminAt(host, bounds))
   const added = requests.length === 0 ? {} : { operations: withDrafts(operations, requests), addedClients: admins }
-  return { faults, buggify, longerUs, wordsOfFaults: [words], ...added }
+  const server = {
+    ...(counts === undefined ? {} : { zookeeper: { ...bounds.server.zookeeper, ...counts } }),
+    // The election of a preferred leader raises the leader epoch, which repairs what a chain has left stuck.
+    ...(place === 'alone' && chain.isDrawn(SHARE_WITHOUT_REBALANCE) ? { autoLeaderRebalanceEnable: false } : {}),
+  }
+  return { faults, buggify, longerUs, wordsOfFaults: [words], server, ...added }
 }
 
 function adminAt(host: string, { basis, requestTimeoutMs }: ScenarioBounds): ClientSpec {
