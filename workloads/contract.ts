@@ -100,6 +100,8 @@ export interface ClientContext {
   /** True while the client process of that host runs and has operations left. */
   isBusy(host: string): boolean
   readonly orchestrator: Orchestrator
+  /** Only beside real processes: waits until it is known whether the send with this id is wanted. */
+  isAsked?(id: number): Task<boolean>
   readonly outside: Outside
 }
 
@@ -217,4 +219,8 @@ export interface Workload extends InModes {
   readonly definition?: WorkloadDefinition
   /** What the user gave to `defineService`. */
   readonly serviceDefinition?: object
+  /** Only of a service with a `command`: its instances are real processes, and it runs in rounds instead of plans. */
+  readonly command?: object
+  /** Only with `command`: takes what came from outside for this machine, live and in a replay. */
+  receive?(host: string, event: unknown, outside: Outside): void
 }

@@ -56,9 +56,11 @@ export interface ReportRequest {
   readonly home?: Home
   /** Plan file or run folder from which the plan was read. */
   readonly file?: string
+  /** Only of real processes: the sentences on the guilty round, and the command that runs it again. */
+  readonly repeated?: { readonly faults: string; readonly howFound: string; readonly command: string }
 }
 
-export interface TracedRun extends Pick<ReportRequest, 'file' | 'checkers'> {
+export interface TracedRun extends Pick<ReportRequest, 'file' | 'checkers' | 'repeated'> {
   readonly plan: Plan
   readonly token: string | undefined
   readonly home: Home
@@ -160,10 +162,28 @@ export function describeRun(
     },
   })
   const findings = subject === undefined ? result.findings : [subject, ...result.findings]
-  const model = { ...report, ...(userCode && userCodeOf({ plan, timeline, trace, story, findings }, userCode)) }
-  const { checkers } = request
-  const given = { ...(file === undefined ? {} : { file }), ...(checkers === undefined ? {} : { checkers }) }
-  return { plan, token, home, result, finding, trace, timeline, story, model, userCode, ...given }
+  const model = {
+    ...withRepetition(report, request),
+    ...(userCode && userCodeOf({ plan, timeline, trace, story, findings }, userCode)),
+  }
+  return { plan, token, home, result, finding, trace, timeline, story, model, userCode, ...passedOn(request) }
+}
+
+const passedOn = ({ file, checkers, repeated }: ReportRequest): Pick<TracedRun, 'file' | 'checkers' | 'repeated'> => ({
+  ...(file !== undefined && { file }),
+  ...(checkers && { checkers }),
+  ...(repeated && { repeated }),
+})
+
+/** A test cannot pin a recording: it would go on failing when the service is fixed. */
+function withRepetition(model: ReportModel, { repeated }: Pick<ReportRequest, 'repeated'>): ReportModel {
+  if (repeated === undefined) return model
+  const { faults: whichFaults, howFound, command } = repeated
+  return {
+    ...model,
+    verdict: { ...model.verdict, whichFaults, howFound },
+    reproduce: { ...model.reproduce, command, vitest: '' },
+  }
 }
 
 /** The finding of this run that the request asks for. */
@@ -182,13 +202,13 @@ function findingOf(request: ReportRequest, result: TrialResult): Finding | undef
   )
 }
 
-type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file'>
+type Placeable = Pick<TracedRun, 'model' | 'token' | 'home' | 'file' | 'repeated'>
 
 /**
  * The report as written to a folder together with its plan. Its command and its test name the plan by its token, or by
  * the file that it was read from. If it has neither, they name the copy of the plan in the folder.
  */
-export function reportIn(folder: string, { model, token, home, file }: Placeable): ReportModel {
+export function reportIn(folder: string, { model, token, home, file, repeated }: Placeable): ReportModel {
   const {
     verdict: { anomaly },
     reproduce,
@@ -203,7 +223,7 @@ export function reportIn(folder: string, { model, token, home, file }: Placeable
     ...model,
     reproduce: {
       ...reproduce,
-      ...lines,
+      ...(repeated === undefined && lines),
       ...(typeof home === 'string' ? {} : { config: relative(folder, home.config) }),
     },
   }

@@ -4,8 +4,9 @@ import { clusterNoteOf, NOT_YOUR_CODE } from '../../reports/cluster-bug-words.ts
 import { causeLines } from '../../reports/text/cause-lines.ts'
 import { terminalDigest } from '../../reports/text/terminal-digest.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import type { Repetition } from '../base/pass.ts'
 import type { Failure } from '../trial/shrink-failure.ts'
-import { traceRun } from './failure-report.ts'
+import { type ReportRequest, traceRun } from './failure-report.ts'
 import { homeOf, type Home, reproduceLines } from './reproduce-lines.ts'
 import { runWhatIf } from './what-if.ts'
 import { prepareReport } from './write-artifacts.ts'
@@ -40,9 +41,11 @@ export interface ReportedFailure {
   readonly faults?: string
   /** Why the user's code has failed; absent: no cause is known. */
   readonly causes?: readonly Cause[]
+  /** Only of a service with a `command`. */
+  readonly repetition?: Repetition
 }
 
-export interface ReportOptions {
+export interface ReportOptions extends Pick<ReportRequest, 'repeated'> {
   readonly out: string
   /** True: write the report to disk. False: only return its text. */
   readonly write: boolean
@@ -67,7 +70,7 @@ export async function reportFailure(
   workload: Workload,
   options: ReportOptions,
 ): Promise<FailureReport> {
-  const { out, write, trace, checkers, home } = options
+  const { out, write, trace, checkers, home, repeated } = options
   const { token, finding, plan, before, after, executions, cutShort, remaining, removed } = failure
   const traced = await traceRun(
     {
@@ -84,6 +87,7 @@ export async function reportFailure(
       ...(failure.followed === undefined ? {} : { followed: failure.followed }),
       ...(checkers === undefined ? {} : { checkers }),
       ...(home === undefined ? {} : { home }),
+      ...(repeated && { repeated }),
     },
     workload,
   )

@@ -9,7 +9,7 @@ import { served } from '../../workloads/served.ts'
 import { PLAN_FILE } from './failure-report.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { Plan } from '../plan/plan.ts'
-import { isToken } from '../base/token-form.ts'
+import { isRoundToken, isToken } from '../base/token-form.ts'
 import { buildId } from '../trial/build-id.ts'
 import { readPlanFile } from '../trial/input/plan-file.ts'
 import { type Release, releaseOfBuild } from '../trial/released/releases.ts'
@@ -59,6 +59,12 @@ export async function findReproduction(input: string, workloads: readonly Worklo
       sameBuild: isOfThisBuild,
     }
   }
+  if (isRoundToken(input) && !existsSync(input))
+    throw new TrialError(
+      'input',
+      'this token starts the real processes of a `command` again, which only `trial replay` does',
+      'the folder of its report has the recording',
+    )
   const path = existsSync(input) && statSync(input).isDirectory() ? join(input, PLAN_FILE) : input
   if (!existsSync(path) && RUN_ID.test(input))
     throw new TrialError(

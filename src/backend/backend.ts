@@ -14,6 +14,7 @@ import type { Nemesis, SurvivalBudget } from '../nemesis/nemesis.ts'
 import type { Capability, ClusterView } from '../nemesis/ports.ts'
 import type { Plan } from '../plan/plan.ts'
 import { SERVED } from './served/served-backend.ts'
+import { REAL_SERVICE } from './served/service-backend.ts'
 import { SIMULATED } from './simulated/simulated-backend.ts'
 import type { World, WorldOptions } from './simulated/world.ts'
 
@@ -30,7 +31,7 @@ export interface Backend {
 }
 
 export function backendOf(plan: Plan, options: { readonly backend?: Backend | undefined } = {}): Backend {
-  return options.backend ?? (plan.served === undefined ? SIMULATED : SERVED)
+  return options.backend ?? (plan.served === undefined ? SIMULATED : plan.clients.length > 0 ? REAL_SERVICE : SERVED)
 }
 
 /** Does one run of a changed plan tell what the change does? Real clients would have sent other requests. */

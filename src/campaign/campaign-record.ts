@@ -89,7 +89,10 @@ export class CampaignRecord {
     }
     for (const trial of stored?.trials ?? []) this.pass(trial)
     this.state =
-      fleet ?? (writesReports ? new CampaignState(out, toResume, stored, text => output.warn(text)) : undefined)
+      fleet ??
+      (writesReports && request.workloads.every(({ command }) => command === undefined)
+        ? new CampaignState(out, toResume, stored, text => output.warn(text))
+        : undefined)
   }
 
   add(summary: TrialSummary): void {

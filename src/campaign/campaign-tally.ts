@@ -8,7 +8,7 @@ import { count } from '../base/words.ts'
 
 type Tallied = Pick<
   CampaignOutcome,
-  'totals' | 'workloads' | 'failures' | 'clusterBugs' | 'undecided' | 'known' | 'unlistedKnown' | 'mistake'
+  'totals' | 'workloads' | 'failures' | 'clusterBugs' | 'undecided' | 'known' | 'unlistedKnown' | 'mistake' | 'passes'
 >
 
 export class CampaignTally {
@@ -22,6 +22,7 @@ export class CampaignTally {
   private readonly mayBeEmpty: boolean
   private readonly found: FoundFailure[] = []
   private readonly clusterBugs: FoundFailure[] = []
+  private readonly passes: NonNullable<Tallied['passes']>[number][] = []
   private readonly undecided: UnknownTrial[] = []
   private readonly known: KnownIssueFinding[] = []
   /** The trial of each failure and cluster bug. */
@@ -49,6 +50,7 @@ export class CampaignTally {
       const isFailing = this.isUnknownFailing || crash !== undefined
       this.undecided.push({ seed, workload, reason, isFailing })
     }
+    if (trial.pass !== undefined) this.passes.push({ workload, ...trial.pass })
     this.mistake ??= trial.mistake
     this.harnessError = strongest(
       this.harnessError,
@@ -89,6 +91,7 @@ export class CampaignTally {
       workloads: Object.fromEntries(this.workloads),
       undecided,
       known,
+      ...(this.passes.length > 0 && { passes: this.passes }),
       ...(Object.keys(this.folded.known).length === 0 ? {} : { unlistedKnown: this.folded.known }),
       failures: distinct(this.found, this.folded),
       clusterBugs: distinct(this.clusterBugs, this.folded),

@@ -144,7 +144,7 @@ async function runJob(
   }
 }
 
-function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyof CampaignJob> {
+export function summaryOf(result: TrialResult, wallMs: number): Omit<TrialSummary, keyof CampaignJob> {
   const anomalies: { [name: string]: number } = {}
   const allowedOfUsers: { [name: string]: number } = {}
   for (const finding of result.findings) {

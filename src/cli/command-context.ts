@@ -8,6 +8,7 @@ import { type Command, Option } from 'commander'
 import { PACKAGE } from '../base/package-folder.ts'
 import { type ExitCode, exitCodeOf } from '../base/exit-code.ts'
 import { Output } from './output.ts'
+import type { TypedService } from './service-flags.ts'
 
 export interface CommonFlags {
   readonly quiet?: boolean
@@ -15,6 +16,8 @@ export interface CommonFlags {
   readonly color?: string
   readonly progress?: string
   readonly config?: string
+  /** No flag: the service that the command line defines. */
+  readonly ownService?: TypedService | undefined
 }
 
 /** Adds the flags that every command has. */

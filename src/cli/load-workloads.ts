@@ -13,6 +13,10 @@ export interface LoadedConfig {
 
 /** @throws TrialError('config') */
 export async function loadWorkloads(flags: CommonFlags): Promise<LoadedConfig> {
+  if (flags.ownService !== undefined) {
+    const { workload } = flags.ownService
+    return { file: undefined, config: { workloads: [workload] }, workloads: [...WORKLOADS, workload] }
+  }
   const file = flags.config ?? findConfigFile(process.cwd())
   const config = file === undefined ? {} : await loadConfig(file)
   return { file, config, workloads: [...WORKLOADS, ...(config.workloads ?? [])] }

@@ -22,6 +22,8 @@ export type SessionInput =
   | readonly [at: Micros, what: 'clock', stepMs: Millis]
   /** Something that the real process of a service on this machine did. Only its workload reads `event`. */
   | readonly [at: Micros, what: 'service', host: string, event: unknown]
+  /** The sessions and transactions of the dead or paused processes of this machine time out now. */
+  | readonly [at: Micros, what: 'expire', host: string]
   /** The last input, at the end of the session. */
   | readonly [at: Micros, what: 'end']
 
@@ -44,6 +46,7 @@ const REST: { readonly [W in SessionInput[1]]: readonly Check<unknown>[] } = {
   heal: [check('a host, or nothing', value => value === undefined || isText(value))],
   clock: [isWholeNumber],
   service: [isText, check('an event', value => value !== undefined)],
+  expire: [isText],
   end: [],
 }
 

@@ -12,6 +12,10 @@ const OF_PROGRAM: { readonly [Field in keyof ProgramDefinition]?: string } = {
 const OF_SERVICE: { readonly [Field in keyof ServiceDefinition]?: string } = {
   standIns: 'a real process loads its own modules',
   sqlite: 'the files of a real process are not seen; use `postgres`, or check the topics that it writes',
+  limits: 'the times of a real process depend on the load of the machine',
+  backlog: 'a real process gets its records in rounds',
+  lateTopics: 'a real process gets its records in rounds',
+  brokenRecords: 'a real process gets its records in rounds',
   requests: 'a real process is only fed with records',
 }
 

@@ -115,6 +115,12 @@ export class ServiceActivity {
     this.failed ??= this.failing(now).map(([process]) => process!.program)
   }
 
+  /** As `concludes`, for services of which it is known that they have done their work. */
+  finishes(now: Micros): void {
+    this.failed = []
+    this.concludes(now)
+  }
+
   get failedPrograms(): readonly string[] {
     return this.failed ?? []
   }

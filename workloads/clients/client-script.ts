@@ -53,6 +53,7 @@ function* runProducer(context: ClientContext, payload: PayloadOf): Task<void> {
   for (const operation of context.operations) {
     if (operation.f !== 'send') continue
     yield* waitUntil(env, begin, operation.at)
+    if (context.isAsked !== undefined && !(yield* context.isAsked(operation.id))) continue
     const record = encodeRecord(operation, payload)
     const partition = operation.partition === null ? {} : { partition: operation.partition }
     const key = operation.partition === null ? operation.topic : `${operation.topic}-${operation.partition}`

@@ -1,4 +1,5 @@
 /** `trial replay TOKEN|FILE|RUN`: runs a plan once more, with full trace and report, and verifies its digests. */
+import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { summaryMarkdown } from '../../../reports/text/terminal-digest.ts'
 import { compareRun, whereToLook } from '../../artifacts/compare-run.ts'
@@ -21,13 +22,15 @@ import { ExitCode } from '../../base/exit-code.ts'
 import { knownIssueIds, fixOption } from '../generate-flags.ts'
 import type { Output } from '../output.ts'
 import { rerun } from '../rerun.ts'
+import { isRoundToken } from '../../base/token-form.ts'
+import { type ServiceFlags, typedService, withServiceFlags, wordsBehindDashes } from '../service-flags.ts'
 import { isSwitchedOn } from '../settings.ts'
 import { showUntil, stepThrough } from '../step/look-at-run.ts'
 import { virtualTime, wholeNumber } from '../suggest.ts'
 import { count, timeSpan } from '../../base/words.ts'
 import { printVerdict } from '../print-failure.ts'
 
-interface ReplayFlags extends CommonFlags, ClusterBugFlags {
+interface ReplayFlags extends CommonFlags, ClusterBugFlags, ServiceFlags {
   readonly out: string
   readonly report: boolean
   readonly trace: string
@@ -40,7 +43,8 @@ interface ReplayFlags extends CommonFlags, ClusterBugFlags {
 }
 
 export function defineReplay(command: Command): void {
-  takesRuns(command)
+  withServiceFlags(takesRuns(command))
+    .allowExcessArguments(wordsBehindDashes().length > 0)
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
     .option('--no-report', 'write no report')
     .option('--trace <KIND>', 'full or off: keep the trace beside the report', 'full')
@@ -59,7 +63,15 @@ export function defineReplay(command: Command): void {
       '\nExit code 1: the anomaly of the token or file occurs again. 3: the run differs from the recorded run.\n' +
         'With --until or --step the exit code is 0, or 3.\n',
     )
-    .action((input: string, flags: ReplayFlags) => runAction(flags, output => replay(input, flags, output)))
+    .action((input: string, flags: ReplayFlags) =>
+      runAction(flags, async output => {
+        // `--` may also stand before the name of the run.
+        const words = wordsBehindDashes().slice(command.args.length > wordsBehindDashes().length ? 0 : 1)
+        const all = { ...flags, ownService: await typedService(flags, words) }
+        if (!isRoundToken(input) || existsSync(input)) return replay(input, all, output)
+        return (await import('../replay-round.ts')).replayRound(input, all, output)
+      }),
+    )
 }
 
 async function replay(name: string, flags: ReplayFlags, output: Output): Promise<ExitCode> {

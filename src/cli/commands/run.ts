@@ -26,11 +26,18 @@ import { printOutcome } from '../run/print-outcome.ts'
 import { listTrials, printConfig, printHeader } from '../run/print-request.ts'
 import { isShortCampaign, optimiseLess } from '../run/short-campaign.ts'
 import { seedOfWatch, watchRuns } from '../run/watch-runs.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { loadWorkloads } from '../load-workloads.ts'
+import { roundFaultsOf } from '../run/command-request.ts'
+import { hasServiceFlags, SERVICE_FLAGS, typedService, withServiceFlags, wordsBehindDashes } from '../service-flags.ts'
+import { wholeNumber } from '../suggest.ts'
 import { amongNames, ValueOption } from '../value-option.ts'
 import { groupOptions, type OptionGroups } from '../option-groups.ts'
 
 const GROUPS: OptionGroups = {
   'How many trials:': ['--seeds', '--time', '--until-failure', '--max-failures', '--seed', '--watch'],
+  'A service in any language, after --:': [...SERVICE_FLAGS, '--rounds'],
   'Faults and cluster:': [
     '--faults',
     '--fault-rate',
@@ -62,7 +69,8 @@ const GROUPS: OptionGroups = {
 export function defineRun(command: Command): void {
   command.registeredArguments[0]!.description =
     'what to run, or all; default: the workloads of the config file, or else those that ship'
-  withGenerateFlags(command)
+  withServiceFlags(withGenerateFlags(command))
+    .option('--rounds <N>', 'rounds with faults for a command; default: each fault at each moment, and a few pairs')
     .option('--seeds <N>', 'number of trials', '100')
     .option('--seed <SEED>', 'base seed: any text, or @git for the commit of this folder; default: random, and printed')
     .option('--time <TIME>', 'start no more trials after this time, such as 10m')
@@ -115,6 +123,7 @@ export function defineRun(command: Command): void {
       `\nExamples:\n${[
         trialCommand('run', '--seeds', '1000'),
         trialCommand('run', 'produce-consume', '--defect', 'KAFKA-7128', '--until-failure'),
+        trialCommand('run', '--feed', 'orders', '--writes', 'shipments', '--', 'java', '-jar', 'app.jar'),
         trialCommand('run', '--profile', 'ci', '--reporter', 'junit=results.xml'),
       ]
         .map(line => `  ${line}\n`)
@@ -124,7 +133,20 @@ export function defineRun(command: Command): void {
   groupOptions(command, GROUPS)
 }
 
-async function run(command: Command, names: readonly string[], given: RunFlags, output: Output): Promise<ExitCode> {
+/** What follows `--` is a command, unless it only names workloads. */
+async function withService(words: readonly string[], flags: RunFlags): Promise<[readonly string[], RunFlags]> {
+  const behind = wordsBehindDashes()
+  const known = behind.length === 0 || hasServiceFlags(flags) ? [] : (await loadWorkloads(flags)).workloads
+  const areNames = known.length > 0 && behind.every(word => word === 'all' || known.some(({ name }) => name === word))
+  const service = await typedService(flags, areNames ? [] : behind)
+  if (service === undefined) return [words, flags]
+  if (words.length > behind.length)
+    throw new TrialError('usage', `'${words[0]}' names a workload, and -- a command`, 'give one of them')
+  return [[service.workload.name], { ...flags, ownService: service }]
+}
+
+async function run(command: Command, words: readonly string[], typed: RunFlags, output: Output): Promise<ExitCode> {
+  const [names, given] = await withService(words, typed)
   // True in a process that `--watch` has started.
   const isWatched = seedOfWatch() !== undefined
   if (given.watch === true && !isWatched) return watchRuns(given.config, output)
@@ -136,14 +158,14 @@ async function run(command: Command, names: readonly string[], given: RunFlags, 
   if (writesReports && flags.printConfig !== true && flags.list !== true) prepareOut(flags.out)
   const reporters = createReporters([...flags.reporter, ...(flags.addReporter ?? [])], output)
   // Generates one plan for each workload, so that rejected options are reported once, and not by every trial.
-  for (const workload of workloads)
+  for (const workload of workloads.filter(isSimulated))
     generatePlan(trialSeed(baseSeed, 0), { ...generate, workload: workload.name }, workload)
 
   if (flags.printConfig === true) return printConfig(request, output)
   if (flags.list === true) return listTrials(request, output)
   if (flags.saveCorpus !== undefined) checkWritable(flags.saveCorpus)
   if (reporters.some(({ isData }) => isData === true)) output.keepForData()
-  printHeader(request, output)
+  if (workloads.some(isSimulated)) printHeader(request, output)
   return runAndReport(request, reporters, output).finally(() => request.starter?.close())
 }
 
@@ -153,7 +175,11 @@ async function runAndReport(request: RunRequest, reporters: readonly Reporter[],
   const record = new CampaignRecord(request, reporters, output, flags.verbose === true, fleet?.keeper)
   const interrupt = onInterrupt(output, fleet && 'interrupted: keeping the results so far; once more to stop at once')
   const where = fleet?.options(interrupt.signal, text => record.showWorkers(text)) ?? {}
-  const corpus = await runTrials(request, record, { ...where, signal: interrupt.signal })
+  const simulated = { ...request, workloads: request.workloads.filter(isSimulated) }
+  const corpus = await runCommands(request, record, interrupt.signal, output)
+    .then(() =>
+      simulated.workloads.length === 0 ? [] : runTrials(simulated, record, { ...where, signal: interrupt.signal }),
+    )
     .catch((error: unknown) => Promise.resolve(fleet?.end(false)).then(() => Promise.reject(error)))
     .finally(() => interrupt.done())
   const outcome = await record.finish(interrupt.code !== undefined)
@@ -161,7 +187,11 @@ async function runAndReport(request: RunRequest, reporters: readonly Reporter[],
   // An interrupted campaign writes none: it may have begun with the same file, and needs it unchanged to go on.
   if (saveCorpus !== undefined && outcome.ended !== 'interrupted') output.attempt(() => writeCorpus(saveCorpus, corpus))
   if (writesReports) for (const sentence of pruneOut(flags.out)) output.warn(sentence)
-  if (outcome.ended === 'interrupted' && (writesReports || starter !== undefined)) {
+  if (
+    outcome.ended === 'interrupted' &&
+    request.workloads.every(isSimulated) &&
+    (writesReports || starter !== undefined)
+  ) {
     const config = flags.config === undefined ? [] : ['--config', flags.config]
     const place = starter === undefined ? [] : ['--redis', starter.shown, '--seed', request.baseSeed, ...config]
     output.note(`to go on: ${trialCommand('run', ...place, '--resume')}`)
@@ -170,6 +200,35 @@ async function runAndReport(request: RunRequest, reporters: readonly Reporter[],
   await fleet?.end(outcome.ended !== 'interrupted')
   const code = record.exitCode()
   return interrupt.code ?? code
+}
+
+const isSimulated = ({ command }: Workload): boolean => command === undefined
+
+/** Real processes suffer from load, so each service runs by itself, before any worker starts. */
+async function runCommands(
+  request: RunRequest,
+  record: CampaignRecord,
+  signal: AbortSignal,
+  output: Output,
+): Promise<void> {
+  const { flags, workloads, baseSeed: seed } = request
+  const real = workloads.filter(workload => !isSimulated(workload))
+  if (real.length === 0) return
+  const { runCommand } = await import('../run/run-commands.ts')
+  const run = {
+    ...request,
+    seed,
+    signal,
+    // Beside other workloads the flag names their families.
+    faults: roundFaultsOf(real.length === workloads.length || flags.faults === 'none' ? flags.faults : undefined),
+    rounds: flags.rounds === undefined ? undefined : wholeNumber('--rounds', flags.rounds, 0, 100_000),
+    shrinks: flags.shrink,
+    failsOnClusterBug: flags.failOnClusterBug === true,
+    words: flags.ownService?.words,
+  }
+  output.note(`base seed ${seed}; real processes of ${real.map(({ name }) => name).join(', ')}, in rounds`)
+  for (const [at, workload] of real.entries())
+    if (!signal.aborted) record.add({ ...(await runCommand(workload, run, output)), index: -1 - at })
 }
 
 /** @returns the corpus for a later campaign */

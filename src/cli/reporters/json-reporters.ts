@@ -33,6 +33,7 @@ function jsonOf(outcome: CampaignOutcome): object {
     faultsAtWork: Object.entries(outcome.workloads).flatMap(([workload, { faultsAtWork }]) =>
       faultsAtWork === undefined ? [] : [{ workload, faults: faultsAtWork }],
     ),
+    passes: outcome.passes,
     notes: Object.entries(outcome.workloads).flatMap(([workload, { notes = [] }]) =>
       notes.map(note => ({ workload, ...note })),
     ),
@@ -46,8 +47,22 @@ function jsonOf(outcome: CampaignOutcome): object {
 
 function failureJson(failure: DistinctFailure): object {
   const { token, anomaly, digest, workload, seed, title, report, others, unlisted, isClusterBug, clusterNote } = failure
-  const { causes } = failure
-  return { token, anomaly, digest, workload, seed, title, report, others, unlisted, isClusterBug, clusterNote, causes }
+  const { causes, repetition } = failure
+  return {
+    token,
+    anomaly,
+    digest,
+    workload,
+    seed,
+    title,
+    report,
+    others,
+    unlisted,
+    isClusterBug,
+    clusterNote,
+    causes,
+    repetition,
+  }
 }
 
 /**

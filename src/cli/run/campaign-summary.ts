@@ -3,6 +3,7 @@
  * campaign from being passed; with `--marks` also each mark, a count of how often something rare happened.
  */
 import { sourceOf } from '../../../checkers/known-source.ts'
+import type { Pass } from '../../base/pass.ts'
 import { DELIVERY_TIMEOUT_RAISED } from '../../config/client-problems.ts'
 import { FAULT_KINDS } from '../../nemesis/fault.ts'
 import { coreMarksOf, type MarkCounts } from '../../trial/coverage/coverage.ts'
@@ -53,13 +54,32 @@ export function allowedLines({ anomalies, allowedOfUsers = {} }: CampaignOutcome
 }
 
 /** For each service, what its verdict rests on. */
-export function sideEffectLines({ workloads }: CampaignOutcome): readonly string[] {
+export function sideEffectLines({ workloads, passes = [] }: CampaignOutcome): readonly string[] {
   return Object.entries(workloads).flatMap(([name, { sideEffects, faultsAtWork }]) => [
     ...(sideEffects === undefined || sideEffects.places.length === 0
       ? []
       : [`side effects of ${name}:`, ...placeLines(sideEffects).map(line => `  ${line}`)]),
-    ...(faultsAtWork === undefined ? [] : triedLines(name, faultsAtWork)),
+    ...(passes.filter(({ workload }) => workload === name).map(pass => passLines(name, pass))[0] ??
+      (faultsAtWork === undefined ? [] : triedLines(name, faultsAtWork))),
   ])
+}
+
+/** A line for each moment of a record, with the faults that were injected there. */
+function passLines(name: string, { moments, planned, tried, isComplete }: Pass): string[] {
+  if (moments.length === 0) return []
+  const injected = tried.filter(({ isInjected }) => isInjected)
+  const singles = injected.filter(({ faults }) => faults === 1).map(({ round }) => round)
+  const faultsAt = (moment: string): string[] => [
+    ...new Set(singles.flatMap(round => (round.replace(/^\w+ /, '') === moment ? round.split(' ', 1) : []))),
+  ]
+  const missed = new Set(tried.flatMap(one => (one.faults > 1 || singles.includes(one.round) ? [] : [one.round])))
+  const pairs = injected.length - singles.length
+  return [
+    `faults at the moments of a record in ${name}, ${isComplete ? 'all' : `${tried.length} of`} ${count(planned, 'round')}:`,
+    ...moments.map(moment => `  ${moment}: ${faultsAt(moment).join(', ') || 'not tried'}`),
+    ...(pairs === 0 ? [] : [`  and ${count(pairs, 'pair')} of them`]),
+    ...(missed.size === 0 ? [] : [`  the moment never came: ${[...missed].join(', ')}`]),
+  ]
 }
 
 function triedLines(name: string, faultsAtWork: MarkCounts): string[] {

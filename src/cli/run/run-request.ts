@@ -24,14 +24,17 @@ import type { Output } from '../output.ts'
 import { chooseWorkloads } from './choose-workloads.ts'
 import { readCorpus } from '../../campaign/corpus-file.ts'
 import { seedOfWatch } from './watch-runs.ts'
+import type { ServiceFlags } from '../service-flags.ts'
+import { refusePlanFlags } from './command-request.ts'
 import { mergeSettings } from '../settings.ts'
 import { duration, oneOf, wholeNumber } from '../suggest.ts'
 import { findCampaign, resumedFlags } from '../../campaign/resume.ts'
 
-export interface RunFlags extends CommonFlags, GenerateFlags, ClusterBugFlags {
+export interface RunFlags extends CommonFlags, GenerateFlags, ClusterBugFlags, ServiceFlags {
   /** Names of workloads with commas between them; only a setting, because the command line has arguments for it. */
   readonly workload?: string
   readonly seeds: string
+  readonly rounds?: string
   readonly seed?: string
   readonly time?: string
   readonly untilFailure?: boolean
@@ -81,12 +84,32 @@ export async function runRequestOf(
 ): Promise<RunRequest> {
   const loaded = await loadWorkloads(given)
   const { redis = '', ...merged } = mergeSettings(command, given, loaded.config, process.env)
+  const isDefault = (name: string): boolean => command.getOptionValueSource(name) !== 'cli'
+  const typed = command.options.map(option => option.attributeName()).filter(name => !isDefault(name))
+  // A campaign that is resumed names its workloads itself.
+  const chosen =
+    merged.resume === true && given.ownService === undefined
+      ? []
+      : chooseWorkloads(names, merged.workload, loaded).workloads
+  const real = chosen.find(workload => workload.command !== undefined)
+  const areAllReal = real !== undefined && chosen.every(workload => workload.command !== undefined)
+  if (real !== undefined) refusePlanFlags(real.name, { ...merged, ...(redis !== '' && { redis }) }, typed, areAllReal)
+  else if (typed.includes('rounds'))
+    throw new TrialError(
+      'usage',
+      '--rounds is for a service with a `command`',
+      'give the number of trials with --seeds',
+    )
+  if (areAllReal) {
+    const { faults = 'all', ...others } = merged
+    const request = requestOf(others, names, loaded, true)
+    const flags = typed.includes('faults') ? { ...others, faults } : others
+    return { ...request, flags, trials: chosen.length, shard: undefined }
+  }
   // An empty variable is no setting, but `--redis "$URL"` with an empty one is a mistake.
   const isLocal = redis === '' && given.redis === undefined
   const starter = isLocal ? undefined : new (await import('../fleet/starter.ts')).Starter(redis, loaded, output)
   const fleet = starter === undefined ? {} : { starter }
-  const isDefault = (name: string): boolean => command.getOptionValueSource(name) !== 'cli'
-  const typed = command.options.map(option => option.attributeName()).filter(name => !isDefault(name))
   const find = starter?.find.bind(starter) ?? findCampaign
   const stored = merged.resume === true ? await find(typed, names, { ...withSeed(merged) }, merged.out) : undefined
   // `--until-failure` on the command line overrides a number of trials in the settings; two settings both hold.

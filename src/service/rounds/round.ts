@@ -17,37 +17,7 @@ export type Round = readonly AimedFault[]
 export const roundText = (round: Round): string =>
   round.length === 0 ? 'no fault' : round.map(({ fault, moment }) => `${fault} ${moment}`).join(', then ')
 
-export interface TriedRound {
-  /** As `roundText` gives it. */
-  readonly round: string
-  readonly faults: number
-  /** False: one of its moments never came. */
-  readonly isInjected: boolean
-  readonly verdict: 'valid' | 'invalid' | 'unknown'
-  readonly seconds: number
-}
-
-/** What the rounds of one service have covered. */
-export interface Pass {
-  /** Those of a record without faults, in their order. */
-  readonly moments: readonly string[]
-  /** Number of rounds of a full pass. */
-  readonly planned: number
-  /** Without the rounds that only repeat a failure. */
-  readonly tried: readonly TriedRound[]
-  /** Every planned round has been tried. */
-  readonly isComplete: boolean
-}
-
-/** How a failure of real processes was confirmed. */
-export interface Repetition {
-  /** The guilty round, as `roundText` gives it. */
-  readonly round: string
-  readonly faults: number
-  /** It failed again in `failed` of `runs` runs. */
-  readonly failed: number
-  readonly runs: number
-}
+export type { Pass, Repetition, TriedRound } from '../../base/pass.ts'
 
 /** What a run without faults shows of a service with a `command`. */
 export interface CommandSurvey {

@@ -8,7 +8,7 @@ import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import { possibleIdsOf, type Trace } from '../traces.ts'
 import { dataIn } from './seen-records.ts'
 
-const FOR_FAILURES = /dead|dlq|dlt|fail|error|reject|poison|quarantin|park|un(?:deliver|process|handled|sent)/i
+export const FOR_FAILURES = /dead|dlq|dlt|fail|error|reject|poison|quarantin|park|un(?:deliver|process|handled|sent)/i
 
 /** By topic, the ids that brokers have confirmed. */
 const PARKED = new OutsideKey('service-parked-records', () => new Map<string, Set<number>>())

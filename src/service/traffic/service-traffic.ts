@@ -238,6 +238,11 @@ export class ServiceTraffic {
     return this.now() >= this.lateWorkUntil
   }
 
+  /** Ends the wait of `isDone`: somebody else has seen that the services are done. */
+  finishes(): void {
+    this.hasFinished = this.isOver = true
+  }
+
   /** Records have made progress lately, and none has been tried again and again since. */
   private get isAtSlowWork(): boolean {
     if (this.lateWork?.firstFetchAt === undefined || this.neverRead !== undefined) return false

@@ -30,6 +30,9 @@ import { RepeatedUpdates } from '../feeds/repeated-updates.ts'
 import { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { hasRegistry } from '../registry/addresses.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
+import { commandRuntime } from '../command/command-runtime.ts'
+import type { TopicSchemas } from '../registry/topic-schemas.ts'
+import { commandWorkload } from './command-workload.ts'
 import { runCaller } from './run-caller.ts'
 import { withRequests } from '../requests/draw-requests.ts'
 import { drainServices } from './drain-services.ts'
@@ -51,7 +54,6 @@ import type { ServiceDatabases } from '../../../workloads/user/scripts/finished-
 import type { Outside, ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { SqlRow } from '../../../workloads/clients/sql-database.ts'
 
-const runtime: ServiceRuntime = inProcessNode
 const FEEDERS = 2
 const SEEDED_LATE = 'a service got records before the tables of the seeded rows existed: create them in `migrations`'
 const OTHER_VERSION = 'the plan was made with another version of the definition'
@@ -76,16 +78,45 @@ const OTHER_VERSION = 'the plan was made with another version of the definition'
  * ```
  */
 export function defineService(options: ServiceOptions): Workload {
+  return serviceIn(callingFolder(), options)
+}
+
+/** @param folder the paths of the definition begin here */
+export function serviceIn(folder: string, options: ServiceOptions): Workload {
   const definition: ServiceDefinition = withLateFeeds({ ...options, feeds: options.feeds ?? [] })
-  const folder = callingFolder()
   const schemas = checkServiceDefinition(definition, folder)
-  const { name, feeds } = definition
   const programs = programsOf(definition, FEEDERS)
   const postgres = definition.postgres && new PostgresHost(definition.postgres, definition, folder)
   const stores = StoreHost.allOf(definition, folder)
   const databases = [...(postgres === undefined ? [] : [postgres]), ...stores]
   const sqlite = SqliteStart.of(definition, folder)
-  const entries = new Map(programs.map(program => [program.name, resolve(folder, program.definition.entry ?? '')]))
+  const parts = { folder, schemas, programs, postgres, stores, databases, sqlite }
+  if (definition.command === undefined) return workloadOf(definition, inProcessNode, parts)
+  const runtime = commandRuntime(definition, programs)
+  return commandWorkload(
+    { definition, folder, programs, databases: shape => databases.map(one => one.draft(shape)) },
+    runtime,
+    learned => workloadOf(learned, runtime, parts),
+  )
+}
+
+/** What is made once for all trials of a definition. */
+interface Parts {
+  readonly folder: string
+  readonly schemas: TopicSchemas
+  readonly programs: readonly Program[]
+  readonly postgres: PostgresHost | undefined
+  readonly stores: readonly StoreHost[]
+  readonly databases: readonly (PostgresHost | StoreHost)[]
+  readonly sqlite: SqliteStart | undefined
+}
+
+function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, parts: Parts): Workload {
+  const { folder, schemas, programs, postgres, stores, databases, sqlite } = parts
+  const { name, feeds } = definition
+  const entries = new Map(
+    programs.flatMap(({ name: own, definition: { entry } }) => (entry ? [[own, resolve(folder, entry)]] : [])),
+  )
   const codecs = readableCodecs([...entries.values()])
   const lostResults = new LostResults(definition)
   const repeatedUpdates = new RepeatedUpdates()
@@ -99,10 +130,12 @@ export function defineService(options: ServiceOptions): Workload {
         codecs,
       })),
     async prepare() {
-      for (const database of [...databases, sqlite]) await database?.prepare(runtime)
+      for (const database of [...databases, sqlite]) await database?.prepare(inProcessNode)
     },
     ended() {
       runtime.ended()
+      // It has run the migrations of any service.
+      if (runtime !== inProcessNode) inProcessNode.ended()
       StoreHost.throwFailures(stores)
     },
     *client(context) {
@@ -115,7 +148,7 @@ export function defineService(options: ServiceOptions): Workload {
         if (context.env.isTraced) surroundings.observeSends(context.env, context.operations, values)
         yield* runClient(context, values)
       } else if (database !== undefined) database.run(context, surroundings.seeds)
-      else yield* runProgram(definition, programs, folder, context, sqlite)
+      else yield* runProgram(definition, runtime, parts, context)
     },
     drain(context) {
       const surroundings = TrialFeeds.of(definition, schemas, context.operations, context.outside)
@@ -183,10 +216,9 @@ function checkSends({ name, feeds }: ServiceDefinition, { operations }: ClientCo
 
 function runProgram(
   definition: ServiceDefinition,
-  programs: readonly Program[],
-  folder: string,
+  runtime: ServiceRuntime,
+  { programs, folder, sqlite }: Parts,
   context: ClientContext,
-  sqlite: SqliteStart | undefined,
 ): Task<void> {
   const { spec, operations } = context
   const run = operations.find(operation => operation.f === 'run')!

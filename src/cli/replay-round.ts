@@ -1,0 +1,78 @@
+/** `trial replay r1-...`: runs the guilty round of a service with a `command` again, with real processes. */
+import { ExitCode } from '../base/exit-code.ts'
+import { TrialError } from '../base/trial-error.ts'
+import { prepareOut } from '../artifacts/write-artifacts.ts'
+import { roundText } from '../service/rounds/round.ts'
+import { readRoundToken } from '../service/rounds/round-token.ts'
+import type { CommonFlags } from './command-context.ts'
+import { onInterrupt } from './interrupt.ts'
+import { loadWorkloads } from './load-workloads.ts'
+import type { Output } from './output.ts'
+import { printFailure } from './print-failure.ts'
+import { runCommand } from './run/run-commands.ts'
+
+interface Flags extends CommonFlags {
+  readonly out: string
+  readonly report: boolean
+  readonly trace: string
+}
+
+const NEED_RECORDING = {
+  mend: 'fix',
+  write: 'write',
+  until: 'until',
+  step: 'step',
+  whatIf: 'what-if',
+  markdown: 'markdown',
+}
+
+export async function replayRound(token: string, flags: Flags, output: Output): Promise<ExitCode> {
+  const { workload: name, anomaly, ...only } = readRoundToken(token)
+  for (const [field, flag] of Object.entries(NEED_RECORDING))
+    if (Reflect.get(flags, field) !== undefined)
+      throw new TrialError(
+        'usage',
+        `--${flag} needs a recording, and this token starts real processes`,
+        'give the folder of the report',
+      )
+  const { workloads, file } = await loadWorkloads(flags)
+  const workload = flags.ownService?.workload ?? workloads.find(one => one.name === name)
+  if (workload?.command === undefined)
+    throw new TrialError(
+      'config',
+      `no service '${name}' with a \`command\` is known here`,
+      'give --config the file that defines it, or add its flags and -- COMMAND',
+    )
+  if (flags.report) prepareOut(flags.out)
+  const interrupt = onInterrupt(output, 'interrupted: stopping the processes')
+  const { verdict, reason, reported, pass } = await runCommand(
+    workload,
+    {
+      seed: 'again',
+      faults: [],
+      only,
+      signal: interrupt.signal,
+      out: flags.out,
+      writesReports: flags.report,
+      keepsTraces: flags.trace !== 'off',
+      failsOnClusterBug: false,
+      configFile: file,
+      words: flags.ownService?.words,
+    },
+    output,
+  ).finally(() => interrupt.done())
+  if (interrupt.code !== undefined) return interrupt.code
+  if (reported !== undefined) {
+    printFailure(reported, output)
+    return ExitCode.Invalid
+  }
+  const missed = pass!.tried.find(({ isInjected }) => !isInjected)
+  if (verdict === 'unknown' || missed !== undefined) {
+    const never = `the moment of '${missed?.round}' never came; a record now has: ${pass!.moments.join(', ')}`
+    output.line(`unknown: ${missed === undefined ? reason : never}`)
+    return ExitCode.Unknown
+  }
+  const rounds = only.rounds.map(roundText).join('; ') || roundText([])
+  output.line(`valid: '${rounds}' did not lead to ${anomaly} in this run`)
+  return ExitCode.Valid
+}

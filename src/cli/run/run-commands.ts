@@ -1,0 +1,132 @@
+/** Runs the services that have a `command`, one after the other, and makes one trial of the pass of each. */
+import { resolve } from 'node:path'
+import type { Workload } from '../../../workloads/contract.ts'
+import { reportFailure, type ReportedFailure } from '../../artifacts/report-failure.ts'
+import { homeOf } from '../../artifacts/reproduce-lines.ts'
+import { pathHere, trialCommand } from '../../artifacts/shell-command.ts'
+import { masked } from '../../base/secrets.ts'
+import { count } from '../../base/words.ts'
+import type { TrialSummary } from '../../campaign/campaign.ts'
+import { summaryOf } from '../../campaign/campaign-trial.ts'
+import { type Confirmed, RUNS } from '../../service/rounds/confirm.ts'
+import { roundText } from '../../service/rounds/round.ts'
+import { roundToken } from '../../service/rounds/round-token.ts'
+import { type PassOptions, type PassResult, runPass } from '../../service/rounds/run-pass.ts'
+import type { Session } from '../../service/rounds/run-session.ts'
+import { findConfigFile } from '../../trial/input/load-config.ts'
+import { type Failure, unshrunk } from '../../trial/shrink-failure.ts'
+import { addPlaceCounts } from '../../trial/users/place-counts.ts'
+import type { Output } from '../output.ts'
+
+export interface CommandRun extends Omit<PassOptions, 'note' | 'onRound'> {
+  readonly out: string
+  readonly writesReports: boolean
+  readonly keepsTraces: boolean
+  readonly failsOnClusterBug: boolean
+  readonly configFile: string | undefined
+  /** Those that define the service on the command line. */
+  readonly words: readonly string[] | undefined
+}
+
+const SHOWN_LINES = 15
+
+/** @throws TrialError */
+export async function runCommand(
+  workload: Workload,
+  run: CommandRun,
+  output: Output,
+): Promise<Omit<TrialSummary, 'index'>> {
+  const began = performance.now()
+  const { name } = workload
+  const passed = await runPass(workload, {
+    ...run,
+    note: sentence => output.note(`${name}: ${masked(sentence)}`),
+    onRound: text => output.progress(`${name}: ${text}`, true),
+  })
+  const { verdict, reason, pass, sessions, failure } = passed
+  if (verdict === 'unknown' && run.signal?.aborted !== true)
+    for (const line of sessions.at(-1)?.output.slice(-SHOWN_LINES) ?? []) output.note(`  | ${line}`)
+  const bug = failure === undefined ? clusterBugOf(sessions, workload) : undefined
+  const failed = failure && (await report(failure, workload, run, output))
+  return {
+    ...sumOf(passed),
+    seed: run.seed,
+    workload: name,
+    verdict: bug !== undefined && run.failsOnClusterBug ? 'invalid' : verdict,
+    wallMs: performance.now() - began,
+    pass,
+    ...(reason !== undefined && { reason }),
+    ...(bug && (run.failsOnClusterBug ? { failure: bug } : { clusterBug: bug })),
+    ...failed,
+  }
+}
+
+function sumOf({ sessions }: PassResult) {
+  const all = sessions.map(({ result }) => summaryOf(result, 0))
+  const added = (counts: readonly (Readonly<Record<string, number>> | undefined)[]) => {
+    const sums: Record<string, number> = {}
+    for (const [name, times] of counts.flatMap(one => Object.entries(one ?? {}))) sums[name] = (sums[name] ?? 0) + times
+    return sums
+  }
+  const [places, ...further] = all.flatMap(({ sideEffects }) => sideEffects ?? [])
+  return {
+    virtualUs: all.reduce((sum, { virtualUs }) => sum + virtualUs, 0),
+    events: all.reduce((sum, { events }) => sum + events, 0),
+    digest: all.at(-1)?.digest ?? '',
+    marks: added(all.map(({ marks }) => marks)),
+    anomalies: added(all.map(({ anomalies }) => anomalies)),
+    allowedOfUsers: added(all.map(({ allowedOfUsers }) => allowedOfUsers)),
+    known: all.flatMap(({ known }) => known),
+    owed: all.at(-1)?.owed ?? [],
+    ...(places && { sideEffects: further.reduce(addPlaceCounts, places) }),
+  }
+}
+
+/** A recording is too long for a token. */
+const recorded = (failed: Parameters<typeof unshrunk>[0]): Failure => ({ ...unshrunk(failed), token: undefined })
+
+function clusterBugOf(sessions: readonly Session[], workload: Workload): Failure | undefined {
+  for (const { plan, result } of sessions) {
+    const finding = result.findings.find(({ status, isClusterBug }) => status === 'bad' && isClusterBug === true)
+    if (finding !== undefined) return recorded({ plan, result, finding, workload })
+  }
+  return undefined
+}
+
+/** Replays the recording with a trace: the cluster's side, the databases and the check give the same again. */
+async function report(
+  confirmed: Confirmed,
+  workload: Workload,
+  run: CommandRun,
+  output: Output,
+): Promise<{ readonly failure: Failure; readonly reported: ReportedFailure }> {
+  const { session, finding, rounds, instances, failed } = confirmed
+  const { out, configFile, words } = run
+  const token = roundToken({ workload: workload.name, anomaly: finding.anomaly, instances, rounds })
+  const isFound = configFile === undefined || resolve(configFile) === findConfigFile(process.cwd())
+  const repetition = {
+    round: rounds.length === 0 ? roundText([]) : rounds.map(roundText).join('; '),
+    faults: rounds.flat().length,
+    failed,
+    runs: run.only === undefined ? RUNS : 1,
+  }
+  const failure = recorded({ plan: session.plan, result: session.result, finding, workload })
+  const { failure: reported, write } = await reportFailure(failure, workload, {
+    out,
+    write: run.writesReports,
+    trace: run.keepsTraces,
+    home: homeOf(workload, configFile),
+    repeated: {
+      command: trialCommand('replay', token, ...(masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)]))),
+      faults:
+        repetition.faults === 0
+          ? 'None: it happens without any fault.'
+          : `${repetition.faults === 1 ? 'One fault' : `${repetition.faults} faults`}: ${repetition.round}.`,
+      howFound:
+        `With ${count(instances, 'real process', 'real processes')}, it failed again in ${failed} of ` +
+        `${count(repetition.runs, 'run')}. The token runs that round again; the folder of the report replays this run exactly.`,
+    },
+  })
+  const isWritten = output.attempt(write)
+  return { failure, reported: { ...reported, token, repetition, ...(!isWritten && { report: null }) } }
+}

@@ -1,0 +1,261 @@
+/** Takes the processes of a session through their start, the rounds and an orderly stop, and decides how long to wait. */
+import { type Millis, msToUs } from '../../base/time.ts'
+import { count, timeSpan } from '../../base/words.ts'
+import { isIdle } from '../../trial/cluster-health.ts'
+import type { ServiceDefinition } from '../definition.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { ROUND_STATE } from '../workload/round-state.ts'
+import { Expectations, type Habits, habitsOf } from './habits.ts'
+import { Injection } from './inject.ts'
+import { type Round, roundText } from './round.ts'
+import type { Batch } from './session-plan.ts'
+import { patient, type Stage } from './stage.ts'
+
+/** All times are those of a free machine. A build tool may compile before it starts the service. */
+const START_MS = 90_000
+/** A client that has connected asks for its topics within this time. */
+const SUBSCRIBE_MS = 20_000
+/** Longer than the timeouts and pauses of the clients, after which they try again. */
+const STALL_MS = 45_000
+/** Longer than `commit.interval.ms` of Kafka Streams. */
+const FIRST_COMMIT_MS = 35_000
+/** Rounds do not wait for the commits of a service that commits more rarely. */
+const RARE_COMMITS_MS = 8_000
+/** How long the first write of a service is waited for, and that of a record whose offset is committed. */
+const FIRST_WRITE_MS = 12_000
+const LATE_MS = 1_500
+/** For a service that keeps asking its database: longer than the period of a job that runs every minute. */
+const POLLED_MS = 65_000
+/** A response has no further message as its consequence after this time. */
+const SETTLE_MS = 100
+const MAX_FAILED_STARTS = 2
+const MAX_GRACE_MS = 130_000
+
+export interface PlayedRound {
+  readonly round: Round
+  readonly ids: readonly number[]
+  readonly isInjected: boolean
+  /** What the wire suggests. Only the check at the end of the session decides. */
+  readonly suspicion: 'lacking' | 'repeated' | undefined
+  readonly seconds: number
+}
+
+export class Conductor {
+  /** Why the work of the service cannot be waited for. */
+  doubt: string | undefined = undefined
+  /** Why the service must run as a single instance. */
+  whyAlone: string | undefined = undefined
+  private readonly stage: Stage
+  private readonly definition: ServiceDefinition
+  private readonly unchecked: ReadonlySet<string>
+  private readonly calm: number[] = []
+  private readonly expected: Expectations
+
+  constructor(stage: Stage, definition: ServiceDefinition) {
+    this.stage = stage
+    this.definition = definition
+    this.unchecked = new Set(definition.feeds.flatMap(({ name, checked }) => (checked === false ? [name] : [])))
+    this.expected = new Expectations(stage.ways, this.calm)
+  }
+
+  get canGoOn(): boolean {
+    return this.doubt === undefined && !this.isInLoop
+  }
+
+  /** Whether any record without faults has led to a write. */
+  get hasWrites(): boolean {
+    return this.calm.some(id => this.expected.hasWrites(id))
+  }
+
+  /** @param isLearning the topics do not exist, so the service may get no further than to ask for them */
+  async start(isLearning: boolean, onSilence: () => void): Promise<void> {
+    const { stage } = this
+    const all = () => [...stage.instances.values()]
+    const hasFailed = (): boolean => all().every(({ ends }) => ends >= MAX_FAILED_STARTS)
+    const hasConnected = (): boolean => all().some(one => one.hasConnected) || hasFailed()
+    if (!(await stage.until(hasConnected, patient(SUBSCRIBE_MS)))) onSilence()
+    if (!(await stage.until(hasConnected, patient(START_MS - SUBSCRIBE_MS))))
+      return this.giveUp('the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?')
+    if (isLearning) {
+      await stage.until(
+        () => stage.topics.reads.size + stage.topics.lookedUp.size > 0 || hasFailed(),
+        patient(SUBSCRIBE_MS),
+      )
+      await stage.until(() => this.isReady || hasFailed(), patient(2 * LATE_MS))
+      await stage.until(hasFailed, patient(LATE_MS))
+      return
+    }
+    const hasOneFailed = (): boolean =>
+      all().some(one => one.isReading) && all().some(one => one.ends >= MAX_FAILED_STARTS)
+    await stage.until(() => this.isReady || hasFailed() || hasOneFailed(), patient(STALL_MS))
+    if (hasFailed()) this.giveUp('the command ends as soon as it has started')
+    else if (hasOneFailed()) this.goAlone('a second instance ends as soon as it has started')
+    else if (!all().some(one => one.isReading)) this.giveUp('the command connected to Kafka, but read no topic')
+  }
+
+  /** A round without faults. @param known from an earlier session */
+  async playCalm(batch: Batch, known: Habits | undefined): Promise<Habits> {
+    const { stage, expected } = this
+    const { ways } = stage
+    const isFirst = this.calm.length === 0
+    const ids = this.feed(batch.records, true)
+    this.calm.push(...ids)
+    const isOver = (): boolean => this.isInLoop || stage.isQuietFor(STALL_MS)
+    const isFetched = (id: number): boolean => ways.passed(id).length > 0
+    await stage.until(
+      () => ids.every(isFetched) || isOver() || (ids.some(isFetched) && stage.isQuietFor(FIRST_WRITE_MS)),
+    )
+    if (!ids.some(isFetched))
+      this.giveUp(`the service fetched no record of ${[...new Set(batch.records.map(one => one.feed))].join(' or ')}`)
+    const hasWrites = (): boolean =>
+      ids.every(id => !expected.isLacking(id)) && (known !== undefined || this.hasDeclaredWrites)
+    await stage.until(() => hasWrites() || !this.canGoOn || stage.isQuietFor(isFirst ? FIRST_WRITE_MS : LATE_MS))
+    const commitMs =
+      known === undefined ? (ways.readers.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS) : this.commitWaitMs(known)
+    await stage.until(() => ids.every(id => ways.isCommitted(id)) || !this.canGoOn || stage.isQuietFor(commitMs))
+    await stage.until(() => stage.isQuietFor(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS))
+    if (isFirst && stage.instances.size > 1 && this.definition.services === undefined) this.checkSharing(ids)
+    return known ?? habitsOf(ways, batch.targets)
+  }
+
+  /** @param waitsLate false: missing writes are waited for at the end of the session only */
+  async play(round: Round, batch: Batch, habits: Habits, waitsLate: boolean): Promise<PlayedRound> {
+    const { stage, expected } = this
+    const began = performance.now()
+    await stage.until(() => this.isReady || this.isInLoop, patient(STALL_MS))
+    const injection = new Injection(stage, round, batch.targets, habits.commitMs ?? 0)
+    stage.aim = injection.aim
+    const ids = this.feed(batch.records, false)
+    const isSettled = async (): Promise<boolean> => {
+      await stage.until(
+        () => !injection.isBusy && (this.isDone(ids, habits) || this.isInLoop || stage.isQuietFor(STALL_MS)),
+      )
+      return ids.every(id => stage.ways.isCommitted(id))
+    }
+    if (!(await isSettled()) && this.commitWaitMs(habits) > 0 && !stage.isQuietFor(STALL_MS)) {
+      ids.push(...this.feed(batch.trailers, false))
+      await isSettled()
+    }
+    stage.aim = () => undefined
+    if (!this.isDone(ids, habits) && !this.isInLoop)
+      this.giveUp(`after '${roundText(round)}' the service made no progress for ${timeSpan(patient(STALL_MS))}`)
+    // The process that was paused may still write.
+    const isPause = round.some(({ fault }) => fault === 'pause')
+    await stage.until(() => stage.isQuietFor(isPause ? 5 * SETTLE_MS : SETTLE_MS))
+    if (waitsLate) await this.awaitWrites(ids)
+    const isRepeated = !this.definition.allowed?.includes('handled-twice') && ids.some(id => expected.isRepeated(id))
+    return {
+      round,
+      ids,
+      isInjected: injection.count === round.length,
+      suspicion: ids.some(id => expected.isLacking(id)) ? 'lacking' : isRepeated ? 'repeated' : undefined,
+      seconds: Math.round(performance.now() - began) / 1_000,
+    }
+  }
+
+  /** Only what is still missing after an orderly stop is lost. */
+  async stop(): Promise<void> {
+    const { stage } = this
+    const { ways, instances, trial } = stage
+    const ids = ways.ids.filter(id => !this.unchecked.has(ways.feedOf(id)))
+    if (this.canGoOn && this.hasWrites) await this.awaitWrites(ids)
+    // A user's check may look at what the wire does not show as missing.
+    if (this.canGoOn && this.definition.check !== undefined) await stage.until(() => stage.isQuietFor(this.lateMs))
+    stage.enter(['heal'])
+    stage.tell({ stop: true })
+    const haveEnded = (): boolean => [...instances.values()].every(one => !one.isRunning)
+    await stage.until(haveEnded, MAX_GRACE_MS)
+    const { stored } = ROUND_STATE.in(trial.outside)
+    for (const [id, { partition, offset }] of stored) ways.liesAt(id, partition, offset)
+    const uncommitted = ids.filter(id => !ways.isCommitted(id))
+    const waiting = uncommitted.filter(id => this.expected.isLacking(id))
+    if (this.definition.check !== undefined && this.hasWrites && waiting.length > 0)
+      this.giveUp(`${count(waiting.length, 'record')} had neither all writes nor a committed offset at the end`)
+    stage.tell({ uncommitted, ...(this.doubt === undefined ? {} : { doubt: this.doubt }) })
+  }
+
+  private get isReady(): boolean {
+    const { instances, ways, trial } = this.stage
+    const all = [...instances.values()]
+    // A program beside the main one may be a server that reads no topic.
+    const areReading =
+      this.definition.services === undefined ? all.every(one => one.isReading) : all.some(one => one.isReading)
+    return areReading && all.every(one => one.isRunning) && !ways.isRebalancing && isIdle(trial)
+  }
+
+  private get isInLoop(): boolean {
+    return TRAFFIC.in(this.stage.trial.outside)?.livelock !== undefined
+  }
+
+  private get hasDeclaredWrites(): boolean {
+    const { writes = [] } = this.definition
+    return writes.length === 0 || writes.some(({ name }) => this.stage.topics.writes.has(name))
+  }
+
+  private get lateMs(): Millis {
+    return LATE_MS + 2 * this.expected.lateMs
+  }
+
+  private commitWaitMs({ commitMs }: Habits): Millis {
+    return commitMs === undefined || commitMs > RARE_COMMITS_MS ? 0 : commitMs + LATE_MS
+  }
+
+  /** A record without a commit is done if it has all its writes, and the commit is overdue. */
+  private isDone(ids: readonly number[], habits: Habits): boolean {
+    const { stage, expected } = this
+    const open = ids.filter(id => !stage.ways.isCommitted(id))
+    if (open.length === 0) return true
+    if (!this.isReady) return false
+    if (!open.some(id => expected.isLacking(id))) return stage.isQuietFor(this.commitWaitMs(habits))
+    // The service may have skipped it, and only the commit of a later record would show that.
+    const isFetched = (id: number): boolean => stage.ways.passed(id).length > 0
+    return open.every(isFetched) && stage.isQuietFor(Math.max(FIRST_WRITE_MS, (habits.commitMs ?? 0) + this.lateMs))
+  }
+
+  private async awaitWrites(ids: readonly number[]): Promise<void> {
+    const { stage, expected } = this
+    const lacking = (): readonly number[] => ids.filter(id => expected.isLacking(id))
+    // The relay of an outbox may wait for the lease of a dead process.
+    const isPolled = (): boolean =>
+      stage.queriedAt > stage.ways.progressAt + msToUs(LATE_MS / 3) && lacking().some(id => expected.hasWrites(id))
+    // A successor may find work that its predecessor has left.
+    await stage.until(() => lacking().length === 0 || this.isReady || !this.canGoOn, patient(STALL_MS))
+    const readyAt = stage.now
+    const isOverdue = (ms: Millis): boolean => stage.isQuietFor(ms) && stage.now - readyAt >= msToUs(LATE_MS / 3)
+    await stage.until(() => lacking().length === 0 || !this.canGoOn || isOverdue(isPolled() ? POLLED_MS : this.lateMs))
+  }
+
+  /** @returns the ids of those that must have side effects */
+  private feed(records: Batch['records'], isCalm: boolean): number[] {
+    for (const { id, feed } of records) this.stage.ways.add(id, feed)
+    this.stage.tell({ feed: records.map(({ id }) => id), isCalm })
+    return records.flatMap(({ id, feed }) => (this.unchecked.has(feed) ? [] : [id]))
+  }
+
+  /** Instances that assign their partitions themselves, or have a group each, would do all work twice. */
+  private checkSharing(ids: readonly number[]): void {
+    const { ways, instances } = this.stage
+    const readersOf = (id: number) => new Set(ways.passed(id).flatMap(one => (one.kind === 'fetch' ? [one.host] : [])))
+    const isInOneGroup =
+      ids.every(id => ways.readers.get(ways.feedOf(id))?.size === 1) && this.stage.topics.groups.size === 1
+    if (
+      this.definition.instances === undefined &&
+      !isInOneGroup &&
+      ids.every(id => readersOf(id).size === instances.size)
+    )
+      this.goAlone('each instance reads all records, since they share no group')
+    const ends = [...instances.values()].map(one => one.ends)
+    if (ends.includes(0) && ends.some(one => one >= MAX_FAILED_STARTS))
+      this.goAlone('a second instance does not stay up')
+  }
+
+  private goAlone(reason: string): void {
+    this.whyAlone ??= reason
+    this.giveUp(reason)
+  }
+
+  private giveUp(reason: string): void {
+    this.doubt ??= `${reason} (${SERVICE_ACTIVITY.in(this.stage.trial.outside).lastWords})`
+  }
+}

@@ -1,0 +1,174 @@
+/** Reads the frames between a real process and a broker, and finds the records that each concerns. */
+import { decodeSubscription } from '../../client/group/consumer-protocol.ts'
+import { partitionName } from '../../base/partition-name.ts'
+import type { Frame } from '../../env/network.ts'
+import { ApiKey } from '../../protocol/api-keys.ts'
+import { decodeRequest, decodeResponse } from '../../protocol/frame-bytes.ts'
+import { baseOffsetOf } from '../../protocol/records/record-batch.ts'
+import { unlessMalformed } from '../../wire/tap/decode.ts'
+import type { NamedPartition } from '../../wire/tap/log-names.ts'
+import { ConnectionTap, type Exchange, type Subscriber } from '../../wire/tap/tap.ts'
+import { possibleIdsOf } from '../traces.ts'
+import { noteTopics, type RequestedTopics } from '../traffic/requested-topics.ts'
+import { dataIn } from '../traffic/seen-records.ts'
+import type { Step, Ways } from './ways.ts'
+
+/** Of one connection. */
+export interface StepReader {
+  request(bytes: Uint8Array): readonly Step[]
+  response(bytes: Uint8Array): readonly Step[]
+}
+
+/** What the connections of one process share. */
+export interface KafkaProcess {
+  hasConnected: boolean
+  /** It is a member of a group, or fetches without one. */
+  isReading: boolean
+  /** The records in its open transactions. */
+  readonly inTransaction: Map<string, Set<number>>
+}
+
+export interface KafkaSurroundings {
+  readonly ways: Ways
+  readonly topics: RequestedTopics
+  topicOf(id: string): string | undefined
+}
+
+const CORRELATION_ID_AT = 4
+
+export class KafkaSteps implements StepReader, Subscriber {
+  private readonly process: KafkaProcess
+  private readonly around: KafkaSurroundings
+  private readonly tap: ConnectionTap
+  private readonly asked = new Map<number, Frame>()
+  private found: Step[] = []
+
+  constructor(process: KafkaProcess, around: KafkaSurroundings) {
+    this.process = process
+    this.around = around
+    this.tap = new ConnectionTap().subscribe(undefined, noteTopics(around.topics, around.topicOf), this)
+  }
+
+  request(bytes: Uint8Array): readonly Step[] {
+    this.process.hasConnected = true
+    this.found = []
+    const frame = unlessMalformed(() => decodeRequest(bytes.slice()))
+    // The response may have another version.
+    if (frame === undefined || frame.apiKey === ApiKey.ApiVersions) return []
+    this.asked.set(frame.correlationId, frame)
+    this.tap.request(frame)
+    return this.found
+  }
+
+  response(bytes: Uint8Array): readonly Step[] {
+    this.found = []
+    const correlationId = new DataView(bytes.buffer, bytes.byteOffset).getInt32(CORRELATION_ID_AT)
+    const request = this.asked.get(correlationId)
+    this.asked.delete(correlationId)
+    const frame = request && unlessMalformed(() => decodeResponse(bytes.slice(), request.apiKey, request.apiVersion))
+    if (frame !== undefined) this.tap.response(frame)
+    return this.found
+  }
+
+  joinGroup({ request: { groupId, protocols } }: Exchange<'joinGroup'>): void {
+    for (const { metadata } of protocols)
+      for (const topic of unlessMalformed(() => decodeSubscription(metadata))?.topics ?? [])
+        this.around.ways.reads(groupId, topic)
+  }
+
+  consumerGroupHeartbeat({ request: { groupId, subscribedTopicNames } }: Exchange<'consumerGroupHeartbeat'>): void {
+    for (const topic of subscribedTopicNames ?? []) this.around.ways.reads(groupId, topic)
+  }
+
+  membership({ onResponse }: Exchange<'membership'>): void {
+    onResponse(({ assignment }) => void (this.process.isReading ||= assignment !== undefined))
+  }
+
+  read({ onResponse }: Exchange<'read'>): void {
+    this.process.isReading = true
+    onResponse(({ fetched }) => {
+      for (const { data, ...named } of fetched) {
+        const ids = this.place(named, data.records, 0)
+        if (!isChangelog(this.topic(named))) this.add('fetch', `Fetch ${this.topic(named)}`, ids)
+      }
+    })
+  }
+
+  produce({ request: { transactionalId, topicData } }: Exchange<'produce'>): void {
+    const batches = topicData.flatMap(({ partitionData }) => partitionData)
+    this.joinTransaction(
+      transactionalId,
+      batches.flatMap(({ records }) => this.recordsIn(records).flatMap(({ ids }) => ids)),
+    )
+  }
+
+  write({ request, onResponse }: Exchange<'write'>): void {
+    const add = (named: NamedPartition, ids: readonly number[]): void => {
+      if (!isChangelog(this.topic(named))) this.add('write', `Produce ${this.topic(named)}`, ids)
+    }
+    for (const written of request.partitions)
+      add(
+        written,
+        this.recordsIn(written.records).flatMap(({ ids }) => ids),
+      )
+    onResponse(results => {
+      for (const { written, errorCode, baseOffset } of results)
+        if (errorCode === 0 && written.records?.length)
+          add(written, this.place(written, written.records, baseOffset - baseOffsetOf(written.records, 0)))
+    })
+  }
+
+  commit({ request: { groupId, offsets, producer }, onResponse }: Exchange<'commit'>): void {
+    const ids = offsets.flatMap(one =>
+      this.around.ways.passedBy(groupId, partitionName(this.topic(one), one.partition), one.offset),
+    )
+    const name = producer === undefined ? 'OffsetCommit' : 'TxnOffsetCommit'
+    this.joinTransaction(producer?.transactionalId ?? null, ids)
+    this.add('commit', name, ids)
+    onResponse(({ stored }) => void (stored.length > 0 && this.add('commit', name, ids)))
+  }
+
+  endTxn({ request: { transactionalId, committed }, onResponse }: Exchange<'endTxn'>): void {
+    const { inTransaction } = this.process
+    const ids = committed ? [...(inTransaction.get(transactionalId) ?? [])] : []
+    this.add('commit', 'EndTxn', ids)
+    onResponse(({ errorCode }) => {
+      if (errorCode !== 0) return
+      inTransaction.delete(transactionalId)
+      this.add('commit', 'EndTxn', ids)
+    })
+  }
+
+  private joinTransaction(transactionalId: string | null, ids: readonly number[]): void {
+    const { inTransaction } = this.process
+    if (transactionalId !== null)
+      inTransaction.set(transactionalId, new Set([...(inTransaction.get(transactionalId) ?? []), ...ids]))
+  }
+
+  private add(kind: Step['kind'], name: string, ids: readonly number[]): void {
+    if (ids.length > 0) this.found.push({ kind, name, ids })
+  }
+
+  /** Notes where the records lie. @returns their ids */
+  private place(named: NamedPartition, records: Uint8Array | null, shift: number): readonly number[] {
+    const partition = partitionName(this.topic(named), named.partition)
+    return this.recordsIn(records).flatMap(({ ids, offset }) => {
+      for (const id of ids) this.around.ways.liesAt(id, partition, offset + shift)
+      return ids
+    })
+  }
+
+  private recordsIn(records: Uint8Array | null): { readonly offset: number; readonly ids: readonly number[] }[] {
+    return (records === null ? [] : dataIn(records)).map(record => ({
+      offset: record.offset,
+      ids: [...possibleIdsOf(record)].filter(this.around.ways.has),
+    }))
+  }
+
+  private topic({ name, topicId }: NamedPartition): string {
+    return name || (this.around.topicOf(topicId) ?? '')
+  }
+}
+
+/** It is written together with the results, and read only to restore a state. */
+const isChangelog = (topic: string): boolean => topic.endsWith('-changelog')

@@ -1,0 +1,133 @@
+/** One session: a new cluster and new processes, rounds without faults, rounds with faults, and the check. */
+import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { masked } from '../../base/secrets.ts'
+import { brokersOf } from '../../config/cluster.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
+import { runServed } from '../../trial/run-plan.ts'
+import type { TrialResult } from '../../trial/trial-result.ts'
+import { runMasked } from '../../trial/users/masked-run.ts'
+import { realProcesses } from '../command/real-processes.ts'
+import type { FedTopicDefinition } from '../definition.ts'
+import type { RequestedTopics } from '../traffic/requested-topics.ts'
+import { failedIds } from '../verdict/judge-rounds.ts'
+import { commandOf, LEARNED } from '../workload/command-workload.ts'
+import { ROUND_STATE } from '../workload/round-state.ts'
+import { Conductor, type PlayedRound } from './conductor.ts'
+import type { Habits } from './habits.ts'
+import type { Round } from './round.ts'
+import { type Batch, sessionPlan } from './session-plan.ts'
+import { Stage } from './stage.ts'
+import type { Outside } from '../../../workloads/outside.ts'
+
+export interface SessionOptions {
+  readonly seed: string
+  /** Empty: the session only learns which topics the service asks for. */
+  readonly feeds: readonly FedTopicDefinition[]
+  readonly instances: number
+  /** From an earlier session; undefined: this one learns them. */
+  readonly habits: Habits | undefined
+  readonly maxRounds: number
+  /** @returns undefined: the session ends */
+  next(habits: Habits, played: readonly PlayedRound[]): Round | undefined
+  /** True: `next` does not look at suspicions. */
+  readonly isBlind?: boolean
+  readonly signal?: AbortSignal | undefined
+  readonly note?: ((sentence: string) => void) | undefined
+}
+
+export interface Session {
+  /** With the recording. */
+  readonly plan: Plan
+  readonly result: TrialResult
+  readonly habits: Habits | undefined
+  readonly played: readonly PlayedRound[]
+  readonly topics: RequestedTopics
+  readonly whyAlone: string | undefined
+  /** The last lines of the process that has written most. */
+  readonly output: readonly string[]
+  readonly outside: Outside
+  /** The records of the findings of the default check with this anomaly. */
+  failedIds(anomaly: string): readonly number[]
+}
+
+/** The first warms the service up; the second shows what is usual. */
+const CALM_ROUNDS = 2
+/** A second round without faults would only wait for the next commit. */
+const SLOW_COMMIT_MS = 8_000
+
+export async function runSession(workload: Workload, options: SessionOptions): Promise<Session> {
+  const service = commandOf(workload)!
+  const { plan: empty, batches, hosts } = sessionPlan(service, { ...options, rounds: CALM_ROUNDS + options.maxRounds })
+  const stage = new Stage(hosts)
+  const conductor = new Conductor(stage, service.definition)
+  const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
+  const real = realProcesses({ ...service, programs, brokers: brokersOf(empty.cluster) }, stage)
+  const plan = { ...empty, served: { ...empty.served!, inputs: stage.inputs } }
+  const mechanisms = new MechanismRecorder()
+  const lastOutput = () =>
+    masked(hosts.map(host => [...real.output(host)]).sort((a, b) => b.length - a.length)[0] ?? [])
+  const state: Progress = { habits: options.habits, played: [] }
+  let output: readonly string[] = []
+  const serve: Parameters<typeof runServed>[2] = async trial => {
+    stage.attach(trial)
+    const interrupt = (): void => stage.fail(INTERRUPTED)
+    options.signal?.addEventListener('abort', interrupt)
+    try {
+      await real.open(trial.outside)
+      stage.begin(() => real.turned())
+      if (options.signal?.aborted === true) interrupt()
+      await conductor.start(options.feeds.length === 0, () =>
+        options.note?.(['the command has not connected to Kafka yet', ...lastOutput().slice(-5)].join('\n  | ')),
+      )
+      if (options.feeds.length > 0) await playAll(conductor, batches, options, state)
+      await conductor.stop()
+    } finally {
+      options.signal?.removeEventListener('abort', interrupt)
+      stage.end()
+      output = lastOutput()
+      await real.close()
+    }
+  }
+  const result = await runMasked(plan, workload, {}, async () => {
+    await workload.prepare?.()
+    const observers = [stage, stage.ways, real.observer, mechanisms]
+    const live = await runServed(empty, workload, serve, { observers }).finally(() => workload.ended?.())
+    return attributeRun({ plan, result: live, seen: mechanisms.seen }, workload)
+  })
+  const { outside } = stage.trial
+  const ended = { history: result.history, outside, ...ROUND_STATE.in(outside) }
+  return {
+    ...state,
+    plan,
+    result,
+    topics: stage.topics,
+    whyAlone: conductor.whyAlone,
+    output,
+    outside,
+    failedIds: anomaly => failedIds(LEARNED.in(outside)!, ended, anomaly),
+  }
+}
+
+/** Thrown by a session that its signal has ended. */
+export const INTERRUPTED = new Error('interrupted')
+
+interface Progress {
+  habits: Habits | undefined
+  readonly played: PlayedRound[]
+}
+
+async function playAll(conductor: Conductor, batches: readonly Batch[], options: SessionOptions, state: Progress) {
+  if (!conductor.canGoOn) return
+  let habits = await conductor.playCalm(batches[0]!, options.habits)
+  if (!conductor.canGoOn || !conductor.hasWrites) return
+  if (options.habits === undefined && (habits.commitMs ?? Infinity) < SLOW_COMMIT_MS)
+    habits = await conductor.playCalm(batches[1]!, undefined)
+  state.habits = habits
+  for (const batch of batches.slice(CALM_ROUNDS)) {
+    const round = conductor.canGoOn ? options.next(habits, state.played) : undefined
+    if (round === undefined) return
+    state.played.push(await conductor.play(round, batch, habits, options.isBlind !== true))
+  }
+}

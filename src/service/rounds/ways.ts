@@ -1,0 +1,151 @@
+/**
+ * Where the records of a session are on their way through the service: the messages that have concerned each, and
+ * whether its offsets are committed. It only decides when to inject a fault and how long to wait, and judges nothing.
+ */
+import { partitionName } from '../../base/partition-name.ts'
+import type { Micros } from '../../base/time.ts'
+import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
+
+/** A message that concerns records. */
+export interface Step {
+  /** Such as `Produce shipments` or `postgres INSERT bills`. */
+  readonly name: string
+  /** `write`: it is a side effect, or makes others count. `commit`: of offsets. */
+  readonly kind: 'fetch' | 'read' | 'write' | 'commit'
+  readonly ids: readonly number[]
+}
+
+export interface Passed {
+  /** Such as `before OffsetCommit`. */
+  readonly moment: string
+  readonly kind: Step['kind']
+  readonly host: string
+  readonly time: Micros
+}
+
+interface Way {
+  readonly feed: string
+  readonly passed: Passed[]
+  /** By `topic-partition` the last offset that has its id. */
+  readonly offsets: Map<string, number>
+  committedAt?: Micros
+}
+
+const KINDS: readonly ObservationKind[] = ['offset-committed', 'transaction-state', 'group-state']
+const SETTLED_GROUP = /^(?:stable|empty|dead)$/i
+export const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
+
+export class Ways implements Observer {
+  /** When something last happened to a record for the first time. */
+  progressAt: Micros = 0
+  /** By topic, the groups that have subscribed to it or have committed offsets of it. */
+  readonly readers = new Map<string, Set<string>>()
+  private readonly ways = new Map<number, Way>()
+  /** By group and `topic-partition`. */
+  private readonly committed = new Map<string, number>()
+  /** By the id of a producer, the offsets of its open transaction. */
+  private readonly pending = new Map<number, Map<string, number>>()
+  private readonly rebalancing = new Set<string>()
+  private readonly now: () => Micros
+
+  constructor(now: () => Micros) {
+    this.now = now
+  }
+
+  wants(kind: ObservationKind): boolean {
+    return KINDS.includes(kind)
+  }
+
+  observe(event: Observation): void {
+    if (event.kind === 'group-state') {
+      if (SETTLED_GROUP.test(event.to)) this.rebalancing.delete(event.groupId)
+      else this.rebalancing.add(event.groupId)
+    } else if (event.kind === 'offset-committed') {
+      const { groupId, producerId } = event
+      const offsets = this.pending.get(producerId) ?? new Map<string, number>()
+      for (const { topic, partition, offset } of event.offsets) {
+        this.reads(groupId, topic)
+        offsets.set(`${groupId} ${partitionName(topic, partition)}`, offset)
+      }
+      if (producerId >= 0) this.pending.set(producerId, offsets)
+      else this.commit(offsets)
+    } else if (event.kind === 'transaction-state' && event.state.startsWith('Complete')) {
+      if (event.state === 'CompleteCommit') this.commit(this.pending.get(event.producerId) ?? [])
+      this.pending.delete(event.producerId)
+    }
+  }
+
+  get isRebalancing(): boolean {
+    return this.rebalancing.size > 0
+  }
+
+  get hasCommits(): boolean {
+    return this.committed.size > 0
+  }
+
+  readonly has = (id: number): boolean => this.ways.has(id)
+
+  get ids(): readonly number[] {
+    return [...this.ways.keys()]
+  }
+
+  add(id: number, feed: string): void {
+    this.ways.set(id, { feed, passed: [], offsets: new Map() })
+    this.progressAt = this.now()
+  }
+
+  reads(group: string, topic: string): void {
+    this.readers.set(topic, (this.readers.get(topic) ?? new Set<string>()).add(group))
+  }
+
+  liesAt(id: number, partition: string, offset: number): void {
+    const offsets = this.ways.get(id)?.offsets
+    offsets?.set(partition, Math.max(offset, offsets.get(partition) ?? 0))
+  }
+
+  pass(id: number, passed: Omit<Passed, 'time'>): void {
+    const way = this.ways.get(id)!
+    if (!way.passed.some(({ moment }) => moment === passed.moment)) this.progressAt = this.now()
+    way.passed.push({ ...passed, time: this.now() })
+  }
+
+  passed(id: number): readonly Passed[] {
+    return this.ways.get(id)?.passed ?? []
+  }
+
+  feedOf(id: number): string {
+    return this.ways.get(id)!.feed
+  }
+
+  /** When the first offset behind it was committed. */
+  committedAt(id: number): Micros | undefined {
+    return this.ways.get(id)?.committedAt
+  }
+
+  /** The records that a commit of this offset would pass for the first time. */
+  passedBy(group: string, partition: string, offset: number): readonly number[] {
+    const from = this.committed.get(`${group} ${partition}`) ?? 0
+    return this.ids.filter(id => {
+      const own = this.ways.get(id)!.offsets.get(partition)
+      return own !== undefined && own >= from && own < offset
+    })
+  }
+
+  /** Also in the topics that the service writes for itself: Kafka Streams commits its input before it has a result. */
+  isCommitted(id: number): boolean {
+    const read = [...this.ways.get(id)!.offsets].flatMap(([partition, offset]) =>
+      [...(this.readers.get(topicOf(partition)) ?? [])].map(group => [`${group} ${partition}`, offset] as const),
+    )
+    return read.length > 0 && read.every(([key, offset]) => (this.committed.get(key) ?? 0) > offset)
+  }
+
+  private commit(offsets: Iterable<readonly [string, number]>): void {
+    for (const [key, offset] of offsets) {
+      if (offset > (this.committed.get(key) ?? 0)) this.progressAt = this.now()
+      const blank = key.lastIndexOf(' ')
+      for (const id of this.passedBy(key.slice(0, blank), key.slice(blank + 1), offset))
+        this.ways.get(id)!.committedAt ??= this.now()
+      this.committed.set(key, offset)
+    }
+  }
+}

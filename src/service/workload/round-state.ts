@@ -1,0 +1,58 @@
+/** What the rounds of a service with a `command` tell its workload. They do so by recorded inputs, so replays agree. */
+import { Future, type Task } from '../../base/task.ts'
+import { OutsideKey } from '../../../workloads/outside.ts'
+
+/** The host of the inputs that come from the rounds, and not from a process. */
+export const ROUNDS_HOST = ''
+
+/** Ids are those that the service sees. */
+export type RoundEvent =
+  /** Sends these records. Those of the plan with smaller ids that were not asked for are left out. */
+  | { readonly feed: readonly number[]; readonly isCalm: boolean }
+  /** The rounds have reset a connection of a real process. */
+  | { readonly cut: string; readonly text: string }
+  /** All processes get SIGTERM, and none starts again. */
+  | { readonly stop: true }
+  /**
+   * They have ended. `uncommitted`: records that the service may still get to. `doubt`: why the rounds could not wait
+   * for the end of its work.
+   */
+  | { readonly uncommitted: readonly number[]; readonly doubt?: string }
+
+export const ROUND_STATE = new OutsideKey('service-round-state', () => new RoundState())
+
+export class RoundState {
+  readonly stop = new Future<void>()
+  /** Records that were fed before any fault. */
+  readonly calm = new Set<number>()
+  /** By id, the `topic-partition` and offset of each record that Kafka has acknowledged. */
+  readonly stored = new Map<number, { readonly partition: string; readonly offset: number }>()
+  uncommitted: ReadonlySet<number> = new Set()
+  doubt: string | undefined = 'the recording ends before the processes have'
+  cuts = 0
+  private readonly asked = new Set<number>()
+  private last = 0
+  private changed = new Future<void>()
+
+  feed(ids: readonly number[], isCalm: boolean): void {
+    for (const id of ids) {
+      this.asked.add(id)
+      if (isCalm) this.calm.add(id)
+    }
+    this.last = Math.max(this.last, ...ids)
+    const { changed } = this
+    this.changed = new Future()
+    changed.complete()
+  }
+
+  finish(): void {
+    this.feed([Infinity], false)
+    if (!this.stop.isSettled) this.stop.complete()
+  }
+
+  /** Waits until it is known whether this record is to be sent. */
+  *isAsked(id: number): Task<boolean> {
+    while (this.last < id) yield* this.changed.wait()
+    return this.asked.has(id)
+  }
+}
