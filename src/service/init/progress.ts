@@ -1,8 +1,7 @@
 /** How far a service got in a try, and what stopped it. */
 import { stripVTControlCharacters } from 'node:util'
+import { DEAD_LETTERS } from '../traces.ts'
 import type { Draft, Observed } from './draft.ts'
-
-export const DEAD_LETTERS = /dlq|dlt|dead[-_. ]?letter/i
 
 const FAILURE = new RegExp(`${DEAD_LETTERS.source}|^topic .*retry`, 'i')
 

@@ -7,7 +7,7 @@ import type { ServiceDefinition } from '../definition.ts'
 import { leftRequests } from './check-requests.ts'
 import { SERVICE_ACTIVITY, type ServiceActivity } from '../service-activity.ts'
 import type { ServiceTraffic } from '../traffic/service-traffic.ts'
-import { idsIn, type Trace, TRACES } from '../traces.ts'
+import { DEAD_LETTERS, idsIn, type Trace, TRACES } from '../traces.ts'
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import { BROKEN_IDS } from '../feeds/broken-records.ts'
 
@@ -28,7 +28,7 @@ export function leftTraces(
     history,
     traces: finalTraces(
       TRACES.in(outside),
-      traffic.readTopics,
+      intermediateTopics(feeds, traffic.readTopics),
       new Set([...sentIds(history), ...requests.map(({ id }) => id)]),
     ),
     requests,
@@ -54,14 +54,26 @@ export const isStuck = ({ neverRead = [], wasRebalancing }: ServiceTraffic, acti
   neverRead.length > 0 || activity.failedPrograms.length > 0 || wasRebalancing
 
 /**
+ * The topics from which a service has to take a record further. A dead-letter topic is none if its reader owes no side
+ * effect, as one that only logs.
+ */
+export function intermediateTopics(
+  feeds: readonly { readonly name: string; readonly checked?: boolean | undefined }[],
+  readTopics: ReadonlySet<string>,
+): ReadonlySet<string> {
+  const ends = feeds.filter(({ name, checked }) => checked === false && DEAD_LETTERS.test(name))
+  return new Set([...readTopics].filter(topic => !ends.some(({ name }) => name === topic)))
+}
+
+/**
  * Traces with an id. What one service writes for another to read is no result yet, unless nothing else carries an id.
  */
 function finalTraces(
   traces: readonly Trace[],
-  readTopics: ReadonlySet<string>,
+  intermediate: ReadonlySet<string>,
   sent: ReadonlySet<number>,
 ): readonly Trace[] {
   const named = traces.filter(({ text }) => [...idsIn(text)].some(id => sent.has(id)))
-  const final = named.filter(({ place }) => ![...readTopics].some(topic => place === `topic ${topic}`))
+  const final = named.filter(({ place }) => ![...intermediate].some(topic => place === `topic ${topic}`))
   return withoutFruitlessCalls(final.length > 0 ? final : named)
 }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Operation } from '../../../src/history/operation.ts'
 import { findUnhandled, type LeftTraces } from '../../../src/service/verdict/default-check.ts'
+import { intermediateTopics } from '../../../src/service/verdict/left-traces.ts'
 import { idsIn, type Trace } from '../../../src/service/traces.ts'
 
 const sent = (id: number, type: 'ok' | 'info'): Operation[] => {
@@ -31,6 +32,12 @@ describe('the default check of services', () => {
   it('accepts a trace of each record, wherever it is', () => {
     expect(anomalies([bill('1000000 5 EUR'), mail('{"order":"o-1000001"}')])).toEqual([])
     expect(anomalies([bill('1000000'), bill('1000001'), mail('1000001')])).toEqual([])
+  })
+
+  it('takes a dead-letter topic as the end of a record only if its reader owes no side effect', () => {
+    const feeds = [{ name: 'a.DLT', checked: false }, { name: 'b.DLT' }, { name: 'paid', checked: false }]
+    const read = new Set(['a.DLT', 'b.DLT', 'c.DLT', 'paid'])
+    expect([...intermediateTopics(feeds, read)]).toEqual(['b.DLT', 'c.DLT', 'paid'])
   })
 
   it('finds a record without a trace', () => {

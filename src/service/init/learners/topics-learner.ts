@@ -1,7 +1,8 @@
 /** Learns the topics of a service from its requests to the brokers. */
 import { idsIn } from '../../traces.ts'
 import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
-import { DEAD_LETTERS, named } from '../progress.ts'
+import { DEAD_LETTERS } from '../../traces.ts'
+import { named } from '../progress.ts'
 import { isForFailures } from '../records/outcome.ts'
 import { type FoundService, ownFiles, textOf } from '../survey.ts'
 import { NO_TOPIC } from '../try-draft.ts'
