@@ -1,29 +1,39 @@
 /**
- * Takes the HTTP calls of a real process, as the host that they are meant for or as its proxy. None is forwarded: the
- * simulation responds, as it does to a service for Node.
+ * Takes the HTTP calls of a real process, as the host that they are meant for or as its proxy. None leaves the trial:
+ * the simulation responds, as it does to a service for Node, or another program of the definition.
  */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { createServer, type IncomingMessage, request as send, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import { TLSSocket } from 'node:tls'
+import { LOOPBACK } from '../../backend/served/broker-port.ts'
 import { masked } from '../../base/secrets.ts'
 import type { OutsideAnswer } from '../runtime.ts'
+import type { Authority } from './certificates.ts'
 import { type Caller, reset } from './relay.ts'
 
 /** They describe one connection, or would differ between instances. */
 const HOP_HEADERS = /^(?:host|connection|keep-alive|proxy-.*|upgrade|http2-settings|transfer-encoding)$/
 
+export interface Hosts {
+  readonly authority: Authority
+  isRegistry(url: URL): boolean
+  /** The port of an instance, if a program of the trial has this name. */
+  portOfProgram(name: string): number | undefined
+}
+
 export class Calls {
   private readonly caller: Caller
   private readonly nextId: () => number
-  private readonly isRegistry: (url: URL) => boolean
+  private readonly hosts: Hosts
   private readonly origins = new WeakMap<Socket, string>()
   private readonly waiting = new Map<number, (response: OutsideAnswer | undefined) => void>()
   /** It never listens. */
   private readonly server: Server
 
-  constructor(caller: Caller, nextId: () => number, isRegistry: (url: URL) => boolean) {
+  constructor(caller: Caller, nextId: () => number, hosts: Hosts) {
     this.caller = caller
     this.nextId = nextId
-    this.isRegistry = isRegistry
+    this.hosts = hosts
     // A paused process must not lose its idle connections.
     this.server = createServer({ keepAliveTimeout: 0, requestTimeout: 0 }, (request, response) => {
       const pieces: Buffer[] = []
@@ -48,28 +58,33 @@ export class Calls {
     this.waiting.get(id)?.(response)
   }
 
-  /** Some clients ask their proxy for a tunnel also for plain HTTP. */
   private tunnel(address: string, socket: Socket, head: Buffer): void {
-    socket.on('error', () => {})
-    if (/:\d?443$/.test(address)) {
-      this.caller.tell(`The trial refused a call to https://${address}. Give the service that URL in a variable.`)
-      return void socket.end('HTTP/1.1 502 Bad Gateway\r\nconnection: close\r\n\r\n')
-    }
     socket.write('HTTP/1.1 200 OK\r\n\r\n')
     socket.unshift(head)
-    this.accept(socket, `http://${address.replace(/:80$/, '')}`)
+    this.hosts.authority.unwrap(socket, address.replace(/:\d+$/, ''), plain => this.accept(plain, `http://${address}`))
+    socket.resume()
+  }
+
+  private urlOf({ socket, url = '/', headers: { host = LOOPBACK } }: IncomingMessage): string {
+    if (!url.startsWith('/')) return url
+    const isForPort = host === LOOPBACK || host === `${LOOPBACK}:${socket.localPort}`
+    return isForPort
+      ? this.origins.get(socket) + url
+      : `${socket instanceof TLSSocket ? 'https' : 'http'}://${host}${url}`
   }
 
   private async call(request: IncomingMessage, response: ServerResponse, bytes: Buffer): Promise<void> {
     const { caller } = this
-    const { socket, method = 'GET', url: target = '/' } = request
-    const url = target.startsWith('/') ? this.origins.get(socket) + target : target
+    const { socket, method = 'GET' } = request
+    const url = this.urlOf(request)
     if (!URL.canParse(url)) return void response.writeHead(400).end()
+    const port = this.hosts.portOfProgram(new URL(url).hostname)
+    if (port !== undefined) return forward(request, response, bytes, new URL(url), port)
     const kept = Object.entries(request.headers).filter(([name]) => !HOP_HEADERS.test(name))
     const headers = masked(Object.fromEntries(kept.map(([name, value]) => [name, String(value)])))
     const call = { method, url, headers, bytes, body: bytes.toString() }
     const cut = (): void => reset(socket)
-    const gate = this.isRegistry(new URL(url)) ? undefined : caller.session.callGate(caller.host, call, cut)
+    const gate = this.hosts.isRegistry(new URL(url)) ? undefined : caller.session.callGate(caller.host, call, cut)
     await gate?.request()
     if (socket.destroyed) return
     const id = this.nextId()
@@ -87,4 +102,14 @@ export class Calls {
     response.writeHead(status, { 'content-type': 'application/json', 'content-length': length, ...given.headers })
     response.end(body)
   }
+}
+
+function forward(request: IncomingMessage, response: ServerResponse, body: Buffer, url: URL, port: number): void {
+  const { method, headers, socket } = request
+  const options = { host: LOOPBACK, port, method, headers, path: url.pathname + url.search, agent: false }
+  const forwarded = send(options, got =>
+    got.on('error', () => reset(socket)).pipe(response.writeHead(got.statusCode!, got.headers)),
+  )
+  forwarded.on('error', () => reset(socket)).end(body)
+  response.on('close', () => forwarded.destroy())
 }

@@ -1,19 +1,24 @@
 /** Decides with which words and variables the processes of a program start, once their ports are known. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { LOOPBACK } from '../../backend/served/broker-port.ts'
+import { PACKAGE } from '../../base/package-folder.ts'
 import type { ProgramDefinition, ServiceDefinition } from '../definition.ts'
 import { variablesOfFolder } from '../env-files.ts'
+import type { Authority } from './certificates.ts'
 import { DATABASE_NAMES, type DatabaseName, DATABASES, URL_OPTIONS } from './databases.ts'
+import type { Routes } from './node-preload.ts'
 import type { CommandOptions } from './process-group.ts'
-import { redirected } from './redirect.ts'
+import { redirected, type Target, targetAt } from './redirect.ts'
 import { datasource, inheritedVariables, jvmOptions, usualVariables, type Variables } from './usual-variables.ts'
 
-/** What one instance has for itself. */
+/** What one instance has for itself. Its ports follow each other, from `brokers` to `nowhere`. */
 export interface InstanceAddresses {
   /** From 1. */
   readonly instance: number
   readonly disk: string
+  readonly authority: Pick<Authority, 'file' | 'trustStore'>
   readonly brokers: readonly number[]
   readonly databases: Readonly<Record<DatabaseName, number>>
   readonly http: number
@@ -29,12 +34,17 @@ export interface InstanceAddresses {
 /** Nothing is looked up or connected to for it: it only names the calls to `{http}` in verdicts and `responses`. */
 export const HTTP_ORIGIN = 'http://outside'
 
+const PRELOAD = pathToFileURL(join(PACKAGE, 'dist/src/service/command/node-preload.js'))
+const MAX_PORT = 65_535
+
 export class Launch {
   /** Hosts that variables name by an HTTP URL. Each gets a port, which also serves clients that know no proxy. */
   readonly origins: string[] = []
   private readonly cwd: string
   private readonly command: readonly string[]
   private readonly variables: Variables
+  /** What the usual ports stand for. */
+  private readonly targets = new Map<number, Target>()
 
   /** @param folder that of the file with the definition */
   constructor(definition: ServiceDefinition, program: ProgramDefinition, folder: string, shell = process.env) {
@@ -46,6 +56,10 @@ export class Launch {
     const options = { ports, origin, database: DATABASE_NAMES.find(name => definition[name] !== undefined) }
     this.cwd = resolve(folder, cwd)
     this.command = command
+    for (let port = 1; port <= MAX_PORT; port++) {
+      const target = targetAt(port, options)
+      if (target !== undefined) this.targets.set(port, target)
+    }
     const [usual, ofFiles] = [usualVariables(definition), variablesOfFolder(this.cwd)]
     this.variables = {
       ...inheritedVariables(shell),
@@ -54,19 +68,23 @@ export class Launch {
       ...redirected(ofFiles, options),
       ...env,
       ...redirected(env, options),
+      NODE_OPTIONS: `--import=${PRELOAD.href} ${env['NODE_OPTIONS'] ?? ''}`.trim(),
       JAVA_TOOL_OPTIONS: jvmOptions(env['JAVA_TOOL_OPTIONS'] ?? shell['JAVA_TOOL_OPTIONS']),
     }
   }
 
   optionsFor(addresses: InstanceAddresses): CommandOptions {
-    const values = placeholders(addresses)
+    const { brokers, databases, http, nowhere } = addresses
+    const known = [...this.targets].map(([port, to]) => [port, to === 'kafka' ? brokers[0]! : databases[to]] as const)
+    const routes: Routes = { known: Object.fromEntries(known), http, own: [brokers[0]!, nowhere] }
+    const values = placeholders(addresses).set('routes', JSON.stringify(routes))
     const fill = (text: string): string => text.replace(/\{([\w.]+)\}/g, (all, name: string) => values.get(name) ?? all)
     const env = Object.entries(this.variables).map(([name, value]) => [name, fill(value)] as const)
     return { cwd: this.cwd, command: this.command.map(fill), env: { ...Object.fromEntries(env), PWD: this.cwd } }
   }
 }
 
-function placeholders(addresses: InstanceAddresses): ReadonlyMap<string, string> {
+function placeholders(addresses: InstanceAddresses): Map<string, string> {
   const { brokers, databases, http, origins } = addresses
   const at = (port: number): string => `${LOOPBACK}:${port}`
   const values: Record<string, string | number> = {
@@ -74,6 +92,8 @@ function placeholders(addresses: InstanceAddresses): ReadonlyMap<string, string>
     registry: `http://${at(addresses.registry)}`,
     http: `http://${at(http)}`,
     proxy: `http://${at(http)}`,
+    'trust.pem': addresses.authority.file,
+    'trust.jks': addresses.authority.trustStore,
     port: addresses.own,
     disk: addresses.disk,
     instance: addresses.instance,

@@ -5,7 +5,7 @@ import type { Env } from '../../env/env.ts'
 import type { Json } from '../../history/operation.ts'
 import type { AddressOf } from '../../wire/addresses.ts'
 import type { OutsideAnswer } from '../runtime.ts'
-import { Calls } from './calls.ts'
+import { Calls, type Hosts } from './calls.ts'
 import type { LiveSession, Wire } from './contract.ts'
 import type { ProcessEvent, RealHalf, RecordedEvent } from './events.ts'
 import type { CommandOptions, Processes, ProcessGroup } from './process-group.ts'
@@ -15,12 +15,11 @@ import { type Caller, Relay, reset } from './relay.ts'
 export type Destination = Omit<Wire, 'host'> | { readonly origin: string }
 
 /** What the processes of one machine share. */
-export interface Machine {
+export interface Machine extends Hosts {
   readonly session: LiveSession
   readonly processes: Processes
   readonly addressOf: AddressOf
   readonly options: CommandOptions
-  isRegistry(url: URL): boolean
   wrote(line: string): void
 }
 
@@ -58,7 +57,7 @@ export class RealProcess implements RealHalf, Caller {
     this.machine = machine
     this.session = machine.session
     this.addressOf = machine.addressOf
-    this.calls = new Calls(this, () => ++this.ids, machine.isRegistry)
+    this.calls = new Calls(this, () => ++this.ids, machine)
     this.ended = this.run(predecessor).catch((error: unknown) => this.session.fail(error))
   }
 
@@ -87,11 +86,9 @@ export class RealProcess implements RealHalf, Caller {
   accept(socket: Socket, destination: Destination): void {
     if (this.isKilled || this.group === undefined) return reset(socket.on('error', () => {}))
     this.sockets.add(socket.on('close', () => this.sockets.delete(socket)))
-    if ('origin' in destination) return this.calls.accept(socket, destination.origin)
-    const id = ++this.ids
-    const relay = new Relay(this, id, socket, destination)
-    this.relays.set(id, relay)
-    void relay.closed.then(() => this.relays.delete(id))
+    // MySQL's server speaks first.
+    if ('protocol' in destination && destination.protocol === 'mysql') this.serve(socket, destination)
+    else this.machine.authority.unwrap(socket, 'localhost', plain => this.serve(plain, destination))
   }
 
   enter(event: ProcessEvent): void {
@@ -120,6 +117,14 @@ export class RealProcess implements RealHalf, Caller {
 
   respond(id: number, response: OutsideAnswer): void {
     this.calls.respond(id, response)
+  }
+
+  private serve(socket: Socket, destination: Destination): void {
+    if ('origin' in destination) return this.calls.accept(socket, destination.origin)
+    const id = ++this.ids
+    const relay = new Relay(this, id, socket, destination)
+    this.relays.set(id, relay)
+    void relay.closed.then(() => this.relays.delete(id))
   }
 
   private wrote(text: string): void {

@@ -12,6 +12,7 @@ import type { Observer } from '../../env/observation.ts'
 import type { ServiceDefinition } from '../definition.ts'
 import type { Program } from '../programs.ts'
 import { portOf, REGISTRY_URL, registryAddresses } from '../registry/addresses.ts'
+import { Authority } from './certificates.ts'
 import type { LiveSession, RealProcesses } from './contract.ts'
 import { DATABASE_NAMES, type DatabaseName, DATABASES } from './databases.ts'
 import { START_REAL } from './events.ts'
@@ -35,6 +36,8 @@ const MAX_PORT_ATTEMPTS = 5
 interface Instance {
   readonly machine: Machine
   readonly ports: ReadonlyMap<BrokerPort, Destination>
+  /** The port of its own server. */
+  readonly own: number
   readonly output: string[]
   process: RealProcess | undefined
 }
@@ -50,6 +53,8 @@ class Instances implements RealProcesses {
   /** Also those on which the harness does not listen. */
   private readonly taken: number[] = []
   private processes: Processes | undefined = undefined
+  private authority: Authority | undefined = undefined
+  private turns = 0
   private isClosed = false
 
   readonly observer: Observer = {
@@ -65,6 +70,7 @@ class Instances implements RealProcesses {
   async open(outside: Outside): Promise<void> {
     try {
       this.processes = await Processes.open()
+      this.authority = new Authority(this.processes.folder)
       await this.openFixedPorts()
       const { definition, programs, folder } = this.options
       for (const program of programs) {
@@ -113,6 +119,14 @@ class Instances implements RealProcesses {
     return this.options.definition[protocol] === undefined || this.session.accepts(peer, DATABASES[protocol].port)
   }
 
+  /** Instances take turns, as behind a load balancer. */
+  private portOfProgram(name: string): number | undefined {
+    const { hosts = [] } = this.options.programs.find(program => program.name === name) ?? {}
+    const all = hosts.map(host => this.instances.get(host)!)
+    const running = all.filter(({ process }) => (process?.groups.size ?? 0) > 0)
+    return (running[this.turns++ % running.length] ?? all[0])?.own
+  }
+
   private async addInstance(program: Program, launch: Launch, host: string): Promise<void> {
     const { brokers, definition } = this.options
     const destinations: readonly Destination[] = [
@@ -123,6 +137,7 @@ class Instances implements RealProcesses {
     const { ports, numbers } = await this.listen(host, destinations)
     const take = (count: number): number[] => numbers.splice(0, count)
     const addresses: InstanceAddresses = {
+      authority: this.authority!,
       instance: program.hosts.indexOf(host) + 1,
       disk: join(this.processes!.folder, host),
       brokers: take(brokers.length),
@@ -144,10 +159,12 @@ class Instances implements RealProcesses {
         const port = addresses.brokers[brokers.findIndex(broker => broker.nodeId === nodeId)]
         return port === undefined ? undefined : { host: LOOPBACK, port }
       },
+      authority: this.authority!,
+      portOfProgram: name => this.portOfProgram(name),
       isRegistry: url => isRegistry(url.hostname, portOf(url)),
       wrote: line => void (output.push(line) > MAX_KEPT_LINES && output.shift()),
     }
-    this.instances.set(host, { machine, ports, output, process: undefined })
+    this.instances.set(host, { machine, ports, own: addresses.own, output, process: undefined })
   }
 
   /** @returns in `numbers` two more, on which it does not listen */

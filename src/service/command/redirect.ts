@@ -8,7 +8,7 @@ import type { PortProtocol } from '../definition.ts'
 import { type DatabaseName, DATABASES, URL_OPTIONS } from './databases.ts'
 import type { Variables } from './usual-variables.ts'
 
-type Target = 'kafka' | DatabaseName
+export type Target = 'kafka' | DatabaseName
 
 const URL_PARTS =
   /^((?:jdbc:|r2dbc:(?:pool:)?|vertx-reactive:)?)([a-z][\w+]*):\/\/(?:(.*)@)?([^/?;]+)([^?]*)(?:\?(.*))?$/i
@@ -58,7 +58,7 @@ export function redirected(variables: Variables, options: RedirectOptions): Vari
   return changed
 }
 
-function targetAt(port: number, { ports }: RedirectOptions): Target | undefined {
+export function targetAt(port: number, { ports }: Pick<RedirectOptions, 'ports'>): Target | undefined {
   const named = ports[port]
   if (named !== undefined) return named === 'http' ? undefined : named
   return isKafkaPort(port) ? 'kafka' : isPostgresPort(port) ? 'postgres' : storeAt(port)

@@ -1,8 +1,10 @@
 /** Carries one TCP connection of a real process into the simulation and back, past the gate that may hold a message. */
 import { randomBytes } from 'node:crypto'
 import type { Socket } from 'node:net'
+import { TLSSocket } from 'node:tls'
 import { isBadRequest } from '../../wire/gateway-connection.ts'
 import { Authentication, SCRAM_PASSWORD } from '../../wire/sasl/authentication.ts'
+import { withoutTls } from '../databases/mysql/packets.ts'
 import type { Hold, LiveSession, Wire } from './contract.ts'
 import type { ProcessEvent } from './events.ts'
 
@@ -15,6 +17,8 @@ export interface Caller {
   /** Adds a line of the harness to the output of the process. */
   tell(text: string): void
 }
+
+type Splitter = (chunk: Uint8Array) => readonly Uint8Array[]
 
 interface Step {
   readonly gate?: () => Hold
@@ -59,6 +63,7 @@ export class Relay {
   private readonly requests: Lane
   private readonly responses: Lane
   private readonly gateResponse: (bytes: Uint8Array) => Hold
+  private awaitsGreeting: boolean
 
   constructor(caller: Caller, id: number, socket: Socket, { protocol, peer }: Omit<Wire, 'host'>) {
     const { session, host } = caller
@@ -67,7 +72,8 @@ export class Relay {
     this.responses = new Lane(error => session.fail(error))
     const gate = session.gate({ host, protocol, peer }, () => this.cut())
     this.gateResponse = bytes => gate.response(bytes)
-    const split = protocol === 'kafka' ? requestSplitter(caller, socket) : (chunk: Uint8Array) => [chunk]
+    this.awaitsGreeting = protocol === 'mysql'
+    const split = SPLITTERS[protocol]?.(caller, socket) ?? ((chunk: Uint8Array) => [chunk])
     caller.enter({ kind: 'open', id, protocol, peer })
     socket.on('error', () => {})
     socket.on('data', chunk => {
@@ -89,7 +95,8 @@ export class Relay {
   write(bytes: Uint8Array): void {
     if (this.socket.destroyed) return
     // The simulation may use its buffer again.
-    const copy = new Uint8Array(bytes)
+    const copy = this.awaitsGreeting ? withoutTls(bytes) : new Uint8Array(bytes)
+    this.awaitsGreeting = false
     this.responses.add({ gate: () => this.gateResponse(copy), pass: () => void this.socket.write(copy) })
   }
 
@@ -110,12 +117,12 @@ export class Relay {
 
 export function reset(socket: Socket): void {
   // The system refuses to reset a socket that is being shut down.
-  if (socket.writable) socket.resetAndDestroy()
+  if (socket.writable && !(socket instanceof TLSSocket)) socket.resetAndDestroy()
   else socket.destroy()
 }
 
 /** SASL ends here, so that no password is recorded. */
-function requestSplitter(caller: Caller, socket: Socket): (chunk: Uint8Array) => readonly Uint8Array[] {
+function kafkaRequests(caller: Caller, socket: Socket): Splitter {
   const authentication = new Authentication({
     users: undefined,
     scramPassword: SCRAM_PASSWORD,
@@ -131,11 +138,25 @@ function requestSplitter(caller: Caller, socket: Socket): (chunk: Uint8Array) =>
       return authentication.push(chunk)
     } catch (error) {
       if (!isBadRequest(error)) caller.session.fail(error)
-      else if (chunk[0] === TLS_HANDSHAKE) caller.tell('The brokers of a trial have no TLS: use PLAINTEXT.')
       socket.destroy()
       return []
     }
   }
 }
 
-const TLS_HANDSHAKE = 0x16
+/** SSLRequest and GSSENCRequest. The client waits for the response, so they come alone. */
+const ASKS_TO_ENCRYPT = /^0000000804d216(?:2f|30)$/
+
+/** The simulated server would agree to TLS, and then expect plain bytes. */
+const postgresRequests =
+  (_caller: Caller, socket: Socket): Splitter =>
+  chunk => {
+    if (chunk.length !== 8 || !ASKS_TO_ENCRYPT.test(Buffer.from(chunk).toString('hex'))) return [chunk]
+    socket.write('N')
+    return []
+  }
+
+const SPLITTERS: Partial<Record<Wire['protocol'], typeof kafkaRequests>> = {
+  kafka: kafkaRequests,
+  postgres: postgresRequests,
+}

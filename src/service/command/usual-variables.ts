@@ -1,6 +1,7 @@
 /** The variables that every real process gets, with placeholders: those of frameworks, and those that services read. */
 import type { ServiceDefinition } from '../definition.ts'
 import { hasRegistry } from '../registry/addresses.ts'
+import { TRUST_STORE_PASSWORD } from './certificates.ts'
 
 export type Variables = Readonly<Record<string, string>>
 
@@ -47,7 +48,8 @@ const OWN = {
 const PROXY = {
   ...all('HTTP_PROXY http_proxy HTTPS_PROXY https_proxy', '{proxy}'),
   ...all('NO_PROXY no_proxy', '127.0.0.1'),
-  NODE_USE_ENV_PROXY: '1',
+  ...all('SSL_CERT_FILE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE AWS_CA_BUNDLE NODE_EXTRA_CA_CERTS', '{trust.pem}'),
+  KAFKA_TRIAL_ROUTES: '{routes}',
 }
 
 const JVM_OPTIONS = [
@@ -57,9 +59,11 @@ const JVM_OPTIONS = [
   '-XX:TieredStopAtLevel=1',
   '-XX:-UsePerfData',
   // Kafka Streams keeps its state there by default.
-  '-Djava.io.tmpdir={disk}',
+  '-Djava.io.tmpdir="{disk}"',
   ...['http', 'https'].flatMap(scheme => [`-D${scheme}.proxyHost={proxy.host}`, `-D${scheme}.proxyPort={proxy.port}`]),
   '-Dhttp.nonProxyHosts=127.0.0.1',
+  '-Djavax.net.ssl.trustStore="{trust.jks}"',
+  `-Djavax.net.ssl.trustStorePassword=${TRUST_STORE_PASSWORD}`,
 ]
 
 /** Also without the store in the definition: its port then refuses, where the default would be the user's own. */

@@ -1,6 +1,7 @@
 /** Observes the statements that a service sends over one connection to PostgreSQL, and their results. */
 import type { Env } from '../../env/env.ts'
-import { errorFields, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
+import { boundValues, guessedText, sizedValues, textOfValue } from './postgres/binary-values.ts'
+import { errorFields, message, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
 import { rowsOf } from './postgres/rows.ts'
 import type { EndedStatement } from '../probe.ts'
 import type { ByteTap } from '../runtime.ts'
@@ -16,6 +17,8 @@ interface Statement {
   readonly source: string | null
   /** A query of the simple protocol may hold several statements. */
   readonly isSimple: boolean
+  /** Which ReadyForQuery ends it: a client may send more before that has come. */
+  readonly batch: number
   result: string
   error: string | null
 }
@@ -29,6 +32,9 @@ export class ObservedStatements implements ByteTap {
   private sent: Uint8Array = new Uint8Array()
   private answers: Uint8Array = new Uint8Array()
   private hasStarted = false
+  /** The login is the first batch. */
+  private sentBatches = 1
+  private endedBatches = 0
   /** Answers of one byte that are still to come. */
   private asked = 0
   /** SQL by the names of prepared statements, and of portals with the values. */
@@ -84,14 +90,17 @@ export class ObservedStatements implements ByteTap {
     const [first = '', second = ''] = textsOf(bytes, 5)
     if (type === 'Q') this.begin(first, true)
     else if (type === 'P') this.prepared.set(first, second)
-    else if (type === 'B') this.portals.set(first, withValues(this.prepared.get(second) ?? '', valuesOf(bytes)))
+    else if (type === 'B')
+      this.portals.set(first, withValues(this.prepared.get(second) ?? '', boundValues(bytes).map(textOfValue)))
     else if (type === 'E') this.begin(this.portals.get(first) ?? '', false)
+    if (type === 'Q' || type === 'S' || type === 'F') this.sentBatches++
   }
 
   private begin(text: string, isSimple: boolean): void {
     const { env, connection } = this
     const sql = text.replace(/\s+/g, ' ').trim().slice(0, LONGEST)
-    const statement = { id: this.number(), sql: text, source: this.line(), isSimple, result: '', error: null }
+    const [id, batch] = [this.number(), this.sentBatches]
+    const statement = { id, sql: text, source: this.line(), isSimple, batch, result: '', error: null }
     this.running.push(statement)
     env.cause = env.observe({ kind: 'service-queried', id: statement.id, connection, sql, source: statement.source })
   }
@@ -102,7 +111,9 @@ export class ObservedStatements implements ByteTap {
     if (type === 'C' || type === 'I' || type === 's' || type === 'E') this.endStatement(one)
     if (type !== 'Z') return
     // After an error, the server skips what came before the next Sync.
-    for (const statement of [...this.ended, ...this.running.splice(0)]) {
+    this.endedBatches++
+    const count = this.running.filter(({ batch }) => batch < this.endedBatches).length
+    for (const statement of [...this.ended, ...this.running.splice(0, count)]) {
       const { id, result, error, source } = statement
       const isOpen = one.bytes[5] !== 'I'.charCodeAt(0)
       this.env.observe({ kind: 'service-query-ended', id, result, error, isOpen, source })
@@ -119,6 +130,8 @@ export class ObservedStatements implements ByteTap {
       error: type === 'E' ? errorFields({ type, bytes }) : undefined,
     })
     if (statement === undefined) return
+    // A Sync during a COPY gets no response, so counting alone would fall behind.
+    if (type !== 'E') this.endedBatches = statement.batch
     if (type === 'E') statement.error = errorText(bytes)
     else if (type === 'C') statement.result = [textsOf(bytes, 5)[0]!, ...rowTexts(this.result)].join(' ')
     this.result = []
@@ -136,24 +149,20 @@ function rowTexts(result: readonly Message[]): string[] {
   const described = result.findIndex(({ type }) => type === 'T')
   if (described < 0) return []
   const rows = result.slice(described).filter(({ type }) => type === 'T' || type === 'D')
-  return rowsOf(Buffer.concat(rows.slice(0, MAX_ROWS + 1).map(({ bytes }) => bytes))).map(row => JSON.stringify(row))
+  return rowsOf(Buffer.concat(rows.slice(0, MAX_ROWS + 1).map(inText))).map(row => JSON.stringify(row))
 }
 
-/** The parameters of a Bind message, as text. */
-function valuesOf(bytes: Uint8Array): (string | null)[] {
-  const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  let at = view.indexOf(0, view.indexOf(0, 5) + 1) + 1
-  at += 2 + 2 * view.readInt16BE(at)
-  const values: (string | null)[] = []
-  const length = view.readInt16BE(at)
-  at += 2
-  for (let index = 0; index < length; index++) {
-    const size = view.readInt32BE(at)
-    at += 4
-    values.push(size < 0 ? null : view.toString('utf8', at, at + size))
-    at += Math.max(0, size)
-  }
-  return values
+/** A driver may have asked for its rows in the binary format. */
+function inText({ type, bytes }: Message): Uint8Array {
+  if (type !== 'D') return bytes
+  const view = Buffer.from(bytes)
+  const values = sizedValues(view, 7, view.readUInt16BE(5)).map(value => {
+    const text = value === null ? '' : guessedText(value).replace(/^true$/, value.length === 1 ? 't' : 'true')
+    const sized = Buffer.concat([Buffer.alloc(4), Buffer.from(text)])
+    sized.writeInt32BE(value === null ? -1 : sized.length - 4)
+    return sized
+  })
+  return message('D', view.subarray(5, 7), ...values)
 }
 
 function withValues(sql: string, values: readonly (string | null)[]): string {

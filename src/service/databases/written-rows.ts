@@ -2,7 +2,8 @@
 import type { Env } from '../../env/env.ts'
 import type { Outside } from '../../../workloads/outside.ts'
 import { ROW_WRITES } from '../row-writes.ts'
-import { commandTags } from './postgres/protocol.ts'
+import { boundValues, textOfValue } from './postgres/binary-values.ts'
+import { commandTags, splitMessages } from './postgres/protocol.ts'
 import type { OnSettled } from './postgres/server.ts'
 import type { ConnectionObserver } from './sqlite/connection.ts'
 import { literalOf } from './sqlite/values.ts'
@@ -12,6 +13,11 @@ type Runs = NonNullable<ConnectionObserver['runs']>
 /** A write within `WITH` has the tag of its `SELECT`. */
 const HAS_CHANGED = /^(?:INSERT 0|UPDATE|MERGE|SELECT) [1-9]/
 
+const binaryValuesIn = (bytes: Uint8Array): readonly (string | null)[] =>
+  splitMessages(bytes)
+    .messages.flatMap(one => (one.type === 'B' ? boundValues(one.bytes) : []))
+    .flatMap(value => (value.isBinary ? [textOfValue(value)] : []))
+
 export const notePostgresWrites =
   (env: Env, outside: Outside): OnSettled =>
   (session, { statements, bytes }, answer, isDurable) =>
@@ -19,7 +25,7 @@ export const notePostgresWrites =
       session,
       {
         statements,
-        values: () => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1'),
+        values: () => [Buffer.from(bytes).toString('latin1'), ...binaryValuesIn(bytes)].join(' '),
         hasFailed: answer.some(({ type }) => type === 'E'),
         hasChanged: commandTags(answer).some(tag => HAS_CHANGED.test(tag)),
         end: isDurable ? 'committed' : session.isInTransaction ? 'open' : 'undone',

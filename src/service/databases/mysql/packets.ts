@@ -100,6 +100,14 @@ export function greeting(version: string, connectionId: number): Buffer {
   return Buffer.concat([command(10, `${version}\0`), numbers, Buffer.from('saltsaltsalt\0mysql_native_password\0')])
 }
 
+/** For real clients, which would begin real TLS. Any other packet stays as it is. */
+export function withoutTls(packet: Uint8Array): Uint8Array {
+  const copy = Buffer.from(packet)
+  const at = copy.indexOf(0, 5) + 14
+  if (copy[4] === 10) copy.writeUInt16LE(copy.readUInt16LE(at) & ~SSL, at)
+  return copy
+}
+
 export interface Login {
   readonly capabilities: number
   readonly collation: number

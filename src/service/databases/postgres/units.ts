@@ -2,6 +2,7 @@
  * Cuts what a client sends into units of work: a query, or all messages up to a Sync. The rows of a COPY come after its
  * statement, and belong to its unit.
  */
+import { boundValues } from './binary-values.ts'
 import { message, type Message, splitMessages, textsOf } from './protocol.ts'
 
 /** Messages after which a client waits for a response: query, function call, sync and flush. */
@@ -107,20 +108,10 @@ const LONGEST_PARAMETER = 200
 
 /** Puts the values of a Bind message in place of `$1` and so on. */
 function withParameters(sql: string, { bytes }: Message): string {
-  const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  let at = view.indexOf(0, view.indexOf(0, 5) + 1) + 1
-  const formats = Array.from({ length: view.readInt16BE(at) }, (_, index) => view.readInt16BE(at + 2 + 2 * index))
-  at += 2 + 2 * formats.length
-  const count = view.readInt16BE(at)
-  at += 2
   // Settings are set again from this text.
   const longest = /\bset_config\b/i.test(sql) ? Infinity : LONGEST_PARAMETER
-  const values = Array.from({ length: count }, (_, index) => {
-    const length = view.readInt32BE(at)
-    const value = view.subarray(at + 4, at + 4 + Math.max(0, length))
-    at += 4 + value.length
-    if (length < 0) return 'null'
-    const isBinary = (formats.length === 1 ? formats[0] : formats[index]) === 1
+  const values = boundValues(bytes).map(({ bytes: value, isBinary }) => {
+    if (value === null) return 'null'
     const text = isBinary ? `\\x${value.toString('hex')}` : value.toString()
     return `'${text.slice(0, longest).replaceAll("'", "''")}'`
   })

@@ -1,0 +1,123 @@
+/**
+ * A certificate authority for one session, so that real processes can call `https://` hosts that the trial stands for.
+ * Only they trust it, and its key never leaves the memory of the harness.
+ */
+import { createHash, generateKeyPairSync, randomBytes, sign, X509Certificate } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { isIPv4, type Socket } from 'node:net'
+import { join } from 'node:path'
+import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
+
+const AUTHORITY = 'Kafka Trial'
+const DAY_MS = 86_400_000
+const TLS_HANDSHAKE = 0x16
+export const TRUST_STORE_PASSWORD = 'changeit'
+
+/** One value in DER. */
+function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
+  const content = Buffer.concat(parts)
+  const { length } = content
+  const size = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff]
+  return Buffer.concat([Uint8Array.of(tag, ...size), content])
+}
+
+const hex = (text: string): Buffer => Buffer.from(text, 'hex')
+const sequence = (...parts: readonly Uint8Array[]): Buffer => der(0x30, ...parts)
+const oid = (encoded: string): Buffer => der(0x06, hex(encoded))
+const TRUE = der(0x01, hex('ff'))
+const ECDSA_WITH_SHA256 = sequence(oid('2a8648ce3d040302'))
+const nameOf = (common: string): Buffer => sequence(der(0x31, sequence(oid('550403'), der(0x0c, Buffer.from(common)))))
+const timeIn = (days: number): Buffer =>
+  der(0x17, Buffer.from(new Date(Date.now() + days * DAY_MS).toISOString().replace(/^\d\d|[-T:]|\.\d+/g, '')))
+
+/** By the last byte of their OIDs. */
+const EXTENSIONS = { keyId: '0e', keyUsage: '0f', names: '11', constraints: '13', issuerKeyId: '23', purpose: '25' }
+const extension = (name: keyof typeof EXTENSIONS, value: Buffer, ...critical: readonly Buffer[]): Buffer =>
+  sequence(oid(`551d${EXTENSIONS[name]}`), ...critical, der(0x04, value))
+
+export class Authority {
+  /** Its certificate, in PEM. */
+  readonly file: string
+  /** The same for the JVM. */
+  readonly trustStore: string
+  private readonly own = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  private readonly ofServers = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  private readonly keyId = randomBytes(20)
+  private readonly contexts = new Map<string, SecureContext>()
+
+  constructor(folder: string) {
+    const certificate = this.issue(AUTHORITY, this.own, [
+      extension('constraints', sequence(TRUE), TRUE),
+      extension('keyUsage', der(0x03, hex('0106')), TRUE),
+      extension('keyId', der(0x04, this.keyId)),
+    ])
+    writeFileSync((this.file = join(folder, 'authority.pem')), certificate.toString())
+    writeFileSync((this.trustStore = join(folder, 'authority.jks')), trustStoreOf(certificate.raw))
+  }
+
+  /**
+   * Waits for the first bytes of a client, and ends TLS if they begin it.
+   * @param host for a client that does not say whom it calls
+   */
+  unwrap(socket: Socket, host: string, use: (plain: Socket) => void): void {
+    socket.on('error', () => {})
+    socket.once('data', (first: Buffer) => {
+      socket.pause().unshift(first)
+      if (first[0] !== TLS_HANDSHAKE) {
+        use(socket)
+        return void socket.resume()
+      }
+      const plain = new TLSSocket(socket, {
+        isServer: true,
+        secureContext: this.contextFor(host),
+        SNICallback: (name, done) => done(null, this.contextFor(name)),
+      })
+      use(plain.on('error', () => plain.destroy()))
+    })
+  }
+
+  private contextFor(host: string): SecureContext {
+    if (!this.contexts.has(host)) {
+      const names = [host, 'localhost', '127.0.0.1'].map(name =>
+        isIPv4(name) ? der(0x87, Uint8Array.from(name.split('.'), Number)) : der(0x82, Buffer.from(name)),
+      )
+      const certificate = this.issue('server', this.ofServers, [
+        extension('names', sequence(...names)),
+        extension('purpose', sequence(oid('2b06010505070301'))),
+        extension('issuerKeyId', sequence(der(0x80, this.keyId))),
+      ])
+      const key = this.ofServers.privateKey.export({ type: 'pkcs8', format: 'pem' })
+      this.contexts.set(host, createSecureContext({ key, cert: certificate.toString() }))
+    }
+    return this.contexts.get(host)!
+  }
+
+  private issue(subject: string, { publicKey }: Authority['own'], extensions: readonly Buffer[]): X509Certificate {
+    const signed = sequence(
+      der(0xa0, der(0x02, hex('02'))),
+      der(0x02, hex('01'), randomBytes(8)),
+      ECDSA_WITH_SHA256,
+      nameOf(AUTHORITY),
+      sequence(timeIn(-1), timeIn(30)),
+      nameOf(subject),
+      publicKey.export({ type: 'spki', format: 'der' }),
+      der(0xa3, sequence(...extensions)),
+    )
+    const signature = der(0x03, hex('00'), sign('sha256', signed, this.own.privateKey))
+    return new X509Certificate(sequence(signed, ECDSA_WITH_SHA256, signature))
+  }
+}
+
+/** A key store in the format JKS with one trusted certificate. */
+function trustStoreOf(certificate: Buffer): Buffer {
+  const sized = (bytes: Buffer, width: number): Buffer =>
+    Buffer.concat([hex(bytes.length.toString(16).padStart(2 * width, '0')), bytes])
+  const head = hex('feedfeed000000020000000100000002')
+  const entry = [sized(Buffer.from('trial'), 2), Buffer.alloc(8), sized(Buffer.from('X.509'), 2), sized(certificate, 4)]
+  const content = Buffer.concat([head, ...entry])
+  const password = Buffer.from(TRUST_STORE_PASSWORD, 'utf16le').swap16()
+  return Buffer.concat([
+    content,
+    createHash('sha1').update(password).update('Mighty Aphrodite').update(content).digest(),
+  ])
+}
