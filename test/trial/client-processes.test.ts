@@ -10,7 +10,7 @@ import type { Workload } from '../../workloads/contract.ts'
 it('starts a database again that ended by itself, although it had no operations left', () => {
   const started: string[] = []
   const clients = ['postgres', 'client-1'].map(host => ({ host }))
-  const plan = { clients, operations: [], topics: [], timing: {} } as unknown as Plan
+  const plan = { cluster: {}, clients, operations: [], topics: [], timing: {} } as unknown as Plan
   const workload = { isAsync: true, database: 'postgres', *client() {} } as unknown as Workload
   const history = { abandon() {}, client() {} } as unknown as HistoryRecorder
   const processes = new ClientProcesses(plan, workload, history, new Future<void>(), {
