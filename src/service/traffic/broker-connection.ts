@@ -37,6 +37,8 @@ export class BrokerConnection implements Subscriber {
 
   /** When each request was sent that should have its response soon. */
   private readonly unanswered = new Map<Exchange, Micros>()
+  /** All requests without a response, in order. */
+  private readonly pending = new Set<Exchange>()
   private readonly openedAt: Micros
   private heardAt: Micros
 
@@ -49,9 +51,13 @@ export class BrokerConnection implements Subscriber {
     this.heardAt = this.openedAt = traffic.now()
   }
 
-  /** When the oldest request without a response was sent. Those of a rebalance may wait, and do not count. */
+  /**
+   * When the oldest request without a response was sent. Those of a rebalance may wait, and do not count; nor do those
+   * behind them, because a broker responds to the requests of a connection in order.
+   */
   get silentSince(): Micros | undefined {
-    return this.unanswered.values().next().value
+    const [oldest] = this.pending
+    return oldest && this.unanswered.get(oldest)
   }
 
   /** The logs whose fetches have no response; undefined: other requests have none either. */
@@ -66,9 +72,11 @@ export class BrokerConnection implements Subscriber {
 
   any(exchange: Exchange): void {
     const isRebalance = REBALANCES.has(exchange.apiKey)
+    if (exchange.expectsResponse) this.pending.add(exchange)
     if (isRebalance) this.rebalances++
     else if (exchange.expectsResponse) this.unanswered.set(exchange, this.traffic.now())
     exchange.onResponse(() => {
+      this.pending.delete(exchange)
       this.unanswered.delete(exchange)
       this.heardAt = this.traffic.now()
       if (!isRebalance) return

@@ -270,9 +270,8 @@ export class ServiceTraffic {
       return
     }
     this.neverRead = this.hasFinished ? [] : this.unread(topics, this.reached)
-    for (const { program, silentSince, rebalances, waitingLogs, asSilent } of this.open) {
-      // A broker answers the requests of a connection in order, so all wait behind a JoinGroup.
-      if (silentSince === undefined || rebalances > 0 || this.now() - silentSince < SILENT_US) continue
+    for (const { program, silentSince, waitingLogs, asSilent } of this.open) {
+      if (silentSince === undefined || this.now() - silentSince < SILENT_US) continue
       this.saw(program, 'silent connection')
       this.blockages.isSilent(program, waitingLogs, asSilent)
     }

@@ -3,6 +3,9 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
+import type { Env } from '../../../src/env/env.ts'
+import type { Frame } from '../../../src/env/network.ts'
+import { ApiKey } from '../../../src/protocol/api-keys.ts'
 import {
   ClientBugs,
   readableCodecs,
@@ -10,6 +13,7 @@ import {
   type Sight,
 } from '../../../src/service/traffic/client-libraries.ts'
 import { type Blockage, Blockages, type Stall } from '../../../src/service/traffic/client-stalls.ts'
+import { ServiceTraffic } from '../../../src/service/traffic/service-traffic.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
@@ -89,6 +93,25 @@ describe('a stall', () => {
     expect(of(stallOf('main', 'orders-0', 'orders-1')).suspected).toBeUndefined()
     expect(of(stallOf('other', 'orders-0')).suspected).toBeUndefined()
     expect(of({ ...stallOf('main', 'orders-0'), failedPrograms: ['other'] }).suspected).toBeUndefined()
+  })
+
+  it.each([
+    ['before', [ApiKey.Metadata, ApiKey.SyncGroup], 1],
+    ['behind', [ApiKey.SyncGroup, ApiKey.Metadata], 0],
+  ])('has a silent connection or not by a request %s one of a rebalance', (_, apiKeys, count) => {
+    let now = 0
+    const expected = { deployment: undefined, waitsLong: false, expectsRecords: false }
+    const traffic = ServiceTraffic.of(
+      new Map(),
+      () => [],
+      () => now,
+      expected,
+    )
+    const tap = traffic.follow('main', { node: 'client-3', isAlive: true } as Env, 'broker-1')
+    for (const apiKey of apiKeys) tap.request({ apiKey, correlationId: apiKey, body: {} } as Frame)
+    now = 40_000_000
+    traffic.concludes(new Set())
+    expect(traffic.blockages.all).toHaveLength(count)
   })
 
   it('is known by an abort marker only where the client was reading then, and has not read on', () => {
