@@ -1,5 +1,6 @@
 /** The worker thread of campaigns: receives the options of the campaign first, then its jobs, one at a time. */
 import { parentPort } from 'node:worker_threads'
+import { SERVER_WAITS } from '../../base/server-waits.ts'
 import type { CampaignJob, TrialSummary, WorkerOptions } from '../campaign.ts'
 import { createTrialRunner, type TrialHost } from '../campaign-trial.ts'
 
@@ -18,6 +19,8 @@ export type FromWorker =
   | { readonly result: TrialSummary }
 
 let run: ((job: CampaignJob) => Promise<TrialSummary>) | undefined
+/** A thread that is kept has one for each campaign. */
+let onProgress = (): void => {}
 let decide: ((mayShrink: boolean) => void) | undefined
 
 const send = (message: FromWorker): void => parentPort?.postMessage(message)
@@ -34,13 +37,15 @@ const host: TrialHost = {
 async function handle(message: ToWorker): Promise<void> {
   if ('mayShrink' in message) return decide?.(message.mayShrink)
   if ('job' in message) return send({ result: await run!(message.job) })
+  onProgress = () => void Atomics.add(message.progress, 0, 1)
   // `[]`: workloads that a caller passes as objects have functions, which cannot be sent to a worker.
   run = await createTrialRunner(message.options, [], {
     ...host,
     isInterrupted: () => Atomics.load(message.interrupted, 0) === 1,
-    onProgress: () => void Atomics.add(message.progress, 0, 1),
+    onProgress,
   })
   send('ready')
 }
 
+SERVER_WAITS.subscribe(() => onProgress())
 parentPort?.on('message', (message: ToWorker) => void handle(message))

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { PACKAGE } from '../../../base/package-folder.ts'
+import { SERVER_WAITS } from '../../../base/server-waits.ts'
 import type { BridgeData, Order, Report } from './bridge-messages.ts'
 
 const THREAD = join(PACKAGE, 'dist/src/service/databases/stores/bridge-thread.js')
@@ -61,6 +62,8 @@ export class Bridge {
       if (left <= 0) return false
       const [began, slice] = [performance.now(), Math.min(left, SLICE_MS)]
       const hasTimedOut = Atomics.wait(this.signal, 0, count, slice) === 'timed-out'
+      // Not for prompt responses: a check that queries in an endless loop must still be stopped.
+      if (hasTimedOut) SERVER_WAITS.publish(undefined)
       left -= hasTimedOut ? slice : Math.min(performance.now() - began, slice)
     }
   }
