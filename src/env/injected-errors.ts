@@ -105,10 +105,13 @@ export class InjectedErrors {
     return () => void this.active.delete(own)
   }
 
-  /** @param scope a host or a topic: an error that lasts stays with the first, so a dead-letter topic works */
-  take(operations: readonly Operation[], scope: string): InjectedError | undefined {
+  /**
+   * @param scope a host or a topic: an error that lasts stays with the first, so a dead-letter topic works
+   * @param impossible the real server never returns it for this statement, so it waits for another
+   */
+  take(operations: readonly Operation[], scope: string, impossible?: InjectedErrorName): InjectedError | undefined {
     for (const [error, first = scope] of this.active) {
-      if (first !== scope || !operations.includes(error.operation)) continue
+      if (first !== scope || !operations.includes(error.operation) || error.error === impossible) continue
       if (error.once) this.active.delete(error)
       else this.active.set(error, scope)
       return error

@@ -88,6 +88,16 @@ const features = {
     await sleep(60_000)
     assert.deepEqual(await things.find().toArray(), [{ _id: 2, n: 1 }])
   },
+  async 'retries without a pause outlast an abandoned transaction'(things) {
+    await things.insertOne({ _id: 1, n: 0 })
+    await things.updateOne({ _id: 1 }, { $inc: { n: 10 } }, { session: await begin() })
+    let attempts = 0
+    await client.startSession().withTransaction(session => {
+      assert.ok(++attempts < 200, 'the retries are not slowed down')
+      return things.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { session })
+    })
+    assert.deepEqual(await things.findOne(), { _id: 1, n: 1 })
+  },
   async 'change streams'(things) {
     await things.insertOne({ _id: 0 })
     const stream = things.watch([], { fullDocument: 'updateLookup' })

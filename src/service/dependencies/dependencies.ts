@@ -4,7 +4,7 @@
  */
 import { type Micros, msToUs } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
-import type { InjectedError, Operation } from '../../env/injected-errors.ts'
+import type { InjectedError, InjectedErrorName, Operation } from '../../env/injected-errors.ts'
 import type { DependencyFailure } from '../../env/observations/dependency.ts'
 import type { Subscriber } from '../../wire/tap/tap.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
@@ -20,6 +20,7 @@ export interface Use {
   readonly ids: Iterable<number>
   /** See `InjectedErrors.take`. */
   readonly scope?: string
+  readonly impossible?: InjectedErrorName | undefined
 }
 
 export const DEPENDENCIES = new OutsideKey('service-dependencies', () => new Dependencies())
@@ -51,7 +52,7 @@ export class Dependencies {
       env.observe({ kind: 'dependency-used', client, operations })
     }
     // An error that lasts also hits the retries, however late they come.
-    const injected = env.injectedErrors?.take(operations, scope)
+    const injected = env.injectedErrors?.take(operations, scope, use.impossible)
     if (injected === undefined) return undefined
     const failure = { client, operation: injected.operation, error: injected.error, subject, ids }
     this.failures.push(failure)

@@ -1,5 +1,6 @@
 /** The parts of MongoDB's and MySQL's protocols that need no server. `npm run check:stores` has the servers. */
 import { describe, expect, it } from 'vitest'
+import { InjectedErrors } from '../../../src/env/injected-errors.ts'
 import { textOf } from '../../../src/service/databases/mongodb/commands.ts'
 import { bson, type Document, fromUser, plain } from '../../../src/service/databases/mongodb/documents.ts'
 import { decode, encode } from '../../../src/service/databases/mongodb/messages.ts'
@@ -23,6 +24,13 @@ function recorder() {
   const begin: BeginStatement = (text, place, _, session) => outcome => seen.push({ text, place, session, ...outcome })
   return { seen, begin }
 }
+
+it('keeps an injected error for a statement that the real server could fail so', () => {
+  const errors = new InjectedErrors()
+  errors.inject({ operation: 'store-write', error: 'conflict', once: true })
+  expect(errors.take(['store-write'], '', 'conflict')).toBeUndefined()
+  expect(errors.take(['store-write'], '')).toMatchObject({ error: 'conflict' })
+})
 
 describe('MongoDB', () => {
   const now = new Date(5_000)

@@ -123,7 +123,9 @@ export class MongodbProcess {
     ]
     const transaction = transactions.of(command)
     const earlier = transaction?.writes.flatMap(({ ids }) => [...ids]) ?? []
-    const error = client.injected(operations, text, new Set([...earlier, ...idsIn(text)]))
+    // Outside a transaction the server itself retries a write that meets a conflict.
+    const impossible = isInTransaction(command) ? undefined : 'conflict'
+    const error = client.injected(operations, text, new Set([...earlier, ...idsIn(text)]), impossible)
     if (error === undefined) return false
     if (error === 'closed' || error === 'too-many-clients') return true
     if (transaction !== undefined) {
@@ -132,7 +134,7 @@ export class MongodbProcess {
     }
     const [code, name, words] = INJECTED[error]
     const isRetryable = command['txnNumber'] !== undefined && (error === 'unavailable' || error === 'read-only')
-    const transient = error === 'full' || error === 'unavailable' ? undefined : 'TransientTransactionError'
+    const transient = error === 'full' ? undefined : 'TransientTransactionError'
     const label = isInTransaction(command) ? transient : isRetryable ? 'RetryableWriteError' : undefined
     this.respond(request, failure(code, name, words, label))
     return true
@@ -221,7 +223,12 @@ export class MongodbProcess {
     if (this.waiting.delete(request)) client.release()
     if (kindOf(message.body) !== 'status')
       client.ran(() => ({ sql: text, result: errorOf(response)?.['errmsg'] ?? resultOf(response) }))
-    if (message.wantsResponse) client.send(encode(response, message))
+    if (!message.wantsResponse) return
+    const send = (): void => client.send(encode(response, message))
+    const delayMs = this.state.transactions.delayMsOf(message.body, response)
+    // Drivers send nothing on a connection before its response has come.
+    if (delayMs > 0) this.machine.timer(msToUs(delayMs), send)
+    else send()
   }
 
   private expire(): void {

@@ -13,6 +13,9 @@ const WRITE_CONFLICT = 112
 const JOINS = /"\$(?:lookup|graphLookup|unionWith)"/
 /** Stands for all collections of a database. */
 const ANY = ''
+/** More than a service with a limit on its attempts makes. */
+const PROMPT_RETRIES = 100
+const MAX_RETRY_DELAY_MS = 1_000
 
 export interface Transaction {
   readonly lsid: Document
@@ -31,6 +34,8 @@ export class Transactions {
   /** The server's sessions by those of the trial. */
   private readonly sessions = new Map<string, Document>()
   private readonly open = new Map<Document, Transaction>()
+  /** By session, how many of its transactions in a row have failed with a transient error. */
+  private readonly failures = new Map<Document, number>()
   private readonly own: Document
   private dryRuns = 0
 
@@ -70,6 +75,23 @@ export class Transactions {
     transaction.locked.add(namespaceOf(command))
     if (kindOf(command) === 'write') transaction.written.add(namespaceOf(command))
     if (JOINS.test(JSON.stringify(pipeline ?? []))) transaction.locked.add(namespaceOf(command, ANY))
+  }
+
+  /**
+   * For how long the response is held back. `withTransaction` retries without a pause, and the transaction of a killed
+   * process is in its way for a minute: that would be tens of thousands of commands, and mongoose's work for each
+   * attempt grows with their number. A real server may be as slow.
+   */
+  delayMsOf(command: Document, response: Document): number {
+    const { lsid } = command
+    if (!isInTransaction(command) || command['abortTransaction'] !== undefined) return 0
+    if (response['errorLabels']?.includes('TransientTransactionError') !== true) {
+      if (kindOf(command) === 'end') this.failures.delete(lsid)
+      return 0
+    }
+    const count = (this.failures.get(lsid) ?? 0) + 1
+    this.failures.set(lsid, count)
+    return count <= PROMPT_RETRIES ? 0 : Math.min(2 ** (count - PROMPT_RETRIES), MAX_RETRY_DELAY_MS)
   }
 
   abort(transaction: Transaction): void {

@@ -147,6 +147,7 @@ export class StoreClient {
   /**
    * Call it before a statement runs, and with `store-connect` for a new session.
    * @param operations all that apply: a write outside a transaction is a statement, a write and a commit
+   * @param impossible an error that the real server never returns for this statement
    * @returns the error with which the engine must respond instead. `closed`: the connection is gone, do nothing. For a
    * fault that loses the response it is undefined, and the next `send` closes the connection.
    */
@@ -154,9 +155,10 @@ export class StoreClient {
     operations: readonly Operation[],
     text: string,
     ids: Iterable<number> = idsIn(text),
+    impossible?: StoreErrorName,
   ): Exclude<StoreErrorName, 'response-lost'> | undefined {
     const { env, outside } = this.machine.options
-    const use = { client: this.peer, operations, subject: text.slice(0, MAX_SUBJECT), ids }
+    const use = { client: this.peer, operations, subject: text.slice(0, MAX_SUBJECT), ids, impossible }
     const error = DEPENDENCIES.of(outside).use(env, use)?.error as StoreErrorName | undefined
     if (error === 'closed') this.close()
     if (error !== 'response-lost') return error
