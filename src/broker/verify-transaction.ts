@@ -54,12 +54,9 @@ export function* verifyTransaction(context: BrokerContext, transaction: Transact
     try {
       const hosted = context.replicas.requireNamed(topic, partition)
       if (!hosted.isLeader) throw new ApiError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-      const guard = hosted.log.producers.startVerification({
-        producerId,
-        epoch: producerEpoch,
-        sequence,
-        supportsEpochBump: operation === 'add',
-      })
+      const batch = { producerId, epoch: producerEpoch, sequence, supportsEpochBump: operation === 'add' }
+      const checksEpoch = batch.supportsEpochBump || context.controlPlane.release.checksEpochBeforeVerification
+      const guard = hosted.log.producers.startVerification(batch, checksEpoch)
       if (guard === undefined) continue
       verdicts.set(name, { errorCode: ErrorCode.NONE, guard })
       unverified.push({ topic, partition })

@@ -8,6 +8,12 @@ export interface KafkaRelease {
   readonly listsOffsetsByEntry: boolean
   /** OffsetFetch has one result for each partition, not one for each entry of the request. */
   readonly fetchesOffsetsByPartition: boolean
+  /** OffsetFetch 1 has an error of the group in each partition. Otherwise it is lost, and no partition is returned. */
+  readonly repeatsGroupErrorInPartitions: boolean
+  /** A leader rejects a transactional batch of an outdated epoch before it asks the transaction coordinator. */
+  readonly checksEpochBeforeVerification: boolean
+  /** After InitProducerId, the coordinator still shows the start time of the last transaction. */
+  readonly keepsTransactionStartTime: boolean
   readonly hasShareCoordinator: boolean
   /** Groups have configurations, and so the operations DescribeConfigs and AlterConfigs. */
   readonly hasGroupConfigs: boolean
@@ -33,6 +39,9 @@ export interface KafkaRelease {
 export const KAFKA_4_3: KafkaRelease = {
   listsOffsetsByEntry: false,
   fetchesOffsetsByPartition: false,
+  repeatsGroupErrorInPartitions: true,
+  checksEpochBeforeVerification: true,
+  keepsTransactionStartTime: false,
   hasShareCoordinator: true,
   hasGroupConfigs: true,
   waitsForStableOffsets: true,
@@ -47,6 +56,9 @@ export const KAFKA_4_3: KafkaRelease = {
 export const KAFKA_3_9: KafkaRelease = {
   listsOffsetsByEntry: true,
   fetchesOffsetsByPartition: true,
+  repeatsGroupErrorInPartitions: false,
+  checksEpochBeforeVerification: false,
+  keepsTransactionStartTime: true,
   hasShareCoordinator: false,
   hasGroupConfigs: false,
   waitsForStableOffsets: false,

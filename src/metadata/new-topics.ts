@@ -24,7 +24,8 @@ export function describeNewConfigs(
     const entries = new ServerConfigs(image, nodeId, changedSettings(server), schema).topicEntries(own)
     return entries.map(({ name, value, readOnly, configSource, isSensitive }) => ({
       name,
-      value: own.get(name) ?? value,
+      // The KRaft controller repeats the text of the request. ZooKeeper mode, which has its own schema, parses it.
+      value: (schema === undefined ? own.get(name) : undefined) ?? value,
       readOnly,
       configSource,
       isSensitive,

@@ -71,12 +71,13 @@ export class LogProducers {
 
   /**
    * Returns the guard for a batch that may begin a transaction; undefined when that transaction is already open in this
-   * log.
+   * log. Without `checksEpoch`, an outdated epoch is left to the coordinator, unless a transaction is open here.
    * @throws ApiError INVALID_PRODUCER_EPOCH
    */
-  startVerification(batch: UnverifiedBatch): VerificationGuard | undefined {
+  startVerification(batch: UnverifiedBatch, checksEpoch = true): VerificationGuard | undefined {
     const currentEpoch = this.state.entry(batch.producerId)?.epoch
-    if (currentEpoch !== undefined && batch.epoch < currentEpoch)
+    const isOutdated = currentEpoch !== undefined && batch.epoch < currentEpoch
+    if (isOutdated && (checksEpoch || this.state.hasOpenTransaction(batch.producerId, currentEpoch)))
       throw new ApiError(
         ErrorCode.INVALID_PRODUCER_EPOCH,
         `${batch.epoch} of producer ${batch.producerId} is below ${currentEpoch}`,

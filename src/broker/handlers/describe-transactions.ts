@@ -2,7 +2,7 @@
  * DescribeTransactions and ListTransactions (KIP-664, KIP-994, KIP-1152): the state of a transaction coordinator, with
  * which operators find hanging transactions.
  */
-import type { TransactionFields } from '../../coordinator/transaction/transaction-metadata.ts'
+import type { TransactionFields, TransactionMetadata } from '../../coordinator/transaction/transaction-metadata.ts'
 import { isTransactionState } from '../../coordinator/transaction/transaction-state.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
@@ -24,11 +24,15 @@ function describe(context: BrokerContext, transactionalId: string): object {
     errorCode: ErrorCode.NONE,
     transactionState: fields.state,
     transactionTimeoutMs: fields.timeoutMs,
-    transactionStartTimeMs: fields.startedMs,
+    transactionStartTimeMs: startTimeOf(context, found.metadata),
     producerId: fields.producerId,
     producerEpoch: fields.producerEpoch,
     topics: topicsOf(fields),
   }
+}
+
+function startTimeOf({ controlPlane }: BrokerContext, metadata: TransactionMetadata): number {
+  return controlPlane.release.keepsTransactionStartTime ? metadata.lastStartedMs : metadata.fields.startedMs
 }
 
 function topicsOf({ partitions }: TransactionFields): { topic: string; partitions: number[] }[] {
@@ -59,12 +63,11 @@ export function handleListTransactions(context: BrokerContext, request: RpcReque
     })
   const now = context.env.wallClock()
   const transactionStates: object[] = []
-  for (const {
-    metadata: { transactionalId, fields },
-  } of states.all()) {
+  for (const { metadata } of states.all()) {
+    const { transactionalId, fields } = metadata
     if (producerIdFilters.length > 0 && !producerIdFilters.includes(fields.producerId)) continue
     if (stateFilters.length > 0 && !stateFilters.includes(fields.state)) continue
-    if (durationFilter >= 0 && now - fields.startedMs <= durationFilter) continue
+    if (durationFilter >= 0 && now - startTimeOf(context, metadata) <= durationFilter) continue
     if (pattern !== undefined && !pattern.test(transactionalId)) continue
     transactionStates.push({ transactionalId, producerId: fields.producerId, transactionState: fields.state })
   }

@@ -223,6 +223,7 @@ export function* handleOffsetFetch(context: BrokerContext, request: RpcRequest<'
     request.apiVersion,
   )()
   if (response.errorCode !== ErrorCode.NONE && request.apiVersion < FETCH_ERROR_VERSION) {
+    if (!context.controlPlane.release.repeatsGroupErrorInPartitions) return request.respond({ topics: [] })
     const partitions = (indexes: readonly number[]): object[] =>
       indexes.map(partitionIndex => ({
         partitionIndex,

@@ -70,10 +70,13 @@ export class TransactionMetadata {
   private pending: TransactionState | undefined = undefined
   /** The abort that follows a fence could not be written. The next fence must not increase the epoch again. */
   hasFailedFence = false
+  /** The start of the latest transaction that this coordinator has seen, even of an earlier producer epoch. */
+  lastStartedMs: Millis
 
   constructor(transactionalId: string, fields: TransactionFields, epochLimit = LAST_EPOCH) {
     this.transactionalId = transactionalId
     this.current = fields
+    this.lastStartedMs = fields.startedMs
     this.epochLimit = epochLimit
   }
 
@@ -258,6 +261,7 @@ export class TransactionMetadata {
       for (const name of current.partitions.keys())
         invariant(next.partitions.has(name), `${transition} without ${name}`)
     this.current = next
+    if (next.startedMs !== NO_TIME) this.lastStartedMs = next.startedMs
     this.pending = undefined
   }
 
