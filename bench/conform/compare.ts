@@ -10,6 +10,8 @@ export interface Difference {
   readonly exchange: Exchange
   /** Such as `topics.partitions.errorCode`. */
   readonly path: string
+  /** The `name` of the innermost structure around the field that has one. */
+  readonly name: Plain | undefined
   readonly kafka: Plain | undefined
   readonly simulated: Plain | undefined
 }
@@ -44,19 +46,24 @@ export function kindOf({ exchange, path, kafka, simulated }: Difference): string
   return `${exchange.api} ${path}${hasFewValues ? ` ${shown(kafka)}, not ${shown(simulated)}` : ''}`
 }
 
-type Field = Pick<Difference, 'path' | 'kafka' | 'simulated'>
+type Field = Pick<Difference, 'path' | 'name' | 'kafka' | 'simulated'>
 
-function* differingFields(kafka: Plain | undefined, simulated: Plain | undefined, path: string): Iterable<Field> {
+function* differingFields(
+  kafka: Plain | undefined,
+  simulated: Plain | undefined,
+  path: string,
+  name?: Plain,
+): Iterable<Field> {
   if (typeof kafka !== 'object' || typeof simulated !== 'object' || kafka === null || simulated === null) {
-    if (kafka !== simulated) yield { path, kafka, simulated }
+    if (kafka !== simulated) yield { path, name, kafka, simulated }
   } else if (Array.isArray(kafka) && Array.isArray(simulated)) {
-    if (kafka.length !== simulated.length) yield { path, kafka, simulated }
-    else for (const [index, element] of kafka.entries()) yield* differingFields(element, simulated[index], path)
+    if (kafka.length !== simulated.length) yield { path, name, kafka, simulated }
+    else for (const [index, element] of kafka.entries()) yield* differingFields(element, simulated[index], path, name)
   } else {
     const [one, other] = [kafka, simulated] as Readonly<Record<string, Plain>>[]
     // An error explains the other fields.
     const fields = Object.keys(one!).sort((a, b) => Number(b === 'errorCode') - Number(a === 'errorCode'))
     for (const field of fields)
-      yield* differingFields(one![field], other![field], path === '' ? field : `${path}.${field}`)
+      yield* differingFields(one![field], other![field], path === '' ? field : `${path}.${field}`, one!.name ?? name)
   }
 }

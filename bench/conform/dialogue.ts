@@ -1,6 +1,6 @@
 /** Holds conversations with one cluster, and writes down what was asked and answered. */
 import { ApiKey, apiName } from '../../src/protocol/api-keys.ts'
-import { projectMessage } from '../../src/protocol/codec.ts'
+import { frameShape } from '../../src/protocol/frame-bytes.ts'
 import { batchesOf } from './batches.ts'
 import { type Cluster, CONTROLLER, COORDINATOR } from './cluster.ts'
 import { ask, type Call, Connection } from './connection.ts'
@@ -147,7 +147,7 @@ class Dialogue {
   private exchangeOf({ step, asking, call }: Asked): Exchange {
     const { move, client, version, isMalformed } = step
     const api = apiName(move.apiKey)
-    const sent = projectMessage<object>(`${api}Request`, version, asking.body)
+    const sent = frameShape(false, move.apiKey, version).message.transfer(asking.body) as object
     const request = withPlaceholders(isMalformed ? { ...sent, isCutShort: true } : sent, this.memory)
     const answer = withPlaceholders(call.answer, this.memory, 'sorted')
     return { api, version, client, broker: asking.broker ?? COORDINATOR, request, answer }

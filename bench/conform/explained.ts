@@ -17,6 +17,14 @@ export interface Explanation {
   readonly partsWays?: boolean
 }
 
+const OF_THE_MACHINE = [
+  'advertised.listeners',
+  'listeners',
+  'log.cleaner.dedupe.buffer.size',
+  'log.dirs',
+  'zookeeper.connect',
+]
+
 const EXPLANATIONS: readonly Explanation[] = [
   {
     reason: 'Kafka names a broker at random as its controller',
@@ -52,11 +60,19 @@ const EXPLANATIONS: readonly Explanation[] = [
       ),
   },
   {
-    reason: 'the request versions that Kafka 4.0 removed are not served',
+    reason: 'the versions of old message formats, of offsets in ZooKeeper and of older brokers are not served',
     only: 'zookeeper',
     api: /^ApiVersions$/,
     path: /^apiKeys\.minVersion$/,
+    // test/conform/conform.test.ts names them.
     when: ({ kafka }) => kafka === 0,
+  },
+  {
+    reason: 'the two clusters are set up with other addresses, folders and buffers',
+    only: 'zookeeper',
+    api: /^DescribeConfigs$/,
+    path: /^results\.configs\.(?:value|configSource|synonyms|synonyms\.value)$/,
+    when: ({ name }) => OF_THE_MACHINE.includes(name as string),
   },
   {
     reason: 'simulated disks have no size',

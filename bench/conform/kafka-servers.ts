@@ -6,7 +6,7 @@ import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { ServerSpec } from '../../src/config/cluster.ts'
-import { changedSettings } from '../../src/config/server-properties.ts'
+import { changedSettings, changedZooKeeperModeSettings } from '../../src/config/server-properties.ts'
 import { portsFrom } from '../../src/backend/served/free-ports.ts'
 import { BROKERS, type Setup } from './cluster.ts'
 import { LOOPBACK, type Program, type Release, RELEASES } from './kafka-releases.ts'
@@ -98,7 +98,9 @@ export class KafkaServers {
   private programOf(server: number): Program {
     const ports = { port: this.portOf(server), metadataPort: this.ports.at(-1)! }
     const placement = { spec: this.specOf(server), ...ports, folder: this.fileOf(server, '') }
-    return RELEASES[this.setup.metadata].programOf(placement, Object.fromEntries(changedSettings(this.setup.server)))
+    const { metadata, server: config } = this.setup
+    const shared = metadata === 'zookeeper' ? changedZooKeeperModeSettings(config) : changedSettings(config)
+    return RELEASES[metadata].programOf(placement, Object.fromEntries(shared))
   }
 
   private javaOptions(): string[] {

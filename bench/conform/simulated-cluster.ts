@@ -52,6 +52,7 @@ export class SimulatedCluster implements Cluster {
     const gateway = new GatewayConnection({
       connect: () => ({ connection: this.client.network.connect(host, port), tap: new ConnectionTap() }),
       addressOf: () => undefined,
+      readsOldVersions: this.setup.metadata === 'zookeeper',
       socket: { write: bytes => events.received(bytes), end: () => events.closed() },
     })
     return { write: bytes => gateway.push(bytes), close: () => gateway.close() }

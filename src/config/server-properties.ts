@@ -9,12 +9,15 @@ import {
   CONTROLLER_PORT,
   controllersOf,
   DEFAULT_SERVER_CONFIG,
+  ensembleOf,
   type ServerConfig,
   type ServerSpec,
 } from './cluster.ts'
 import { configNumber } from './config-key.ts'
 import { DEFAULT_SHARE_SETTINGS, shareSettings } from './share.ts'
 import { TOPIC_CONFIGS } from './topic.ts'
+import { ZOOKEEPER_MODE_CONFIGS } from './zookeeper-mode-configs.ts'
+import { ZOOKEEPER_CLIENT_PORT, ZOOKEEPER_SETTING_NAMES, type ZooKeeperSettings } from './zookeeper.ts'
 
 /** Fields with another name or unit than the setting. The value of a field is `factor` times that of the setting. */
 const RENAMED: Readonly<Record<string, readonly [name: string, factor: number]>> = {
@@ -69,8 +72,34 @@ export function changedSettings(server: ServerConfig): Map<string, string> {
   return changed
 }
 
+/** Those of `changedSettings` that Kafka 3.9 has, and the changed ones that only it has. */
+export function changedZooKeeperModeSettings(server: ServerConfig): Map<string, string> {
+  const { brokers } = ZOOKEEPER_MODE_CONFIGS
+  const changed = new Map([...changedSettings(server)].filter(([name]) => brokers.has(name)))
+  for (const [field, name] of Object.entries(ZOOKEEPER_SETTING_NAMES)) {
+    const value = server.zookeeper?.[field as keyof ZooKeeperSettings]
+    if (value !== undefined && String(value) !== brokers.get(name)!.standard) changed.set(name, String(value))
+  }
+  return changed
+}
+
 function shownNumber(value: number, factor: number): string {
   return value === Number.MAX_SAFE_INTEGER ? UNLIMITED : String(value / factor)
+}
+
+function kraftProperties(cluster: ClusterConfig, roles: ServerSpec['roles']): Map<string, string> {
+  const voters = controllersOf(cluster).map(voter => `${voter.nodeId}@${voter.host}:${CONTROLLER_PORT}`)
+  const properties = changedSettings(cluster.server)
+    .set('process.roles', roles.join(','))
+    .set('controller.listener.names', 'CONTROLLER')
+    .set('controller.quorum.voters', voters.join(','))
+  // A share group gets its new assignment at once.
+  return properties.set('group.share.assignment.interval.ms', '0')
+}
+
+function zookeeperProperties(cluster: ClusterConfig): Map<string, string> {
+  const ensemble = ensembleOf(cluster).map(({ host }) => `${host}:${ZOOKEEPER_CLIENT_PORT}`)
+  return changedZooKeeperModeSettings(cluster.server).set('zookeeper.connect', ensemble.join(','))
 }
 
 export function serverProperties(
@@ -79,18 +108,12 @@ export function serverProperties(
   logDirs: readonly string[],
 ): Map<string, string> {
   const controllerListener = roles.includes('controller') ? `,CONTROLLER://:${CONTROLLER_PORT}` : ''
-  const voters = controllersOf(cluster).map(voter => `${voter.nodeId}@${voter.host}:${CONTROLLER_PORT}`)
-  const properties = changedSettings(cluster.server)
-    .set('process.roles', roles.join(','))
+  const properties = (cluster.metadata === 'zookeeper' ? zookeeperProperties(cluster) : kraftProperties(cluster, roles))
     .set('node.id', String(nodeId))
     .set('broker.id', String(nodeId))
     .set('listeners', `PLAINTEXT://:${BROKER_PORT}${controllerListener}`)
     .set('advertised.listeners', `PLAINTEXT://${host}:${BROKER_PORT}`)
-    .set('controller.listener.names', 'CONTROLLER')
-    .set('controller.quorum.voters', voters.join(','))
     .set('log.dirs', logDirs.join(','))
-    // A share group gets its new assignment at once.
-    .set('group.share.assignment.interval.ms', '0')
   if (rack !== null) properties.set('broker.rack', rack)
   if (cluster.server.rackAwareReplicaSelector)
     properties.set('replica.selector.class', 'org.apache.kafka.common.replica.RackAwareReplicaSelector')

@@ -7,6 +7,7 @@ import { MESSAGE_TABLES } from './generated/tables.ts'
 import type { MessageTable } from './schema.ts'
 import { DecodeError, Reader, Writer } from './wire.ts'
 import { MESSAGE_TABLES as ZOOKEEPER_TABLES } from './zookeeper/generated/tables.ts'
+import { OLD_TABLES } from './zookeeper/old-versions.ts'
 
 export { DecodeError } from './wire.ts'
 
@@ -17,7 +18,7 @@ export type Draft<T> = T extends Uint8Array | string | number | boolean | null
     ? readonly Draft<U>[]
     : { readonly [K in keyof T]?: Draft<T[K]> }
 
-const byName = new Map([...MESSAGE_TABLES, ...ZOOKEEPER_TABLES].map(table => [table.name, table]))
+const byName = new Map([...MESSAGE_TABLES, ...ZOOKEEPER_TABLES, ...OLD_TABLES].map(table => [table.name, table]))
 const compiled = new Map<string, CompiledMessage[]>()
 
 export function messageTables(): readonly MessageTable[] {

@@ -12,6 +12,7 @@ import type { CompiledMessage } from './compile-message.ts'
 import type { RequestHeader, ResponseHeader } from './generated/types.ts'
 import { within } from './schema.ts'
 import { DecodeError, Reader, Writer } from './wire.ts'
+import { LOWEST_OLD_VERSIONS, oldMessageName } from './zookeeper/old-versions.ts'
 
 const LENGTH_SIZE = 4
 
@@ -41,7 +42,7 @@ export function frameShape(isResponse: boolean, apiKey: number, apiVersion: numb
   header.transfer({ clientId: null })
   return (versions[apiVersion] = {
     header,
-    message: compiledMessage(name, apiVersion),
+    message: compiledMessage(apiVersion < api.min ? oldMessageName(name) : name, apiVersion),
     overhead: LENGTH_SIZE + header.tally.size,
   })
 }
@@ -86,17 +87,20 @@ function payloadOf(bytes: Uint8Array): Reader {
 
 /**
  * Ignores bytes after the last field, as Kafka does (AbstractRequest#parseRequest): librdkafka sends some in Metadata.
+ * `readsOldVersions`: also those that only brokers in ZooKeeper mode serve.
  * @throws DecodeError unless the bytes are one request of an API and version that Kafka 4.3.1 knows
  */
-export function decodeRequest(bytes: Uint8Array): Frame {
+export function decodeRequest(bytes: Uint8Array, readsOldVersions = false): Frame {
   const reader = payloadOf(bytes)
   const start = reader.position
   const apiKey = reader.int16()
   const apiVersion = reader.int16()
   reader.position = start
   if (!isApiKey(apiKey)) throw new DecodeError(`no API with key ${apiKey}`)
-  const [low, high] = messageTable(apiDescription(apiKey).request).versions
-  if (apiVersion < low! || apiVersion > high!) throw new DecodeError(`no version ${apiVersion} of API ${apiKey}`)
+  const { name, request, min } = apiDescription(apiKey)
+  const low = readsOldVersions ? (LOWEST_OLD_VERSIONS[name] ?? min) : min
+  const [, high] = messageTable(request).versions
+  if (apiVersion < low || apiVersion > high!) throw new DecodeError(`no version ${apiVersion} of API ${apiKey}`)
   const { header, message } = frameShape(false, apiKey, apiVersion)
   const { correlationId, clientId } = header.decode(reader) as RequestHeader
   return { apiKey, apiVersion, isResponse: false, correlationId, clientId, body: message.decode(reader) }

@@ -103,7 +103,7 @@ export const bytesFrameCodec: FrameCodec = {
     if (frame.apiKey === CHUNK) return copyChunk(frame)
     if (isZkKey(frame.apiKey)) return shareValue(decodeValue(encodeValue(frame.body)))
     const bytes = encodeFrame(frame)
-    const read = frame.isResponse ? decodeResponse(bytes, frame.apiKey, frame.apiVersion) : decodeRequest(bytes)
+    const read = frame.isResponse ? decodeResponse(bytes, frame.apiKey, frame.apiVersion) : decodeRequest(bytes, true)
     invariant(
       read.apiKey === frame.apiKey &&
         read.apiVersion === frame.apiVersion &&

@@ -114,6 +114,8 @@ export interface Surroundings {
   calls?(request: HttpRequest): CallFate | undefined
   /** The world outside got a call. Without a response it responds with status 200 and the body `{}`. */
   called?(call: OutsideCall): OutsideAnswer | undefined
+  /** The brokers are in ZooKeeper mode, and serve versions that Kafka 4.0 removed. */
+  readonly hasOldVersions?: boolean
   /** Follows a connection to a broker; undefined: another protocol is spoken there. */
   followBroker(host: string, port: number): ConnectionTap | undefined
   /** Follows the bytes of a connection to any other host of the simulation, for traces. */

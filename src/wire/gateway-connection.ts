@@ -30,6 +30,8 @@ export interface GatewayConnectionOptions {
   /** Connects the client with this client id to the broker. */
   readonly connect: (clientId: string | null) => Inside
   readonly addressOf: AddressOf
+  /** In ZooKeeper mode brokers also serve versions that Kafka 4.0 removed. */
+  readonly readsOldVersions?: boolean
   readonly socket: ClientSocket | undefined
 }
 
@@ -79,7 +81,7 @@ export class GatewayConnection {
     const [apiKey, apiVersion, correlationId] = [header.getInt16(4), header.getInt16(6), header.getInt32(8)]
     if (apiKey === ApiKey.ApiVersions && apiVersion > apiDescription(apiKey).max)
       return this.respond(unknownApiVersions(correlationId))
-    const frame = decodeRequest(bytes.slice())
+    const frame = decodeRequest(bytes.slice(), this.options.readsOldVersions)
     this.inside ??= this.connect(frame.clientId)
     if (this.early === undefined) this.send(frame)
     else this.early.push(frame)

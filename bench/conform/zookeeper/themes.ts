@@ -1,8 +1,9 @@
 /** The themes of ZooKeeper mode: those of KRaft that Kafka 3.9 can have, in its versions, and two of its own. */
 import { SERVED_VERSIONS } from '../../../src/broker/control-plane/zookeeper/zookeeper-apis.ts'
 import { apiDescription, ApiKey } from '../../../src/protocol/api-keys.ts'
-import { CONTROLLER } from '../cluster.ts'
-import type { Move, Theme } from '../move.ts'
+import { BROKER_RESOURCE } from '../../../src/metadata/metadata-image.ts'
+import { CONTROLLER, COORDINATOR } from '../cluster.ts'
+import { type Move, move as moveOf, type Theme } from '../move.ts'
 import { CLASSIC_GROUPS } from '../moves/classic-groups.ts'
 import { CONSUMER_GROUPS } from '../moves/consumer-groups.ts'
 import { LOG } from '../moves/log.ts'
@@ -51,6 +52,13 @@ const OF_CONSUMER_GROUPS = CONSUMER_GROUPS.moves
   .filter(({ apiKey }) => apiKey === ApiKey.ConsumerGroupHeartbeat || apiKey === ApiKey.ConsumerGroupDescribe)
   .map(move => ({ ...move, weight: 1 }))
 
+const DESCRIBE_BROKER = moveOf('DescribeConfigs', 1, ({ dice }) => ({
+  body: {
+    resources: [{ resourceType: BROKER_RESOURCE, resourceName: String(COORDINATOR), configurationKeys: null }],
+    includeSynonyms: dice.withProbability(0.5),
+  },
+}))
+
 function inZooKeeperMode(theme: Theme, further: readonly Move[] = []): Theme {
   return {
     ...theme,
@@ -63,7 +71,10 @@ function inZooKeeperMode(theme: Theme, further: readonly Move[] = []): Theme {
 
 export const ZOOKEEPER_THEMES: readonly Theme[] = [
   ...[LOG, TRANSACTIONS, CLASSIC_GROUPS, TOPIC_ADMINISTRATION, SETTINGS].map(theme => inZooKeeperMode(theme)),
-  inZooKeeperMode(WHOLE_CLUSTER, [...OF_CONSUMER_GROUPS.map(inServedVersions), ...TOO_NEW]),
+  inZooKeeperMode({ ...WHOLE_CLUSTER, ending: [...(WHOLE_CLUSTER.ending ?? []), DESCRIBE_BROKER] }, [
+    ...OF_CONSUMER_GROUPS.map(inServedVersions),
+    ...TOO_NEW,
+  ]),
   inZooKeeperMode(CONTROL_REQUESTS),
   inZooKeeperMode(REPLICAS),
 ]

@@ -2,7 +2,7 @@
  * The clients outside that `trial serve` lets in. Whatever comes from outside passes through here, live and when the
  * session runs again, so both give the same events. Clients with the same client id share one simulated machine.
  */
-import { BROKER_PORT } from '../../config/cluster.ts'
+import { BROKER_PORT, type MetadataMode } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
 import type { Nemesis } from '../../nemesis/nemesis.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
@@ -20,13 +20,15 @@ const NO_ADDRESSES: AddressOf = () => undefined
 export class OutsideClients {
   private readonly world: World
   private readonly tap: Tap
+  private readonly metadata: MetadataMode | undefined
   private readonly nemesis: () => Nemesis | undefined
   private readonly connections = new Map<number, GatewayConnection>()
   private readonly machines = new Map<string, Env>()
   /** Where clients reach the brokers; only while the cluster is served. */
   addressOf: AddressOf = NO_ADDRESSES
 
-  constructor(world: World, tap: Tap, nemesis: () => Nemesis | undefined) {
+  constructor(world: World, tap: Tap, nemesis: () => Nemesis | undefined, metadata?: MetadataMode) {
+    this.metadata = metadata
     this.world = world
     this.tap = tap
     this.nemesis = nemesis
@@ -70,6 +72,7 @@ export class OutsideClients {
           return { connection: env.network.connect(broker, BROKER_PORT), tap: this.tap(env.node, broker) }
         },
         addressOf: nodeId => this.addressOf(nodeId),
+        readsOldVersions: this.metadata === 'zookeeper',
         socket,
       }),
     )

@@ -69,7 +69,7 @@ class ServedDriver implements Driver {
     const { trial } = this
     const observers = [...options.observers, this.observedTopics]
     const world = new World(trial.plan, { ...options, observers, epochMs: trial.plan.served!.epochMs })
-    this.clients = new OutsideClients(world, this.tap.tap, () => trial.nemesis)
+    this.clients = new OutsideClients(world, this.tap.tap, () => trial.nemesis, trial.plan.cluster.metadata)
     return world
   }
 

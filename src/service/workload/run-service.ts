@@ -113,6 +113,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
         surroundings.serves(name, port)
           ? undefined
           : routeOf(name, port, { node: env.node, programs: program.hosts, brokers, stores: program.stores }),
+      hasOldVersions: context.metadata === 'zookeeper',
       followBroker: (host, port) =>
         port === BROKER_PORT && brokers.includes(host)
           ? observed.follow(host, traffic.follow(program.name, env, host).subscribe(undefined, ...subscribers))

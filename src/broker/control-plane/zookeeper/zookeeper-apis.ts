@@ -2,7 +2,8 @@
  * The APIs and versions that a broker of Kafka 3.9 serves in ZooKeeper mode (ApiKeys#zkBrokerApis), and the handlers of
  * those that it passes to its controller or refuses.
  *
- * Unlike 3.9, it lacks the old versions that 4.0 removed (KIP-896), and does not list them.
+ * Of the old versions that 4.0 removed (KIP-896), it lacks those of old message formats, of offsets in ZooKeeper, and
+ * those that only older brokers send. It does not list them.
  */
 import type { Future } from '../../../base/task.ts'
 import type { Env } from '../../../env/env.ts'
@@ -17,6 +18,7 @@ import {
 } from '../../../protocol/api-keys.ts'
 import type { Draft } from '../../../protocol/codec.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
+import { LOWEST_OLD_VERSIONS } from '../../../protocol/zookeeper/old-versions.ts'
 import type { RpcRequest } from '../../../rpc/rpc-server.ts'
 import type { KafkaController } from '../../../zk-controller/kafka-controller.ts'
 import type { BrokerContext } from '../../broker-context.ts'
@@ -65,8 +67,17 @@ const HIGHEST: Versions = {
 }
 /** Those that transaction.version 2 raises, to which `--fix KAFKA-17754` switches. */
 const HIGHEST_OF_TV1: Versions = { Produce: 11, EndTxn: 4, TxnOffsetCommit: 4, WriteTxnMarkers: 1 }
-/** LeaderAndIsr, StopReplica and UpdateMetadata are served from the versions that have topic ids and leader epochs. */
-const LOWEST: Versions = { LeaderAndIsr: 5, StopReplica: 3, UpdateMetadata: 7 }
+/**
+ * LeaderAndIsr, StopReplica and UpdateMetadata are served from the versions that have topic ids and leader epochs.
+ * ControlledShutdown 0 has a request header of its own.
+ */
+const LOWEST: Versions = {
+  ...LOWEST_OLD_VERSIONS,
+  LeaderAndIsr: 5,
+  StopReplica: 3,
+  UpdateMetadata: 7,
+  ControlledShutdown: 1,
+}
 
 function apisWith(highest: Versions): ApisOfBroker {
   const names = new Map(Object.entries(ApiKey).map(([name, key]): [number, ApiName] => [key, name as ApiName]))

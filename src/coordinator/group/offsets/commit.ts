@@ -25,12 +25,15 @@ import { validateCommit } from './validate-commit.ts'
 const EXPIRING_VALUE_VERSION = 1
 const VALUE_VERSION = 4
 const DEFAULT_RETENTION = -1
+const NO_TIMESTAMP = -1
 
 interface Committed {
   readonly partitionIndex: number
   readonly committedOffset: number
   readonly committedLeaderEpoch: number
   readonly committedMetadata: string | null
+  /** Only in version 1, which ZooKeeper mode serves. */
+  readonly commitTimestamp?: number
 }
 
 interface CommittedTopic {
@@ -149,10 +152,11 @@ function offsetRecord(
   retentionMs: number,
 ): CoordinatorRecord {
   const version = retentionMs === DEFAULT_RETENTION ? VALUE_VERSION : EXPIRING_VALUE_VERSION
+  const { commitTimestamp = NO_TIMESTAMP } = partition
   const value = {
     offset: partition.committedOffset,
     metadata: partition.committedMetadata ?? '',
-    commitTimestamp: nowMs,
+    commitTimestamp: commitTimestamp === NO_TIMESTAMP ? nowMs : commitTimestamp,
   }
   return coordinatorRecord(
     'OffsetCommit',

@@ -39,6 +39,7 @@ export function openPipe(incarnation: Incarnation, { host, port }: Address, end:
   const gateway = new GatewayConnection({
     connect: () => ({ connection, tap }),
     addressOf: () => undefined,
+    readsOldVersions: surroundings.hasOldVersions === true,
     socket: {
       opened: () => end.opened(),
       write: bytes => end.received(bytes),
