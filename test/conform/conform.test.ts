@@ -5,27 +5,45 @@
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { compare, kindOf } from '../../bench/conform/compare.ts'
+import { ask } from '../../bench/conform/connection.ts'
 import { Coverage } from '../../bench/conform/coverage.ts'
-import type { Exchange } from '../../bench/conform/dialogue.ts'
+import type { Exchange, Transcript } from '../../bench/conform/dialogue.ts'
+import { createInternalTopics } from '../../bench/conform/internal-topics.ts'
 import { Memory } from '../../bench/conform/memory.ts'
+import { MODES } from '../../bench/conform/modes.ts'
 import { type Plain, withPlaceholders } from '../../bench/conform/placeholders.ts'
 import { readRecording } from '../../bench/conform/recording.ts'
+import { SimulatedCluster } from '../../bench/conform/simulated-cluster.ts'
 import { simulate } from '../../bench/conform/simulated-side.ts'
-import { conversationOf, THEMES } from '../../bench/conform/themes.ts'
-import { oneIn } from '../long.ts'
+import { conversationOf, THEMES, THEMES_OF } from '../../bench/conform/themes.ts'
+import { SERVED_VERSIONS } from '../../src/broker/control-plane/zookeeper/zookeeper-apis.ts'
+import { ApiKey, apiName } from '../../src/protocol/api-keys.ts'
+import { ErrorCode } from '../../src/protocol/errors.ts'
+import type {
+  ApiVersionsResponse,
+  CreateTopicsResponse,
+  DescribeTransactionsResponse,
+  InitProducerIdResponse,
+} from '../../src/protocol/generated/types.ts'
+import { LONG, oneIn } from '../long.ts'
 
 const recorded = (file: string) => [...readRecording(fileURLToPath(new URL(file, import.meta.url)))]
 const RECORDED = recorded('kafka-4.3.1.json.gz')
 
+async function differencesIn(recording: readonly (readonly [string, Transcript])[]): Promise<string[]> {
+  const differences: string[] = []
+  for (const [seed, kafka] of recording) {
+    const conversation = conversationOf(seed)
+    const { difference } = compare(kafka, await simulate(conversation), conversation.metadata)
+    if (difference !== undefined) differences.push(`${seed}: ${kindOf(difference)}`)
+  }
+  return differences
+}
+
 oneIn(12).each(THEMES.map(({ name }) => name))('answers conversations about %s as Kafka did', async theme => {
   const own = RECORDED.filter(([seed]) => conversationOf(seed).theme === theme)
   expect(own.length).toBeGreaterThan(40)
-  const differences: string[] = []
-  for (const [seed, kafka] of own) {
-    const { difference } = compare(kafka, await simulate(conversationOf(seed)))
-    if (difference !== undefined) differences.push(`${seed}: ${kindOf(difference)}`)
-  }
-  expect(differences).toEqual([])
+  expect(await differencesIn(own)).toEqual([])
 })
 
 it('has recorded responses of every API', () => {
@@ -36,6 +54,87 @@ it('has recorded responses of every API', () => {
 
 it.each(recorded('once-different.json.gz'))('answers %s, which once differed, as Kafka did', async (seed, kafka) => {
   expect(compare(kafka, await simulate(conversationOf(seed))).difference).toBeUndefined()
+})
+
+describe('ZooKeeper mode', () => {
+  const OF_3_9 = recorded('kafka-3.9.1.json.gz')
+  const exchanges = OF_3_9.flatMap(([, transcript]) => transcript)
+
+  it.each(THEMES_OF.zookeeper.map(({ name }) => name))('responds about %s as Kafka 3.9 did', LONG, async theme => {
+    const own = OF_3_9.filter(([seed]) => conversationOf(seed).theme === theme)
+    expect(own.length).toBeGreaterThan(20)
+    expect(await differencesIn(own)).toEqual([])
+  })
+
+  oneIn(3).each(recorded('once-different-3.9.json.gz'))('responds to %s, which once differed', async (seed, kafka) => {
+    expect(await differencesIn([[seed, kafka]])).toEqual([])
+  })
+
+  it('has recorded responses of every API but that of migrations', () => {
+    const coverage = new Coverage()
+    for (const exchange of exchanges) coverage.add(exchange)
+    expect(coverage.lines('zookeeper').at(-1)).toBe('not compared: Envelope')
+  })
+
+  it('serves the APIs and versions that Kafka 3.9 listed, but for the documented ones', () => {
+    const listed = exchanges
+      .flatMap(({ api, answer }) => (api === 'ApiVersions' ? [(answer as Partial<ApiVersionsResponse>).apiKeys] : []))
+      .find(apiKeys => (apiKeys?.length ?? 0) > 0)!
+    const lowest: Record<string, number> = {
+      Produce: 3,
+      Fetch: 4,
+      ListOffsets: 1,
+      OffsetCommit: 1,
+      OffsetFetch: 1,
+      LeaderAndIsr: 5,
+      StopReplica: 3,
+      UpdateMetadata: 7,
+      ControlledShutdown: 1,
+      AlterPartition: 2,
+    }
+    const expected = listed.map(api => ({ ...api, minVersion: lowest[apiName(api.apiKey)] ?? api.minVersion }))
+    expect(SERVED_VERSIONS).toEqual(expected.sort((a, b) => a.apiKey - b.apiKey))
+  })
+
+  it('shows parsed settings of a new topic, and the start of a transaction of an earlier epoch', async () => {
+    const cluster = new SimulatedCluster(MODES.zookeeper.setup)
+    await createInternalTopics(cluster)
+    const send = async <Response>(broker: number, apiKey: number, apiVersion: number, body: object) => {
+      const response = await ask(cluster, broker, { apiKey, apiVersion, body })
+      await cluster.wait(200)
+      return response as Response
+    }
+    const name = 'unclean.leader.election.enable'
+    const topics = [{ name: 'a', numPartitions: 1, replicationFactor: 1, configs: [{ name, value: 'TRUE' }] }]
+    const created = await send<CreateTopicsResponse>(3, ApiKey.CreateTopics, 7, { topics })
+    expect(created.topics[0]!.configs!.find(config => config.name === name)!.value).toBe('true')
+
+    const transactionalId = 'x'
+    const init = () =>
+      send<InitProducerIdResponse>(1, ApiKey.InitProducerId, 4, { transactionalId, transactionTimeoutMs: 60_000 })
+    const { producerId, producerEpoch } = await init()
+    const producer = { transactionalId, producerId, producerEpoch }
+    const transactions = [{ ...producer, topics: [{ name: 'a', partitions: [0] }] }]
+    await send(1, ApiKey.AddPartitionsToTxn, 5, { transactions })
+    await send(1, ApiKey.EndTxn, 4, { ...producer, committed: true })
+    await init()
+    const described = await send<DescribeTransactionsResponse>(1, ApiKey.DescribeTransactions, 0, {
+      transactionalIds: [transactionalId],
+    })
+    expect(described.transactionStates[0]!.transactionState).toBe('Empty')
+    expect(described.transactionStates[0]!.transactionStartTimeMs).toBeGreaterThan(0)
+  })
+
+  it('is alone in serving versions that Kafka 4.0 removed', async () => {
+    const request = { apiKey: ApiKey.DescribeAcls, apiVersion: 0, body: {} }
+    const responseIn = async (mode: keyof typeof MODES) => {
+      const cluster = new SimulatedCluster(MODES[mode].setup)
+      await cluster.wait(5_000)
+      return ask(cluster, 1, request)
+    }
+    expect(await responseIn('zookeeper')).toMatchObject({ errorCode: ErrorCode.SECURITY_DISABLED })
+    expect(await responseIn('kraft')).toBe('connection closed')
+  })
 })
 
 describe('a comparison', () => {
@@ -52,6 +151,12 @@ describe('a comparison', () => {
     const differs = (api: string) => compare(said(api, { controllerId: 1 }), said(api, { controllerId: 2 })).difference
     expect(differs('Metadata')).toBeUndefined()
     expect(differs('Fetch')).toMatchObject({ path: 'controllerId' })
+  })
+
+  it('explains a setting of a broker only if it depends on the machine', () => {
+    const of = (name: string, value: string) => said('DescribeConfigs', { results: [{ configs: [{ name, value }] }] })
+    const differs = (name: string) => compare(of(name, 'a'), of(name, 'b'), 'zookeeper').difference !== undefined
+    expect([differs('log.dirs'), differs('process.roles')]).toEqual([false, true])
   })
 
   it("explains a coordinator's epoch only if further restarts explain it", () => {

@@ -80,6 +80,10 @@ function awaitQueues({ lateWork }: ServiceTraffic, { outside }: ClientContext): 
     lateWork.isQueued = () => [...STORE_TRIALS.in(outside).values()].some(store => store.hasUnfinishedWork)
 }
 
+function hasFailedStore({ outside }: ClientContext): boolean {
+  return [...STORE_TRIALS.in(outside).values()].some(({ host }) => host.failure)
+}
+
 export function* runService(runtime: ServiceRuntime, context: ClientContext, program: ServiceProgram): Task<void> {
   const { env, edge, spec, stop, settleUs, outside, logEnds, isBusy, orchestrator } = context
   const traffic = ServiceTraffic.of(outside, logEnds, () => env.now(), program.expected)
@@ -142,8 +146,7 @@ export function* runService(runtime: ServiceRuntime, context: ClientContext, pro
   yield* stop.wait()
   const mustGoOn = (): boolean => program.feeders.some(isBusy) || orchestrator.inDeploy.length > 0
   const mayResume = (): boolean => activity.isRecovering(env.now()) || DELAYED_CALLS.in(outside).areAwaited
-  const isLost = (): boolean =>
-    traffic.livelock !== undefined || [...STORE_TRIALS.in(outside).values()].some(({ host }) => host.failure)
+  const isLost = (): boolean => traffic.livelock !== undefined || hasFailedStore(context)
   while (!isLost() && (mustGoOn() || !traffic.isDone(program.reads, settleUs, mayResume())))
     yield* env.sleep(msToUs(LOOK_EVERY_MS)).wait()
   activity.concludes(env.now())
