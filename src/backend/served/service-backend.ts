@@ -56,6 +56,7 @@ export class ServiceDriver implements Driver {
       world,
       () => new ConnectionTap(),
       () => trial.nemesis,
+      trial.plan.cluster.metadata,
     )
     return world
   }
