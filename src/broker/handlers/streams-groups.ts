@@ -8,7 +8,11 @@ import type { BrokerContext } from '../broker-context.ts'
 
 const { UNSUPPORTED_VERSION: errorCode } = ErrorCode
 
-export function handleStreamsGroupHeartbeat(_: BrokerContext, request: RpcRequest<'StreamsGroupHeartbeat'>): void {
+export function handleStreamsGroupHeartbeat(
+  { env }: BrokerContext,
+  request: RpcRequest<'StreamsGroupHeartbeat'>,
+): void {
+  env.observe({ kind: 'mark', name: 'streams-group-refused' })
   request.respond({ errorCode })
 }
 

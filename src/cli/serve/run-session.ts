@@ -12,6 +12,7 @@ import { ControlPort } from '../../backend/served/control-port.ts'
 import { runCommand } from '../../backend/served/run-command.ts'
 import { ServedCluster } from '../../backend/served/serve-cluster.ts'
 import type { SessionRecorder } from '../../backend/served/session-recorder.ts'
+import { observeUnsupported } from '../../backend/served/unsupported-protocols.ts'
 import { LimitedTrace } from '../../trace/limited-trace.ts'
 import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
 import { runServed } from '../../trial/run-plan.ts'
@@ -51,7 +52,7 @@ export async function runSession(request: SessionRequest, plan: Plan, output: Ou
         isServed = true
         recorder.close()
       },
-      { trace, observers: [mechanisms] },
+      { trace, observers: [mechanisms, observeUnsupported(({ message, hint }) => output.warn(`${message}; ${hint}`))] },
     )
     const recorded = { ...plan, served: { ...plan.served!, inputs: recorder.session } }
     const judged = await attributeRun({ plan: recorded, result, seen: mechanisms.seen }, served)

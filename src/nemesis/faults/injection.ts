@@ -93,7 +93,8 @@ export class InjectionContext<C extends Capability> {
 
   /** Why the process of a host cannot be stopped now, if it cannot. */
   stopProblem(host: string): string | undefined {
-    if (this.world.isOutside?.(host) === true) return 'the process of a real client is not ours to stop'
+    if (this.world.isOutside?.(host) === true)
+      return 'the process of a real client is not ours to stop: `trial run -- COMMAND` kills and pauses a service'
     const machine = this.world.machine(host)
     if (!machine.isRunning) return 'already down'
     return machine.isPaused ? 'already paused' : undefined

@@ -16,6 +16,8 @@ const HOP_HEADERS = /^(?:host|connection|keep-alive|proxy-.*|upgrade|http2-setti
 
 export interface Hosts {
   readonly authority: Authority
+  /** They are replaced by their names before a call is recorded. */
+  readonly secrets: ReadonlyMap<string, string>
   isRegistry(url: URL): boolean
   /** The port of an instance, if a program of the trial has this name. */
   portOfProgram(name: string): number | undefined
@@ -73,13 +75,22 @@ export class Calls {
       : `${socket instanceof TLSSocket ? 'https' : 'http'}://${host}${url}`
   }
 
-  private async call(request: IncomingMessage, response: ServerResponse, bytes: Buffer): Promise<void> {
+  private withoutSecrets(text: string): string {
+    return [...this.hosts.secrets].reduce(
+      (rest, [name, value]) => rest.replaceAll(value, name).replaceAll(encodeURIComponent(value), name),
+      text,
+    )
+  }
+
+  private async call(request: IncomingMessage, response: ServerResponse, sent: Buffer): Promise<void> {
     const { caller } = this
     const { socket, method = 'GET' } = request
-    const url = this.urlOf(request)
-    if (!URL.canParse(url)) return void response.writeHead(400).end()
-    const port = this.hosts.portOfProgram(new URL(url).hostname)
-    if (port !== undefined) return forward(request, response, bytes, new URL(url), port)
+    const target = this.urlOf(request)
+    if (!URL.canParse(target)) return void response.writeHead(400).end()
+    const port = this.hosts.portOfProgram(new URL(target).hostname)
+    if (port !== undefined) return forward(request, response, sent, new URL(target), port)
+    const url = target.replace(/(?<=\/\/[^/]+)\/.*/, path => this.withoutSecrets(path))
+    const bytes = Buffer.from(this.withoutSecrets(sent.toString('latin1')), 'latin1')
     const kept = Object.entries(request.headers).filter(([name]) => !HOP_HEADERS.test(name))
     const headers = masked(Object.fromEntries(kept.map(([name, value]) => [name, String(value)])))
     const call = { method, url, headers, bytes, body: bytes.toString() }

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { LOOPBACK } from '../../backend/served/broker-port.ts'
+import { isHarmless, isSecretName } from '../../base/env-file.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
 import type { ProgramDefinition, ServiceDefinition } from '../definition.ts'
 import { variablesOfFolder } from '../env-files.ts'
@@ -13,7 +14,7 @@ import type { CommandOptions } from './process-group.ts'
 import { redirected, type Target, targetAt } from './redirect.ts'
 import { datasource, inheritedVariables, jvmOptions, usualVariables, type Variables } from './usual-variables.ts'
 
-/** What one instance has for itself. Its ports follow each other, from `brokers` to `nowhere`. */
+/** What one instance has for itself. Its ports follow each other, from `brokers` to `registry`. */
 export interface InstanceAddresses {
   /** From 1. */
   readonly instance: number
@@ -35,11 +36,15 @@ export interface InstanceAddresses {
 export const HTTP_ORIGIN = 'http://outside'
 
 const PRELOAD = pathToFileURL(join(PACKAGE, 'dist/src/service/command/node-preload.js'))
+/** A shorter one may be a word that calls have for other reasons. */
+const MIN_SECRET_LENGTH = 8
 const MAX_PORT = 65_535
 
 export class Launch {
   /** Hosts that variables name by an HTTP URL. Each gets a port, which also serves clients that know no proxy. */
   readonly origins: string[] = []
+  /** Passwords, keys and tokens among its variables, by name. */
+  readonly secrets: ReadonlyMap<string, string>
   private readonly cwd: string
   private readonly command: readonly string[]
   private readonly variables: Variables
@@ -61,6 +66,9 @@ export class Launch {
       if (target !== undefined) this.targets.set(port, target)
     }
     const [usual, ofFiles] = [usualVariables(definition), variablesOfFolder(this.cwd)]
+    const isSecret = ([name, value]: readonly [string, string]): boolean =>
+      isSecretName(name) && value.length >= MIN_SECRET_LENGTH && !isHarmless(name, value)
+    this.secrets = new Map(Object.entries(ofFiles).filter(isSecret))
     this.variables = {
       ...inheritedVariables(shell),
       ...datasourceOfResources(this.cwd),
@@ -74,9 +82,9 @@ export class Launch {
   }
 
   optionsFor(addresses: InstanceAddresses): CommandOptions {
-    const { brokers, databases, http, nowhere } = addresses
+    const { brokers, databases, http, registry } = addresses
     const known = [...this.targets].map(([port, to]) => [port, to === 'kafka' ? brokers[0]! : databases[to]] as const)
-    const routes: Routes = { known: Object.fromEntries(known), http, own: [brokers[0]!, nowhere] }
+    const routes: Routes = { known: Object.fromEntries(known), http, own: [brokers[0]!, registry] }
     const values = placeholders(addresses).set('routes', JSON.stringify(routes))
     const fill = (text: string): string => text.replace(/\{([\w.]+)\}/g, (all, name: string) => values.get(name) ?? all)
     const env = Object.entries(this.variables).map(([name, value]) => [name, fill(value)] as const)

@@ -73,6 +73,13 @@ export class Processes {
     return started
   }
 
+  /** The harness may end without `close`. */
+  unref(): this {
+    const { keeper } = this
+    for (const one of [keeper, keeper.stdin, keeper.stdout, keeper.stderr]) (one as { unref(): void }).unref()
+    return this
+  }
+
   /** Kills all that still runs, and removes the folder. */
   async close(): Promise<void> {
     for (const one of this.running) one.signal('SIGKILL')

@@ -6,6 +6,7 @@ import type { Json } from '../../history/operation.ts'
 import type { AddressOf } from '../../wire/addresses.ts'
 import type { OutsideAnswer } from '../runtime.ts'
 import { Calls, type Hosts } from './calls.ts'
+import type { ClassArchive } from './class-archive.ts'
 import type { LiveSession, Wire } from './contract.ts'
 import type { ProcessEvent, RealHalf, RecordedEvent } from './events.ts'
 import type { CommandOptions, Processes, ProcessGroup } from './process-group.ts'
@@ -20,6 +21,7 @@ export interface Machine extends Hosts {
   readonly processes: Processes
   readonly addressOf: AddressOf
   readonly options: CommandOptions
+  readonly archive: ClassArchive | undefined
   wrote(line: string): void
 }
 
@@ -139,10 +141,12 @@ export class RealProcess implements RealHalf, Caller {
     await sleep(1)
     if (this.isKilled) return
     if (this.earlySignal !== undefined) return this.enter({ kind: 'exit', reason: this.earlySignal })
-    const { processes, options } = this.machine
-    this.group = processes.start({ ...options, onLine: line => this.wrote(line) })
+    const { processes, options, archive } = this.machine
+    const archiving = archive?.use(options)
+    this.group = processes.start({ ...(archiving?.options ?? options), onLine: line => this.wrote(line) })
     this.follow()
     const { reason, error } = await this.group.ended
+    archiving?.ended(reason)
     if (error !== undefined) throw error
     const closed = Promise.all([...this.relays.values()].map(relay => relay.closed))
     await Promise.race([closed, sleep(MAX_CLOSE_WAIT_MS, undefined, { ref: false })])

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Outside } from '../../../workloads/outside.ts'
 import { BrokerPort, LOOPBACK } from '../../backend/served/broker-port.ts'
 import { portsFrom } from '../../backend/served/free-ports.ts'
+import { observeUnsupported } from '../../backend/served/unsupported-protocols.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
 import type { Observer } from '../../env/observation.ts'
@@ -13,6 +14,7 @@ import type { ServiceDefinition } from '../definition.ts'
 import type { Program } from '../programs.ts'
 import { portOf, REGISTRY_URL, registryAddresses } from '../registry/addresses.ts'
 import { Authority } from './certificates.ts'
+import { ClassArchive } from './class-archive.ts'
 import type { LiveSession, RealProcesses } from './contract.ts'
 import { DATABASE_NAMES, type DatabaseName, DATABASES } from './databases.ts'
 import { START_REAL } from './events.ts'
@@ -57,9 +59,14 @@ class Instances implements RealProcesses {
   private turns = 0
   private isClosed = false
 
+  private readonly unsupported = observeUnsupported(problem => this.session.fail(problem))
+
   readonly observer: Observer = {
-    wants: kind => kind === 'process-stopped' || kind === 'fault',
-    observe: () => this.instances.forEach(({ process }) => process?.follow()),
+    wants: kind => kind === 'process-stopped' || kind === 'fault' || kind === 'mark',
+    observe: (event, ...rest) => {
+      if (event.kind === 'mark') this.unsupported.observe(event, ...rest)
+      else for (const { process } of this.instances.values()) process?.follow()
+    },
   }
 
   constructor(options: RealProcessesOptions, session: LiveSession) {
@@ -132,7 +139,7 @@ class Instances implements RealProcesses {
     const destinations: readonly Destination[] = [
       ...brokers.map(broker => ({ protocol: 'kafka', peer: broker.host }) as const),
       ...DATABASE_NAMES.map(name => ({ protocol: name, peer: name })),
-      ...[HTTP_ORIGIN, REGISTRY_URL, ...launch.origins].map(origin => ({ origin })),
+      ...[HTTP_ORIGIN, ...launch.origins, REGISTRY_URL].map(origin => ({ origin })),
     ]
     const { ports, numbers } = await this.listen(host, destinations)
     const take = (count: number): number[] => numbers.splice(0, count)
@@ -143,18 +150,21 @@ class Instances implements RealProcesses {
       brokers: take(brokers.length),
       databases: Object.fromEntries(DATABASE_NAMES.map(name => [name, take(1)[0]])) as Record<DatabaseName, number>,
       http: take(1)[0]!,
-      registry: take(1)[0]!,
       origins: take(launch.origins.length),
       own: take(1)[0]!,
       nowhere: take(1)[0]!,
+      registry: take(1)[0]!,
     }
     mkdirSync(addresses.disk)
+    const options = launch.optionsFor(addresses)
     const output: string[] = []
     const isRegistry = registryAddresses(definition)
     const machine: Machine = {
       session: this.session,
       processes: this.processes!,
-      options: launch.optionsFor(addresses),
+      options,
+      archive: await ClassArchive.for(program.definition.command!, options),
+      secrets: launch.secrets,
       addressOf(nodeId) {
         const port = addresses.brokers[brokers.findIndex(broker => broker.nodeId === nodeId)]
         return port === undefined ? undefined : { host: LOOPBACK, port }
@@ -167,14 +177,15 @@ class Instances implements RealProcesses {
     this.instances.set(host, { machine, ports, own: addresses.own, output, process: undefined })
   }
 
-  /** @returns in `numbers` two more, on which it does not listen */
+  /** @returns in `numbers` two more, on which it does not listen: before the last, so no other harness takes them */
   private async listen(host: string, destinations: readonly Destination[]) {
     for (let attempt = 0; attempt < MAX_PORT_ATTEMPTS; attempt++) {
       const numbers = [...(await portsFrom(0, destinations.length + 2, this.taken))]
       this.taken.push(...numbers)
+      const listening = numbers.toSpliced(-3, 2)
       const ports = new Map(
         destinations.map((destination, index) => [
-          new BrokerPort(numbers[index]!, socket => accept(this.instances.get(host)?.process, socket, destination)),
+          new BrokerPort(listening[index]!, socket => accept(this.instances.get(host)?.process, socket, destination)),
           destination,
         ]),
       )

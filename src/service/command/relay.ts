@@ -74,7 +74,8 @@ export class Relay {
     this.gateResponse = bytes => gate.response(bytes)
     this.awaitsGreeting = protocol === 'mysql'
     const split = SPLITTERS[protocol]?.(caller, socket) ?? ((chunk: Uint8Array) => [chunk])
-    caller.enter({ kind: 'open', id, protocol, peer })
+    // Not at once: the simulation may end the connection before its process knows this relay.
+    this.requests.add({ pass: () => caller.enter({ kind: 'open', id, protocol, peer }) })
     socket.on('error', () => {})
     socket.on('data', chunk => {
       for (const bytes of split(chunk))

@@ -71,3 +71,39 @@ it('observes statements with their values, results and errors', () => {
     ended(4, '', '40001 could not serialize', false),
   ])
 })
+
+it('reads binary values, and ends pipelined statements with their own Sync', () => {
+  const seen: Observation[] = []
+  const env = { cause: -1, observe: (event: Observation) => seen.push(event) } as unknown as Env
+  let count = 0
+  const tap = new ObservedStatements(
+    env,
+    () => null,
+    () => ++count,
+  )
+  const hex = (text: string): Buffer => Buffer.from(text, 'hex')
+  const select = (value: string): Uint8Array =>
+    Buffer.concat([
+      message('P', '', 'select $1', hex('0000')),
+      message('B', '', '', hex(`000100010001${(value.length / 2).toString(16).padStart(8, '0')}${value}0000`)),
+      message('E', '', hex('00000000')),
+      message('S'),
+    ])
+  const values = {
+    '000f4241': '1000001',
+    '00000000000f4241': '1000001',
+    '3ff8000000000000': '1.5',
+    '00030001000000020064000109c4': '1000001.25',
+    '017b7d': "'{}'",
+    '000000010000000000000017000000010000000100000004000f4241': "'{1000001}'",
+    '000f4241000040008000000000000001': "'000f4241-0000-4000-8000-000000000001'",
+  }
+  tap.sends(START, () => {})
+  tap.received(READY)
+  tap.sends(Buffer.concat(Object.keys(values).map(select)), () => {})
+  expect(seen.splice(0)).toMatchObject(Object.values(values).map(text => ({ sql: `select ${text}` })))
+  tap.received(Buffer.concat([message('C', 'SELECT 1'), READY]))
+  expect(seen.splice(0)).toMatchObject([{ id: 2, result: 'SELECT 1' }])
+  tap.received(Buffer.concat([errorMessage('ERROR', '40001', 'no'), READY]))
+  expect(seen).toMatchObject([{ id: 3, error: '40001 no' }])
+})

@@ -83,7 +83,9 @@ const REFUSED: readonly (readonly [RegExp, string])[] = [
   [/^\s*(?:load\s+(?:data|xml)|xa|kill|shutdown|restart|install|create\s+event)\b/i, OF_SERVER],
   [/\binto\s+(?:out|dump)file\b|\bload_file(?=\s*\()/i, OF_SERVER],
   [/^\s*show\s+(?:full\s+|global\s+|session\s+)?(?:processlist|status|engine|master|binary|binlog)\b/i, OF_SERVER],
-  [/\b(?:performance_schema|processlist|innodb_trx|is_used_lock)\b/i, OF_SERVER],
+  [/\b(?:processlist|innodb_trx|is_used_lock)\b/i, OF_SERVER],
+  // Connector/J reads the variable of this name when it connects.
+  [/(?<!@@|\bas\s+)\bperformance_schema\b/i, OF_SERVER],
   [/(?<=\b(?:update|mode)\s+)wait(?=\s+\d)/i, 'set innodb_lock_wait_timeout, which counts virtual time'],
 ]
 
