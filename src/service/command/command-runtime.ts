@@ -122,6 +122,7 @@ class CommandProcess implements ServiceProcess {
         connection: surroundings.env.network.connect(broker, BROKER_PORT),
       }),
       addressOf: nodeId => real?.addressOf(nodeId),
+      readsOldVersions: surroundings.hasOldVersions === true,
       socket: real && { write: bytes => real.write(id, bytes), end: () => real.end(id) },
     })
     gateway.open(null)
