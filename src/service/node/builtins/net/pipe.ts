@@ -5,7 +5,7 @@
 import type { Micros } from '../../../../base/time.ts'
 import { type Chunk, chunkFrame, type CloseReason, type Connection } from '../../../../env/network.ts'
 import { GatewayConnection, isBadRequest } from '../../../../wire/gateway-connection.ts'
-import { Authentication } from '../../../../wire/sasl/authentication.ts'
+import { Authentication, SCRAM_PASSWORD } from '../../../../wire/sasl/authentication.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import type { Address, ByteTap } from '../../../runtime.ts'
 
@@ -71,9 +71,6 @@ export function openPipe(incarnation: Incarnation, { host, port }: Address, end:
     keepAlive: idleUs => connection.keepAlive?.(idleUs),
   }
 }
-
-/** With SCRAM, the broker proves that it knows the password, so it cannot accept every one. */
-const SCRAM_PASSWORD = 'secret'
 
 /** Lets a service log in to a broker under any name. */
 const authenticationOf = ({ env, surroundings }: Incarnation, end: PipeEnd, hangUp: () => void): Authentication =>
