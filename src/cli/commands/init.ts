@@ -4,14 +4,13 @@
  * Existing files stay as they are.
  */
 import { existsSync, readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { Command } from 'commander'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
 import { prepareOut } from '../../artifacts/write-artifacts.ts'
 import { writeWhole } from '../../artifacts/write-file.ts'
-import { CONFIG_FILES } from '../../trial/input/load-config.ts'
+import { CONFIG_FILES, hasOwnPackage } from '../../trial/input/load-config.ts'
 import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
@@ -41,21 +40,21 @@ export function defineInit(command: Command): void {
 
 async function init({ config, workflow, service, try: isTried }: InitFlags, output: Output): Promise<ExitCode> {
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
-  const isInstalled = isInstalledFor(file)
+  const isInstalled = hasOwnPackage(file)
   const isNew = !existsSync(file)
   if (!isNew && service !== undefined)
     throw new TrialError('usage', `${file} exists and stays as it is`, 'remove it, or name another file with --config')
   const run = trialCommand('run', ...(config === undefined ? [] : ['--config', config]))
-  const writeAll = (text: string): void => {
+  const writeAll = (text: string, { needsPackage } = { needsPackage: true }): void => {
     write(file, text, output)
     if (workflow === true) write(WORKFLOW, example('kafka-trial.yml'), output)
-    if (!isInstalled)
+    if (needsPackage && !isInstalled)
       output.warn(
         `${file} imports the package kafka-trial, which this project does not have: install it with ` +
           '`npm install --save-dev`, by the URL of its repository or the path of its package file',
       )
   }
-  const request = { file, wanted: service, mayRun: isTried && isInstalled, run, write: writeAll }
+  const request = { file, wanted: service, isTried, isInstalled, run, write: writeAll }
   const code = isNew ? await initService(request, output) : undefined
   if (code !== undefined) return code
   writeAll(example('billing.config.ts'))
@@ -70,13 +69,4 @@ function write(file: string, text: string, output: Output): void {
   prepareOut(dirname(file))
   writeWhole(file, text)
   output.line(`wrote ${file}`)
-}
-
-function isInstalledFor(file: string): boolean {
-  try {
-    createRequire(resolve(file)).resolve('kafka-trial')
-    return true
-  } catch {
-    return false
-  }
 }

@@ -5,10 +5,12 @@ import { prepareOut } from '../../artifacts/write-artifacts.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { masked } from '../../base/secrets.ts'
 import { TrialError } from '../../base/trial-error.ts'
+import { commandOfService, findCommands } from '../../service/init/command/find-commands.ts'
+import type { FoundCommand } from '../../service/init/command/found-command.ts'
 import { configText } from '../../service/init/config-text.ts'
 import type { Run } from '../../service/init/draft.ts'
 import { type LearnedService, learnService, surmiseService } from '../../service/init/learn-service.ts'
-import { nativeClient } from '../../service/init/obstacles.ts'
+import { addOnOf } from '../../service/init/obstacles.ts'
 import { offerLines } from '../../service/init/offers.ts'
 import { progressOf } from '../../service/init/progress.ts'
 import { openProject, repositoryOf } from '../../service/init/project.ts'
@@ -18,35 +20,53 @@ import { type ConfigPlace, tryDraft } from '../../service/init/try-draft.ts'
 import { tryService } from '../../service/init/try-service.ts'
 import { placeLines } from '../../trial/users/place-counts.ts'
 import type { Output } from '../output.ts'
+import { initCommand } from './init-command.ts'
+import type { PlacedRequest, ServiceRequest } from './service-request.ts'
 import { assumptionsOf, evidenceOf, listOf, logLines, tell, tellLacks } from './tell-service.ts'
 
 /** Programs that are tried until one works. */
 const MAX_PROGRAMS = 3
-
-export interface ServiceRequest {
-  readonly file: string
-  /** Of `--service`. */
-  readonly wanted: string | undefined
-  readonly mayRun: boolean
-  /** The command that runs the config. */
-  readonly run: string
-  write(text: string): void
-}
+const COST =
+  'That costs real time, leaves fewer kinds of faults, and a failure is repeated instead of replayed exactly.'
 
 const way = (from: string, to: string): string => relative(from, to).replaceAll(sep, '/')
 
 /** @returns undefined for a project without a Kafka client */
 export async function initService(request: ServiceRequest, output: Output): Promise<ExitCode | undefined> {
-  const { file, wanted, mayRun } = request
+  const { file, wanted } = request
   const repository = repositoryOf('.')
   const below = way(repository, '.')
   const project = openProject(repository, below)
   const services = findServices(project, below)
+  const checkout = { project, root: repository }
+  const commands = findCommands(checkout, below)
+  const programs = [
+    ...services
+      .filter(one => one.isConsumer || takesRequests(one))
+      .map(({ name, entry }) => ({ name, main: entry.file })),
+    ...commands.filter(({ isConsumer }) => isConsumer),
+  ]
+  const tellOthers = (main: string): void => {
+    const others = programs.filter(one => one.main !== main)
+    if (others.length > 0) output.line(['other programs, to choose with --service NAME:', ...listOf(others)].join('\n'))
+  }
+  const here = way(repository, dirname(resolve(file)))
+  const root = posix.join(way(dirname(file), repository) || '.', '/')
+  const place = { file, root, here: here.startsWith('..') ? '' : here }
+  const asProcess = (found: readonly FoundCommand[]) => initCommand(found, { ...request, place, tellOthers }, output)
+
   const path = wanted === undefined ? '' : way(repository, wanted)
   const named = services.filter(({ name, home, entry }) => name === wanted || path === home || path === entry.file)
+  const chosen = commands.filter(({ name, folder, main }) =>
+    wanted === undefined
+      ? services.length === 0 || (commands[0]!.isConsumer && !services.some(({ isConsumer }) => isConsumer))
+      : named.length === 0 && (name === wanted || [folder, main, posix.dirname(main)].includes(path)),
+  )
+  if (chosen.length > 0) return asProcess(chosen)
   if (wanted !== undefined && named.length === 0) {
-    const names = services.length > 0 ? `, or one of: ${services.map(({ name }) => name).join(', ')}` : ''
-    if (!existsSync(wanted) || !statSync(wanted).isFile())
+    const all = [...services, ...commands].map(({ name }) => name)
+    const names = all.length > 0 ? `, or one of: ${all.join(', ')}` : ''
+    if (!existsSync(wanted) || !statSync(wanted).isFile() || /\.(?:py|go|java|kt)$/.test(wanted))
       throw new TrialError(
         'usage',
         `this project has no service '${wanted}'`,
@@ -57,27 +77,31 @@ export async function initService(request: ServiceRequest, output: Output): Prom
   const candidates = wanted === undefined ? services : named
   if (candidates.length === 0) return undefined
 
-  const here = way(repository, dirname(resolve(file)))
-  const root = posix.join(way(dirname(file), repository) || '.', '/')
-  const place = { file, root, here: here.startsWith('..') ? '' : here }
-  const isTried = mayRun && candidates[0]!.entry.file !== ''
+  const isNative = NATIVE_CLIENT.test(candidates[0]!.client)
+  const isTried = request.isTried && request.isInstalled && !isNative && candidates[0]!.entry.file !== ''
   const learned = isTried ? await bestOf(candidates, services, place, output) : surmiseService(candidates[0]!)
-  const { service, draft } = learned
-  const obstacle = !isTried && NATIVE_CLIENT.test(service.client) ? nativeClient(service.client) : learned.obstacle
-  const others = services.filter(one => (one.isConsumer || takesRequests(one)) && one.entry.file !== service.entry.file)
-  const tellOthers = (): void => {
-    if (others.length > 0) output.line(['other programs, to choose with --service NAME:', ...listOf(others)].join('\n'))
+  const { service } = learned
+  const obstacle = isTried ? learned.obstacle : addOnOf(service)
+  if (obstacle?.kind === 'native' && service.entry.file !== '') {
+    tell(output, [`${obstacle.text}, so ${service.name} runs as a real process and not in the simulation.`, COST])
+    return asProcess([commandOfService(checkout, service)])
   }
   if (obstacle !== undefined) {
     output.line(`${service.name} (${service.entry.file}) cannot be tested yet: ${masked(obstacle.text)}`)
     output.line(`${file} was not written`)
-    tellOthers()
+    tellOthers(service.entry.file)
     return ExitCode.Unknown
   }
+  return writeAndTell(learned, { ...request, isTried, place, tellOthers }, output)
+}
+
+async function writeAndTell(learned: LearnedService, request: PlacedRequest, output: Output): Promise<ExitCode> {
+  const { file, isTried, place, tellOthers } = request
+  const { service, draft } = learned
   request.write(configText(draft, place.root, place.here))
   for (const line of [isTried ? 'it has learned:' : 'it assumes, without a try:', ...assumptionsOf(learned)])
     output.line(line)
-  tellOthers()
+  tellOthers(service.entry.file)
   const inputs = !('requests' in draft.fields)
     ? 'records'
     : draft.feeds.length > 0

@@ -5,7 +5,6 @@ import type { LearnedService } from '../../service/init/learn-service.ts'
 import { migrationText } from '../../service/init/learners/tables-learner.ts'
 import { wordsOf } from '../../service/init/progress.ts'
 import { placeText } from '../../service/init/project.ts'
-import type { FoundService } from '../../service/init/survey.ts'
 import { lastLinesOf } from '../../trial/service-log.ts'
 import type { Output } from '../output.ts'
 
@@ -24,6 +23,9 @@ export function tellLacks(output: Output, lines: readonly string[]): void {
   for (const line of lines) output.line(LINE_TO_WRITE.test(line) ? line.replace(/(['`]).*?\1/g, masked) : masked(line))
 }
 
+export const factLine = (what: string, texts: readonly string[]): readonly string[] =>
+  texts.some(Boolean) ? [what.padEnd(WIDTH) + texts.join(', ')] : []
+
 export function assumptionsOf({
   service: { entry, client },
   draft,
@@ -32,31 +34,32 @@ export function assumptionsOf({
 }: LearnedService): readonly string[] {
   const { feeds, writes, postgres, sqlite, ports } = draft
   const reads = feeds.map(({ topic }) => topic)
-  const line = (what: string, texts: readonly string[]) =>
-    texts.some(Boolean) ? [what.padEnd(WIDTH) + texts.join(', ')] : []
   const tables = (postgres ?? sqlite)?.migrations.map(migrationText).join(', ')
   const from = tables ? [`tables from ${tables}`] : []
   return [
-    ...line('program', [
+    ...factLine('program', [
       `${draft.entry || 'unknown'}: ${entry.because}${entry.place ? ` (${placeText(entry.place)})` : ''}`,
     ]),
-    ...line('client', [client]),
-    ...line('reads', reads),
-    ...line('group', masked([...(observed?.topics.groups ?? [])])),
-    ...line(
+    ...factLine('client', [client]),
+    ...factLine('reads', reads),
+    ...factLine('group', masked([...(observed?.topics.groups ?? [])])),
+    ...factLine(
       'writes',
       writes.filter(topic => observed?.topics.writes.has(topic)),
     ),
-    ...line('calls', [...new Set(observed?.calls.map(({ url }) => masked(URL.parse(url)?.host ?? url)))]),
-    ...line(
+    ...factLine('calls', [...new Set(observed?.calls.map(({ url }) => masked(URL.parse(url)?.host ?? url)))]),
+    ...factLine(
       'ports',
       Object.entries(ports).map(([port, protocol]) => `${port} for ${protocol}`),
     ),
-    ...line('database', postgres ? ['PostgreSQL', ...from] : []),
-    ...line('database', sqlite ? [sqlite.file ? `SQLite in ${sqlite.file}` : 'SQLite', ...(postgres ? [] : from)] : []),
+    ...factLine('database', postgres ? ['PostgreSQL', ...from] : []),
+    ...factLine(
+      'database',
+      sqlite ? [sqlite.file ? `SQLite in ${sqlite.file}` : 'SQLite', ...(postgres ? [] : from)] : [],
+    ),
     ...storesOf(draft.stores ?? {}).flatMap(store => {
       const own = draft.stores![store]!.migrations.map(migrationText).join(', ')
-      return line('database', [STORES[store].title, ...(own ? [`tables from ${own}`] : [])])
+      return factLine('database', [STORES[store].title, ...(own ? [`tables from ${own}`] : [])])
     }),
     ...masked(assumes),
   ].map(text => `  ${text}`)
@@ -78,7 +81,7 @@ export function evidenceOf({ observed }: LearnedService): readonly string[] {
 export const logLines = (log: readonly string[]): readonly string[] =>
   log.length === 0 ? ['the service printed nothing'] : ['the service printed at last:', ...log.map(line => `  ${line}`)]
 
-export function listOf(services: readonly FoundService[]): readonly string[] {
+export function listOf(services: readonly { readonly name: string; readonly main: string }[]): readonly string[] {
   const width = Math.max(...services.map(({ name }) => name.length))
-  return services.map(({ name, entry }) => `  ${name.padEnd(width)}  ${entry.file}`)
+  return services.map(({ name, main }) => `  ${name.padEnd(width)}  ${main}`)
 }

@@ -19,7 +19,27 @@ const listed = (texts: readonly string[]): string => `[${texts.map(quoted).join(
  * @param here the folder of the config file, if it is below the project
  */
 export function configText(draft: Draft, root: string, here = ''): string {
-  const { name, entry, args, preload, cwd, env, ports, feeds, postgres, sqlite } = draft
+  const body = fieldsText(draft, root, here)
+  return `/** Tests ${draft.name} against crashes and other faults: \`npx trial run\`. */
+import { defineConfig, defineService${body.includes('uuidOf(') ? ', uuidOf' : ''} } from 'kafka-trial'
+${draft.prelude.map(text => `${text.replaceAll('{root}', root)}\n`).join('')}
+export default defineConfig({
+  run: { maxFailures: 1 },
+  workloads: [
+    defineService({
+${indented(body, INDENTATION)}
+    }),
+  ],
+})
+`
+}
+
+/** A module that exports the argument of `defineService`. */
+export const definitionText = (draft: Draft, root: string, here = ''): string =>
+  `import { uuidOf } from 'kafka-trial'\nexport default {\n${fieldsText(draft, root, here)}\n}`
+
+function fieldsText(draft: Draft, root: string, here: string): string {
+  const { name, entry, command, args, preload, cwd, env, ports, feeds, postgres, sqlite } = draft
   const { requests, ...others } = draft.fields
   const path = (file: string): string =>
     quoted(
@@ -45,7 +65,7 @@ export function configText(draft: Draft, root: string, here = ''): string {
   ]
   const fields = [
     `name: ${quoted(name)}`,
-    `entry: ${entry === '' ? "''" : path(entry)}`,
+    command ? block('command: ', command.map(quoted), '[]') : `entry: ${entry === '' ? "''" : path(entry)}`,
     ...field('args', args.map(quoted), '[]'),
     ...field('preload', preload.map(quoted), '[]'),
     ...(path(cwd) === "'./'" || path(cwd) === "'.'" ? [] : [`cwd: ${path(cwd)}`]),
@@ -73,19 +93,7 @@ export function configText(draft: Draft, root: string, here = ''): string {
     ...own({ ...(sqlite && { instances: '1' }), ...others }),
     ...offerComments(draft).map(line => line.replaceAll('{root}', root)),
   ]
-  const body = fields.map(text => (text.startsWith('//') ? text : `${text},`)).join('\n')
-  return `/** Tests ${name} against crashes and other faults: \`npx trial run\`. */
-import { defineConfig, defineService${body.includes('uuidOf(') ? ', uuidOf' : ''} } from 'kafka-trial'
-${draft.prelude.map(text => `${text.replaceAll('{root}', root)}\n`).join('')}
-export default defineConfig({
-  run: { maxFailures: 1 },
-  workloads: [
-    defineService({
-${indented(body, INDENTATION)}
-    }),
-  ],
-})
-`
+  return fields.map(text => (text.startsWith('//') ? text : `${text},`)).join('\n')
 }
 
 const FEEDS = '// The trial fills these topics. Each record must leave one row, record or call that carries its `id`.'

@@ -10,6 +10,8 @@ import type { FailedStatement, WatchedConnection } from '../watch.ts'
 export interface Draft {
   readonly name: string
   readonly entry: string
+  /** In place of `entry`. */
+  readonly command?: readonly string[]
   readonly args: readonly string[]
   readonly preload: readonly string[]
   /** Empty for the folder of the project. */

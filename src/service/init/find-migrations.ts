@@ -50,15 +50,19 @@ export function findMigrations(service: FoundService): readonly FoundMigrations[
     ? [...commands, ...programs, ...sqlFolders(project)]
     : [...sqlFolders(project), ...commands, ...programs]
   const found = [...all, ...prismaSchemas(project), ...fromEntities(service)]
-  return [...found.sort((a, b) => distance(a) - distance(b)), ...quotedTables(service)]
+  return [...found.sort((a, b) => distance(a) - distance(b)), ...quotedTables(project, service.files)]
 }
 
 const DEFINITION = /\bcreate\s+(?:table|type)\s[\w\s."]{1,120}\([^;`]*?\)(?=\s*(?:;|`|["']\s*[,);]))/gi
 
 /** Tables that another service creates in a shared database, or that the README tells its reader to create. */
-function quotedTables({ sources: { project }, files }: FoundService): readonly FoundMigrations[] {
+export function quotedTables(
+  project: Project,
+  files: readonly string[],
+  others = /\.(?:md|sh)$/,
+): readonly FoundMigrations[] {
   return project.files
-    .filter(file => (SOURCE.test(file) || /\.(?:md|sh)$/.test(file)) && !PROGRAM.test(file) && !files.includes(file))
+    .filter(file => (SOURCE.test(file) || others.test(file)) && !PROGRAM.test(file) && !files.includes(file))
     .flatMap(file => {
       const statements = (project.text(file)?.match(DEFINITION) ?? []).filter(sql => !sql.includes('${'))
       const migrations = statements.map(sql => sql.replace(/--.*/g, '').replace(/\s+/g, ' '))
@@ -178,7 +182,7 @@ const OTHER =
 const DOWN = /(?:^|[._/-])down\.sql$/i
 const CREATES = /\bcreate\s+(?:\w+\s+)?table\b/i
 
-function sqlFolders(project: Project): readonly FoundMigrations[] {
+export function sqlFolders(project: Project): readonly FoundMigrations[] {
   const sql = project.files.filter(file => file.endsWith('.sql') && !DOWN.test(file))
   const folders = new Map<string, string[]>()
   for (const file of sql.filter(one => !OTHER.test(one))) {

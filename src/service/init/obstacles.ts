@@ -8,7 +8,7 @@ import { isBelow, type Project, readJson } from './project.ts'
 import { dependenciesOf, type FoundService, NATIVE_CLIENT, textOf } from './survey.ts'
 
 export interface Obstacle {
-  readonly kind: 'system' | 'native' | 'prisma-engine' | 'not-installed' | 'not-built'
+  readonly kind: 'system' | 'native' | 'not-installed' | 'not-built'
   /** `RabbitMQ`, or the name of a package. */
   readonly name: string
   readonly text: string
@@ -30,11 +30,17 @@ const system = (name: string): Obstacle => ({
     `tested with \`trial serve\``,
 })
 
-export const nativeClient = (name: string): Obstacle => ({
-  kind: 'native',
-  name,
-  text: `${name} is a native add-on, which a trial cannot run. Test this service with \`trial serve\``,
-})
+/** The simulation cannot run it, but a real process can. */
+const addOn = (name: string): Obstacle => ({ kind: 'native', name, text: `${name} is a native add-on` })
+
+const PRISMA_ENGINE = "Prisma's query engine"
+
+/** As far as the source tells. */
+export function addOnOf(service: FoundService): Obstacle | undefined {
+  if (NATIVE_CLIENT.test(service.client)) return addOn(service.client)
+  const source = textOf(service, service.files)
+  return source.includes('PrismaClient') && !/@prisma\/adapter-/.test(source) ? addOn(PRISMA_ENGINE) : undefined
+}
 
 /** Undefined if records have side effects: what is imported and never needed stops nothing. */
 export function obstacleOf(service: FoundService, observed: Observed): Obstacle | undefined {
@@ -42,18 +48,10 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
   const words = wordsOf(observed)
   const [absent] = absentSystems(observed)
   if (absent !== undefined) return system(absent)
-  if (NATIVE_CLIENT.test(service.client) && observed.topics.groups.size === 0) return nativeClient(service.client)
   const missing = /Cannot find (?:module|package) '((?:@[\w.-]+\/)?\w[\w.-]*)/.exec(words)?.[1]
   const source = textOf(service, service.files)
   if (/prisma|Cannot find [^\n]*generated/i.test(words) && source.includes('PrismaClient')) {
-    if (!/@prisma\/adapter-/.test(source))
-      return {
-        kind: 'prisma-engine',
-        name: '@prisma/client',
-        text:
-          `Prisma's query engine is a native add-on, which a trial cannot run. Use Prisma 7, or \`engineType = ` +
-          `"client"\`, with @prisma/adapter-pg, ${AGAIN}`,
-      }
+    if (!/@prisma\/adapter-/.test(source)) return addOn(PRISMA_ENGINE)
     if (/did not initialize yet|Cannot find [^\n]*(?:\.prisma|generated)/.test(words))
       return {
         kind: 'not-installed',
@@ -72,12 +70,7 @@ export function obstacleOf(service: FoundService, observed: Observed): Obstacle 
   if (refusal?.message.endsWith('which a trial cannot repeat') === true)
     return { kind: 'system', name: 'a store', text: `${refusal.message}: ${refusal.hint}` }
   const name = /^(\S+) asked for the native add-on\b/m.exec(words)?.[1] ?? /\S+(?= is a native add-on)/.exec(words)?.[0]
-  if (name === undefined) return undefined
-  return {
-    kind: 'native',
-    name,
-    text: `it calls ${name}, a native add-on, which a trial cannot run. It can be replaced by \`standIns\``,
-  }
+  return name === undefined ? undefined : addOn(name)
 }
 
 /** A package or a file without which the service has ended, as it would with Node. */
@@ -117,7 +110,7 @@ function lackOf(service: FoundService, { ends, topics }: Observed): Obstacle | u
   }
 }
 
-const commandIn = (command: string, folder: string): string => `\`${command}\` in ${folder || 'the top folder'}`
+export const commandIn = (command: string, folder: string): string => `\`${command}\` in ${folder || 'the top folder'}`
 
 /** @param imported by a file of the package in `folder`, which may have forgotten to declare it */
 function installCommand(project: Project, folder: string, imported: string | undefined): string {

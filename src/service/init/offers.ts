@@ -17,6 +17,9 @@ const OFFERINGS: readonly ((draft: Draft) => readonly Offer[])[] = [
   ],
 ]
 
+/** The others need the simulation. */
+const OF_COMMANDS = ['ordered', 'allowed']
+
 function ofFeeds({ feeds }: Draft): readonly Offer[] {
   const [first] = feeds
   if (first === undefined) return []
@@ -36,7 +39,9 @@ function ofFeeds({ feeds }: Draft): readonly Offer[] {
 
 /** One for each field that the draft has not set. */
 export function offersOf(draft: Draft): readonly Offer[] {
-  const all = OFFERINGS.flatMap(offering => offering(draft))
+  const all = OFFERINGS.flatMap(offering => offering(draft)).filter(
+    ({ field }) => draft.command === undefined || OF_COMMANDS.includes(field),
+  )
   return all.filter(
     ({ field }, index) => !(field in draft.fields) && all.findIndex(one => one.field === field) === index,
   )

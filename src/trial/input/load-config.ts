@@ -3,11 +3,13 @@
  * workloads.
  */
 import { existsSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { Workload } from '../../../workloads/contract.ts'
 import { WORKLOADS } from '../../../workloads/index.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
+import { IS_COMPILED, programFile } from '../../base/package-folder.ts'
 import { shownValue as shown } from '../../base/shown-value.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { METADATA_MODES, type MetadataMode } from '../../config/cluster.ts'
@@ -89,11 +91,30 @@ export async function loadConfig(path: string): Promise<TrialConfig> {
   return loaded as TrialConfig
 }
 
+/** Whether a file can import this package by its name. */
+export function hasOwnPackage(file: string): boolean {
+  try {
+    createRequire(resolve(file)).resolve('kafka-trial')
+    return true
+  } catch {
+    return false
+  }
+}
+
+/** A project in another language has no `node_modules`: its config gets the package that is running. */
+const aliasFor = (file: string): Record<string, string> =>
+  hasOwnPackage(file) ? {} : { 'kafka-trial': fileURLToPath(programFile(`src/index.${IS_COMPILED ? 'js' : 'ts'}`)) }
+
 /** Evaluates a config that is not written yet, as if it were the file at `path`. */
 export async function evaluateConfig(text: string, path: string): Promise<TrialConfig> {
   const { createJiti } = await import('jiti')
   const filename = resolve(path)
-  const jiti = createJiti(pathToFileURL(filename).href, { interopDefault: true, fsCache: false, moduleCache: false })
+  const jiti = createJiti(pathToFileURL(filename).href, {
+    interopDefault: true,
+    fsCache: false,
+    moduleCache: false,
+    alias: aliasFor(filename),
+  })
   return configIn(await jiti.evalModule(text, { filename, async: true, forceTranspile: true })) as TrialConfig
 }
 
@@ -101,7 +122,7 @@ export async function evaluateConfig(text: string, path: string): Promise<TrialC
 async function importModule(url: string, fsCache: boolean): Promise<unknown> {
   // Loaded here, because most commands find no config file.
   const { createJiti } = await import('jiti')
-  return createJiti(url, { interopDefault: true, fsCache }).import(url)
+  return createJiti(url, { interopDefault: true, fsCache, alias: aliasFor(fileURLToPath(url)) }).import(url)
 }
 
 /** Longer than any module needs to load. */

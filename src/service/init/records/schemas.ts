@@ -42,12 +42,16 @@ export function encodingsOf(project: Project, files: readonly string[], topic: s
   const uses = (pattern: RegExp): boolean => files.some(file => pattern.test(project.text(file) ?? ''))
   const hasRegistry = uses(REGISTRY_CLIENT)
   if (!hasRegistry && !uses(DECODER)) return []
-  const own = declaredLike(project, topic)
-    .slice(0, 2)
-    .map((one): Encoding => ({ schema: codeOf(one, hasRegistry), fixed: changed(new Map(), one.fields()) }))
+  const own = declaredEncodings(project, topic, hasRegistry)
   // A client of a registry decodes whatever is registered, so the producer's schema need not be in the project.
   return hasRegistry ? [...own.slice(0, 1), { schema: ANY_OBJECT, fixed: undefined }] : own
 }
+
+/** By the project's schemas whose names are most like that of the topic. */
+export const declaredEncodings = (project: Project, topic: string, hasRegistry: boolean): readonly Encoding[] =>
+  declaredLike(project, topic)
+    .slice(0, 2)
+    .map(one => ({ schema: codeOf(one, hasRegistry), fixed: changed(new Map(), one.fields()) }))
 
 /** Registers the subjects that the service looks up, and that another service would have registered. */
 export function subjectsLearner(project: Project): Learner {

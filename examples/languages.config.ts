@@ -1,0 +1,60 @@
+/**
+ * The examples in Python, Go and Java: each as it should be, and with two planted mistakes. Build one as its README
+ * says, then: `npx trial run --config examples/languages.config.ts python-commit-before-write`.
+ */
+import { defineConfig, defineService, type ServiceOptions } from 'kafka-trial'
+
+const order = (id: number) => ({ orderId: id, customer: 'ada', cents: 12 })
+
+/** @param variable by which the service is told its mistake */
+const withMistakes = (service: ServiceOptions, mistakes: readonly string[], variable = 'MISTAKE') => [
+  defineService(service),
+  ...mistakes.map(mistake =>
+    defineService({ ...service, name: `${service.name}-${mistake}`, env: { ...service.env, [variable]: mistake } }),
+  ),
+]
+
+const python: ServiceOptions = {
+  name: 'python',
+  cwd: './python-invoices',
+  command: ['.venv/bin/python', 'main.py'],
+  feeds: [{ name: 'orders', value: id => ({ order_id: id, customer: 'ada', cents: 12 }) }],
+  postgres: { migrations: './python-invoices/schema.sql' },
+}
+
+const go: ServiceOptions = {
+  name: 'go',
+  cwd: './go-webhooks',
+  command: ['./webhooks'],
+  env: { PARTNER_URL: 'http://partner.example' },
+  feeds: [{ name: 'orders', value: order }],
+}
+
+const spring: ServiceOptions = {
+  name: 'spring',
+  cwd: './spring-shipping',
+  command: ['java', '-jar', 'target/shipping.jar'],
+  feeds: [{ name: 'orders', headers: { __TypeId__: 'com.example.shipping.Order' }, value: order }],
+  writes: [{ name: 'shipments' }],
+  // It promises at least once.
+  allowed: ['handled-twice'],
+}
+
+const streams: ServiceOptions = {
+  name: 'streams',
+  cwd: './streams-numbering',
+  command: ['java', '-jar', 'target/numbering.jar'],
+  env: { STATE_DIR: '{disk}' },
+  feeds: [{ name: 'orders', value: order }],
+  writes: [{ name: 'numbered-orders' }],
+}
+
+export default defineConfig({
+  run: { maxFailures: 1 },
+  workloads: [
+    ...withMistakes(python, ['commit-before-write', 'check-then-insert']),
+    ...withMistakes(go, ['error-only-logged', 'commit-on-shutdown']),
+    ...withMistakes(spring, ['send-not-awaited', 'no-acks'], 'SPRING_PROFILES_ACTIVE'),
+    ...withMistakes(streams, ['at-least-once', 'no-changelog']),
+  ],
+})

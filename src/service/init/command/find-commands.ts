@@ -1,0 +1,85 @@
+/** Looks for programs with a Kafka client that can only run as real processes. */
+import { posix } from 'node:path'
+import { commandIn } from '../obstacles.ts'
+import { isBelow } from '../project.ts'
+import type { FoundService } from '../survey.ts'
+import { findGoPrograms } from './find-go.ts'
+import { findJvmPrograms } from './find-jvm.ts'
+import { findPythonPrograms } from './find-python.ts'
+import { type Checkout, exists, type FoundCommand, upFrom, wayFrom } from './found-command.ts'
+import { codeIn } from './source-text.ts'
+
+const STARTERS = /(?:^|\/)(?:Dockerfile[\w.-]*|Procfile|(?:docker-)?compose[\w.-]*\.ya?ml)$/
+const ASIDE = /(?:^|\/)(?:examples?|scripts?|tools?|docs?|bench\w*)\//
+
+/**
+ * @param below only programs in this folder count
+ * @returns the most likely service first
+ */
+export function findCommands(checkout: Checkout, below = ''): readonly FoundCommand[] {
+  const { project } = checkout
+  const found = [findJvmPrograms, findGoPrograms, findPythonPrograms]
+    .flatMap(find => find(checkout))
+    .filter(({ main }) => isBelow(below, main))
+  const starts = codeIn(
+    project,
+    project.files.filter(file => STARTERS.test(file)),
+  )
+  const likelihood = ({ isConsumer, isBuilt, main, folder, name, files }: FoundCommand): number =>
+    (isConsumer ? 32 : 0) +
+    (isBuilt ? 16 : 0) +
+    (ASIDE.test(wayFrom(below, main)) ? 0 : 8) +
+    (new RegExp(
+      `\\b${wayFrom(folder, main)
+        .replace(/(?:\/main)?\.\w+$/, '')
+        .replace(/\W/g, '.')}\\b`,
+    ).test(starts)
+      ? 4
+      : 0) +
+    (/consum|worker|listen|subscri|process/i.test(`${name} ${posix.basename(main)}`) ? 2 : 0) +
+    (/\binsert\b|\.(?:save|add|send|produce|post)\(/i.test(codeIn(project, files)) ? 1 : 0)
+  const ranks = new Map(found.map(one => [one, likelihood(one)]))
+  const taken = new Set<string>()
+  return found
+    .toSorted((a, b) => ranks.get(b)! - ranks.get(a)! || b.files.length - a.files.length)
+    .map(one => {
+      const name = taken.has(one.name) ? `${one.name}-${taken.size + 1}` : one.name
+      taken.add(name)
+      return { ...one, name }
+    })
+}
+
+/** A service for Node, started by Node itself: for one with a native add-on. */
+export function commandOfService(checkout: Checkout, service: FoundService): FoundCommand {
+  const { name, entry, folder, files, isConsumer } = service
+  const { project } = checkout
+  const has = (path: string): boolean => upFrom(folder).some(one => exists(checkout, one, 'node_modules', path))
+  const built = entry.built && [entry.built, `${entry.built}.js`].find(file => exists(checkout, file))
+  const loaders = [
+    ...(has('tsx') && !files.some(file => /^\s*@\w+\(/m.test(project.text(file) ?? '')) ? [['--import', 'tsx']] : []),
+    ...(has('ts-node') ? [['--require', 'ts-node/register/transpile-only']] : []),
+  ]
+  const isTypeScript = !built && /\.[cm]?tsx?$/.test(entry.file)
+  const needsBuild = isTypeScript && loaders.length === 0 && entry.built !== undefined
+  const preload = (entry.preload ?? []).flatMap(module => ['--require', module])
+  return {
+    name,
+    language: 'node',
+    folder,
+    main: entry.file,
+    files,
+    manifest: project.text(posix.join(folder, 'package.json')) ?? '',
+    command: [
+      'node',
+      ...((isTypeScript && loaders[0]) || []),
+      ...preload,
+      wayFrom(folder, built || entry.file),
+      ...entry.args,
+    ],
+    env: entry.variables,
+    build: commandIn(needsBuild ? 'npm run build' : 'npm install', folder),
+    isBuilt: !needsBuild,
+    isConsumer,
+    project,
+  }
+}

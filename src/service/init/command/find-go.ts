@@ -1,0 +1,74 @@
+/** Finds the main packages of Go modules, and their binaries. */
+import { readFileSync, statSync } from 'node:fs'
+import { join, posix } from 'node:path'
+import { commandIn } from '../obstacles.ts'
+import { nameOf } from '../survey.ts'
+import { type Checkout, filesIn, folderOf, type FoundCommand, listed, wayFrom } from './found-command.ts'
+import { codeIn, codeOf } from './source-text.ts'
+
+const CLIENT = /"[\w.-]+\.\w+\/[^"\n]*(?:kafka|sarama|franz-go|goka)[^"\n]*"/i
+const CONSUMES =
+  /\b(?:NewReader\(\s*(?:kafka|\w*[cC]o?nf)|ReaderConfig|NewConsumer(?:Group)?(?:FromClient)?\(|ConsumeTopics|NewSubscriber\(|DefineGroup)/
+const OUTPUTS = ['', 'bin', 'build', 'dist', 'out', 'tmp']
+
+export function findGoPrograms(checkout: Checkout): readonly FoundCommand[] {
+  const { project } = checkout
+  const modules = project.files
+    .filter(file => posix.basename(file) === 'go.mod')
+    .map(file => ({ folder: folderOf(file), manifest: project.text(file) ?? '' }))
+    .map(one => ({ ...one, path: /^module\s+"?([^\s"]+)/m.exec(one.manifest)?.[1] ?? '' }))
+  const sources = modules.length === 0 ? [] : filesIn(project, '', /\.go$/)
+  const packageAt = (folder: string) => sources.filter(file => folderOf(file) === folder)
+  const imported = (file: string): readonly string[] =>
+    [...codeOf(project, file).matchAll(/^(?:import)?\s*(?:[\w.]+\s+)?"([^"\n]+)"\s*$/gm)].flatMap(([, name]) =>
+      modules
+        .filter(({ path }) => `${name}/`.startsWith(`${path}/`))
+        .flatMap(({ folder, path }) =>
+          packageAt(posix.join(folder, `.${name!.slice(path.length)}`).replace(/^\.$/, '')),
+        ),
+    )
+  return sources
+    .filter(file => /^package main\b[^]*^func main\(/m.test(project.text(file) ?? ''))
+    .flatMap((main): FoundCommand | [] => {
+      const home = folderOf(main)
+      const [module] = modules
+        .filter(({ folder }) => !wayFrom(folder, home).startsWith('..'))
+        .sort((a, b) => b.folder.length - a.folder.length)
+      const reached = new Set(packageAt(home))
+      for (const file of reached) for (const other of imported(file)) reached.add(other)
+      const code = codeIn(project, [...reached])
+      if (module === undefined || !CLIENT.test(code)) return []
+      const { folder, manifest, path } = module
+      const way = wayFrom(folder, home)
+      const named = join(checkout.root, home).replace(/(?:[\\/](?:cmd|app|main|server|src))+$/, '')
+      const name = nameOf(posix.basename(named), '')
+      const binary = binaryOf(checkout, [folder, home], posix.join(path, way), name)
+      return {
+        name,
+        language: 'go',
+        folder,
+        main,
+        files: [...reached],
+        manifest,
+        command: [`./${binary === undefined ? `bin/${name}` : wayFrom(folder, binary)}`],
+        build: commandIn(`go build -o bin/${name} ${way === '.' ? way : `./${way}`}`, folder),
+        isBuilt: binary !== undefined,
+        isConsumer: CONSUMES.test(code),
+        project,
+      }
+    })
+}
+
+/** Whatever its name is, a binary holds the import path of its main package, unless it was built from files. */
+function binaryOf(checkout: Checkout, folders: readonly string[], path: string, name: string): string | undefined {
+  return [...new Set(folders)]
+    .flatMap(folder => OUTPUTS.flatMap(output => listed(checkout, posix.join(folder, output))))
+    .map(file => ({ file, stats: statSync(join(checkout.root, file), { throwIfNoEntry: false }) }))
+    .filter(({ stats }) => stats?.isFile() && (stats.mode & 0o100) !== 0)
+    .sort((a, b) => b.stats!.mtimeMs - a.stats!.mtimeMs)
+    .find(({ file }) => {
+      const bytes = readFileSync(join(checkout.root, file))
+      const isNamed = [name, 'main'].includes(posix.basename(file))
+      return bytes.includes(`path\t${path}\n`) || (isNamed && bytes.includes('path\tcommand-line-arguments\n'))
+    })?.file
+}

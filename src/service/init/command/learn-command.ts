@@ -1,0 +1,201 @@
+/** Learns the definition of a service that runs as a real process: a first draft from its files, then tries. */
+import type { CommandSurvey } from '../../rounds/round.ts'
+import type { Draft } from '../draft.ts'
+import { guessedValue } from '../learners/variable-values.ts'
+import { isForFailures } from '../records/outcome.ts'
+import type { FoundCommand } from './found-command.ts'
+import { type RecordGuess, RecordShapes } from './record-shapes.ts'
+import { subscribedTopics } from './subscribed-topics.ts'
+import { type FixedAddress, isLoopback, type Surroundings, surroundingsOf } from './surroundings.ts'
+import { type TableSource, tableSourcesOf } from './table-sources.ts'
+
+/** Each starts the service anew. */
+const MAX_TRIES = 10
+const MAX_FEEDS = 4
+const MISSING_TABLE =
+  /(?:relation|table|type|column) .{1,80} (?:does not|doesn't) exist|UndefinedTable|missing table|^(?:the )?migration\b/im
+
+/** A definition that was refused has a survey with the reason. */
+export type TryCommand = (draft: Draft, because: string) => Promise<CommandSurvey>
+
+/** What is left to choose. */
+interface Choices {
+  readonly topics: readonly string[]
+  /** Those that it reads, and that get no records. */
+  readonly unfed: readonly string[]
+  readonly writes: readonly string[]
+  readonly record: number
+  readonly tables: number
+  readonly addresses: readonly FixedAddress[]
+  readonly env: Readonly<Record<string, string>>
+  readonly fields: Draft['fields']
+}
+
+export interface LearnedCommand {
+  readonly found: FoundCommand
+  readonly draft: Draft
+  /** Undefined: it was not tried. */
+  readonly survey: CommandSurvey | undefined
+  readonly records: ReadonlyMap<string, RecordGuess>
+  readonly tables: TableSource | undefined
+  readonly unfed: readonly string[]
+  readonly foreignAddress: FixedAddress | undefined
+}
+
+export const regularPlaces = ({ places }: CommandSurvey): readonly string[] =>
+  places.filter(place => !isForFailures(place))
+
+export const wordsOf = ({ reason = '', output }: CommandSurvey): string => [reason, ...output].join('\n')
+
+export class CommandLearner {
+  private readonly found: FoundCommand
+  private readonly surroundings: Surroundings
+  private readonly shapes: RecordShapes
+  private readonly tables: readonly TableSource[]
+  private readonly guesses = new Map<string, readonly RecordGuess[]>()
+
+  constructor(found: FoundCommand) {
+    this.found = found
+    this.surroundings = surroundingsOf(found)
+    const { properties, databases } = this.surroundings
+    const sql = databases.find(one => one === 'postgres' || one === 'mysql')
+    this.shapes = new RecordShapes(found, properties)
+    this.tables = sql === undefined ? [] : tableSourcesOf(found, properties, sql)
+  }
+
+  /** An address in its code for which a trial cannot stand in. */
+  get foreignAddress(): FixedAddress | undefined {
+    const { fixed } = this.surroundings
+    return fixed.find(
+      ({ host, system }) => !isLoopback(host) && !fixed.some(one => one.system === system && isLoopback(one.host)),
+    )
+  }
+
+  /** What the files alone tell. */
+  surmise(): LearnedCommand {
+    return this.learned(this.first(), undefined)
+  }
+
+  async learn(run: TryCommand): Promise<LearnedCommand> {
+    let next: readonly [Choices, string] | undefined = [this.first(), 'starting it']
+    let best: { readonly choices: Choices; readonly survey: CommandSurvey } | undefined
+    for (let count = 0; next !== undefined && count < MAX_TRIES; count++) {
+      const [choices, because]: readonly [Choices, string] = next
+      const survey = await run(this.draftOf(choices), because)
+      // Of records that get equally far, the first is the likeliest.
+      const gain = best === undefined ? 1 : progressOf(survey) - progressOf(best.survey)
+      if (gain > 0 || (gain === 0 && choices.record === 0)) best = { choices, survey }
+      next = this.after(choices, survey)
+    }
+    const { choices, survey } = best!
+    const fields = { ...choices.fields, ...(survey.instances === 1 && survey.places.length > 0 && { instances: '1' }) }
+    return this.learned({ ...choices, fields, writes: [...new Set([...choices.writes, ...survey.writes])] }, survey)
+  }
+
+  private first(): Choices {
+    const { fixed, properties, env } = this.surroundings
+    const named = subscribedTopics(this.found, properties, env)
+    return { ...split(named), writes: [], record: 0, tables: 0, addresses: fixed, env: {}, fields: {} }
+  }
+
+  /** @returns the next choices, and why; undefined if the service works, or nothing is left to try */
+  private after(choices: Choices, survey: CommandSurvey): readonly [Choices, string] | undefined {
+    const { topics, unfed, record, tables, addresses, env, fields } = choices
+    const { reads, verdict } = survey
+    const words = wordsOf(survey)
+    const isKnown = (topic: string): boolean => topics.includes(topic) || unfed.includes(topic)
+    if (reads.length > 0 && (!reads.every(isKnown) || !topics.every(topic => reads.includes(topic))))
+      return [{ ...choices, ...split(reads), record: 0 }, `with topic ${reads.join(', ')}`]
+    if (MISSING_TABLE.test(words) && tables + 1 < this.tables.length)
+      return [{ ...choices, tables: tables + 1 }, `with tables from ${this.tables[tables + 1]!.from}`]
+    if (regularPlaces(survey).length > 0) {
+      if (verdict === 'valid') return undefined
+      if (survey.anomaly === 'handled-twice' && !('allowed' in fields))
+        return [{ ...choices, fields: { ...fields, allowed: "['handled-twice']" } }, 'with duplicates allowed']
+      const idle = topics.filter(topic => survey.idle?.includes(topic))
+      if (idle.length > 0 && idle.length < topics.length)
+        return [
+          { ...choices, topics: topics.filter(topic => !idle.includes(topic)), unfed: [...unfed, ...idle] },
+          `without records in ${idle.join(', ')}`,
+        ]
+    }
+    if (reads.length === 0) {
+      const unset = this.surroundings.unset.filter(name => !(name in env))
+      const named = unset.filter(name => words.toUpperCase().includes(name))
+      const guessed = Object.fromEntries((named.length > 0 ? named : unset).map(name => [name, guessedValue(name)]))
+      const fallbacks = this.surroundings.fallbacks.filter(
+        ({ host, port }) =>
+          isLoopback(host) && words.includes(String(port)) && !addresses.some(one => one.port === port),
+      )
+      if (fallbacks.length > 0)
+        return [{ ...choices, addresses: [...addresses, ...fallbacks] }, `with port ${fallbacks[0]!.port}`]
+      if (unset.length > 0 && !/No module named|Cannot find module/.test(words))
+        return [{ ...choices, env: { ...env, ...guessed } }, `with ${Object.keys(guessed).join(', ')}`]
+      return undefined
+    }
+    const other = topics.map(topic => this.guessesFor(topic)[record + 1]).find(Boolean)
+    return other && [{ ...choices, record: record + 1 }, `with other records, from ${other.from}`]
+  }
+
+  private guessesFor(topic: string): readonly RecordGuess[] {
+    if (!this.guesses.has(topic)) this.guesses.set(topic, this.shapes.guessesFor(topic))
+    return this.guesses.get(topic)!
+  }
+
+  private recordsOf({ topics, record }: Choices): ReadonlyMap<string, RecordGuess> {
+    return new Map(topics.map(topic => [topic, this.guessesFor(topic)[record] ?? this.guessesFor(topic)[0]!]))
+  }
+
+  private learned(choices: Choices, survey: CommandSurvey | undefined): LearnedCommand {
+    const { found, tables } = this
+    const { unfed } = choices
+    return {
+      found,
+      draft: this.draftOf(choices),
+      survey,
+      records: this.recordsOf(choices),
+      tables: tables[choices.tables],
+      unfed,
+      foreignAddress: this.foreignAddress,
+    }
+  }
+
+  private draftOf(choices: Choices): Draft {
+    const { name, folder, command } = this.found
+    const { env, flags, databases } = this.surroundings
+    const { migrations = [], env: ofTables, before } = this.tables[choices.tables] ?? {}
+    const stores = databases.filter(one => one !== 'postgres')
+    // After `;` the service starts also if another instance has migrated at the same time.
+    const first = before === undefined ? [] : ['sh', '-c', `${before.join(' ')}; exec "$@"`, 'sh']
+    return {
+      name,
+      entry: '',
+      command: [...first, ...command, ...flags],
+      args: [],
+      preload: [],
+      cwd: folder,
+      env: { ...env, ...ofTables, ...choices.env },
+      ports: Object.fromEntries(choices.addresses.map(({ port, system }) => [port, system])),
+      feeds: [...this.recordsOf(choices)].map(([topic, { fields }]) => ({ topic, fields })),
+      writes: [...new Set([...choices.writes, ...choices.unfed])],
+      ...(databases.includes('postgres') && { postgres: { migrations, extensions: [] } }),
+      stores: Object.fromEntries(
+        stores.map(store => [store, { migrations: store === 'mysql' ? migrations : [], fields: {} }]),
+      ),
+      fields: choices.fields,
+      prelude: [],
+    }
+  }
+}
+
+/** Topics for retries and dead letters get their records from the service. */
+function split(reads: readonly string[]): Pick<Choices, 'topics' | 'unfed'> {
+  const regular = reads.filter(topic => !isForFailures(topic))
+  const topics = (regular.length > 0 ? regular : reads).slice(0, MAX_FEEDS)
+  return { topics, unfed: reads.filter(topic => !topics.includes(topic)) }
+}
+
+export function progressOf(survey: CommandSurvey): number {
+  if (regularPlaces(survey).length > 0) return survey.verdict === 'valid' ? 4 : 3
+  return survey.reads.length === 0 ? 0 : MISSING_TABLE.test(wordsOf(survey)) ? 1 : 2
+}

@@ -1,0 +1,215 @@
+/** What a real process needs around it: variables, flags, databases, and ports for the addresses in its code. */
+import { isHarmless } from '../../../base/env-file.ts'
+import { addSecret } from '../../../base/secrets.ts'
+import { fileValue, guessedValue, TLS } from '../learners/variable-values.ts'
+import { Variables } from '../variables.ts'
+import { filesIn, type FoundCommand } from './found-command.ts'
+import { type Database, serverValue, type System, systemAt } from './setting-values.ts'
+import { type Property, propertiesOf, resolved, type Setting, settingsOf } from './settings.ts'
+import { codeIn, codeOf } from './source-text.ts'
+
+export interface FixedAddress {
+  readonly system: System
+  readonly host: string
+  readonly port: number
+  readonly file: string
+}
+
+export interface Surroundings {
+  readonly env: Readonly<Record<string, string>>
+  readonly flags: readonly string[]
+  readonly databases: readonly Database[]
+  /** Addresses that no setting seems to change. */
+  readonly fixed: readonly FixedAddress[]
+  /** Those that seem to be only the fallback of a setting. */
+  readonly fallbacks: readonly FixedAddress[]
+  /** Variables without a value anywhere, which the program may or may not need. */
+  readonly unset: readonly string[]
+  readonly properties: readonly Property[]
+}
+
+const DRIVERS: readonly (readonly [Database, RegExp])[] = [
+  [
+    'postgres',
+    /psycopg|asyncpg|pg8000|postgresql|jackc\/pgx|lib\/pq|driver\/postgres|pgdriver|go-pg\/|['"](?:pg|postgres|pg-promise)['"]/,
+  ],
+  ['mysql', /mysql|mariadb/i],
+  ['mongodb', /pymongo|\bmotor\b|beanie|mongoengine|mongodb|mongo-driver|mongoose/],
+  ['redis', /\b(?:import|from) (?:aio)?redis|go-redis|redigo|data-redis|jedis|lettuce|redisson|['"](?:io)?redis['"]/],
+]
+/** What the trial does not have, and what these services go on without. */
+const SWITCHED_OFF: readonly (readonly [RegExp, Readonly<Record<string, string>>])[] = [
+  [/eureka-client/, { EUREKA_CLIENT_ENABLED: 'false' }],
+  [/spring-cloud-(?:starter-config|config-client)/, { SPRING_CLOUD_CONFIG_ENABLED: 'false' }],
+  [/spring-cloud-starter-consul/, { SPRING_CLOUD_CONSUL_ENABLED: 'false' }],
+  [/opentelemetry/, { OTEL_SDK_DISABLED: 'true' }],
+]
+const ADDRESS = /(?<![\w.:$-])([a-z][\w.-]*|127\.0\.0\.1|\d+\.\d+\.\d+\.\d+):(\d{4,5})\b/gi
+const USUAL_PORTS: Readonly<Record<System, number>> = {
+  kafka: 9092,
+  postgres: 5432,
+  mysql: 3306,
+  mongodb: 27_017,
+  redis: 6379,
+}
+
+export const isLoopback = (host: string): boolean => /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0)$/.test(host)
+
+function databasesOf(found: FoundCommand, source: string, values: string): readonly Database[] {
+  const { language, manifest, project, folder } = found
+  const schemas = source.includes('PrismaClient') ? codeIn(project, filesIn(project, folder, /\.prisma$/)) : ''
+  // Layers load a driver that the source never names.
+  const hasLayer = language === 'jvm' || /sqlalchemy|sqlmodel|django|tortoise|typeorm|knex|sequelize/.test(source)
+  const named = [
+    source,
+    schemas,
+    hasLayer
+      ? manifest.replace(/<dependency>(?:(?!<\/dependency>)[^])*<scope>test[^]*?<\/dependency>|^\s*test\w+.*/gm, '')
+      : '',
+  ].join('\n')
+  const used = DRIVERS.flatMap(([database, pattern]) => (pattern.test(named) ? database : []))
+  const [postgres, mysql] = [used.includes('postgres'), used.includes('mysql')]
+  const unused =
+    postgres && mysql ? (/mysql|mariadb/.test(values) && !/postgres/.test(values) ? 'postgres' : 'mysql') : undefined
+  return used.filter(database => database !== unused)
+}
+
+export function surroundingsOf(found: FoundCommand): Surroundings {
+  const { project, files, language, manifest } = found
+  const given = givenVariables(found)
+  const { properties, profile } = propertiesOf(found)
+  const source = codeIn(project, files)
+  const settings = allSettings(found, properties, given, source)
+  const knownOf = (name: string): string => {
+    const fallbacks = settings.flatMap(one =>
+      one.name === name && one.fallback && !one.fallback.includes('${') ? one.fallback : [],
+    )
+    const values = given.values(name).toSorted((a, b) => Number(a.isPrivate) - Number(b.isPrivate))
+    const all = [...fallbacks, ...values.map(({ value }) => value)]
+    return all.find(systemAt) ?? all[0] ?? ''
+  }
+  const names = settings.map(({ name }) => name)
+  const databases = databasesOf(found, source, names.map(knownOf).join())
+  const takesList = language === 'jvm' || /confluent|rdkafka|[sS]plit\([^)]*["'],["']|aiokafka/.test(source)
+  const values = new Map<string, string>()
+  const leading: { readonly system: string; readonly file: string }[] = []
+  const unset = new Set<string>()
+  for (const setting of settings) {
+    const { name, file, fallback, isRequired } = setting
+    const server = serverValue(setting, knownOf(name), { databases, names, takesList })
+    const system = /\{(kafka|postgres|mysql|mongodb|redis)(?:\.(?:host|jdbc|database))?\}|=(postgres)|\((mysql)/
+      .exec(server ?? '')
+      ?.slice(1)
+      .find(Boolean)
+    if (system !== undefined && !/^\{\w+\.database/.test(server!)) leading.push({ system, file })
+    const isNeeded = isRequired === true || (fallback === undefined && /TOPIC|GROUP/.test(name))
+    const ofFiles =
+      fallback === undefined && (isRequired || !TLS.test(name)) ? fileValue(name, given.values(name)) : undefined
+    const value =
+      server ?? ofFiles ?? (isNeeded ? guessedValue(name.replace(/^-+/, '').replaceAll('-', '_')) : undefined)
+    if (value !== undefined && !values.has(name)) values.set(name, value)
+    if (value === undefined && fallback === undefined && !name.startsWith('-')) unset.add(name)
+  }
+  if (language === 'jvm' && /spring/.test(manifest))
+    for (const system of ['kafka', ...databases]) leading.push({ system, file: properties[0]?.file ?? '' })
+  const addresses = addressesIn(found, properties, ['kafka', ...databases])
+  const isSet = ({ system, file }: FixedAddress): boolean =>
+    leading.some(
+      one => one.system === system && (one.file === file || (!files.includes(file) && !files.includes(one.file))),
+    )
+  const unnamed = (['kafka', ...databases] as const).filter(
+    system => ![...leading, ...addresses].some(one => one.system === system),
+  )
+  const usual = (system: System): FixedAddress => ({
+    system,
+    host: 'localhost',
+    port: USUAL_PORTS[system],
+    file: found.main,
+  })
+  const pairs = [...values]
+  return {
+    env: {
+      ...(profile !== undefined && { SPRING_PROFILES_ACTIVE: profile }),
+      ...Object.fromEntries(
+        SWITCHED_OFF.flatMap(([pattern, env]) => (pattern.test(manifest) ? Object.entries(env) : [])),
+      ),
+      ...found.env,
+      ...Object.fromEntries(pairs.filter(([name]) => !name.startsWith('-'))),
+    },
+    flags: pairs.flatMap(([name, value]) => (name.startsWith('-') ? `${name}=${value}` : [])),
+    databases,
+    fixed: [...addresses.filter(one => !isSet(one)), ...unnamed.map(usual)],
+    fallbacks: [...addresses.filter(isSet), ...(['kafka', ...databases] as const).map(usual)],
+    unset: [...unset].filter(name => !values.has(name) && !TLS.test(name)),
+    properties,
+  }
+}
+
+const isReadInParts = (name: string, source: string): boolean =>
+  /AutomaticEnv|env_nested_delimiter|envconfig\.|koanf|split_words/.test(source) ||
+  source.includes(`"${name}"`) ||
+  source.includes(`'${name}'`)
+
+function addressesIn(
+  { project, files }: FoundCommand,
+  properties: readonly Property[],
+  systems: readonly System[],
+): readonly FixedAddress[] {
+  const texts = [
+    ...files.map(file => ({ file, text: codeOf(project, file).replace(/"""[^]*?"""/g, '') })),
+    ...properties.map(({ file, key, value }) => ({
+      file,
+      text: `${key}="${value.includes('${') ? '' : resolved(value, properties)}"`,
+    })),
+  ]
+  return texts.flatMap(({ file, text }) => {
+    const whole = [...text.matchAll(ADDRESS)].map(([address, host, port]) => ({
+      system: systemAt(address),
+      host: host!,
+      port: Number(port),
+    }))
+    // `host="localhost", port=5432`, or a URL without a port.
+    const parted = [...text.matchAll(/\bport\W{1,5}(\d{4,5})\b/gi)].map(([, port]) => ({
+      system: systemAt(`:${port}`),
+      host: 'localhost',
+      port: Number(port),
+    }))
+    const bare = [...text.matchAll(/\b[a-z+\d]+:\/\/(?:[^\s"'@/]*@)?(localhost|127\.0\.0\.1)(?=[/"'])/g)].flatMap(
+      ([url, host]) => {
+        const system = systemAt(url)
+        return system === undefined ? [] : { system, host: host!, port: USUAL_PORTS[system] }
+      },
+    )
+    return [...whole, ...parted, ...bare].flatMap(({ system, host, port }) =>
+      system !== undefined && systems.includes(system) && !/^port$/i.test(host) ? { system, host, port, file } : [],
+    )
+  })
+}
+
+function givenVariables({ project, folder }: FoundCommand): Variables {
+  const given = new Variables(project, folder)
+  for (const name of given.names)
+    for (const { value, isPrivate } of given.values(name))
+      if (isPrivate && !isHarmless(name, value)) addSecret(name, value)
+  return given
+}
+
+function allSettings(
+  found: FoundCommand,
+  properties: readonly Property[],
+  given: Variables,
+  source: string,
+): readonly Setting[] {
+  const { project, folder, language } = found
+  const ofPrisma = [
+    ...codeIn(project, language === 'node' ? filesIn(project, folder, /\.prisma$/) : []).matchAll(/env\("(\w+)"\)/g),
+  ]
+  return [
+    ...settingsOf(found, properties),
+    ...ofPrisma.map(([, name]) => ({ name: name!, file: '', fallback: undefined })),
+    // A library may read it under a name that the source only has in parts.
+    ...given.names
+      .filter(name => language !== 'jvm' && isReadInParts(name, source))
+      .map(name => ({ name, file: '', fallback: '' })),
+  ]
+}

@@ -1,0 +1,82 @@
+/** The ways in which the SQL database of a real process may get its tables. */
+import { posix } from 'node:path'
+import { quotedTables, sqlFolders } from '../find-migrations.ts'
+import { isBelow } from '../project.ts'
+import { filesIn, type FoundCommand, wayFrom } from './found-command.ts'
+import type { Property } from './settings.ts'
+import { codeIn } from './source-text.ts'
+
+export interface TableSource {
+  /** For people. */
+  readonly from: string
+  readonly migrations: readonly string[]
+  readonly env?: Readonly<Record<string, string>>
+  /** A command that runs before each start of the service. */
+  readonly before?: readonly string[]
+}
+
+const AT_START =
+  /\bcreate\s+table\b|\.create_all\b|AutoMigrate\(|generate_schemas|migrate\.New|goose\.Up|\.Schema\.Create\(|Flyway\.configure|command\.upgrade\(|synchronize:\s*true/i
+const OWN: TableSource = { from: 'the service itself', migrations: [] }
+
+/** @returns the most likely first */
+export function tableSourcesOf(
+  found: FoundCommand,
+  properties: readonly Property[],
+  database: string,
+): readonly TableSource[] {
+  const { project, folder, files, manifest, command, name } = found
+  const isOfSpring = /spring-boot|springframework/.test(manifest)
+  // Two instances would run them side by side, and at each restart.
+  const ofSpring = { ...(/flyway/.test(manifest) && { SPRING_FLYWAY_ENABLED: 'false' }), SPRING_SQL_INIT_MODE: 'never' }
+  const mode = properties.find(({ key }) => key.endsWith('ddl-auto'))?.value ?? ''
+  // `create` would drop the tables at each restart, which nobody does in production.
+  const hibernate = /data-jpa/.test(manifest) ? { SPRING_JPA_HIBERNATE_DDL_AUTO: 'update' } : undefined
+  const other = database === 'postgres' ? /mysql|mariadb|h2|sqlite|oracle/i : /postgres|h2|sqlite|oracle/i
+  const distance = (own: readonly string[]): number =>
+    [
+      own.some(file => isBelow(folder, file)),
+      own.some(file => file.includes(name.replace(/-service$/, ''))),
+      true,
+    ].indexOf(true)
+  const ofFiles = sqlFolders(project)
+    .filter(
+      one =>
+        !one.files.some(file => /(?:^|\/)target\/|site-packages/.test(file)) &&
+        !one.files.every(file => other.test(file)),
+    )
+    .sort((a, b) => distance(a.files) - distance(b.files))
+    .map(({ migrations, files: own }) => ({
+      isNear: distance(own) < 2,
+      from: migrations.join(', '),
+      migrations: migrations as readonly string[],
+      ...(isOfSpring && { env: { ...ofSpring, ...(/create|update/.test(mode) && hibernate) } }),
+    }))
+  const [alembic] = filesIn(project, folder, /(?:^|\/)alembic\.ini$/)
+  const tools: readonly TableSource[] = [
+    ...(alembic === undefined || found.language !== 'python'
+      ? []
+      : [
+          {
+            from: 'alembic',
+            migrations: [],
+            before: [command[0]!, '-m', 'alembic', '-c', wayFrom(folder, alembic), 'upgrade', 'head'],
+          },
+        ]),
+    ...(posix.basename(command[1] ?? '') === 'manage.py'
+      ? [{ from: "Django's migrations", migrations: [], before: [...command.slice(0, 2), 'migrate', '--run-syncdb'] }]
+      : []),
+  ]
+  const own = { ...OWN, ...(hibernate && !/liquibase|flyway/.test(manifest) && { env: hibernate }) }
+  const isOwn =
+    AT_START.test(codeIn(project, files)) ||
+    /liquibase/.test(manifest) ||
+    (/create|update/.test(mode) && !/flyway/.test(manifest))
+  const quoted = quotedTables(project, files, /\.(?:md|sh|py|go|java|kt)$/).map(({ migrations }) => ({
+    from: 'SQL in other files',
+    migrations: migrations as readonly string[],
+  }))
+  const [near, far] = [ofFiles.filter(one => one.isNear), ofFiles.filter(one => !one.isNear)]
+  const all = [...(isOwn ? [own] : []), ...tools, ...near, ...(hibernate ? [own] : []), ...far, ...quoted, own]
+  return [...new Set(all)]
+}
