@@ -47,6 +47,25 @@ const streams: ServiceOptions = {
   env: { STATE_DIR: '{disk}' },
   feeds: [{ name: 'orders', value: order }],
   writes: [{ name: 'numbered-orders' }],
+  // The default check counts side effects, and would not see a wrong number in one.
+  *check({ log }) {
+    const recordsOf = (topic: string) =>
+      Object.entries(log).flatMap(([partition, records]) => (partition.startsWith(`${topic}-`) ? records : []))
+    const numbered = recordsOf('numbered-orders').map(({ value }) => JSON.parse(value!))
+    for (const { value, record } of recordsOf('orders')) {
+      const { orderId } = JSON.parse(value!)
+      const { length } = numbered.filter(one => one.orderId === orderId)
+      const anomaly = length === 0 ? 'never-numbered' : 'numbered-twice'
+      if (length !== 1) yield { anomaly, title: `Order ${orderId} got ${length} numbers.`, records: [record!] }
+    }
+    const last = new Map<string, number>()
+    for (const { orderId, customer, number } of numbered) {
+      const expected = (last.get(customer) ?? 0) + 1
+      if (number !== expected)
+        yield { anomaly: 'wrong-number', title: `Order ${orderId} got ${number}, not ${expected}.` }
+      last.set(customer, number)
+    }
+  },
 }
 
 export default defineConfig({

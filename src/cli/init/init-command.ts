@@ -60,7 +60,7 @@ export async function initCommand(
   const missing = survey?.reads.length === 0 ? lackOf(found, wordsOf(survey)) : undefined
   if (missing !== undefined) return refuse(found, missing)
   request.write(configText(draft, place.root, place.here), { needsPackage: false })
-  tell(output, [isTried ? 'it has learned:' : 'it assumes, without a try:', ...factsOf(best!).map(line => `  ${line}`)])
+  tell(output, [survey ? 'it has learned:' : 'it assumes, without a try:', ...factsOf(best!).map(line => `  ${line}`)])
   request.tellOthers(found.main)
   const works = survey !== undefined && regularPlaces(survey).length > 0
   const isReady =

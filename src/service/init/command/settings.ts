@@ -152,7 +152,7 @@ function* declaredIn(code: string, file: string, source: string): Generator<Sett
         file,
         fallback,
         isRequired: isRequired && !/Optional|None/.test(type!),
-        isJsonList: /^list\b/i.test(type!),
+        isJsonList: type!.toLowerCase().startsWith('list'),
       }
     }
   }
