@@ -175,7 +175,7 @@ export function settingsOf(found: FoundCommand, properties: readonly Property[])
   const placeholders = (text: string, file: string): readonly Setting[] =>
     [...text.matchAll(PLACEHOLDER)].flatMap(([, key, fallback]) =>
       properties.some(one => wordsIn(one.key).join() === wordsIn(key!).join() && one.value !== text) ||
-      /^random\./.test(key!)
+      key!.startsWith('random.')
         ? []
         : {
             name: variableOf(key!),
