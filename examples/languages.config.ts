@@ -73,7 +73,7 @@ export default defineConfig({
   workloads: [
     ...withMistakes(python, ['commit-before-write', 'check-then-insert']),
     ...withMistakes(go, ['error-only-logged', 'commit-on-shutdown']),
-    ...withMistakes(spring, ['send-not-awaited', 'no-acks'], 'SPRING_PROFILES_ACTIVE'),
+    ...withMistakes(spring, ['send-not-awaited', 'acks-1'], 'SPRING_PROFILES_ACTIVE'),
     ...withMistakes(streams, ['at-least-once', 'no-changelog']),
   ],
 })

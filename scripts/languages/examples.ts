@@ -69,7 +69,7 @@ export const EXAMPLES: readonly Example[] = [
     ...JVM,
     mistakes: [
       { name: 'send-not-awaited', anomaly: 'never-handled', faults: ['kill'], seconds: 90 },
-      { name: 'no-acks', anomaly: 'never-handled', faults: ['kill', 'cut', 'crash'] },
+      { name: 'acks-1', anomaly: 'never-handled', faults: ['crash'] },
     ],
     passSeconds: 120,
     planted: ['SPRING_PROFILES_ACTIVE', 'send-not-awaited'],

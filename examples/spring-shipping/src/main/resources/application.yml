@@ -25,5 +25,5 @@ logging:
 spring.config.activate.on-profile: send-not-awaited
 shipping.await-send: false
 ---
-spring.config.activate.on-profile: no-acks
-spring.kafka.producer.acks: 0
+spring.config.activate.on-profile: acks-1
+spring.kafka.producer.acks: 1
