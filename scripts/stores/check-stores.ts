@@ -7,6 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
+import { check, counts } from '../check-report.ts'
 import type { StoreCase, StoreCases } from './cases.ts'
 import { campaign, expectValid, install, type Outcome, project, trial } from './projects.ts'
 import { STORES } from './stores.ts'
@@ -40,18 +41,6 @@ const options = new Command('check-stores')
 
 const folder = resolve(options.folder ?? mkdtempSync(join(tmpdir(), 'kafka-trial-stores-')))
 const always = ['--seed', options.seed, '--jobs', options.jobs]
-const counts = { passed: 0, failed: 0 }
-
-async function check(name: string, action: () => Promise<string>): Promise<void> {
-  const start = performance.now()
-  const [isOk, text] = await action().then(
-    found => [true, found] as const,
-    (error: Error) => [false, error.message] as const,
-  )
-  counts[isOk ? 'passed' : 'failed']++
-  const seconds = ((performance.now() - start) / 1000).toFixed(0).padStart(4)
-  console.log(`${isOk ? 'ok    ' : 'FAILED'} ${seconds} s  ${name}: ${text}`)
-}
 
 async function convicts(path: string, anomaly: string, flags: readonly string[]): Promise<Outcome> {
   const outcome = await campaign(path, [...always, '--seeds', `${FOUND_WITHIN}`, '-x', '1', ...flags])

@@ -106,7 +106,18 @@ function tries({ name }: FoundCommand, { file, root, here }: ConfigPlace, output
       // By its name: the config may have loaded this package a second time.
       if (!(error instanceof Error) || error.name !== 'TrialError') throw error
       const reason = `${error.message}: ${(error as TrialError).hint}`
-      return { verdict: 'unknown', reason, reads: [], writes: [], places: [], moments: [], instances: 2, output: [] }
+      return {
+        verdict: 'unknown',
+        reason,
+        anomaly: undefined,
+        idle: [],
+        reads: [],
+        writes: [],
+        places: [],
+        moments: [],
+        instances: 2,
+        output: [],
+      }
     }
   }
 }

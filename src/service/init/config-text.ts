@@ -71,7 +71,8 @@ function fieldsText(draft: Draft, root: string, here: string): string {
     ...(path(cwd) === "'./'" || path(cwd) === "'.'" ? [] : [`cwd: ${path(cwd)}`]),
     ...field('env', pairs(env), '{}'),
     ...field('ports', pairs(ports), '{}'),
-    ...inputs(feeds.map(feed), requests === undefined ? [] : own({ requests })),
+    // Those of a command are learned if they are left out.
+    ...(command && feeds.length === 0 ? [] : inputs(feeds.map(feed), requests === undefined ? [] : own({ requests }))),
     ...field(
       'writes',
       draft.writes.map(topic => `{ name: ${quoted(topic)} }`),

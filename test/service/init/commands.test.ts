@@ -130,6 +130,8 @@ it('corrects topic, tables and records by what its tries show', async () => {
   const idle: CommandSurvey = {
     verdict: 'unknown',
     reason: '',
+    anomaly: undefined,
+    idle: [],
     reads: ['sales'],
     writes: [],
     places: [],

@@ -56,7 +56,7 @@ it.each([
   ['Cassandra', { 'main.js': program({ before: connects(9_042, "''") }) }],
   ['RabbitMQ', { 'main.js': program({ before: connects(7_000, "'AMQP0091'") }) }],
   ['node-rdkafka', { 'main.js': "new (require('node-rdkafka').KafkaConsumer)()" }],
-  ['adapter-pg', { 'main.js': program({ before: "const { PrismaClient } = require('@prisma/client')" }) }],
+  ['real process', { 'main.js': program({ before: "const { PrismaClient } = require('@prisma/client')" }) }],
 ])('names %s for a service that cannot run, and writes no config', LONG, async (name, files) => {
   const cwd = installed(files)
   expect(await trial(cwd, 'init')).toMatchObject({ code: 2, stdout: expect.stringContaining(name) })

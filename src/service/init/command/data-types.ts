@@ -79,7 +79,7 @@ function jvmTypes(code: string, file: string, isAllSnake: boolean): readonly Dat
 }
 
 function goTypes(code: string): readonly DataType[] {
-  const named = callsOf(code, /\b(\w+)\s+struct\s*\{/g).map(({ match, inside }): DataType => {
+  const named = callsOf(code, /\b(\w+)\s+(?:\[\]|\*)?struct\s*\{/g).map(({ match, inside }): DataType => {
     const lines = partsOf(inside, '\n;', ['([{', ')]}'])
     const fields = lines.flatMap(line => {
       const [, name, type, tags = ''] = /^([A-Z]\w*)\s+([^`\s][^]*?)\s*(`[^`]*`)?$/.exec(line) ?? []
@@ -87,9 +87,7 @@ function goTypes(code: string): readonly DataType[] {
       if (name === undefined || tag === '-') return []
       const hint = /oneof=[^,"]+|\b(?:uuid|email)/.exec(tags.replace(/json:"[^"]*"/, ''))?.[0]
       // A struct in place is found under the name of its field.
-      const own = options.includes('string')
-        ? 'digits'
-        : type!.replace(/^struct\b[^]*/, name).replace(/^\[\]struct\b[^]*/, 'any')
+      const own = options.includes('string') ? 'digits' : type!.replace(/\bstruct\b[^]*/, name)
       return { name: tag || name, type: own, hint }
     })
     return { name: match[1]!, fields, bases: lines.flatMap(line => /^\*?(?:\w+\.)?([A-Z]\w*)$/.exec(line)?.[1] ?? []) }

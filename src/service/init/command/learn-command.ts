@@ -112,7 +112,7 @@ export class CommandLearner {
       if (verdict === 'valid') return undefined
       if (survey.anomaly === 'handled-twice' && !('allowed' in fields))
         return [{ ...choices, fields: { ...fields, allowed: "['handled-twice']" } }, 'with duplicates allowed']
-      const idle = topics.filter(topic => survey.idle?.includes(topic))
+      const idle = topics.filter(topic => survey.idle.includes(topic))
       if (idle.length > 0 && idle.length < topics.length)
         return [
           { ...choices, topics: topics.filter(topic => !idle.includes(topic)), unfed: [...unfed, ...idle] },

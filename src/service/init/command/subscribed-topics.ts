@@ -22,7 +22,7 @@ export function subscribedTopics(
   const named = SUBSCRIPTIONS.flatMap(pattern => [...code.matchAll(new RegExp(pattern, 'g'))])
     .flatMap(([, list]) => partsOf(list!.replace(/^[[{]|[\]}]$/g, '')))
     .map(word => {
-      const variable = variableOf(word.split('.').at(-1)!)
+      const variable = variableOf(/env\w*[.([]\D*?["']?([A-Z][A-Z\d_]+)/.exec(word)?.[1] ?? word.split('.').at(-1)!)
       return constantOf(word, code) ?? env[variable] ?? settings.find(({ name }) => name === variable)?.fallback ?? ''
     })
     .map(text => resolved(text.replace('\\$', '$'), properties))
