@@ -195,7 +195,7 @@ function readTarget(
 ): Reading {
   const { fetch } = target
   try {
-    const partition = context.replicas.require(target.topicId, fetch.partition)
+    const partition = context.replicas.require(target.topicId, fetch.partition, fetch.currentLeaderEpoch)
     const other = redirection(context, params, partition, fetch.fetchOffset)
     if (other !== undefined) {
       // `false`: `redirection` has already checked that this broker is the leader.

@@ -89,6 +89,6 @@ function find(
   const { timestamp, currentLeaderEpoch, partitionIndex } = requested
   if (timestamp < 0 && how.version < (MIN_VERSION.get(timestamp) ?? Infinity))
     throw new ApiError(ErrorCode.UNSUPPORTED_VERSION)
-  const partition = context.replicas.requireNamed(name, partitionIndex)
+  const partition = context.replicas.requireNamed(name, partitionIndex, currentLeaderEpoch)
   return offsetForTimestamp(partition, timestamp, currentLeaderEpoch, how.isolation, how.requireLeader)
 }

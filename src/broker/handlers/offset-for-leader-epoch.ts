@@ -14,7 +14,8 @@ export function handleOffsetForLeaderEpoch(context: BrokerContext, request: RpcR
       topic,
       partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => {
         try {
-          const end = endOffsetOfEpoch(context.replicas.requireNamed(topic, partition), currentLeaderEpoch, leaderEpoch)
+          const hosted = context.replicas.requireNamed(topic, partition, currentLeaderEpoch)
+          const end = endOffsetOfEpoch(hosted, currentLeaderEpoch, leaderEpoch)
           return { partition, errorCode: ErrorCode.NONE, leaderEpoch: end.epoch, endOffset: end.endOffset }
         } catch (error) {
           if (!(error instanceof ApiError)) throw error

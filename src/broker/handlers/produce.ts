@@ -182,7 +182,7 @@ function appendAll(
         if (isInternalTopic(name) && clientId !== ADMIN_CLIENT_ID)
           throw new ApiError(ErrorCode.INVALID_TOPIC_EXCEPTION, `${name} is an internal topic`)
         const hostedId = context.controlPlane.replicaTopicId(topicImage, index, apiVersion < TOPIC_IDS_VERSION)!
-        partition = context.replicas.require(hostedId, index, ErrorCode.UNKNOWN_TOPIC_ID)
+        partition = context.replicas.require(hostedId, index, -1, ErrorCode.UNKNOWN_TOPIC_ID)
         outcomes.push(appendOne(context, partition, records, body.acks, verdict?.guard))
       } catch (error) {
         if (!(error instanceof ApiError)) throw error

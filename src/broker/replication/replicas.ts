@@ -54,6 +54,11 @@ export class Replicas {
   private readonly byName = new Map<string, Partition>()
   /** Topic ids of the offline replicas, by topic name and partition. */
   private readonly offline = new Map<string, string>()
+  /**
+   * Names of partitions whose LeaderAndIsr had no replica on this broker. Kafka 3.9 hosts them all the same, without a
+   * log or a leader epoch, until a StopReplica deletes them.
+   */
+  readonly unassigned = new Set<string>()
   private readonly directories: DirectoryKeeping | undefined
   /** The log directory that the metadata last named for this broker's replica, by partition key. */
   private readonly namedDirectories = new Map<string, string>()
@@ -105,12 +110,23 @@ export class Replicas {
    * - `onMismatch` while this broker still hosts an earlier topic with the same name, because the replicas have not
    *   applied the new image yet
    */
-  require(topicId: string, partition: number, onMismatch: number = ErrorCode.INCONSISTENT_TOPIC_ID): Partition {
+  require(
+    topicId: string,
+    partition: number,
+    currentLeaderEpoch = -1,
+    onMismatch: number = ErrorCode.INCONSISTENT_TOPIC_ID,
+  ): Partition {
     const found = this.find(topicId, partition)
     if (found !== undefined) return found
     const topic = this.host.image.topics.get(topicId)
     if (topic !== undefined && this.byName.has(partitionName(topic.name, partition))) throw new ApiError(onMismatch)
+    if (topic !== undefined) this.refuseUnassigned(topic.name, partition, currentLeaderEpoch)
     throw new ApiError(this.absence(topicId, partition))
+  }
+
+  private refuseUnassigned(topic: string, partition: number, currentLeaderEpoch: number): void {
+    if (!this.unassigned.has(partitionName(topic, partition)) || this.isOffline(topic, partition)) return
+    throw new ApiError(currentLeaderEpoch < 0 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_LEADER_EPOCH)
   }
 
   /** The error for a partition that this broker does not host. */
@@ -124,10 +140,11 @@ export class Replicas {
    * For requests that contain only the topic name: returns the hosted partition with that name, whatever its topic id.
    * Throws like `require`, except `onMismatch`.
    */
-  requireNamed(topic: string, partition: number): Partition {
+  requireNamed(topic: string, partition: number, currentLeaderEpoch = -1): Partition {
     const found = this.findNamed(topic, partition)
     if (found !== undefined) return found
     if (this.isOffline(topic, partition)) throw new ApiError(ErrorCode.KAFKA_STORAGE_ERROR)
+    this.refuseUnassigned(topic, partition, currentLeaderEpoch)
     const exists = this.host.image.topicByName(topic)?.partitions.has(partition) === true
     throw new ApiError(exists ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   }

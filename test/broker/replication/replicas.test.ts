@@ -59,7 +59,7 @@ describe('a name that another topic is about to take over', () => {
     ])
     expect(replicas.requireNamed('orders', 0).topicId).toBe(TOPIC_ID)
     expect(codeOf(() => replicas.require(NEXT_ID, 0))).toBe(ErrorCode.INCONSISTENT_TOPIC_ID)
-    expect(codeOf(() => replicas.require(NEXT_ID, 0, ErrorCode.UNKNOWN_TOPIC_ID))).toBe(ErrorCode.UNKNOWN_TOPIC_ID)
+    expect(codeOf(() => replicas.require(NEXT_ID, 0, -1, ErrorCode.UNKNOWN_TOPIC_ID))).toBe(ErrorCode.UNKNOWN_TOPIC_ID)
     fixture.env.run(replicas.apply(delta))
     expect(replicas.requireNamed('orders', 0).topicId).toBe(NEXT_ID)
     expect(codeOf(() => replicas.require(NEXT_ID, 0))).toBe(ErrorCode.NONE)

@@ -2,6 +2,7 @@
  * Gives replicas the roles that a LeaderAndIsr request names (Kafka: ReplicaManager#becomeLeaderOrFollower). Only a
  * greater leader epoch counts, so a leader learns of an ISR change only from the response to its own AlterPartition.
  */
+import { partitionName } from '../../../base/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
 import { recoveryStateOf } from '../../../metadata/partition-image.ts'
 import { DirectoryId } from '../../../protocol/directory-id.ts'
@@ -36,6 +37,9 @@ export function* becomeLeaderOrFollower(
       return { change, errorCode: refusal(broker, change) }
     }),
   }))
+  for (const { change, errorCode } of topics.flatMap(({ outcomes }) => outcomes))
+    if (errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      broker.replicas.unassigned.add(partitionName(change.topic.name, change.index))
   const accepted = topics.flatMap(({ outcomes }) => outcomes.filter(({ errorCode }) => errorCode === ErrorCode.NONE))
   const changes = accepted.map(({ change }) => change)
   yield* takeRoles(broker, yield* withConfigs(broker, changes, loadTopicConfigs))

@@ -31,7 +31,10 @@ export function* stopReplicas(
   for (const partition of stopped) partition.completeDelayedRequests()
   const deleted = accepted.filter(({ deletePartition }) => deletePartition)
   yield* replicas.delete(hosted(deleted))
-  for (const state of deleted) afterDeletion(broker, state)
+  for (const state of deleted) {
+    replicas.unassigned.delete(partitionName(state.topicName, state.partitionIndex))
+    afterDeletion(broker, state)
+  }
   fetchers.shutdownIdle()
   return outcomes.map(({ topicName, partitionIndex, errorCode }) => ({ topicName, partitionIndex, errorCode }))
 }
