@@ -91,10 +91,12 @@ const SOURCES = fileURLToPath(new URL('../../examples', import.meta.url))
 /** What a user may have added by trying an example in its own folder. */
 const NOT_COPIED = ['.venv', '__pycache__', 'target', 'webhooks', 'reports', 'trial.config.ts']
 
+const filter = (path: string): boolean => !NOT_COPIED.includes(basename(path))
+
 export const missingTools = ({ tools }: Example): readonly string[] =>
   Object.entries(tools).flatMap(([name, [program, ...args]]) => (spawnSync(program!, args).status === 0 ? [] : name))
 
-/** Copies an example and the config into a folder, and builds it there unless its sources are the same as before. */
+/** Copies the examples and their config into a folder, and builds one there unless its sources are the same as before. */
 export function build({ folder, build: commands }: Example, below: string): string {
   const [from, cwd] = [join(SOURCES, folder), join(below, folder)]
   const hash = createHash('sha256')
@@ -105,9 +107,11 @@ export function build({ folder, build: commands }: Example, below: string): stri
   }
   add(from)
   const [stamp, digest] = [join(cwd, '.built'), hash.digest('hex')]
+  // The config names the folders of all.
+  for (const other of EXAMPLES)
+    cpSync(join(SOURCES, other.folder), join(below, other.folder), { recursive: true, filter })
   cpSync(join(SOURCES, 'languages.config.ts'), join(below, 'trial.config.ts'))
   if (existsSync(stamp) && readFileSync(stamp, 'utf8') === digest) return 'as before'
-  cpSync(from, cwd, { recursive: true, filter: path => !NOT_COPIED.includes(basename(path)) })
   for (const [program, ...args] of commands) {
     const { status, stdout, stderr } = spawnSync(program!, args, { cwd, encoding: 'utf8' })
     if (status !== 0) throw new Error(`${program} ${args.join(' ')} failed\n${stdout}${stderr}`)
