@@ -82,7 +82,8 @@ function failedEarlyCommit(told: RecordCase, samples: readonly Sample[], scene: 
   const text =
     `${scene.nameOf(read.event.host)} asked to commit offset ${offset} of ${told.record.partition} before it had ` +
     `written anything for ${told.name}. It got ${error}, but such a commit may be stored all the same.`
-  const evidence = { ...recordFields(told), committed: offset, isAutomatic: data.source === null, error: error! }
+  const isAutomatic = data.source === null && scene.isReal !== true
+  const evidence = { ...recordFields(told), committed: offset, isAutomatic, error: error! }
   return [{ cause: causeOf('commit-before-work', text, evidence, data.source) }]
 }
 
@@ -223,17 +224,18 @@ function committedEarly(delivery: Delivery, samples: readonly Sample[], scene: S
   const isHandedOn = told.elsewhere.some(({ isDone, index }) => isDone && index < commit.index)
   if (isHandedOn && (afterUs > AT_ONCE_US || samples.some(one => one.afterUs > AT_ONCE_US))) return undefined
   const { source } = commit.data
+  const isAutomatic = source === null && scene.isReal !== true
   const committed =
     `${scene.nameOf(read.event.host)} committed offset ${commit.offset} of ${told.record.partition}` +
-    (source === null ? ' automatically' : '')
+    (isAutomatic ? ' automatically' : '')
   const ending = open?.error !== undefined ? `That write then got ${open.error}.` : end && `Then it ${end.text}.`
-  const evidence = { ...recordFields(told), committed: commit.offset, isAutomatic: source === null }
+  const evidence = { ...recordFields(told), committed: commit.offset, isAutomatic }
   const isBegun = afterUs <= 0
   // A commit by hand right before the write is wrong whatever ends the process.
   const isDeferred = open?.error === undefined && (source === null || afterUs > AT_ONCE_US)
   const dropped = end && isDeferred && droppedAtSigterm(end, `${committed}, behind ${told.name}`, evidence, scene)
   if (dropped) return { cause: dropped }
-  if (write !== undefined && (isBegun || (source === null && afterUs <= AT_ONCE_US))) {
+  if (write !== undefined && (isBegun || (isAutomatic && afterUs <= AT_ONCE_US))) {
     const text = `${committed} without waiting for the ${write.kind} for ${told.name}. ${ending ?? ''}`.trim()
     return { cause: causeOf('write-not-awaited', text, { ...evidence, write: write.kind }, write.event.source) }
   }

@@ -12,8 +12,8 @@ const MAX_BACKOFF_US = 10_000_000
 export function overtaken({ told, read, commit, writes, end }: Delivery, scene: Scene): FoundCause | undefined {
   const { partition, offset } = told.record
   const last = writes.at(-1)
-  if (commit.data.source === null || commit.offset <= offset + 1 || end === undefined || last === undefined)
-    return undefined
+  const isAutomatic = commit.data.source === null && scene.isReal !== true
+  if (isAutomatic || commit.offset <= offset + 1 || end === undefined || last === undefined) return undefined
   if (last.end !== undefined && end.event.time - last.end.event.time > MAX_BACKOFF_US) return undefined
   const commits = factsOf('service-commits', 'call', scene.timeline, scene.trace).flatMap(one =>
     one.data.offsets.map(at => ({ ...one, partition: partitionName(at.topic, at.partition), offset: at.offset })),

@@ -58,7 +58,7 @@ function ownSteps({ plan, finding, timeline, trace, history, isShipped = false }
   // A user's own check has the name of its workload. The steps of its findings only list what happened to the clients
   // (`client-events.ts`): `userSteps` adds what became of the record that the finding is about.
   const isOfUser = finding.checker === plan.workload && !isShipped
-  const run = { finding, timeline, trace, nameOf }
+  const run = { finding, timeline, trace, nameOf, isReal: plan.served !== undefined }
   const told = isOfUser
     ? withDeploys(userSteps(run), run)
     : { steps: [], partition: finding.key ?? null, hosts: new Set<string>(), since: 0, isOfReading: false }

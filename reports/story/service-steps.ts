@@ -29,6 +29,8 @@ export interface ServiceRun {
   readonly timeline: Timeline
   readonly trace: ColumnarTrace
   readonly nameOf: (host: string) => string
+  /** Its processes are real, so no line of their code is known, nor whether one has asked for a commit. */
+  readonly isReal?: boolean
 }
 
 /** What the story is about. */
@@ -190,7 +192,7 @@ function afterRead(read: Fact<'client-polled'>, told: Case, run: ServiceRun): Ra
   const commit = commitAfter(read, record, timeline, trace, again?.index)
   const steps: RankedStep[] = []
   if (commit !== undefined) {
-    const how = commit.data.source === null ? ' automatically' : ''
+    const how = commit.data.source === null && run.isReal !== true ? ' automatically' : ''
     const stepOf = (one: ServiceCommit): StoryStep =>
       stepAt(`${nameOf(host)} ${commitText(one, `offset ${one.offset} of ${record.partition}${how}`, name)}.`, one)
     // A refusal is why the record comes again.

@@ -116,8 +116,8 @@ export function describeRun(
   const timeline = buildTimeline(trace, { servers: plan.cluster.servers, faults: result.faults })
   const { userCode } = workload
   const textOf = userCode === undefined ? () => undefined : filesIn(userCode.folder)
-  const causes =
-    subject === undefined ? [] : findCauses({ finding: subject, timeline, trace, nameOf: namesOf(plan) }, textOf)
+  const seen = { timeline, trace, nameOf: namesOf(plan), isReal: plan.served !== undefined }
+  const causes = subject === undefined ? [] : findCauses({ finding: subject, ...seen }, textOf)
   const story = buildStory({
     ofCauses: causes.flatMap(({ steps }) => steps ?? []),
     plan,

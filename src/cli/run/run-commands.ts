@@ -13,6 +13,8 @@ import { roundText } from '../../service/rounds/round.ts'
 import { roundToken } from '../../service/rounds/round-token.ts'
 import { type PassOptions, type PassResult, runPass } from '../../service/rounds/run-pass.ts'
 import type { Session } from '../../service/rounds/run-session.ts'
+import { commandOf } from '../../service/workload/command-workload.ts'
+import { ROUND_STATE } from '../../service/workload/round-state.ts'
 import { findConfigFile } from '../../trial/input/load-config.ts'
 import { type Failure, unshrunk } from '../../trial/shrink-failure.ts'
 import { addPlaceCounts } from '../../trial/users/place-counts.ts'
@@ -44,8 +46,7 @@ export async function runCommand(
     onRound: text => output.progress(`${name}: ${text}`, true),
   })
   const { verdict, reason, pass, sessions, failure } = passed
-  if (verdict === 'unknown' && run.signal?.aborted !== true)
-    for (const line of sessions.at(-1)?.output.slice(-SHOWN_LINES) ?? []) output.note(`  | ${line}`)
+  if (verdict === 'unknown' && run.signal?.aborted !== true) explainUnknown(workload, passed, output)
   const bug = failure === undefined ? clusterBugOf(sessions, workload) : undefined
   const failed = failure && (await report(failure, workload, run, output))
   return {
@@ -59,6 +60,17 @@ export async function runCommand(
     ...(bug && (run.failsOnClusterBug ? { failure: bug } : { clusterBug: bug })),
     ...failed,
   }
+}
+
+function explainUnknown(workload: Workload, { sessions, pass }: PassResult, output: Output): void {
+  const last = sessions.findLast(({ result }) => result.verdict !== 'valid')
+  for (const line of last?.output.slice(-SHOWN_LINES) ?? []) output.note(`  | ${line}`)
+  const hasFed = last !== undefined && ROUND_STATE.in(last.outside).stored.size > 0
+  if (!hasFed || pass.tried.length > 0 || commandOf(workload)!.definition.feeds.some(({ value }) => value)) return
+  output.note(
+    `hint: its records were {"id":1000001,"key":"k0"}; give what it expects, as in --value '{"orderId": {id}}', ` +
+      `or let ${trialCommand('init')} find that`,
+  )
 }
 
 function sumOf({ sessions }: PassResult) {

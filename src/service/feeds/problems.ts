@@ -61,7 +61,9 @@ export function checkSurroundings(definition: ServiceDefinition, folder: string,
   for (const { name, times = {} } of feeds)
     if (!isObject(times) || !Object.values(times).every(count => Number.isInteger(count) && count > 0))
       refuse(`has times: ${shown(times)} for topic '${name}'`, "give counts by place: { 'table entries': 2 }")
-  if (definition.check === undefined && [...feeds, ...(definition.requests ?? [])].every(one => one.checked === false))
+  // Without any, those of a command are learned.
+  const inputs = [...feeds, ...(definition.requests ?? [])]
+  if (definition.check === undefined && inputs.length > 0 && inputs.every(one => one.checked === false))
     refuse(
       `has no ${feeds.length > 0 ? 'feed' : 'request'} that is checked`,
       'remove `checked: false` from one of them, or write a `check`',

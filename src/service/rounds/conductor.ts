@@ -10,10 +10,14 @@ import { Expectations, type Habits, habitsOf } from './habits.ts'
 import { Injection } from './inject.ts'
 import { type Round, roundText } from './round.ts'
 import type { Batch } from './session-plan.ts'
+import { isForFailures } from '../verdict/judge-rounds.ts'
+import type { Passed } from './ways.ts'
 import { patient, type Stage } from './stage.ts'
 
 /** All times are those of a free machine. A build tool may compile before it starts the service. */
-const START_MS = 90_000
+const START_MS = 60_000
+/** From then on the user is shown what a command writes that has not connected. */
+const SILENCE_MS = 10_000
 /** A client that has connected asks for its topics within this time. */
 const SUBSCRIBE_MS = 20_000
 /** Longer than the timeouts and pauses of the clients, after which they try again. */
@@ -27,6 +31,8 @@ const FIRST_WRITE_MS = 12_000
 const LATE_MS = 1_500
 /** For a service that keeps asking its database: longer than the period of a job that runs every minute. */
 const POLLED_MS = 65_000
+/** A write that comes so long after the message before it is made by a timer. */
+const DETACHED_MS = 150
 /** A response has no further message as its consequence after this time. */
 const SETTLE_MS = 100
 const MAX_FAILED_STARTS = 2
@@ -51,6 +57,7 @@ export class Conductor {
   private readonly unchecked: ReadonlySet<string>
   private readonly calm: number[] = []
   private readonly expected: Expectations
+  private knownLateMs: Millis = 0
 
   constructor(stage: Stage, definition: ServiceDefinition) {
     this.stage = stage
@@ -64,20 +71,28 @@ export class Conductor {
   }
 
   /** Whether any record without faults has led to a write. */
-  get hasWrites(): boolean {
+  private get hasWrites(): boolean {
     return this.calm.some(id => this.expected.hasWrites(id))
   }
 
-  /** @param isLearning the topics do not exist, so the service may get no further than to ask for them */
-  async start(isLearning: boolean, onSilence: () => void): Promise<void> {
+  /** Whether each checked feed has a record that has led to more than a dead letter. A user's check may expect none. */
+  get isAtWork(): boolean {
+    const { ways } = this.stage
+    const isResult = ({ kind, moment }: Passed): boolean => kind === 'write' && !isForFailures(moment)
+    const busy = new Set(this.calm.filter(id => ways.passed(id).some(isResult)).map(id => ways.feedOf(id)))
+    return busy.size > 0 && (this.definition.check !== undefined || this.calm.every(id => busy.has(ways.feedOf(id))))
+  }
+
+  /** @param feeds without any, the topics do not exist, so the service may get no further than to ask for them */
+  async start(feeds: readonly string[], onSilence: () => void): Promise<void> {
     const { stage } = this
     const all = () => [...stage.instances.values()]
     const hasFailed = (): boolean => all().every(({ ends }) => ends >= MAX_FAILED_STARTS)
     const hasConnected = (): boolean => all().some(one => one.hasConnected) || hasFailed()
-    if (!(await stage.until(hasConnected, patient(SUBSCRIBE_MS)))) onSilence()
-    if (!(await stage.until(hasConnected, patient(START_MS - SUBSCRIBE_MS))))
+    if (!(await stage.until(hasConnected, patient(SILENCE_MS)))) onSilence()
+    if (!(await stage.until(hasConnected, patient(START_MS - SILENCE_MS))))
       return this.giveUp('the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?')
-    if (isLearning) {
+    if (feeds.length === 0) {
       await stage.until(
         () => stage.topics.reads.size + stage.topics.lookedUp.size > 0 || hasFailed(),
         patient(SUBSCRIBE_MS),
@@ -88,10 +103,17 @@ export class Conductor {
     }
     const hasOneFailed = (): boolean =>
       all().some(one => one.isReading) && all().some(one => one.ends >= MAX_FAILED_STARTS)
-    await stage.until(() => this.isReady || hasFailed() || hasOneFailed(), patient(STALL_MS))
+    const isDecided = (): boolean => this.isReady || hasFailed() || hasOneFailed()
+    const asksForFeed = (): boolean =>
+      feeds.some(name => stage.topics.lookedUp.has(name) || stage.topics.reads.has(name))
+    if (!(await stage.until(isDecided, patient(SUBSCRIBE_MS))) && asksForFeed())
+      await stage.until(isDecided, patient(STALL_MS))
     if (hasFailed()) this.giveUp('the command ends as soon as it has started')
     else if (hasOneFailed()) this.goAlone('a second instance ends as soon as it has started')
-    else if (!all().some(one => one.isReading)) this.giveUp('the command connected to Kafka, but read no topic')
+    else if (!all().some(one => one.isReading))
+      this.giveUp(
+        `the command connected to Kafka, but read no topic; it asks for ${[...stage.topics.lookedUp].join(', ') || 'none'}`,
+      )
   }
 
   /** A round without faults. @param known from an earlier session */
@@ -101,22 +123,21 @@ export class Conductor {
     const isFirst = this.calm.length === 0
     const ids = this.feed(batch.records, true)
     this.calm.push(...ids)
-    const isOver = (): boolean => this.isInLoop || stage.isQuietFor(STALL_MS)
-    const isFetched = (id: number): boolean => ways.passed(id).length > 0
-    await stage.until(
-      () => ids.every(isFetched) || isOver() || (ids.some(isFetched) && stage.isQuietFor(FIRST_WRITE_MS)),
-    )
-    if (!ids.some(isFetched))
-      this.giveUp(`the service fetched no record of ${[...new Set(batch.records.map(one => one.feed))].join(' or ')}`)
-    const hasWrites = (): boolean =>
+    await this.awaitFetches(ids)
+    const ends = (): number => Math.max(...[...stage.instances.values()].map(one => one.ends))
+    const endsBefore = ends()
+    const isOver = (ms: Millis): boolean =>
+      !this.canGoOn || stage.isQuietFor(ms) || (!this.hasWrites && ends() >= endsBefore + MAX_FAILED_STARTS)
+    const haveWrites = (): boolean =>
       ids.every(id => !expected.isLacking(id)) && (known !== undefined || this.hasDeclaredWrites)
-    await stage.until(() => hasWrites() || !this.canGoOn || stage.isQuietFor(isFirst ? FIRST_WRITE_MS : LATE_MS))
-    const commitMs =
-      known === undefined ? (ways.readers.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS) : this.commitWaitMs(known)
-    await stage.until(() => ids.every(id => ways.isCommitted(id)) || !this.canGoOn || stage.isQuietFor(commitMs))
+    await stage.until(() => haveWrites() || isOver(FIRST_WRITE_MS))
+    const firstCommitMs = !this.hasWrites ? 0 : ways.readers.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS
+    const commitMs = known === undefined ? firstCommitMs : this.commitWaitMs(known)
+    await stage.until(() => ids.every(id => ways.isCommitted(id)) || isOver(commitMs))
     await stage.until(() => stage.isQuietFor(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS))
     if (isFirst && stage.instances.size > 1 && this.definition.services === undefined) this.checkSharing(ids)
-    return known ?? habitsOf(ways, batch.targets)
+    this.knownLateMs = known?.lateMs ?? 0
+    return known ?? habitsOf(ways, batch.targets, expected.lateMs)
   }
 
   /** @param waitsLate false: missing writes are waited for at the end of the session only */
@@ -194,7 +215,7 @@ export class Conductor {
   }
 
   private get lateMs(): Millis {
-    return LATE_MS + 2 * this.expected.lateMs
+    return LATE_MS + 2 * Math.max(this.expected.lateMs, this.knownLateMs)
   }
 
   private commitWaitMs({ commitMs }: Habits): Millis {
@@ -213,12 +234,30 @@ export class Conductor {
     return open.every(isFetched) && stage.isQuietFor(Math.max(FIRST_WRITE_MS, (habits.commitMs ?? 0) + this.lateMs))
   }
 
+  private async awaitFetches(ids: readonly number[]): Promise<void> {
+    const { stage } = this
+    const { ways } = stage
+    const isFetched = (id: number): boolean => ways.passed(id).length > 0
+    const limitMs = (): Millis =>
+      ids.some(isFetched)
+        ? FIRST_WRITE_MS
+        : ids.some(id => stage.topics.reads.has(ways.feedOf(id)))
+          ? STALL_MS
+          : SUBSCRIBE_MS / 4
+    await stage.until(() => ids.every(isFetched) || this.isInLoop || stage.isQuietFor(limitMs()))
+    const read = new Set(ids.filter(isFetched).map(id => ways.feedOf(id)))
+    const unread = [...new Set(ids.map(id => ways.feedOf(id)))].filter(feed => !read.has(feed))
+    const others = [...stage.topics.reads].join(', ') || 'no topic'
+    if (unread.length > 0) this.giveUp(`the service fetched no record of ${unread.join(' or ')}; it asks for ${others}`)
+  }
+
   private async awaitWrites(ids: readonly number[]): Promise<void> {
     const { stage, expected } = this
     const lacking = (): readonly number[] => ids.filter(id => expected.isLacking(id))
-    // The relay of an outbox may wait for the lease of a dead process.
+    // The relay of an outbox may wait for its next turn, or for the lease of a dead process.
     const isPolled = (): boolean =>
-      stage.queriedAt > stage.ways.progressAt + msToUs(LATE_MS / 3) && lacking().some(id => expected.hasWrites(id))
+      lacking().some(id => expected.isHandedOver(id)) &&
+      (stage.queriedAt > stage.ways.progressAt + msToUs(LATE_MS / 3) || this.lateMs > LATE_MS + 2 * DETACHED_MS)
     // A successor may find work that its predecessor has left.
     await stage.until(() => lacking().length === 0 || this.isReady || !this.canGoOn, patient(STALL_MS))
     const readyAt = stage.now

@@ -12,6 +12,8 @@ export interface Habits {
   readonly moments: readonly KnownMoment[]
   /** From the last write for a record to its commit. Undefined: the service commits no offsets. */
   readonly commitMs: Millis | undefined
+  /** As in `Expectations`. */
+  readonly lateMs: Millis
 }
 
 /** A message that comes more often for one record is a loop, whose further turns are alike. */
@@ -21,7 +23,7 @@ const MAX_OCCURRENCES = 3
 export const momentName = (moment: string, occurrence: number, feed: string | undefined): string =>
   `${moment}${occurrence > 1 ? ` #${occurrence}` : ''}${feed === undefined ? '' : ` for ${feed}`}`
 
-export function habitsOf(ways: Ways, targets: readonly number[]): Habits {
+export function habitsOf(ways: Ways, targets: readonly number[], lateMs: Millis): Habits {
   const moments = targets.flatMap(id => {
     const counts = new Map<string, number>()
     return ways.passed(id).flatMap(({ moment, kind }) => {
@@ -37,16 +39,22 @@ export function habitsOf(ways: Ways, targets: readonly number[]): Habits {
     const worked = ways.passed(id).findLast(({ kind, time }) => kind !== 'commit' && time <= (at ?? 0))
     return at === undefined ? [] : [(at - (worked?.time ?? at)) / US_PER_MS]
   })
-  return { moments, commitMs: ways.hasCommits ? Math.max(0, ...delays) : undefined }
+  return { moments, lateMs, commitMs: ways.hasCommits ? Math.max(0, ...delays) : undefined }
 }
 
-/** By name, how often a write was sent. Without a response it may still have had its effect. */
-function writesIn(passed: readonly Passed[], phase: 'before' | 'after'): ReadonlyMap<string, number> {
+/** By name, how often a write was confirmed. */
+function writesIn(passed: readonly Passed[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>()
   for (const { moment, kind } of passed)
-    if (kind === 'write' && moment.startsWith(phase)) counts.set(moment, (counts.get(moment) ?? 0) + 1)
+    if (kind === 'write' && moment.startsWith('after')) counts.set(moment, (counts.get(moment) ?? 0) + 1)
   return counts
 }
+
+/** A producer with acks=0 gets no response. */
+const confirmedIn = (passed: readonly Passed[]): readonly string[] =>
+  passed.flatMap(({ moment, kind, acks }) =>
+    kind === 'write' && (acks === 0 || moment.startsWith('after')) ? [moment] : [],
+  )
 
 /** Compares the writes for a record with those for the records without faults, which may still be coming. */
 export class Expectations {
@@ -63,18 +71,28 @@ export class Expectations {
   }
 
   isLacking(id: number): boolean {
+    const { done, lacking } = this.compare(id)
+    return done.length === 0 || lacking.length > 0
+  }
+
+  /** It is stored in a database, and only what goes elsewhere is missing: the relay of an outbox may still send it. */
+  isHandedOver(id: number): boolean {
+    const { done, lacking } = this.compare(id)
+    const isStored = (name: string): boolean => /^\w+ (?:postgres|mysql|mongodb|redis) /.test(name)
+    return done.some(isStored) && lacking.some(name => !isStored(name)) && !lacking.some(name => /commit/i.test(name))
+  }
+
+  private compare(id: number): { readonly done: readonly string[]; readonly lacking: readonly string[] } {
     const models = this.modelsOf(id)
-    // A producer with acks=0 gets no response.
-    const phase = models.some(passed => writesIn(passed, 'after').size > 0) ? 'after' : 'before'
-    const [first, ...others] = models.map(passed => writesIn(passed, phase))
-    const own = writesIn(this.ways.passed(id), phase)
-    const usual = [...(first?.keys() ?? [])].filter(name => others.every(other => other.has(name)))
-    return own.size === 0 || usual.some(name => !own.has(name))
+    const [first, ...others] = models.map(confirmedIn)
+    const done = confirmedIn(this.ways.passed(id))
+    const usual = (first ?? []).filter(name => others.every(other => other.includes(name)))
+    return { done, lacking: usual.filter(name => !done.includes(name)) }
   }
 
   isRepeated(id: number): boolean {
-    const models = this.modelsOf(id).map(passed => writesIn(passed, 'after'))
-    return [...writesIn(this.ways.passed(id), 'after')].some(([name, count]) =>
+    const models = this.modelsOf(id).map(passed => writesIn(passed))
+    return [...writesIn(this.ways.passed(id))].some(([name, count]) =>
       models.every(model => count > (model.get(name) ?? 1)),
     )
   }

@@ -2,6 +2,7 @@
 import { UNTIL_HEALED } from '../../nemesis/faults/define-fault.ts'
 import type { FaultAction } from '../../nemesis/fault.ts'
 import { type Millis, msToUs } from '../../base/time.ts'
+import { brokersOf } from '../../config/cluster.ts'
 import type { Hold } from '../command/contract.ts'
 import { momentName } from './habits.ts'
 import type { Round, RoundFault } from './round.ts'
@@ -16,6 +17,8 @@ const PERIODIC_MS = 1_000
 /** Until a successor starts. */
 const RESTART_US = msToUs(50)
 const BROKER_DOWN_US = msToUs(1_000)
+/** Longer than the session of a broker, so that a follower leads before the delayed records arrive. */
+const CLOG_US = msToUs(3_500)
 /** A process has noticed SIGTERM by then. */
 const SIGNAL_MS = 1_000
 /** Another instance learns of a rebalance by its next heartbeat, and may have to restore a state. */
@@ -66,9 +69,10 @@ const INJECT: Readonly<Record<RoundFault, (aimed: Aimed) => Promise<void>>> = {
     injected()
   },
 
-  async crash({ peer, cut, injected }) {
+  async crash({ peer, cut, injected, step, name }) {
     injected({ kind: 'crash', machine: false, target: { host: peer! }, durationUs: BROKER_DOWN_US })
-    cut()
+    // An acknowledgement of the leader alone is believed, although the records are gone.
+    if (step.acks !== 1 || name.startsWith('before')) cut()
   },
 }
 
@@ -101,6 +105,7 @@ export class Injection {
     const { stage, targets, commitMs } = this
     const next = this.round[this.count]
     if (next === undefined || !this.isArmed) return undefined
+    if (next.fault === 'crash') this.delayReplication(next.moment, moment)
     const target = targets
       .filter(id => moment.step.ids.includes(id))
       .find(id => this.nameFor(id, moment) === next.moment)
@@ -120,7 +125,7 @@ export class Injection {
     const aimed = { ...moment, stage, target, commitMs, injected }
     // A process that is killed or told to stop at this moment has its records.
     const isDelivered = moment.step.kind === 'fetch' && (next.fault === 'kill' || next.fault === 'deploy')
-    // Later, because a response passes its gate within an event of the simulation.
+    // Later, so that a response that is not held has been written.
     const done = new Promise(resolve => setImmediate(resolve))
       .then(() => INJECT[next.fault](aimed))
       .finally(() => {
@@ -130,6 +135,16 @@ export class Injection {
     if (!isDelivered) return done
     done.catch((error: unknown) => stage.fail(error))
     return undefined
+  }
+
+  /** Followers fetch within a millisecond, so otherwise no crash would show what acks=1 risks. */
+  private delayReplication(wanted: string, { name, step, peer }: Moment): void {
+    const isAimed = name.startsWith('before') && wanted.split(/ #| for /)[0] === `after ${step.name}`
+    if (!isAimed || step.acks !== 1 || !step.ids.some(id => this.targets.includes(id))) return
+    const { stage } = this
+    for (const { host } of brokersOf(stage.trial.plan.cluster))
+      if (host !== peer)
+        stage.enter(['fault', { kind: 'clog', from: { host: peer! }, to: { host }, durationUs: CLOG_US }])
   }
 
   private nameFor(id: number, { name }: Moment): string {

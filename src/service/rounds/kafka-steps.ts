@@ -104,7 +104,8 @@ export class KafkaSteps implements StepReader, Subscriber {
 
   write({ request, onResponse }: Exchange<'write'>): void {
     const add = (named: NamedPartition, ids: readonly number[]): void => {
-      if (!isChangelog(this.topic(named))) this.add('write', `Produce ${this.topic(named)}`, ids)
+      if (!isChangelog(this.topic(named)))
+        this.add('write', `Produce ${this.topic(named)}`, ids, { acks: request.acks })
     }
     for (const written of request.partitions)
       add(
@@ -145,8 +146,8 @@ export class KafkaSteps implements StepReader, Subscriber {
       inTransaction.set(transactionalId, new Set([...(inTransaction.get(transactionalId) ?? []), ...ids]))
   }
 
-  private add(kind: Step['kind'], name: string, ids: readonly number[]): void {
-    if (ids.length > 0) this.found.push({ kind, name, ids })
+  private add(kind: Step['kind'], name: string, ids: readonly number[], more: Pick<Step, 'acks'> = {}): void {
+    if (ids.length > 0) this.found.push({ kind, name, ids, ...more })
   }
 
   /** Notes where the records lie. @returns their ids */

@@ -24,6 +24,10 @@ export interface CommandSurvey {
   readonly verdict: 'valid' | 'invalid' | 'unknown'
   /** Why it is not valid. */
   readonly reason: string | undefined
+  /** Of the finding, if it is invalid. */
+  readonly anomaly: string | undefined
+  /** Topics that were fed, and of which no record had a side effect. */
+  readonly idle: readonly string[]
   /** Topics that it reads and does not write itself. They are known even if the definition has no feeds. */
   readonly reads: readonly string[]
   /** Topics that it writes, without those that it reads itself and without changelogs. */
@@ -33,6 +37,6 @@ export interface CommandSurvey {
   readonly moments: readonly string[]
   /** How many instances run side by side: 1 if a second one cannot start, or gets the same records. */
   readonly instances: number
-  /** The last lines of its output. */
+  /** The last lines of its output, and the statements that have failed. */
   readonly output: readonly string[]
 }

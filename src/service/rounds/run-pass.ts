@@ -99,6 +99,8 @@ class RunningPass {
     const { failure, tried, planned, sessions, instances } = this
     if (planned !== undefined && planned.length > 0 && !tried.some(({ isInjected }) => isInjected))
       this.doubts.push('no fault was injected, since no moment came a second time, or the time was over')
+    if (planned === undefined && this.options.faults.length + (this.options.only?.rounds.length ?? 0) > 0)
+      this.doubts.push('no write that carries the id of a record was seen on the wire, so no fault could be aimed')
     const reason = failure === undefined ? this.doubts[0] : undefined
     const moments = (this.habits?.moments ?? []).map(({ name }) => name)
     const isComplete = planned !== undefined && this.waiting.length === 0 && tried.length >= planned.length
@@ -136,8 +138,10 @@ class RunningPass {
     if (session.whyAlone !== undefined && this.instances > 1) {
       this.options.note?.(`${session.whyAlone}, so only one runs`)
       this.instances = 1
+      if (this.tried.length === 0) this.forget()
       return true
     }
+    if (this.dropsFeeds(session)) return true
     this.sessions.push(session)
     if (session.habits !== undefined) this.plan(session.habits)
     const finding = failureOf(session)
@@ -151,6 +155,21 @@ class RunningPass {
     else this.learnFrom(played)
     const canGoOn = this.failure === undefined && played.length > 0 && this.doubts.length < MAX_UNKNOWN
     return canGoOn && this.waiting.length > 0 && !this.isTimeOver
+  }
+
+  /** A topic that was only learned is no feed if the service fills it itself. */
+  private dropsFeeds({ topics }: Session): boolean {
+    const feeds = this.feeds.filter(({ name }) => !topics.writes.has(name))
+    const isLearned = commandOf(this.workload)!.definition.feeds.length === 0
+    if (!isLearned || this.tried.length > 0 || feeds.length === 0 || feeds.length === this.feeds.length) return false
+    this.feeds = feeds
+    this.forget()
+    return true
+  }
+
+  private forget(): void {
+    this.habits = this.planned = undefined
+    this.waiting.length = 0
   }
 
   private get isTimeOver(): boolean {

@@ -45,9 +45,11 @@ export interface Session {
   readonly played: readonly PlayedRound[]
   readonly topics: RequestedTopics
   readonly whyAlone: string | undefined
-  /** The last lines of the process that has written most. */
+  /** The last lines of the process that has written most, and the statements that have failed. */
   readonly output: readonly string[]
   readonly outside: Outside
+  /** Those of which a record has led to a write. */
+  readonly busyFeeds: ReadonlySet<string>
   /** The records of the findings of the default check with this anomaly. */
   failedIds(anomaly: string): readonly number[]
 }
@@ -78,15 +80,16 @@ export async function runSession(workload: Workload, options: SessionOptions): P
       await real.open(trial.outside)
       stage.begin(() => real.turned())
       if (options.signal?.aborted === true) interrupt()
-      await conductor.start(options.feeds.length === 0, () =>
-        options.note?.(['the command has not connected to Kafka yet', ...lastOutput().slice(-5)].join('\n  | ')),
+      await conductor.start(
+        options.feeds.map(({ name }) => name),
+        () => options.note?.(['the command has not connected to Kafka yet', ...lastOutput().slice(-5)].join('\n  | ')),
       )
       if (options.feeds.length > 0) await playAll(conductor, batches, options, state)
       await conductor.stop()
     } finally {
       options.signal?.removeEventListener('abort', interrupt)
       stage.end()
-      output = lastOutput()
+      output = [...lastOutput(), ...masked([...stage.failedStatements])]
       await real.close()
     }
   }
@@ -97,6 +100,7 @@ export async function runSession(workload: Workload, options: SessionOptions): P
     return attributeRun({ plan, result: live, seen: mechanisms.seen }, workload)
   })
   const { outside } = stage.trial
+  const { ways } = stage
   const ended = { history: result.history, outside, ...ROUND_STATE.in(outside) }
   return {
     ...state,
@@ -106,6 +110,9 @@ export async function runSession(workload: Workload, options: SessionOptions): P
     whyAlone: conductor.whyAlone,
     output,
     outside,
+    busyFeeds: new Set(
+      ways.ids.filter(id => ways.passed(id).some(({ kind }) => kind === 'write')).map(id => ways.feedOf(id)),
+    ),
     failedIds: anomaly => failedIds(LEARNED.in(outside)!, ended, anomaly),
   }
 }
@@ -121,7 +128,7 @@ interface Progress {
 async function playAll(conductor: Conductor, batches: readonly Batch[], options: SessionOptions, state: Progress) {
   if (!conductor.canGoOn) return
   let habits = await conductor.playCalm(batches[0]!, options.habits)
-  if (!conductor.canGoOn || !conductor.hasWrites) return
+  if (!conductor.canGoOn || !conductor.isAtWork) return
   if (options.habits === undefined && (habits.commitMs ?? Infinity) < SLOW_COMMIT_MS)
     habits = await conductor.playCalm(batches[1]!, undefined)
   state.habits = habits

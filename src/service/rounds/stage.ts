@@ -44,6 +44,7 @@ const KINDS: readonly ObservationKind[] = ['process-started', 'process-stopped',
 const LOOK_EVERY_MS = 20
 /** The wall clocks of the cluster are set when they are off by more. */
 const CLOCK_ERROR_MS = 1_000
+const MAX_FAILED_STATEMENTS = 3
 const MAX_SLOWDOWN = 4
 
 export class Stage implements LiveSession, Observer {
@@ -51,6 +52,8 @@ export class Stage implements LiveSession, Observer {
   readonly ways = new Ways(() => this.now)
   readonly topics = noRequestedTopics()
   readonly instances = new Map<string, Instance>()
+  /** The first ones, each with its error. */
+  readonly failedStatements = new Set<string>()
   /** Called for each moment. */
   aim: (moment: Moment) => Hold = () => undefined
   /** When a process last sent something to a database. */
@@ -139,7 +142,9 @@ export class Stage implements LiveSession, Observer {
     const isKafka = wire.protocol === 'kafka'
     const reader = isKafka
       ? new KafkaSteps(this.instances.get(host)!, { ways, topics, topicOf: id => this.topicNames.get(id) })
-      : new StatementSteps(wire, this.trial.outside, ways.has)
+      : new StatementSteps(wire, this.trial.outside, ways.has, text => {
+          if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
+        })
     const place = { host, peer, isKafka, cut }
     return {
       request: bytes => {
@@ -180,7 +185,8 @@ export class Stage implements LiveSession, Observer {
     const holds: Promise<void>[] = []
     for (const step of merged(steps)) {
       const name = `${phase} ${step.name}`
-      for (const id of step.ids) this.ways.pass(id, { moment: name, kind: step.kind, host: place.host })
+      for (const id of step.ids)
+        this.ways.pass(id, { moment: name, kind: step.kind, acks: step.acks, host: place.host })
       const hold = this.aim({ ...place, name, step })
       if (hold !== undefined) holds.push(hold.catch((error: unknown) => this.fail(error)))
     }

@@ -24,6 +24,7 @@ const idsAmong = (text: string, bytes: Uint8Array | undefined, isKnown: (id: num
 export class StatementSteps implements StepReader {
   private readonly wire: Wire
   private readonly isKnown: (id: number) => boolean
+  private readonly onError: (text: string) => void
   private readonly tap: ByteTap | undefined
   private readonly running = new Map<number, Step>()
   /** The records in the open transaction. */
@@ -32,7 +33,8 @@ export class StatementSteps implements StepReader {
   private ids: number[] = []
   private found: Step[] = []
 
-  constructor(wire: Wire, outside: Outside, isKnown: (id: number) => boolean) {
+  constructor(wire: Wire, outside: Outside, isKnown: (id: number) => boolean, onError: (text: string) => void) {
+    this.onError = onError
     this.wire = wire
     this.isKnown = isKnown
     // The transcripts that tell a trace of each statement tell this reader instead.
@@ -70,6 +72,7 @@ export class StatementSteps implements StepReader {
     } else if (event.kind === 'service-query-ended') {
       const step = this.running.get(event.id)
       this.running.delete(event.id)
+      if (step !== undefined && event.error !== null) this.onError(`${step.name} failed: ${event.error}`)
       if (step !== undefined && step.ids.length > 0 && event.error === null) this.found.push(step)
       if (!event.isOpen && this.running.size === 0) this.open.clear()
     }

@@ -15,7 +15,7 @@ export function surveyCommand(options: ServiceOptions, folder: string, signal?: 
 
 async function surveyOf(workload: Workload, wanted: number, signal: AbortSignal | undefined): Promise<CommandSurvey> {
   const only = { rounds: [], instances: wanted }
-  const { verdict, reason, pass, sessions, instances } = await runPass(workload, {
+  const { verdict, reason, pass, sessions, instances, feeds } = await runPass(workload, {
     seed: 'init',
     faults: [],
     only,
@@ -27,6 +27,8 @@ async function surveyOf(workload: Workload, wanted: number, signal: AbortSignal 
   return {
     verdict,
     reason: reason ?? (session && failureOf(session)?.title),
+    anomaly: session && failureOf(session)?.anomaly,
+    idle: feeds.filter(name => session?.busyFeeds.has(name) !== true),
     reads: session === undefined ? [] : readTopics(session.topics),
     writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
     places: places.flatMap(({ place, reached }) => (reached > 0 ? [place] : [])),

@@ -13,12 +13,15 @@ export interface Step {
   /** `write`: it is a side effect, or makes others count. `commit`: of offsets. */
   readonly kind: 'fetch' | 'read' | 'write' | 'commit'
   readonly ids: readonly number[]
+  /** Only of a Produce request. */
+  readonly acks?: number
 }
 
 export interface Passed {
   /** Such as `before OffsetCommit`. */
   readonly moment: string
   readonly kind: Step['kind']
+  readonly acks: number | undefined
   readonly host: string
   readonly time: Micros
 }

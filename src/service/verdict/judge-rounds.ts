@@ -28,6 +28,9 @@ export interface EndedRounds {
   readonly doubt: string | undefined
 }
 
+/** By the last part of its name: `topic orders.DLT`, `POST /errors`. */
+export const isForFailures = (place: string): boolean => FOR_FAILURES.test(place.split(/[ /]/).at(-1)!)
+
 /** @param judge the check of any service */
 export function judgeRounds(
   definition: ServiceDefinition,
@@ -42,12 +45,9 @@ export function judgeRounds(
   const isCertain = result.verdict === 'invalid' && definition.check === undefined
   if (doubt !== undefined && !isCertain) return unknown(doubt)
   if (compared === undefined || result.verdict === 'unknown') return result
-  const { calmPlaces, waiting } = compared
+  const { calmPlaces, waiting, idle } = compared
   const { lastWords } = SERVICE_ACTIVITY.in(outside)
-  if (
-    calmPlaces.length > 0 &&
-    calmPlaces.every(place => FOR_FAILURES.test(place.split(' ').at(-1)!.split('/').at(-1)!))
-  )
+  if (calmPlaces.length > 0 && calmPlaces.every(isForFailures))
     return unknown(
       `without any fault, records reach only ${calmPlaces.join(' and ')}, so the service seems to reject them: give ` +
         `their \`value\`. At the end, ${lastWords}`,
@@ -56,6 +56,12 @@ export function judgeRounds(
     return TRACES.in(outside).length === 0 && storesOf(definition).length === 0
       ? unknown(`the service left no record, row or call for \`check\` to look at. At the end, ${lastWords}`)
       : result
+  // Its records may be rejected, or go where the trial does not see them.
+  if (idle.length > 0)
+    return unknown(
+      `without any fault, no record of ${idle.join(' or ')} had a side effect: give their \`value\`, or ` +
+        `\`checked: false\` if they need none. At the end, ${lastWords}`,
+    )
   if (result.verdict === 'invalid' || waiting.length === 0) return result
   return unknown(
     `${count(waiting.length, 'record')}, such as ${waiting[0]}, had neither all side effects nor a committed offset ` +
@@ -93,5 +99,8 @@ function compare(definition: ServiceDefinition, { history, outside, calm, uncomm
     late: new Set(waiting),
     withoutFaults: traffic.reads === 0 ? 'get no record' : baseline.length === 0 ? 'have no side effect' : 'work',
   }
-  return { left, comparison, waiting, calmPlaces: [...new Set(baseline.flatMap(({ places }) => [...places]))] }
+  const idle = [...new Set(records.map(({ topic }) => topic))].filter(
+    feed => !baseline.some(({ topic }) => topic === feed),
+  )
+  return { left, comparison, waiting, idle, calmPlaces: [...new Set(baseline.flatMap(({ places }) => [...places]))] }
 }

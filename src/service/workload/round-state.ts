@@ -3,7 +3,7 @@ import { Future, type Task } from '../../base/task.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 
 /** The host of the inputs that come from the rounds, and not from a process. */
-export const ROUNDS_HOST = ''
+export const ROUNDS_HOST = 'rounds'
 
 /** Ids are those that the service sees. */
 export type RoundEvent =
