@@ -117,7 +117,9 @@ function placeholders(addresses: InstanceAddresses): Map<string, string> {
     const query = name === 'mongodb' ? `?${URL_OPTIONS[name]}` : ''
     const scheme = name === 'postgres' ? 'postgresql' : name
     values[name] = `${scheme}://${user === '' ? '' : `${user}:${password}@`}${place}${query}`
-    if (user !== '') values[`${name}.jdbc`] = `jdbc:${scheme}://${place}`
+    // On a busy machine, the driver would give up waiting for the refusal of TLS.
+    const ofJdbc = name === 'postgres' ? `?${URL_OPTIONS[name]}` : ''
+    if (user !== '') values[`${name}.jdbc`] = `jdbc:${scheme}://${place}${ofJdbc}`
     Object.assign(values, { [`${name}.user`]: user, [`${name}.password`]: password, [`${name}.database`]: database })
   }
   return new Map(Object.entries(values).map(([name, value]) => [name, String(value)]))

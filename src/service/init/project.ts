@@ -50,11 +50,16 @@ export function openProject(folder: string, first = ''): Project {
     const folders = [start]
     for (const inner of folders) {
       if (files.length >= MAX_FILES) break
-      for (const entry of entriesOf(join(folder, inner))) {
+      const entries = entriesOf(join(folder, inner))
+      const has = (file: string): boolean => entries.some(({ name }) => name === file)
+      // A virtual environment of Python may have any name.
+      for (const entry of has('pyvenv.cfg') && inner !== start ? [] : entries) {
         const { name } = entry
         const path = inner === '' ? name : `${inner}/${name}`
         const isSkipped =
-          name.startsWith('.') || (SKIPPED.has(name) && (name === 'node_modules' || !OF_SOURCES.test(inner)))
+          name.startsWith('.') ||
+          (name === 'target' && has('pom.xml')) ||
+          (SKIPPED.has(name) && (name === 'node_modules' || !OF_SOURCES.test(inner)))
         if (entry.isDirectory() && path !== first && (!isSkipped || name === '.docker')) folders.push(path)
         if (entry.isFile() && files.length < MAX_FILES) files.push(path)
       }

@@ -32,7 +32,7 @@ it.each<[string, Files, string]>([
   ['a jar of Spring Boot', SPRING, 'java -jar target/stock-1.jar'],
   ['the consumer among the main classes', PLAIN_JAVA, 'java -cp build/install/audit/lib/* audit.Auditor'],
   ['an application of uvicorn', FASTAPI, '.venv/bin/python -m uvicorn mails.main:app --port {port}'],
-  ['the consumer among the scripts', SCRIPT, 'python3 consumer.py'],
+  ['the consumer among the scripts', SCRIPT, 'venv/bin/python consumer.py'],
   ['a command of Django', DJANGO, 'python3 manage.py consume'],
   [
     'a binary of any name',
@@ -77,7 +77,14 @@ it.each<[string, Files, Partial<Draft>]>([
   [
     "Go's tags",
     GO,
-    { env: { PG_DSN: '{postgres}', KAFKA_ADDR: '{kafka.host}:{kafka.port}', HTTP_ADDR: '127.0.0.1:0' } },
+    {
+      env: {
+        PG_DSN: '{postgres}',
+        KAFKA_ADDR: '{kafka.host}:{kafka.port}',
+        HTTP_ADDR: '127.0.0.1:0',
+        CONFIG_PATH: 'config/local.yaml',
+      },
+    },
   ],
 ])('leads %s to the trial, without a fixed port or a secret', (_, files, expected) => {
   const draft = draftOf(files)

@@ -99,6 +99,8 @@ async def consume():
 
 export const SCRIPT: Files = {
   'requirements.txt': 'kafka-python\npsycopg2-binary',
+  'venv/pyvenv.cfg': '',
+  'venv/lib/kafka/worker.py': 'from kafka import KafkaConsumer\nwhile KafkaConsumer(): pass',
   'init.sql': 'CREATE TABLE lines (order_id INT, sku TEXT)',
   'producer.py': 'from kafka import KafkaProducer\nwhile True:\n    pass\n',
   'consumer.py': `
@@ -128,6 +130,7 @@ export const DJANGO: Files = {
 }
 
 export const GO: Files = {
+  'config/local.yaml': 'workers: 2',
   'go.mod': 'module example.com/ledger\n',
   'cmd/api/main.go': 'package main\nimport "net/http"\nfunc main() {}',
   'cmd/worker/main.go': `package main
@@ -143,6 +146,7 @@ type Config struct {
 type KafkaConfig struct {
 	Addr string \`env:"ADDR" envDefault:"localhost:9092"\`
 }
+var path = os.Getenv("CONFIG_PATH")
 var listen = getEnv("HTTP_ADDR", ":8080")`,
   'internal/entries/consume.go': `package entries
 import (

@@ -28,8 +28,7 @@ const APPLICATION =
 
 export function findPythonPrograms(checkout: Checkout): readonly FoundCommand[] {
   const { project } = checkout
-  const installed = project.files.flatMap(file => (file.endsWith('pyvenv.cfg') ? `${folderOf(file)}/` : []))
-  const sources = new Set(filesIn(project, '', /\.py$/).filter(file => !installed.some(one => file.startsWith(one))))
+  const sources = new Set(filesIn(project, '', /\.py$/))
   if (![...sources].some(file => CLIENT.test(project.text(file) ?? ''))) return []
   const manifests = project.files.filter(file => MANIFEST.test(file))
   return [...sources].flatMap((main): FoundCommand | [] => {

@@ -7,7 +7,6 @@ export type Database = Exclude<PortProtocol, 'kafka' | 'http'>
 export type System = Database | 'kafka'
 
 export interface Surrounding {
-  /** The main one first. */
   readonly databases: readonly Database[]
   /** Of all settings. */
   readonly names: readonly string[]
@@ -37,7 +36,7 @@ const BY_ADDRESS: ByPattern<System> = [
   [/^rediss?:\/\/|:6379\b/, 'redis'],
   [/^(?!http).*:\d?909[2-9]\b/, 'kafka'],
 ]
-const SQL = /(?:^|_)(?:DB|DATABASE|DATASOURCE|SQL|SQLALCHEMY|DSN)(?:_|$)|^DB(?:HOST|PORT|USER|PASS|NAME)/
+const SQL = /(?:^|(?<!SENTRY)_)(?:DB|DATABASE|DATASOURCE|SQL|SQLALCHEMY|DSN)(?:_|$)|^DB(?:HOST|PORT|USER|PASS|NAME)/
 const PARTS: ByPattern<string> = [
   [/(?:URL|URI|DSN|CONN(?:ECTION)?(?:_?STR(?:ING)?)?|SOURCE)$/, 'url'],
   [/HOST(?:NAME)?$/, 'host'],
@@ -78,7 +77,8 @@ export function serverValue(setting: Setting, known: string, surrounding: Surrou
   if (name.endsWith('STATE_DIR')) return '{disk}'
   if (/^https?:\/\//.test(known)) return /ORIGIN/.test(name) ? undefined : httpValue(name, known)
   if (/^(?:sqlite|jdbc:h2|jdbc:sqlite|file):?/.test(known) && !databases.includes('postgres')) return undefined
-  const system = systemAt(known) ?? firstOf(BY_NAME, name) ?? (SQL.test(name) ? databases[0] : undefined)
+  const system =
+    systemAt(known) ?? firstOf(BY_NAME, name) ?? (SQL.test(name) ? databases.find(one => one !== 'redis') : undefined)
   const part =
     systemAt(known) !== undefined && /:\/\/|dbname=|@tcp/.test(known)
       ? 'url'

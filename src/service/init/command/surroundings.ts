@@ -3,7 +3,7 @@ import { isHarmless } from '../../../base/env-file.ts'
 import { addSecret } from '../../../base/secrets.ts'
 import { fileValue, guessedValue, TLS } from '../learners/variable-values.ts'
 import { Variables } from '../variables.ts'
-import { filesIn, type FoundCommand } from './found-command.ts'
+import { filesIn, type FoundCommand, wayFrom } from './found-command.ts'
 import { type Database, serverValue, type System, systemAt } from './setting-values.ts'
 import { type Property, propertiesOf, resolved, type Setting, settingsOf } from './settings.ts'
 import { codeIn, codeOf } from './source-text.ts'
@@ -44,6 +44,9 @@ const SWITCHED_OFF: readonly (readonly [RegExp, Readonly<Record<string, string>>
   [/spring-cloud-starter-consul/, { SPRING_CLOUD_CONSUL_ENABLED: 'false' }],
   [/opentelemetry/, { OTEL_SDK_DISABLED: 'true' }],
 ]
+/** Nothing works while one of these is empty. */
+const NAMES = /TOPIC|GROUP|COLLECTION|TABLE|(?:DB|DATABASE)(?:_NAME)?$/
+const CONFIG_FILE = /^(?:--config|(?:\w+_)?CONFIG_(?:PATH|FILE))$/
 const ADDRESS = /(?<![\w.:$-])([a-z][\w.-]*|127\.0\.0\.1|\d+\.\d+\.\d+\.\d+):(\d{4,5})\b/gi
 const USUAL_PORTS: Readonly<Record<System, number>> = {
   kafka: 9092,
@@ -102,11 +105,17 @@ export function surroundingsOf(found: FoundCommand): Surroundings {
       ?.slice(1)
       .find(Boolean)
     if (system !== undefined && !/^\{\w+\.database/.test(server!)) leading.push({ system, file })
-    const isNeeded = isRequired === true || (fallback === undefined && /TOPIC|GROUP/.test(name))
+    // The path in a compose file is one inside a container.
+    const ownFile =
+      CONFIG_FILE.test(name) && !fallback && properties[0] ? wayFrom(found.folder, properties[0].file) : undefined
+    const isNeeded = isRequired === true || (fallback === undefined && NAMES.test(name))
     const ofFiles =
       fallback === undefined && (isRequired || !TLS.test(name)) ? fileValue(name, given.values(name)) : undefined
     const value =
-      server ?? ofFiles ?? (isNeeded ? guessedValue(name.replace(/^-+/, '').replaceAll('-', '_')) : undefined)
+      server ??
+      ownFile ??
+      ofFiles ??
+      (isNeeded ? guessedValue(name.replace(/^-+/, '').replaceAll('-', '_')) : undefined)
     if (value !== undefined && !values.has(name)) values.set(name, value)
     if (value === undefined && fallback === undefined && !name.startsWith('-')) unset.add(name)
   }

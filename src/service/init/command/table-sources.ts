@@ -40,11 +40,7 @@ export function tableSourcesOf(
       true,
     ].indexOf(true)
   const ofFiles = sqlFolders(project)
-    .filter(
-      one =>
-        !one.files.some(file => /(?:^|\/)target\/|site-packages/.test(file)) &&
-        !one.files.every(file => other.test(file)),
-    )
+    .filter(one => !one.files.every(file => other.test(file)))
     .sort((a, b) => distance(a.files) - distance(b.files))
     .map(({ migrations, files: own }) => ({
       isNear: distance(own) < 2,
