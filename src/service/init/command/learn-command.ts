@@ -1,5 +1,5 @@
 /** Learns the definition of a service that runs as a real process: a first draft from its files, then tries. */
-import type { CommandSurvey as Surveyed } from '../../rounds/round.ts'
+import type { CommandSurvey } from '../../rounds/round.ts'
 import type { Draft } from '../draft.ts'
 import { guessedValue } from '../learners/variable-values.ts'
 import { isForFailures } from '../records/outcome.ts'
@@ -8,8 +8,6 @@ import { type RecordGuess, RecordShapes } from './record-shapes.ts'
 import { subscribedTopics } from './subscribed-topics.ts'
 import { type FixedAddress, isLoopback, type Surroundings, surroundingsOf } from './surroundings.ts'
 import { type TableSource, tableSourcesOf } from './table-sources.ts'
-
-export type CommandSurvey = Surveyed & { readonly anomaly?: string | undefined; readonly idle?: readonly string[] }
 
 /** Each starts the service anew. */
 const MAX_TRIES = 10
@@ -114,7 +112,7 @@ export class CommandLearner {
       if (verdict === 'valid') return undefined
       if (survey.anomaly === 'handled-twice' && !('allowed' in fields))
         return [{ ...choices, fields: { ...fields, allowed: "['handled-twice']" } }, 'with duplicates allowed']
-      const idle = topics.filter(topic => survey.idle?.includes(topic))
+      const idle = topics.filter(topic => survey.idle.includes(topic))
       if (idle.length > 0 && idle.length < topics.length)
         return [
           { ...choices, topics: topics.filter(topic => !idle.includes(topic)), unfed: [...unfed, ...idle] },

@@ -9,7 +9,7 @@ const SUBSCRIPTIONS = [
   String.raw`\.subscribe\(\s*(?:\{\s*topics?:\s*|topics\s*=\s*|[\w.]+\()?${LIST}`,
   String.raw`(?:KafkaConsumer|\.subscriber|[bB]uilder\.stream|ConsumeTopics|\.ConsumePartition)\(\s*${LIST}`,
   String.raw`ReaderConfig\{(?:[^{}]|\{[^{}]*\})*?\bTopic:\s*${LIST}`,
-  String.raw`\.(?:SubscribeTopics\(|Consume\(\w+,)\s*\[\]string${LIST}`,
+  String.raw`\.(?:SubscribeTopics\(|Consume\([^,\n]+,)\s*\[\]string${LIST}`,
 ]
 
 export function subscribedTopics(
