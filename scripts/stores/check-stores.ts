@@ -17,7 +17,8 @@ const FOUND_WITHIN = 30
 const MAX_FAULTS = 2
 const SHARE = { seeds: '8', repeats: '4' }
 
-const options = new Command('check-stores')
+const program: Command = new Command('check-stores')
+const options = program
   .description('are mistakes of services with real stores found, and do the right programs pass and repeat?')
   .addOption(new Option('--store <NAME...>', 'only these stores').choices(Object.keys(STORES)))
   .addOption(new Option('--parts <NAME...>', 'what to check').choices(PARTS).default(PARTS))
@@ -39,11 +40,13 @@ const options = new Command('check-stores')
     }
   >()
 
+if (!/^\d+$/.test(options.share ?? '0')) program.error(`error: --share takes a whole number, not '${options.share}'`)
 const folder = resolve(options.folder ?? mkdtempSync(join(tmpdir(), 'kafka-trial-stores-')))
 const always = ['--seed', options.seed, '--jobs', options.jobs]
 
 async function convicts(path: string, anomaly: string, flags: readonly string[]): Promise<Outcome> {
-  const outcome = await campaign(path, [...always, '--seeds', `${FOUND_WITHIN}`, '-x', '1', ...flags])
+  // With several threads it would be a race which failure comes first, and is shrunk.
+  const outcome = await campaign(path, [...always, '--jobs', '1', '--seeds', `${FOUND_WITHIN}`, '-x', '1', ...flags])
   const found = outcome.failures.map(failure => failure.anomaly)
   if (found[0] === anomaly) return outcome
   const instead = [...found, ...outcome.problems.map(problem => JSON.stringify(problem))].join(', ') || 'nothing'
