@@ -17,7 +17,11 @@ const MOMENTS: Readonly<Record<RoundFault, (moments: readonly KnownMoment[]) => 
   cut: all => all,
   pause: all => all.filter(isBefore),
   deploy: all => all.filter(one => isBefore(one) && one.kind !== 'commit'),
-  crash: all => all.filter(one => isOfBroker(one) && (!isBefore(one) || one.kind === 'write')),
+  // Acknowledged writes first, while each broker still leads its own partitions.
+  crash: all => [
+    ...all.filter(one => isOfBroker(one) && !isBefore(one)),
+    ...all.filter(one => isOfBroker(one) && isBefore(one) && one.kind === 'write'),
+  ],
 }
 
 /** Every fault that is asked for, at each of its moments. */

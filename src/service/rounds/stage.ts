@@ -46,6 +46,7 @@ const LOOK_EVERY_MS = 20
 const CLOCK_ERROR_MS = 1_000
 const MAX_FAILED_STATEMENTS = 3
 const MAX_SLOWDOWN = 4
+const LOAD_EVERY_MS = 2_000
 
 export class Stage implements LiveSession, Observer {
   readonly inputs: SessionInput[] = []
@@ -199,9 +200,17 @@ export class Stage implements LiveSession, Observer {
   }
 }
 
+/** Both numbers come from files of the system, and waits ask for them all the time. */
+const slowdown = { factor: 1, readAt: -Infinity }
+
 /** A time that is enough on a free machine, for the present load. */
-export const patient = (ms: Millis): Millis =>
-  Math.round(ms * Math.min(MAX_SLOWDOWN, Math.max(1, loadavg()[0]! / availableParallelism() / 2)))
+export function patient(ms: Millis): Millis {
+  if (performance.now() - slowdown.readAt > LOAD_EVERY_MS) {
+    slowdown.readAt = performance.now()
+    slowdown.factor = Math.min(MAX_SLOWDOWN, Math.max(1, loadavg()[0]! / availableParallelism() / 2))
+  }
+  return Math.round(ms * slowdown.factor)
+}
 
 const instanceOf = (isRunning: boolean, ends: number): Instance => ({
   isRunning,
