@@ -74,8 +74,8 @@ async function findsMistake(workload: string, mistake: Mistake): Promise<string>
   const { round, faults: count, failed, runs } = failure.repetition
   let again = 0
   for (let time = 0; time < options.repeats; time++) {
-    const { code, stdout } = await trial(folder, ['replay', failure.token, '--reporter', 'json'])
-    if (code === 1 && stdout.includes(`"${anomaly}"`)) again++
+    const { code, stdout } = await trial(folder, ['replay', failure.token])
+    if (code === 1 && stdout.includes(anomaly)) again++
   }
   const replayed = options.repeats === 0 ? '' : `; its token failed in ${again} of ${options.repeats} replays`
   const text = `${anomaly} told after ${seconds} s: ${round}; failed again in ${failed} of ${runs}${replayed}`

@@ -1,7 +1,7 @@
 /** Tests what `trial init` reads from projects in other languages, and what it makes of its tries. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterEach, expect, it } from 'vitest'
+import { afterAll, afterEach, expect, it } from 'vitest'
 import { forgetSecrets } from '../../../src/base/secrets.ts'
 import { findCommands } from '../../../src/service/init/command/find-commands.ts'
 import { CommandLearner } from '../../../src/service/init/command/learn-command.ts'
@@ -9,11 +9,12 @@ import { configText } from '../../../src/service/init/config-text.ts'
 import type { Draft } from '../../../src/service/init/draft.ts'
 import { openProject } from '../../../src/service/init/project.ts'
 import type { CommandSurvey } from '../../../src/service/rounds/round.ts'
-import { emptyFolder } from '../../cli/run-cli.ts'
+import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
 import { DJANGO, FASTAPI, GO, PLAIN_JAVA, SCRIPT, SPRING } from './other-languages.ts'
 import type { Files } from './projects.ts'
 
 afterEach(forgetSecrets)
+afterAll(removeFolders)
 
 function foundIn(files: Files) {
   const root = emptyFolder()

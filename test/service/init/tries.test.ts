@@ -1,5 +1,5 @@
 /** Tests `trial init` with running services: what it learns by watching them, and what it says when it cannot. */
-import { existsSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { removeFolders, trial } from '../../cli/run-cli.ts'
@@ -62,6 +62,25 @@ it.each([
   expect(await trial(cwd, 'init')).toMatchObject({ code: 2, stdout: expect.stringContaining(name) })
   expect(existsSync(join(cwd, 'trial.config.ts'))).toBe(false)
 })
+
+it(
+  'runs a service with a native client as a real process, also where this package is not installed',
+  LONG,
+  async () => {
+    const cwd = installed({
+      'node_modules/node-rdkafka/index.js': "module.exports = require('kafkajs')",
+      'main.js': program({ brokers: "process.env.BROKER_LIST.split(',')", handler: CALL }).replace(
+        'kafkajs',
+        'node-rdkafka',
+      ),
+    })
+    rmSync(join(cwd, 'node_modules/kafka-trial'))
+    expect(await trial(cwd, 'init')).toMatchObject({ code: 0, stdout: expect.stringContaining('node-rdkafka') })
+    for (const part of ["command: ['node', 'main.js']", "BROKER_LIST: '{kafka}'", "name: 'parcels'", 'parcelId: `'])
+      expect(configIn(cwd)).toContain(part)
+    expect(await trial(cwd, 'list', 'workloads')).toMatchObject({ code: 0, stdout: expect.stringContaining('parcels') })
+  },
+)
 
 it('says what to write for a service that subscribes to nothing, without the values of its .env', LONG, async () => {
   const cwd = installed({
