@@ -38,8 +38,8 @@ it.each<[string, Files, string]>([
   ['a command of Django', DJANGO, 'python3 manage.py consume'],
   [
     'a binary of any name',
-    { ...GO, 'bin/a': 'path\texample.com/ledger/cmd/api\n', 'bin/b': 'path\texample.com/ledger/cmd/worker\n' },
-    './bin/b',
+    { ...GO, 'bin/a': 'path\texample.com/ledger/cmd/worker\n', 'bin/b': 'path\texample.com/ledger/cmd/api\n' },
+    './bin/a',
   ],
 ])('starts %s', (_, files, command) => {
   expect(foundIn(files)).toMatchObject({ command: command.split(' '), isBuilt: true })

@@ -83,14 +83,7 @@ export function surroundingsOf(found: FoundCommand): Surroundings {
   const { properties, profile } = propertiesOf(found)
   const source = codeIn(project, files)
   const settings = allSettings(found, properties, given, source)
-  const knownOf = (name: string): string => {
-    const fallbacks = settings.flatMap(one =>
-      one.name === name && one.fallback && !one.fallback.includes('${') ? one.fallback : [],
-    )
-    const values = given.values(name).toSorted((a, b) => Number(a.isPrivate) - Number(b.isPrivate))
-    const all = [...fallbacks, ...values.map(({ value }) => value)]
-    return all.find(systemAt) ?? all[0] ?? ''
-  }
+  const knownOf = (name: string): string => knownValue(name, settings, given)
   const names = settings.map(({ name }) => name)
   const databases = databasesOf(found, source, names.map(knownOf).join())
   const takesList = language === 'jvm' || /confluent|rdkafka|[sS]plit\([^)]*["'],["']|aiokafka/.test(source)
@@ -221,4 +214,14 @@ function allSettings(
       .filter(name => language !== 'jvm' && isReadInParts(name, source))
       .map(name => ({ name, file: '', fallback: '' })),
   ]
+}
+
+/** Of the values that source and files have for a setting, the one that says most. */
+function knownValue(name: string, settings: readonly Setting[], given: Variables): string {
+  const fallbacks = settings.flatMap(one =>
+    one.name === name && one.fallback && !one.fallback.includes('${') ? one.fallback : [],
+  )
+  const values = given.values(name).toSorted((a, b) => Number(a.isPrivate) - Number(b.isPrivate))
+  const all = [...fallbacks, ...values.map(({ value }) => value)]
+  return all.find(systemAt) ?? all[0] ?? ''
 }
