@@ -14,9 +14,12 @@ const OWN_CHOICE =
 let keeper: Promise<Processes> | undefined
 const archives = new Map<string, ClassArchive>()
 
+/** @param wasStopped it has got SIGTERM */
+type OnEnd = (reason: string, wasStopped: boolean) => void
+
 export class ClassArchive {
   private readonly file: string
-  private isBeingWritten = false
+  private needsWriter = true
 
   /** @returns undefined unless the command is a `java` that has the archive of the JDK, on which others build */
   static async for(program: object, { command, cwd, env }: CommandOptions): Promise<ClassArchive | undefined> {
@@ -37,18 +40,19 @@ export class ClassArchive {
   }
 
   /** @returns the options for one process, and what must be told of its end */
-  use(options: CommandOptions): { readonly options: CommandOptions; ended(reason: string): void } {
+  use(options: CommandOptions): { readonly options: CommandOptions; ended: OnEnd } {
     const { file } = this
     const [java, ...args] = options.command
     const adding = (flag: string) => ({ ...options, command: [java!, flag, '-Xlog:cds*=off', ...args] })
     if (existsSync(file)) return { options: adding(`-XX:SharedArchiveFile=${file}`), ended() {} }
-    if (this.isBeingWritten) return { options, ended() {} }
-    this.isBeingWritten = true
+    if (!this.needsWriter) return { options, ended() {} }
+    this.needsWriter = false
     const draft = `${file}.new`
     return {
       options: adding(`-XX:ArchiveClassesAtExit=${draft}`),
-      ended: reason => {
-        this.isBeingWritten = false
+      ended: (reason, wasStopped) => {
+        // On a busy machine the writing outlasts the grace period, and would delay the end of every session.
+        this.needsWriter = !wasStopped
         // A process that has failed at its start has loaded few classes, and one that was killed has written a part.
         if (/^exit code (?:0|143)$/.test(reason) && existsSync(draft)) renameSync(draft, file)
         else rmSync(draft, { force: true })

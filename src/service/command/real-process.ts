@@ -45,8 +45,8 @@ export class RealProcess implements RealHalf, Caller {
   private readonly sockets = new Set<Socket>()
   private readonly told = new Set<string>()
   private group: ProcessGroup | undefined = undefined
-  /** A signal that came before the process had started. */
-  private earlySignal: string | undefined = undefined
+  /** It may come before the process has started. */
+  private stopSignal: string | undefined = undefined
   private isKilled = false
   private isPaused = false
   private ids = 0
@@ -104,8 +104,8 @@ export class RealProcess implements RealHalf, Caller {
   }
 
   signal(signal: string): void {
-    if (this.group === undefined) this.earlySignal = signal
-    else this.group.signal(signal as NodeJS.Signals)
+    this.stopSignal = signal
+    this.group?.signal(signal as NodeJS.Signals)
   }
 
   write(id: number, bytes: Uint8Array): void {
@@ -140,13 +140,13 @@ export class RealProcess implements RealHalf, Caller {
     // Connections that the predecessor has left in the backlog of a port are refused first.
     await sleep(1)
     if (this.isKilled) return
-    if (this.earlySignal !== undefined) return this.enter({ kind: 'exit', reason: this.earlySignal })
+    if (this.stopSignal !== undefined) return this.enter({ kind: 'exit', reason: this.stopSignal })
     const { processes, options, archive } = this.machine
     const archiving = archive?.use(options)
     this.group = processes.start({ ...(archiving?.options ?? options), onLine: line => this.wrote(line) })
     this.follow()
     const { reason, error } = await this.group.ended
-    archiving?.ended(reason)
+    archiving?.ended(reason, this.stopSignal !== undefined)
     if (error !== undefined) throw error
     const closed = Promise.all([...this.relays.values()].map(relay => relay.closed))
     await Promise.race([closed, sleep(MAX_CLOSE_WAIT_MS, undefined, { ref: false })])
