@@ -4,6 +4,8 @@ import { createServer } from 'node:net'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
+import { ApiKey } from '../../src/protocol/api-keys.ts'
+import { encodeFrame } from '../../src/protocol/frame-bytes.ts'
 import { emptyFolder, inShell, MAIN, removeFolders, trial } from './run-cli.ts'
 import { LONG } from '../long.ts'
 
@@ -42,6 +44,16 @@ it('runs a command with the addresses, passes its output and exit code on, and k
   expect((await trial(folder, 'check', 'reports/runs/seed-x')).code).toBe(2)
   expect((await trial(folder, 'trace', 'latest')).stdout).toContain('broker-1 crashes')
   expect((await trial(folder, 'shrink', 'latest')).stderr).toContain('a session of real clients cannot be shrunk')
+})
+
+it('warns of a client with the group protocol of Streams', LONG, async () => {
+  const header = { apiKey: ApiKey.StreamsGroupHeartbeat, apiVersion: 0, isResponse: false, correlationId: 1 }
+  const request = Buffer.from(encodeFrame({ ...header, clientId: 'app', body: { groupId: 'a', memberId: 'm' } }))
+  const code = `
+    const socket = require('net').connect(process.env.KAFKA_BOOTSTRAP_SERVERS.split(/[:,]/)[1], '127.0.0.1')
+    socket.on('data', () => socket.destroy()).write(Buffer.from('${request.toString('hex')}', 'hex'))`
+  const { stderr } = await trial(emptyFolder(), 'serve', '--port', '0', ...command(code))
+  expect(stderr).toContain('group.protocol=classic')
 })
 
 it('ends with one sentence when something is wrong', LONG, async () => {

@@ -44,7 +44,7 @@ describe.skipIf(process.platform === 'win32')('a real command', () => {
   })
 
   it('has time to shut down after SIGTERM has ended its wrapper', async () => {
-    const inner = 'trap "sleep 0.1; echo done; exit" TERM; echo up; sleep 60 & wait'
+    const inner = 'trap "sleep 0.5; echo done; exit" TERM; echo up; sleep 60 & wait'
     const { group, lines, firstLine } = start('sh', '-c', `sh -c '${inner}'; true`)
     await firstLine()
     group.signal('SIGTERM')
