@@ -57,6 +57,15 @@ describe('a ZooKeeper server with a damaged disk', LONG, () => {
     expect(steps).toEqual(['serves', 'crash', 'halt', 'wiped', 'serves'])
   })
 
+  it('does not start as a new server if its only file, a snapshot, is damaged', async () => {
+    const { steps } = await run([
+      [600, { kind: 'replace-disk', target: { host: FIRST }, durationUs: 10 * MS }],
+      [1_200, flip(FIRST)],
+      [1_250, crash(FIRST, 10)],
+    ])
+    expect(steps.slice(3)).toEqual(['serves', 'crash', 'halt', 'wiped', 'serves'])
+  })
+
   it('keeps the disk until all others serve again', async () => {
     const { verdict, lives, faultPhase } = await run([
       [100, flip(FIRST)],
