@@ -69,7 +69,7 @@ function explainUnknown(workload: Workload, { sessions, pass }: PassResult, outp
   if (!hasFed || pass.tried.length > 0 || commandOf(workload)!.definition.feeds.some(({ value }) => value)) return
   output.note(
     `hint: its records were {"id":1000001,"key":"k0"}; give what it expects, as in --value '{"orderId": {id}}', ` +
-      `or let ${trialCommand('init')} find that`,
+      `or let ${trialCommand('init')} find that. Files, logs and servers outside the trial are not seen`,
   )
 }
 

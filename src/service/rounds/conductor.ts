@@ -121,6 +121,8 @@ export class Conductor {
     const { stage, expected } = this
     const { ways } = stage
     const isFirst = this.calm.length === 0
+    // Without a group, a consumer that fetches one partition may still look for the end of the others.
+    if (isFirst && ways.readers.size === 0) await stage.until(() => false, patient(LATE_MS))
     const ids = this.feed(batch.records, true)
     this.calm.push(...ids)
     await this.awaitFetches(ids)
@@ -131,7 +133,7 @@ export class Conductor {
     const haveWrites = (): boolean =>
       ids.every(id => !expected.isLacking(id)) && (known !== undefined || this.hasDeclaredWrites)
     await stage.until(() => haveWrites() || isOver(FIRST_WRITE_MS))
-    const firstCommitMs = !this.hasWrites ? 0 : ways.readers.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS
+    const firstCommitMs = !this.hasWrites || !(isFirst || ways.hasCommits) ? 0 : ways.readers.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS
     const commitMs = known === undefined ? firstCommitMs : this.commitWaitMs(known)
     await stage.until(() => ids.every(id => ways.isCommitted(id)) || isOver(commitMs))
     await stage.until(() => stage.isQuietFor(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS))

@@ -10,12 +10,14 @@ export interface KnownMoment {
 
 export interface Habits {
   readonly moments: readonly KnownMoment[]
-  /** From the last write for a record to its commit. Undefined: the service commits no offsets. */
+  /** From the last write for a record to its commit, at most. Undefined: the service commits no offsets. */
   readonly commitMs: Millis | undefined
   /** As in `Expectations`. */
   readonly lateMs: Millis
 }
 
+/** A commit that comes later after the work counts as one that a timer makes. */
+export const PERIODIC_MS = 250
 /** A message that comes more often for one record is a loop, whose further turns are alike. */
 const MAX_OCCURRENCES = 3
 
@@ -34,12 +36,25 @@ export function habitsOf(ways: Ways, targets: readonly number[], lateMs: Millis)
       return [{ kind, name: momentName(moment, occurrence, targets.length > 1 ? ways.feedOf(id) : undefined) }]
     })
   })
-  const delays = targets.flatMap(id => {
-    const at = ways.committedAt(id)
-    const worked = ways.passed(id).findLast(({ kind, time }) => kind !== 'commit' && time <= (at ?? 0))
-    return at === undefined ? [] : [(at - (worked?.time ?? at)) / US_PER_MS]
+  return { moments, lateMs, commitMs: ways.hasCommits ? commitMsOf(ways, targets) : undefined }
+}
+
+/** A timer may have been about to fire, so its period counts: the time since the commit before. */
+function commitMsOf(ways: Ways, targets: readonly number[]): Millis {
+  const times = ways.ids.flatMap(id => ways.committedAt(id) ?? [])
+  const delays = ways.ids.map(id => {
+    const at = ways.committedAt(id) ?? 0
+    const worked = ways.passed(id).findLast(({ kind, time }) => kind !== 'commit' && time <= at)
+    return (at - (worked?.time ?? at)) / US_PER_MS
   })
-  return { moments, lateMs, commitMs: ways.hasCommits ? Math.max(0, ...delays) : undefined }
+  const longest = Math.max(0, ...delays)
+  if (longest <= PERIODIC_MS) return longest
+  const periods = targets.map(id => {
+    const [at = 0, fetchedAt = 0] = [ways.committedAt(id), ways.passed(id)[0]?.time]
+    const earlier = times.filter(time => time < fetchedAt)
+    return earlier.length === 0 ? 0 : (at - Math.max(...earlier)) / US_PER_MS
+  })
+  return Math.max(longest, ...periods)
 }
 
 /** By name, how often a write was confirmed. */

@@ -4,7 +4,7 @@ import type { FaultAction } from '../../nemesis/fault.ts'
 import { type Millis, msToUs } from '../../base/time.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import type { Hold } from '../command/contract.ts'
-import { momentName } from './habits.ts'
+import { momentName, PERIODIC_MS } from './habits.ts'
 import type { Round, RoundFault } from './round.ts'
 import { type Moment, patient, type Stage } from './stage.ts'
 
@@ -12,8 +12,6 @@ import { type Moment, patient, type Stage } from './stage.ts'
 const HOLD_MS = 400
 /** A longer time between two commits is not waited for. */
 const MAX_COMMIT_HOLD_MS = 7_000
-/** From then on a commit counts as one that a timer makes. */
-const PERIODIC_MS = 1_000
 /** Until a successor starts. */
 const RESTART_US = msToUs(50)
 const BROKER_DOWN_US = msToUs(1_000)
@@ -37,7 +35,7 @@ interface Aimed extends Moment {
 const INJECT: Readonly<Record<RoundFault, (aimed: Aimed) => Promise<void>>> = {
   async kill({ stage, step, host, target, commitMs, injected, name }) {
     // An automatic commit passes a record whose write is still on its way.
-    const holdMs = commitMs > PERIODIC_MS ? Math.min(commitMs + PERIODIC_MS, MAX_COMMIT_HOLD_MS) : patient(HOLD_MS)
+    const holdMs = commitMs > PERIODIC_MS ? Math.min(commitMs + patient(HOLD_MS), MAX_COMMIT_HOLD_MS) : patient(HOLD_MS)
     if (step.kind === 'write' && name.startsWith('before'))
       await stage.until(() => stage.ways.committedAt(target) !== undefined, holdMs)
     injected({ kind: 'crash', machine: false, target: { host }, durationUs: RESTART_US })

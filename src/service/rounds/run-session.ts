@@ -129,7 +129,7 @@ async function playAll(conductor: Conductor, batches: readonly Batch[], options:
   if (!conductor.canGoOn) return
   let habits = await conductor.playCalm(batches[0]!, options.habits)
   if (!conductor.canGoOn || !conductor.isAtWork) return
-  if (options.habits === undefined && (habits.commitMs ?? Infinity) < SLOW_COMMIT_MS)
+  if (options.habits === undefined && (habits.commitMs ?? 0) < SLOW_COMMIT_MS)
     habits = await conductor.playCalm(batches[1]!, undefined)
   state.habits = habits
   for (const batch of batches.slice(CALM_ROUNDS)) {
