@@ -133,7 +133,8 @@ export class Conductor {
     const haveWrites = (): boolean =>
       ids.every(id => !expected.isLacking(id)) && (known !== undefined || this.hasDeclaredWrites)
     await stage.until(() => haveWrites() || isOver(FIRST_WRITE_MS))
-    const firstCommitMs = !this.hasWrites || !(isFirst || ways.hasCommits) ? 0 : ways.readers.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS
+    const firstCommitMs =
+      !this.hasWrites || !(isFirst || ways.hasCommits) ? 0 : ways.readers.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS
     const commitMs = known === undefined ? firstCommitMs : this.commitWaitMs(known)
     await stage.until(() => ids.every(id => ways.isCommitted(id)) || isOver(commitMs))
     await stage.until(() => stage.isQuietFor(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS))
@@ -147,7 +148,7 @@ export class Conductor {
     const { stage, expected } = this
     const began = performance.now()
     await stage.until(() => this.isReady || this.isInLoop, patient(STALL_MS))
-    const injection = new Injection(stage, round, batch.targets, habits.commitMs ?? 0)
+    const injection = new Injection(stage, round, batch.targets, habits)
     stage.aim = injection.aim
     const ids = this.feed(batch.records, false)
     const isSettled = async (): Promise<boolean> => {

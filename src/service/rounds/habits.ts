@@ -12,6 +12,8 @@ export interface Habits {
   readonly moments: readonly KnownMoment[]
   /** From the last write for a record to its commit, at most. Undefined: the service commits no offsets. */
   readonly commitMs: Millis | undefined
+  /** A commit was sent while a write for its record had no response yet. */
+  readonly commitsEarly: boolean
   /** As in `Expectations`. */
   readonly lateMs: Millis
 }
@@ -36,7 +38,12 @@ export function habitsOf(ways: Ways, targets: readonly number[], lateMs: Millis)
       return [{ kind, name: momentName(moment, occurrence, targets.length > 1 ? ways.feedOf(id) : undefined) }]
     })
   })
-  return { moments, lateMs, commitMs: ways.hasCommits ? commitMsOf(ways, targets) : undefined }
+  const commitsEarly = ways.ids.some(id => {
+    const passed = ways.passed(id)
+    const commit = passed.findIndex(({ moment }) => moment.startsWith('before OffsetCommit'))
+    return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')
+  })
+  return { moments, lateMs, commitsEarly, commitMs: ways.hasCommits ? commitMsOf(ways, targets) : undefined }
 }
 
 /** A timer may have been about to fire, so its period counts: the time since the commit before. */

@@ -4,12 +4,12 @@ import type { FaultAction } from '../../nemesis/fault.ts'
 import { type Millis, msToUs } from '../../base/time.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import type { Hold } from '../command/contract.ts'
-import { momentName, PERIODIC_MS } from './habits.ts'
+import { type Habits, momentName, PERIODIC_MS } from './habits.ts'
 import type { Round, RoundFault } from './round.ts'
 import { type Moment, patient, type Stage } from './stage.ts'
 
 /** Other threads of the process go on for this time while a write is held. */
-const HOLD_MS = 400
+const HOLD_MS = 1_000
 /** A longer time between two commits is not waited for. */
 const MAX_COMMIT_HOLD_MS = 7_000
 /** Until a successor starts. */
@@ -27,17 +27,21 @@ const LOCKED_MS = 1_500
 interface Aimed extends Moment {
   readonly stage: Stage
   readonly target: number
-  readonly commitMs: Millis
+  readonly habits: Habits
   /** The next fault of the round may come. */
   injected(action?: FaultAction): void
 }
 
+/** A commit by a timer, or by a thread that does not wait, passes a record whose write is still on its way. */
+function holdMsOf({ commitMs = 0, commitsEarly }: Habits): Millis {
+  const waitMs = commitsEarly ? Infinity : commitMs > PERIODIC_MS ? commitMs : 0
+  return Math.min(waitMs + patient(HOLD_MS), MAX_COMMIT_HOLD_MS)
+}
+
 const INJECT: Readonly<Record<RoundFault, (aimed: Aimed) => Promise<void>>> = {
-  async kill({ stage, step, host, target, commitMs, injected, name }) {
-    // An automatic commit passes a record whose write is still on its way.
-    const holdMs = commitMs > PERIODIC_MS ? Math.min(commitMs + patient(HOLD_MS), MAX_COMMIT_HOLD_MS) : patient(HOLD_MS)
+  async kill({ stage, step, host, target, habits, injected, name }) {
     if (step.kind === 'write' && name.startsWith('before'))
-      await stage.until(() => stage.ways.committedAt(target) !== undefined, holdMs)
+      await stage.until(() => stage.ways.committedAt(target) !== undefined, holdMsOf(habits))
     injected({ kind: 'crash', machine: false, target: { host }, durationUs: RESTART_US })
     await stage.until(() => false, RESTART_US / 1_000)
   },
@@ -86,13 +90,13 @@ export class Injection {
   private readonly stage: Stage
   private readonly round: Round
   private readonly targets: readonly number[]
-  private readonly commitMs: Millis
+  private readonly habits: Habits
 
-  constructor(stage: Stage, round: Round, targets: readonly number[], commitMs: Millis) {
+  constructor(stage: Stage, round: Round, targets: readonly number[], habits: Habits) {
     this.stage = stage
     this.round = round
     this.targets = targets
-    this.commitMs = commitMs
+    this.habits = habits
   }
 
   get isBusy(): boolean {
@@ -100,7 +104,7 @@ export class Injection {
   }
 
   readonly aim = (moment: Moment): Hold => {
-    const { stage, targets, commitMs } = this
+    const { stage, targets, habits } = this
     const next = this.round[this.count]
     if (next === undefined || !this.isArmed) return undefined
     if (next.fault === 'crash') this.delayReplication(next.moment, moment)
@@ -120,7 +124,7 @@ export class Injection {
       this.seen.clear()
       stage.ways.progressAt = stage.now
     }
-    const aimed = { ...moment, stage, target, commitMs, injected }
+    const aimed = { ...moment, stage, target, habits, injected }
     // A process that is killed or told to stop at this moment has its records.
     const isDelivered = moment.step.kind === 'fetch' && (next.fault === 'kill' || next.fault === 'deploy')
     // Later, so that a response that is not held has been written.

@@ -99,7 +99,11 @@ class RunningPass {
     const { failure, tried, planned, sessions, instances } = this
     const hasAims = this.habits?.moments.some(({ kind }) => kind === 'write') === true
     const wantsFaults = this.options.faults.length > 0 && this.options.rounds !== 0
-    if (hasAims && (wantsFaults || planned?.some(round => round.length > 0) === true) && !tried.some(({ isInjected }) => isInjected))
+    if (
+      hasAims &&
+      (wantsFaults || planned?.some(round => round.length > 0) === true) &&
+      !tried.some(({ isInjected }) => isInjected)
+    )
       this.doubts.push('no fault was injected, since none of those asked for had its moment, or the time was over')
     if (!hasAims && this.options.faults.length + (this.options.only?.rounds.length ?? 0) > 0)
       this.doubts.push('no write that carries the id of a record was seen on the wire, so no fault could be aimed')
