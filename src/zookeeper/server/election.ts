@@ -6,6 +6,12 @@ import type { Vote } from '../../protocol/zookeeper/messages.ts'
 import { isMajority, type Peer } from './peer.ts'
 import { VoteLinks } from './vote-links.ts'
 
+/**
+ * Each vote that arrives postpones the repetition of a server's own. At the longest interval a sender and its receiver
+ * tie, which ZooKeeper's jitter soon decides. Here the receiver would stay silent for ever without this limit.
+ */
+const MAX_POSTPONEMENTS = 8
+
 function isBetter(vote: Vote, than: Vote): boolean {
   return (vote.epoch - than.epoch || vote.zxid - than.zxid || vote.leader - than.leader) > 0
 }
@@ -28,6 +34,7 @@ export class Election {
   /** A majority agrees, and the server only waits for a better vote. */
   private isFinalizing = false
   private intervalMs: Millis = 0
+  private postponements = 0
   private timer: Timer | undefined = undefined
 
   constructor(peer: Peer) {
@@ -61,7 +68,12 @@ export class Election {
   private propose(vote: Vote): void {
     this.vote = vote
     this.ofRound.set(this.peer.id, vote)
-    this.links.sendToAll(vote)
+    this.sendVote()
+  }
+
+  private sendVote(): void {
+    this.postponements = 0
+    this.links.sendToAll(this.vote)
   }
 
   private receive(from: number, vote: Vote): void {
@@ -73,6 +85,8 @@ export class Election {
       if (vote.state === 'looking') this.count(from, vote)
       else if (this.isEstablished(from, vote)) return this.leave(vote)
     }
+    const isTied = !this.isFinalizing && this.intervalMs === this.peer.settings.maxNotificationIntervalMs
+    if (isTied && ++this.postponements >= MAX_POSTPONEMENTS) this.sendVote()
     this.wait()
   }
 
@@ -110,7 +124,7 @@ export class Election {
     this.timer = env.timer(msToUs(this.isFinalizing ? settings.electionFinalizeWaitMs : this.intervalMs), () => {
       if (this.isFinalizing) return this.leave(this.vote)
       this.intervalMs = Math.min(2 * this.intervalMs, settings.maxNotificationIntervalMs)
-      this.links.sendToAll(this.vote)
+      this.sendVote()
       this.wait()
     })
   }
