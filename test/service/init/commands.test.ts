@@ -1,6 +1,7 @@
 /** Tests what `trial init` reads from projects in other languages, and what it makes of its tries. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { inspect } from 'node:util'
 import { afterAll, afterEach, expect, it } from 'vitest'
 import { forgetSecrets } from '../../../src/base/secrets.ts'
 import { findCommands } from '../../../src/service/init/command/find-commands.ts'
@@ -129,23 +130,24 @@ it("names a record's class as Spring's mapping does", () => {
   expect(draftOf(SPRING).feeds[0]!.fields['headers']).toBe("{ __TypeId__: 'placed' }")
 })
 
+const idle: CommandSurvey = {
+  verdict: 'unknown',
+  reason: '',
+  anomaly: undefined,
+  idle: [],
+  reads: ['sales'],
+  writes: [],
+  places: [],
+  moments: [],
+  instances: 2,
+  output: [],
+}
+
 it('corrects topic, tables and records by what its tries show', async () => {
   const files = {
     ...SCRIPT,
     'consumer.py': `${SCRIPT['consumer.py']}\ncursor.execute("CREATE TABLE log (line text)")`,
     'init.sql': 'CREATE TABLE lines (sku TEXT)',
-  }
-  const idle: CommandSurvey = {
-    verdict: 'unknown',
-    reason: '',
-    anomaly: undefined,
-    idle: [],
-    reads: ['sales'],
-    writes: [],
-    places: [],
-    moments: [],
-    instances: 2,
-    output: [],
   }
   const { draft, survey } = await new CommandLearner(foundIn(files)).learn(async tried => {
     if (tried.feeds[0]!.topic !== 'sales') return idle
@@ -156,4 +158,52 @@ it('corrects topic, tables and records by what its tries show', async () => {
   expect(survey!.verdict).toBe('valid')
   expect(draft).toMatchObject({ writes: ['receipts'], postgres: { migrations: ['init.sql'] } })
   expect(recordOf(draft)).toMatchObject({ sale: { order_id: 'uuid-7' } })
+})
+
+it('gives a record the columns of the model that gets it whole', () => {
+  const draft = draftOf({
+    ...DJANGO,
+    'shop/models.py': `class Cart(models.Model):
+    source = models.BigIntegerField(unique=True)
+    owner = models.CharField(unique=True)
+    seen = models.DateTimeField(auto_now=True)\n`,
+    'shop/management/commands/consume.py': `${DJANGO['shop/management/commands/consume.py']}
+    cart = json.loads(msg.value())
+    number = cart.pop("id")
+    Cart.objects.update_or_create(source=number, defaults=cart)`,
+  })
+  expect(recordOf(draft)).toEqual({ id: 7, owner: 'owner-7' })
+})
+
+it('keeps a text within the width of its column', () => {
+  const draft = draftOf({ ...SCRIPT, 'init.sql': 'CREATE TABLE lines (sku VARCHAR(8))' })
+  expect(recordOf(draft)).toMatchObject({ sale: { lines: [{ sku: '7' }] } })
+})
+
+it('starts the subcommand that the source or the usage text names', async () => {
+  const declared = { ...SCRIPT, 'consumer.py': `${SCRIPT['consumer.py']}\nparsers.add_parser("consumer")` }
+  expect(draftOf(declared).command!.at(-1)).toBe('consumer')
+  const { draft } = await new CommandLearner(foundIn(SCRIPT)).learn(async ({ command }) =>
+    command!.includes('worker')
+      ? { ...idle, reads: ['orders'], verdict: 'valid', places: ['table lines'] }
+      : { ...idle, reads: [], output: ['usage: shop [-h] {serve,worker} ...'] },
+  )
+  expect(draft.command!.at(-1)).toBe('worker')
+})
+
+it('corrects a record by the errors that a validator prints', async () => {
+  const issuesOf = ({ event }: { event?: { verdict?: string } }): readonly object[] => {
+    if (event === undefined) return [{ code: 'invalid_type', expected: 'object', path: ['event'] }]
+    if (event.verdict === undefined)
+      return [{ code: 'invalid_type', expected: "'yes' | 'no'", path: ['event', 'verdict'] }]
+    return event.verdict === 'yes' ? [{ code: 'custom', path: ['event'] }] : []
+  }
+  const { draft } = await new CommandLearner(foundIn(SCRIPT)).learn(async tried => {
+    const issues = issuesOf(recordOf(tried) as object)
+    const output = inspect({ message: `invalid: ${JSON.stringify(issues, null, 2)}` }).split('\n')
+    const outcome =
+      issues.length > 0 ? { idle: ['orders'], output } : { verdict: 'valid' as const, places: ['table a'] }
+    return { ...idle, reads: ['orders'], ...outcome }
+  })
+  expect(recordOf(draft)).toMatchObject({ event: { verdict: 'no' } })
 })

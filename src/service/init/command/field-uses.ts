@@ -1,6 +1,7 @@
 /** Follows a decoded record through variables and calls, and collects the keys that the code reads from it. */
 import { type Path, pathOf } from '../records/shape.ts'
 import type { Language } from './found-command.ts'
+import { modelFieldsIn } from './model-fields.ts'
 import { callsOf, partsOf } from './source-text.ts'
 
 /** With the type that the code around it shows, if any. */
@@ -80,6 +81,7 @@ export function fieldUsesIn(code: string, language: Language): FieldUses {
           else bind(name.exec(parameter)?.[0], path)
         }
   }
+  if (language === 'python') for (const [path, type] of modelFieldsIn(code, pathAt)) uses.set(path, type)
   // A handler that is registered, and never called by name, has one of the usual names for its record.
   for (const name of ['event', 'payload', 'data', 'body', 'order', 'record', 'message', 'msg'])
     if (language === 'python') bind(name, 'value')

@@ -5,6 +5,7 @@ import { guessedValue } from '../learners/variable-values.ts'
 import { isForFailures } from '../records/outcome.ts'
 import type { FoundCommand } from './found-command.ts'
 import { type RecordGuess, RecordShapes } from './record-shapes.ts'
+import { codeOf } from './source-text.ts'
 import { subscribedTopics } from './subscribed-topics.ts'
 import { type FixedAddress, isLoopback, type Surroundings, surroundingsOf } from './surroundings.ts'
 import { type TableSource, tableSourcesOf } from './table-sources.ts'
@@ -14,6 +15,12 @@ const MAX_TRIES = 10
 const MAX_FEEDS = 4
 const MISSING_TABLE =
   /(?:relation|table|type|column) .{1,80} (?:does not|doesn't) exist|UndefinedTable|missing table|^(?:the )?migration\b/im
+
+const CONSUMING = String.raw`((?:(?:run|start)[-_])?(?:consumer?|worker|listen(?:er)?|subscriber?))`
+/** Of argparse. */
+const DECLARED_SUBCOMMAND = new RegExp(String.raw`add_parser\(\s*["']${CONSUMING}["']`)
+/** In a list of choices, or at the start of an indented line. */
+const LISTED_SUBCOMMAND = new RegExp(String.raw`(?:[{,|<[']|^[ \t]+)${CONSUMING}(?=[,|}>\]']| {2}|\t|$)`, 'm')
 
 /** A definition that was refused has a survey with the reason. */
 export type TryCommand = (draft: Draft, because: string) => Promise<CommandSurvey>
@@ -25,10 +32,13 @@ interface Choices {
   readonly unfed: readonly string[]
   readonly writes: readonly string[]
   readonly record: number
+  /** By topic, a record that takes the place of the guesses. */
+  readonly corrected?: ReadonlyMap<string, RecordGuess> | undefined
   readonly tables: number
   readonly addresses: readonly FixedAddress[]
   readonly env: Readonly<Record<string, string>>
   readonly fields: Draft['fields']
+  readonly subcommand: string | undefined
 }
 
 export interface LearnedCommand {
@@ -95,7 +105,9 @@ export class CommandLearner {
   private first(): Choices {
     const { fixed, properties, env } = this.surroundings
     const named = subscribedTopics(this.found, properties, env)
-    return { ...split(named), writes: [], record: 0, tables: 0, addresses: fixed, env: {}, fields: {} }
+    const { project, main, language } = this.found
+    const subcommand = language === 'python' ? DECLARED_SUBCOMMAND.exec(codeOf(project, main))?.[1] : undefined
+    return { ...split(named), writes: [], record: 0, tables: 0, addresses: fixed, env: {}, fields: {}, subcommand }
   }
 
   /** @returns the next choices, and why; undefined if the service works, or nothing is left to try */
@@ -120,6 +132,9 @@ export class CommandLearner {
         ]
     }
     if (reads.length === 0) {
+      const subcommand = /\b(?:usage|commands):/i.test(words) ? LISTED_SUBCOMMAND.exec(words)?.[1] : undefined
+      if (subcommand !== undefined && choices.subcommand === undefined)
+        return [{ ...choices, subcommand }, `with the subcommand ${subcommand}`]
       const unset = this.surroundings.unset.filter(name => !(name in env))
       const named = unset.filter(name => words.toUpperCase().includes(name))
       const guessed = Object.fromEntries((named.length > 0 ? named : unset).map(name => [name, guessedValue(name)]))
@@ -133,8 +148,13 @@ export class CommandLearner {
         return [{ ...choices, env: { ...env, ...guessed } }, `with ${Object.keys(guessed).join(', ')}`]
       return undefined
     }
+    const [idle, ...further] = [...this.recordsOf(choices)].filter(([topic]) => survey.idle.includes(topic))
+    // With several, the output does not say which one it means.
+    const better = idle && further.length === 0 ? this.shapes.correct(idle[1], words) : undefined
+    if (better !== undefined)
+      return [{ ...choices, corrected: new Map([[idle![0], better]]) }, `with other records, from ${better.from}`]
     const other = topics.map(topic => this.guessesFor(topic)[record + 1]).find(Boolean)
-    return other && [{ ...choices, record: record + 1 }, `with other records, from ${other.from}`]
+    return other && [{ ...choices, record: record + 1, corrected: undefined }, `with other records, from ${other.from}`]
   }
 
   private guessesFor(topic: string): readonly RecordGuess[] {
@@ -142,8 +162,13 @@ export class CommandLearner {
     return this.guesses.get(topic)!
   }
 
-  private recordsOf({ topics, record }: Choices): ReadonlyMap<string, RecordGuess> {
-    return new Map(topics.map(topic => [topic, this.guessesFor(topic)[record] ?? this.guessesFor(topic)[0]!]))
+  private recordsOf({ topics, record, corrected }: Choices): ReadonlyMap<string, RecordGuess> {
+    return new Map(
+      topics.map(topic => [
+        topic,
+        corrected?.get(topic) ?? this.guessesFor(topic)[record] ?? this.guessesFor(topic)[0]!,
+      ]),
+    )
   }
 
   private learned(choices: Choices, survey: CommandSurvey | undefined): LearnedCommand {
@@ -170,7 +195,7 @@ export class CommandLearner {
     return {
       name,
       entry: '',
-      command: [...first, ...command, ...flags],
+      command: [...first, ...command, ...(choices.subcommand === undefined ? [] : [choices.subcommand]), ...flags],
       args: [],
       preload: [],
       cwd: folder,

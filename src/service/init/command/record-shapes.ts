@@ -1,4 +1,5 @@
 /** Makes the records that a program may expect in a topic, from its types and from the keys that it reads. */
+import { FIRST_ID } from '../../traces.ts'
 import type { Code } from '../draft.ts'
 import { guess, isIdentity, ofType } from '../records/demands.ts'
 import { FeedCode } from '../records/feed-code.ts'
@@ -18,13 +19,14 @@ import {
   type Shape,
   text,
 } from '../records/shape.ts'
+import { type Corrected, corrected } from './corrected-records.ts'
 import { type DataField, type DataType, dataTypesOf } from './data-types.ts'
 import { fieldUsesIn } from './field-uses.ts'
 import type { FoundCommand } from './found-command.ts'
 import type { Property } from './settings.ts'
 import { callsOf, codeIn, constantOf, partsOf, wordsIn } from './source-text.ts'
 
-export interface RecordGuess {
+export interface RecordGuess extends Corrected {
   /** For people: `the class Order`. */
   readonly from: string
   readonly fields: Code
@@ -107,11 +109,18 @@ export class RecordShapes {
     const variants = firsts.slice(0, 2).flatMap(one => this.variantsOf(one.shape).map(shape => ({ ...one, shape })))
     const guesses = [...firsts.slice(0, 2), ...variants, ...firsts.slice(2)].map(({ from, shape, schema }) => ({
       from,
+      shape,
       fields: { ...(schema !== undefined && { schema }), ...new FeedCode(shape).fields([]) },
     }))
     return [...new Map(guesses.toReversed().map(one => [JSON.stringify(one.fields), one])).values()].sort(
       (a, b) => guesses.indexOf(a) - guesses.indexOf(b),
     )
+  }
+
+  /** @param output what the program printed when it got such records */
+  correct(before: RecordGuess, output: string): RecordGuess | undefined {
+    const next = 'schema' in before.fields ? undefined : corrected(before, output, this.hints)
+    return next && { ...next, from: 'the errors of its validator', fields: new FeedCode(next.shape).fields([]) }
   }
 
   private typeNamed(name: string | undefined): DataType | undefined {
@@ -244,7 +253,18 @@ export class RecordShapes {
       String.raw`(?:UUID(?:\.fromString)?|uuid\.(?:Must)?Parse)\([\w.]*${wordsIn(name).join('_?')}\b`,
       'i',
     ).test(this.code)
-    return ofType(isParsed || this.columnType(name) === 'uuid' ? 'uuid' : 'string', name)!
+    const column = this.columnType(name) ?? ''
+    return ofType(isParsed ? 'uuid' : /uuid|timestamp/.test(column) ? column : 'string', name)!
+  }
+
+  /** A text that is too long for the column of its name becomes the bare id, or a letter. */
+  private fitted([path, field]: Change): Change {
+    if (field.is !== 'text') return [path, field]
+    const column = String.raw`[(,]\s*"?${wordsIn(nameOf(path)).join('_?')}"?\s+(?:var)?char\w*(?: varying)?\s*\((\d+)`
+    const width = Number(new RegExp(column, 'i').exec(this.sql)?.[1] ?? Infinity)
+    const fits = ({ template }: { template: string }): boolean =>
+      template.replaceAll(ID, String(FIRST_ID)).length <= width
+    return [path, fits(field) ? field : fits({ template: ID }) ? text(ID) : constant('A')]
   }
 
   /** The strings with which the code compares a field, or among which it switches. */
@@ -309,7 +329,7 @@ export class RecordShapes {
     const number = values.find(([, field]) => field.is === 'constant' && field.value === 12)
     const hasId = values.some(([, field]) => field.is === 'id' || field.is === 'text')
     return changed(new Map(), [
-      ...changes,
+      ...changes.map(change => this.fitted(change)),
       ...key,
       ...(hasId ? [] : [[number?.[0] ?? pathOf('value', 'id'), { is: 'id' }] as const]),
     ])
