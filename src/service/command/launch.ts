@@ -72,7 +72,7 @@ export class Launch {
     this.variables = {
       ...inheritedVariables(shell),
       ...datasourceOfResources(this.cwd),
-      ...usual,
+      ...withOneMongoAddress(usual, env, this.cwd),
       ...redirected(ofFiles, options),
       ...env,
       ...redirected(env, options),
@@ -125,17 +125,31 @@ function placeholders(addresses: InstanceAddresses): Map<string, string> {
   return new Map(Object.entries(values).map(([name, value]) => [name, String(value)]))
 }
 
-/** Without a database in the definition the datasource is left alone, as it may be embedded, unless it is a server. */
-function datasourceOfResources(cwd: string): Variables {
-  for (const folder of ['.', 'config', 'src/main/resources'].map(name => join(cwd, name))) {
+/** The text of Spring's files whose names match. */
+function resourcesIn(cwd: string, names: RegExp): string {
+  const texts = ['.', 'config', 'src/main/resources'].flatMap(name => {
+    const folder = join(cwd, name)
     try {
-      for (const name of readdirSync(folder).filter(one => /^application\.(?:properties|ya?ml)$/.test(one))) {
-        const [, kind] = /^[^#\n]*jdbc:(postgres|mysql)/m.exec(readFileSync(join(folder, name), 'utf8')) ?? []
-        if (kind !== undefined) return datasource(kind as 'postgres' | 'mysql')
-      }
+      return readdirSync(folder).flatMap(one => (names.test(one) ? readFileSync(join(folder, one), 'utf8') : []))
     } catch {
       // It is no project for the JVM.
+      return []
     }
-  }
-  return {}
+  })
+  return texts.join('\n')
+}
+
+/** Without a database in the definition the datasource is left alone, as it may be embedded, unless it is a server. */
+function datasourceOfResources(cwd: string): Variables {
+  const text = resourcesIn(cwd, /^application\.(?:properties|ya?ml)$/)
+  const [, kind] = /^[^#\n]*jdbc:(postgres|mysql)/m.exec(text) ?? []
+  return kind === undefined ? {} : datasource(kind as 'postgres' | 'mysql')
+}
+
+/** Spring Boot 2 refuses a URI beside a host. A URI in its files must still be overridden: it leads to a real server. */
+function withOneMongoAddress(usual: Variables, env: Variables, cwd: string): Variables {
+  if (!('SPRING_DATA_MONGODB_HOST' in env)) return usual
+  if (/^[^#\n]*mongodb(?:\+srv)?:\/\//m.test(resourcesIn(cwd, /^application.*\.(?:properties|ya?ml)$/))) return usual
+  const { SPRING_DATA_MONGODB_URI: _uri, ...others } = usual
+  return { ...others, SPRING_DATA_MONGODB_PORT: '{mongodb.port}' }
 }

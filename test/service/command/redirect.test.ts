@@ -1,5 +1,6 @@
 /** Which addresses in a service's variables are replaced by those of the trial. */
 import { expect, it } from 'vitest'
+import { Launch } from '../../../src/service/command/launch.ts'
 import { redirected } from '../../../src/service/command/redirect.ts'
 import { inheritedVariables } from '../../../src/service/command/usual-variables.ts'
 
@@ -50,4 +51,19 @@ it('a host is replaced with its port, by its name, by that port, or as the datab
 it('only the variables of toolchains are inherited', () => {
   const kept = { PATH: '/bin', JAVA_HOME: '/jdk' }
   expect(inheritedVariables({ ...kept, DATABASE_URL: 'postgres://prod', AWS_PROFILE: 'prod' })).toEqual(kept)
+})
+
+it('gives Spring either the URI of MongoDB or its host', () => {
+  const ports = { instance: 1, http: 1, registry: 2, own: 3, nowhere: 4, brokers: [5], origins: [] }
+  const databases = { postgres: 6, mysql: 7, redis: 8, mongodb: 9 }
+  const addresses = { ...ports, databases, disk: '', authority: { file: '', trustStore: '' } }
+  const namesWith = (env: Record<string, string>): readonly string[] => {
+    const launch = new Launch({ name: 'a', feeds: [] }, { command: ['java'], env }, import.meta.dirname, {})
+    return Object.keys(launch.optionsFor(addresses).env).filter(name => name.startsWith('SPRING_DATA_MONGODB'))
+  }
+  expect(namesWith({})).toEqual(['SPRING_DATA_MONGODB_URI'])
+  expect(namesWith({ SPRING_DATA_MONGODB_HOST: '{mongodb.host}' })).toEqual([
+    'SPRING_DATA_MONGODB_PORT',
+    'SPRING_DATA_MONGODB_HOST',
+  ])
 })
