@@ -10,7 +10,7 @@ import { Expectations, type Habits, habitsOf } from './habits.ts'
 import { Injection } from './inject.ts'
 import { type Round, roundText } from './round.ts'
 import type { Batch } from './session-plan.ts'
-import { isForFailures } from '../verdict/judge-rounds.ts'
+import { isForFailures } from '../verdict/rejected-feeds.ts'
 import type { Passed } from './ways.ts'
 import { patient, type Stage } from './stage.ts'
 
@@ -37,6 +37,10 @@ const DETACHED_MS = 150
 const SETTLE_MS = 100
 const MAX_FAILED_STARTS = 2
 const MAX_GRACE_MS = 130_000
+/** Ends a wait for quiet that never comes, as when each retry of a call has another path. */
+const MAX_WAIT_MS = 180_000
+/** From then on the user is told what is waited for. */
+const LONG_WAIT_MS = 15_000
 
 export interface PlayedRound {
   readonly round: Round
@@ -57,9 +61,11 @@ export class Conductor {
   private readonly unchecked: ReadonlySet<string>
   private readonly calm: number[] = []
   private readonly expected: Expectations
+  private readonly note: ((sentence: string) => void) | undefined
   private knownLateMs: Millis = 0
 
-  constructor(stage: Stage, definition: ServiceDefinition) {
+  constructor(stage: Stage, definition: ServiceDefinition, note?: (sentence: string) => void) {
+    this.note = note
     this.stage = stage
     this.definition = definition
     this.unchecked = new Set(definition.feeds.flatMap(({ name, checked }) => (checked === false ? [name] : [])))
@@ -107,10 +113,10 @@ export class Conductor {
     const asksForFeed = (): boolean =>
       feeds.some(name => stage.topics.lookedUp.has(name) || stage.topics.reads.has(name))
     if (!(await stage.until(isDecided, patient(SUBSCRIBE_MS))) && asksForFeed())
-      await stage.until(isDecided, patient(STALL_MS))
+      await this.wait('all instances to read', isDecided, patient(STALL_MS))
     if (hasFailed()) this.giveUp('the command ends as soon as it has started')
     else if (hasOneFailed()) this.goAlone('a second instance ends as soon as it has started')
-    else if (!all().some(one => one.isReading))
+    else if (!all().some(one => one.isReading) && !stage.endsWhenIdle)
       this.giveUp(
         `the command connected to Kafka, but read no topic; it asks for ${[...stage.topics.lookedUp].join(', ') || 'none'}`,
       )
@@ -123,6 +129,7 @@ export class Conductor {
     const isFirst = this.calm.length === 0
     // Without a group, a consumer that fetches one partition may still look for the end of the others.
     if (isFirst && ways.readers.size === 0) await stage.until(() => false, patient(LATE_MS))
+    const usual = known?.usualWrites ?? expected.usualWrites
     const ids = this.feed(batch.records, true)
     this.calm.push(...ids)
     await this.awaitFetches(ids)
@@ -131,13 +138,15 @@ export class Conductor {
     const isOver = (ms: Millis): boolean =>
       !this.canGoOn || stage.isQuietFor(ms) || (!this.hasWrites && ends() >= endsBefore + MAX_FAILED_STARTS)
     const haveWrites = (): boolean =>
-      ids.every(id => !expected.isLacking(id)) && (known !== undefined || this.hasDeclaredWrites)
-    await stage.until(() => haveWrites() || isOver(FIRST_WRITE_MS))
+      ids.every(id => !expected.isLacking(id) && expected.hasAll(id, usual)) &&
+      (known !== undefined || (this.hasDeclaredWrites && !(isFirst && ids.some(id => expected.isInOutbox(id)))))
+    const writeMs = Math.max(FIRST_WRITE_MS, 2 * (known?.lateMs ?? expected.lateMs))
+    await this.wait('the writes for records without faults', () => haveWrites() || isOver(writeMs))
     const firstCommitMs =
       !this.hasWrites || !(isFirst || ways.hasCommits) ? 0 : ways.readers.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS
     const commitMs = known === undefined ? firstCommitMs : this.commitWaitMs(known)
-    await stage.until(() => ids.every(id => ways.isCommitted(id)) || isOver(commitMs))
-    await stage.until(() => stage.isQuietFor(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS))
+    await this.wait('a commit of offsets', () => ids.every(id => ways.isCommitted(id)) || isOver(commitMs))
+    await this.awaitQuiet(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS)
     if (isFirst && stage.instances.size > 1 && this.definition.services === undefined) this.checkSharing(ids)
     this.knownLateMs = known?.lateMs ?? 0
     return known ?? habitsOf(ways, batch.targets, expected.lateMs)
@@ -147,15 +156,22 @@ export class Conductor {
   async play(round: Round, batch: Batch, habits: Habits, waitsLate: boolean): Promise<PlayedRound> {
     const { stage, expected } = this
     const began = performance.now()
-    await stage.until(() => this.isReady || this.isInLoop, patient(STALL_MS))
+    await this.wait('all instances to read', () => this.isReady || this.isInLoop, patient(STALL_MS))
     const injection = new Injection(stage, round, batch.targets, habits)
     stage.aim = injection.aim
     const ids = this.feed(batch.records, false)
     const isSettled = async (): Promise<boolean> => {
-      await stage.until(
+      await this.wait(
+        'the records of the round to be written and committed',
         () => !injection.isBusy && (this.isDone(ids, habits) || this.isInLoop || stage.isQuietFor(STALL_MS)),
       )
       return ids.every(id => stage.ways.isCommitted(id))
+    }
+    // Other rounds do not wait for rare commits, but this one would miss its moment.
+    const aimsAtCommit = habits.moments.some(({ name, kind }) => kind === 'commit' && name === round[0]?.moment)
+    if (aimsAtCommit && (habits.commitMs ?? 0) > RARE_COMMITS_MS) {
+      const hasCome = (): boolean => injection.count > 0 || ids.every(id => stage.ways.isCommitted(id))
+      await this.wait('a commit of offsets', () => hasCome() || this.isInLoop || stage.isQuietFor(FIRST_COMMIT_MS))
     }
     if (!(await isSettled()) && this.commitWaitMs(habits) > 0 && !stage.isQuietFor(STALL_MS)) {
       ids.push(...this.feed(batch.trailers, false))
@@ -166,7 +182,7 @@ export class Conductor {
       this.giveUp(`after '${roundText(round)}' the service made no progress for ${timeSpan(patient(STALL_MS))}`)
     // The process that was paused may still write.
     const isPause = round.some(({ fault }) => fault === 'pause')
-    await stage.until(() => stage.isQuietFor(isPause ? 5 * SETTLE_MS : SETTLE_MS))
+    await this.awaitQuiet(isPause ? 5 * SETTLE_MS : SETTLE_MS)
     if (waitsLate) await this.awaitWrites(ids)
     const isRepeated = !this.definition.allowed?.includes('handled-twice') && ids.some(id => expected.isRepeated(id))
     return {
@@ -185,11 +201,11 @@ export class Conductor {
     const ids = ways.ids.filter(id => !this.unchecked.has(ways.feedOf(id)))
     if (this.canGoOn && this.hasWrites) await this.awaitWrites(ids)
     // A user's check may look at what the wire does not show as missing.
-    if (this.canGoOn && this.definition.check !== undefined) await stage.until(() => stage.isQuietFor(this.lateMs))
+    if (this.canGoOn && this.definition.check !== undefined) await this.awaitQuiet(this.lateMs)
     stage.enter(['heal'])
     stage.tell({ stop: true })
     const haveEnded = (): boolean => [...instances.values()].every(one => !one.isRunning)
-    await stage.until(haveEnded, MAX_GRACE_MS)
+    await this.wait('the processes to end after SIGTERM', haveEnded, MAX_GRACE_MS)
     const { stored } = ROUND_STATE.in(trial.outside)
     for (const [id, { partition, offset }] of stored) ways.liesAt(id, partition, offset)
     const uncommitted = ids.filter(id => !ways.isCommitted(id))
@@ -202,6 +218,8 @@ export class Conductor {
   private get isReady(): boolean {
     const { instances, ways, trial } = this.stage
     const all = [...instances.values()]
+    // Such processes come and go, and may never all be there at once.
+    if (this.stage.endsWhenIdle) return all.some(one => one.isReading) && !ways.isRebalancing && isIdle(trial)
     // A program beside the main one may be a server that reads no topic.
     const areReading =
       this.definition.services === undefined ? all.every(one => one.isReading) : all.some(one => one.isReading)
@@ -247,7 +265,10 @@ export class Conductor {
         : ids.some(id => stage.topics.reads.has(ways.feedOf(id)))
           ? STALL_MS
           : SUBSCRIBE_MS / 4
-    await stage.until(() => ids.every(isFetched) || this.isInLoop || stage.isQuietFor(limitMs()))
+    await this.wait(
+      'the service to fetch its records',
+      () => ids.every(isFetched) || this.isInLoop || stage.isQuietFor(limitMs()),
+    )
     const read = new Set(ids.filter(isFetched).map(id => ways.feedOf(id)))
     const unread = [...new Set(ids.map(id => ways.feedOf(id)))].filter(feed => !read.has(feed))
     const others = [...stage.topics.reads].join(', ') || 'no topic'
@@ -262,10 +283,31 @@ export class Conductor {
       lacking().some(id => expected.isHandedOver(id)) &&
       (stage.queriedAt > stage.ways.progressAt + msToUs(LATE_MS / 3) || this.lateMs > LATE_MS + 2 * DETACHED_MS)
     // A successor may find work that its predecessor has left.
-    await stage.until(() => lacking().length === 0 || this.isReady || !this.canGoOn, patient(STALL_MS))
+    await this.wait(
+      'all instances to read',
+      () => lacking().length === 0 || this.isReady || !this.canGoOn,
+      patient(STALL_MS),
+    )
     const readyAt = stage.now
     const isOverdue = (ms: Millis): boolean => stage.isQuietFor(ms) && stage.now - readyAt >= msToUs(LATE_MS / 3)
-    await stage.until(() => lacking().length === 0 || !this.canGoOn || isOverdue(isPolled() ? POLLED_MS : this.lateMs))
+    await this.wait(
+      'writes that are missing',
+      () => lacking().length === 0 || !this.canGoOn || isOverdue(isPolled() ? POLLED_MS : this.lateMs),
+    )
+  }
+
+  private awaitQuiet(ms: Millis): Promise<void> {
+    return this.wait('the service to come to rest', () => this.doubt !== undefined || this.stage.isQuietFor(ms))
+  }
+
+  /** @param limitMs absent: the condition has a limit of its own, and the session has no verdict if that fails */
+  private async wait(what: string, condition: () => boolean, limitMs?: Millis): Promise<void> {
+    const { stage } = this
+    const allMs = limitMs ?? patient(MAX_WAIT_MS)
+    if (await stage.until(condition, Math.min(allMs, LONG_WAIT_MS))) return
+    this.note?.(`waiting for ${what}, for at most ${timeSpan(allMs)}`)
+    if (!(await stage.until(condition, allMs - LONG_WAIT_MS)) && limitMs === undefined)
+      this.giveUp(`the trial waited ${timeSpan(allMs)} for ${what}`)
   }
 
   /** @returns the ids of those that must have side effects */

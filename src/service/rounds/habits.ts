@@ -16,7 +16,12 @@ export interface Habits {
   readonly commitsEarly: boolean
   /** As in `Expectations`. */
   readonly lateMs: Millis
+  /** As in `Expectations`. */
+  readonly usualWrites: UsualWrites
 }
+
+/** By feed, the writes that each of its records has without faults. */
+export type UsualWrites = ReadonlyMap<string, readonly string[]>
 
 /** A commit that comes later after the work counts as one that a timer makes. */
 export const PERIODIC_MS = 250
@@ -43,7 +48,8 @@ export function habitsOf(ways: Ways, targets: readonly number[], lateMs: Millis)
     const commit = passed.findIndex(({ moment }) => moment.startsWith('before OffsetCommit'))
     return commit >= 0 && commit < passed.findLastIndex(({ kind }) => kind === 'write')
   })
-  return { moments, lateMs, commitsEarly, commitMs: ways.hasCommits ? commitMsOf(ways, targets) : undefined }
+  const commitMs = ways.hasCommits ? commitMsOf(ways, targets) : undefined
+  return { moments, lateMs, commitsEarly, commitMs, usualWrites: new Expectations(ways, ways.ids).usualWrites }
 }
 
 /** A timer may have been about to fire, so its period counts: the time since the commit before. */
@@ -78,6 +84,8 @@ const confirmedIn = (passed: readonly Passed[]): readonly string[] =>
     kind === 'write' && (acks === 0 || moment.startsWith('after')) ? [moment] : [],
   )
 
+const isStored = (name: string): boolean => /^\w+ (?:postgres|mysql|mongodb|redis) /.test(name)
+
 /** Compares the writes for a record with those for the records without faults, which may still be coming. */
 export class Expectations {
   private readonly ways: Ways
@@ -100,16 +108,33 @@ export class Expectations {
   /** It is stored in a database, and only what goes elsewhere is missing: the relay of an outbox may still send it. */
   isHandedOver(id: number): boolean {
     const { done, lacking } = this.compare(id)
-    const isStored = (name: string): boolean => /^\w+ (?:postgres|mysql|mongodb|redis) /.test(name)
     return done.some(isStored) && lacking.some(name => !isStored(name)) && !lacking.some(name => /commit/i.test(name))
   }
 
-  private compare(id: number): { readonly done: readonly string[]; readonly lacking: readonly string[] } {
-    const models = this.modelsOf(id)
-    const [first, ...others] = models.map(confirmedIn)
+  /** It is in a table that is called an outbox, and has gone nowhere from there. */
+  isInOutbox(id: number): boolean {
     const done = confirmedIn(this.ways.passed(id))
-    const usual = (first ?? []).filter(name => others.every(other => other.includes(name)))
-    return { done, lacking: usual.filter(name => !done.includes(name)) }
+    return done.every(isStored) && done.some(name => /outbox/i.test(name))
+  }
+
+  get usualWrites(): UsualWrites {
+    return new Map(this.calm.map(id => [this.ways.feedOf(id), this.usualFor(id)]))
+  }
+
+  /** Records without faults cannot be compared with each other: a relay may be late for all of them. */
+  hasAll(id: number, usual: UsualWrites): boolean {
+    const done = confirmedIn(this.ways.passed(id))
+    return (usual.get(this.ways.feedOf(id)) ?? []).every(name => done.includes(name))
+  }
+
+  private usualFor(id: number): readonly string[] {
+    const [first = [], ...others] = this.modelsOf(id).map(confirmedIn)
+    return first.filter(name => others.every(other => other.includes(name)))
+  }
+
+  private compare(id: number): { readonly done: readonly string[]; readonly lacking: readonly string[] } {
+    const done = confirmedIn(this.ways.passed(id))
+    return { done, lacking: this.usualFor(id).filter(name => !done.includes(name)) }
   }
 
   isRepeated(id: number): boolean {

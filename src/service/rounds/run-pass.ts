@@ -107,6 +107,9 @@ class RunningPass {
       this.doubts.push('no fault was injected, since none of those asked for had its moment, or the time was over')
     if (!hasAims && this.options.faults.length + (this.options.only?.rounds.length ?? 0) > 0)
       this.doubts.push('no write that carries the id of a record was seen on the wire, so no fault could be aimed')
+    this.doubts.push(...whyTooFew(tried))
+    if (this.waiting.length > 0 && !this.isTimeOver)
+      this.doubts.push(`${count(this.waiting.length, 'round')} could not be played, since the service did no work`)
     const reason = failure === undefined ? this.doubts[0] : undefined
     const moments = (this.habits?.moments ?? []).map(({ name }) => name)
     const isComplete = planned !== undefined && this.waiting.length === 0 && tried.length >= planned.length
@@ -239,6 +242,15 @@ class RunningPass {
     if (confirmed.failed > 0) this.failure = confirmed
     else this.doubts.push(`${finding.anomaly} was seen once, but failed again in 0 of ${RUNS} runs: ${finding.title}`)
   }
+}
+
+/** A pass says little if most of its moments never came. Pairs do not count: the first fault often ends the work. */
+export function whyTooFew(tried: readonly TriedRound[]): readonly string[] {
+  const singles = tried.filter(({ faults }) => faults === 1)
+  const all = [...new Set(singles.map(({ round }) => round))]
+  const missed = all.filter(text => !singles.some(({ round, isInjected }) => round === text && isInjected))
+  if (2 * missed.length <= all.length) return []
+  return [`${missed.length} of ${count(all.length, 'fault')} never had their moment, such as '${missed[0]}'`]
 }
 
 const triedOf = ({ round, isInjected, seconds }: PlayedRound, verdict: TriedRound['verdict']): TriedRound => ({

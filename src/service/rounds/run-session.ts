@@ -11,7 +11,7 @@ import { runMasked } from '../../trial/users/masked-run.ts'
 import { realProcesses } from '../command/real-processes.ts'
 import type { FedTopicDefinition } from '../definition.ts'
 import type { RequestedTopics } from '../traffic/requested-topics.ts'
-import { failedIds } from '../verdict/judge-rounds.ts'
+import { failedIds, rejectedIn } from '../verdict/judge-rounds.ts'
 import { commandOf, LEARNED } from '../workload/command-workload.ts'
 import { ROUND_STATE } from '../workload/round-state.ts'
 import { Conductor, type PlayedRound } from './conductor.ts'
@@ -50,6 +50,8 @@ export interface Session {
   readonly outside: Outside
   /** Those of which a record has led to a write. */
   readonly busyFeeds: ReadonlySet<string>
+  /** The feeds whose records take the failure path without any fault. */
+  rejectedFeeds(): readonly string[]
   /** The records of the findings of the default check with this anomaly. */
   failedIds(anomaly: string): readonly number[]
 }
@@ -63,7 +65,7 @@ export async function runSession(workload: Workload, options: SessionOptions): P
   const service = commandOf(workload)!
   const { plan: empty, batches, hosts } = sessionPlan(service, { ...options, rounds: CALM_ROUNDS + options.maxRounds })
   const stage = new Stage(hosts)
-  const conductor = new Conductor(stage, service.definition)
+  const conductor = new Conductor(stage, service.definition, options.note)
   const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
   const real = realProcesses({ ...service, programs, brokers: brokersOf(empty.cluster) }, stage)
   const plan = { ...empty, served: { ...empty.served!, inputs: stage.inputs } }
@@ -113,6 +115,7 @@ export async function runSession(workload: Workload, options: SessionOptions): P
     busyFeeds: new Set(
       ways.ids.filter(id => ways.passed(id).some(({ kind }) => kind === 'write')).map(id => ways.feedOf(id)),
     ),
+    rejectedFeeds: () => rejectedIn(LEARNED.in(outside) ?? service.definition, ended),
     failedIds: anomaly => failedIds(LEARNED.in(outside)!, ended, anomaly),
   }
 }

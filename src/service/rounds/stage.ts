@@ -15,6 +15,7 @@ import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../command/con
 import type { HttpRequest } from '../runtime.ts'
 import { isTelemetry } from '../traces.ts'
 import { noRequestedTopics } from '../traffic/requested-topics.ts'
+import { CLEAN_EXIT } from '../workload/command-workload.ts'
 import { type RoundEvent, ROUNDS_HOST } from '../workload/round-state.ts'
 import { type KafkaProcess, KafkaSteps } from './kafka-steps.ts'
 import { StatementSteps, stepOfCall } from './statement-steps.ts'
@@ -36,7 +37,7 @@ export interface Moment {
 
 export interface Instance extends KafkaProcess {
   isRunning: boolean
-  /** How often a process of this machine has ended by itself. */
+  /** How often a process of this machine has ended by itself, other than in good order after reading. */
   readonly ends: number
 }
 
@@ -59,6 +60,8 @@ export class Stage implements LiveSession, Observer {
   aim: (moment: Moment) => Hold = () => undefined
   /** When a process last sent something to a database. */
   queriedAt: Micros = -Infinity
+  /** A process has read its topics and then ended in good order by itself: it relies on being started again. */
+  endsWhenIdle = false
   /** Set by `attach`. */
   trial!: RunningTrial
   private clock: LiveClock | undefined = undefined
@@ -76,10 +79,12 @@ export class Stage implements LiveSession, Observer {
 
   observe(event: Observation, host: string): void {
     if (event.kind === 'became-leader') return void this.topicNames.set(event.topicId, event.topic)
-    const ends = this.instances.get(host)?.ends
+    const { ends, isReading = false } = this.instances.get(host) ?? {}
     if (ends === undefined) return
     const hasEnded = event.kind === 'process-stopped' && event.how === 'halt'
-    this.instances.set(host, instanceOf(event.kind === 'process-started', hasEnded ? ends + 1 : ends))
+    const wasIdle = hasEnded && isReading && event.reason === CLEAN_EXIT
+    this.endsWhenIdle ||= wasIdle
+    this.instances.set(host, instanceOf(event.kind === 'process-started', hasEnded && !wasIdle ? ends + 1 : ends))
     // Nobody waits for the session of a dead member.
     if (event.kind === 'process-stopped') setImmediate(() => this.enter(['expire', host]))
   }

@@ -24,14 +24,17 @@ async function surveyOf(workload: Workload, wanted: number, signal: AbortSignal 
   const session = sessions.at(-1)
   const { places = [] } = (session && placeCountsOf(session.result.results)) ?? {}
   const { reads = new Set<string>(), writes = [] } = session?.topics ?? {}
+  const rejected = session?.rejectedFeeds() ?? []
+  const idle = feeds.filter(name => session?.busyFeeds.has(name) !== true || rejected.includes(name))
+  const isRejected = rejected.length > 0 && idle.length === feeds.length
   return {
     verdict,
     reason: reason ?? (session && failureOf(session)?.title),
     anomaly: session && failureOf(session)?.anomaly,
-    idle: feeds.filter(name => session?.busyFeeds.has(name) !== true),
+    idle,
     reads: session === undefined ? [] : readTopics(session.topics),
     writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
-    places: places.flatMap(({ place, reached }) => (reached > 0 ? [place] : [])),
+    places: places.flatMap(({ place, reached }) => (reached > 0 && !isRejected ? [place] : [])),
     moments: pass.moments,
     instances,
     output: session?.output ?? [],

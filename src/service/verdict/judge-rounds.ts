@@ -11,11 +11,11 @@ import type { ServiceDefinition } from '../definition.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { storesOf } from '../stores.ts'
 import { TRACES } from '../traces.ts'
-import { FOR_FAILURES } from '../traffic/parked-records.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { findUnhandled, processedRecords } from './default-check.ts'
 import { leftTraces } from './left-traces.ts'
 import { COMPARISON, type Comparison } from './lost-results.ts'
+import { isForFailures, rejectedFeeds } from './rejected-feeds.ts'
 import { missedPlaces, requiredPlaces } from './required-places.ts'
 
 export interface EndedRounds {
@@ -27,9 +27,6 @@ export interface EndedRounds {
   /** Why the rounds could not wait for the end of the work. */
   readonly doubt: string | undefined
 }
-
-/** By the last part of its name: `topic orders.DLT`, `POST /errors`. */
-export const isForFailures = (place: string): boolean => FOR_FAILURES.test(place.split(/[ /]/).at(-1)!)
 
 /** @param judge the check of any service */
 export function judgeRounds(
@@ -62,7 +59,12 @@ export function judgeRounds(
       `without any fault, no record of ${idle.join(' or ')} had a side effect: give their \`value\`, or ` +
         `\`checked: false\` if they need none. At the end, ${lastWords}`,
     )
-  if (result.verdict === 'invalid' || waiting.length === 0) return result
+  if (result.verdict === 'invalid') return result
+  for (const [feed, place] of compared.rejected)
+    return unknown(
+      `without any fault, records of ${feed} reach ${place}, so the service seems to reject them: give their \`value\``,
+    )
+  if (waiting.length === 0) return result
   return unknown(
     `${count(waiting.length, 'record')}, such as ${waiting[0]}, had neither all side effects nor a committed offset ` +
       `when the service was stopped. At the end, ${lastWords}`,
@@ -78,6 +80,11 @@ export function failedIds(definition: ServiceDefinition, rounds: EndedRounds, an
     found.anomaly === anomaly ? [(found.evidence as { readonly id: number }).id] : [],
   )
 }
+
+/** The feeds whose records take the failure path without any fault. */
+export const rejectedIn = (definition: ServiceDefinition, rounds: EndedRounds): readonly string[] => [
+  ...(compare(definition, rounds)?.rejected.keys() ?? []),
+]
 
 function compare(definition: ServiceDefinition, { history, outside, calm, uncommitted, doubt }: EndedRounds) {
   const traffic = TRAFFIC.in(outside)
@@ -102,5 +109,6 @@ function compare(definition: ServiceDefinition, { history, outside, calm, uncomm
   const idle = [...new Set(records.map(({ topic }) => topic))].filter(
     feed => !baseline.some(({ topic }) => topic === feed),
   )
-  return { left, comparison, waiting, idle, calmPlaces: [...new Set(baseline.flatMap(({ places }) => [...places]))] }
+  const calmPlaces = [...new Set(baseline.flatMap(({ places }) => [...places]))]
+  return { left, comparison, waiting, idle, calmPlaces, rejected: rejectedFeeds(baseline, TRACES.in(outside)) }
 }

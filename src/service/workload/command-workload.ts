@@ -33,6 +33,8 @@ export const commandOf = (workload: Workload): CommandService | undefined =>
 /** Kafka Streams keeps its state and its intermediate records there. */
 export const isOwnTopic = (name: string): boolean => /^__|-(?:changelog|repartition)$/.test(name)
 
+export const CLEAN_EXIT = 'exit code 0'
+
 /** The definition with the topics that this trial has shown. */
 export const LEARNED = optionalKey<ServiceDefinition>('service-learned-definition')
 /** By host, its latest process. */
@@ -70,7 +72,10 @@ export function commandWorkload(
       if (host === ROUNDS_HOST) apply(event as RoundEvent, outside)
       else runtime.receive(outside, host, event as Json)
     },
-    restartsAfter: end => !ROUND_STATE.in(end.outside).stop.isSettled && usual.restartsAfter!(end),
+    restartsAfter: end =>
+      !ROUND_STATE.in(end.outside).stop.isSettled &&
+      // One that ends whenever it is idle has not failed to start, so its supervisor is as patient as during faults.
+      usual.restartsAfter!(end.reason === CLEAN_EXIT ? { ...end, faults: 'active' } : end),
     drain(context) {
       const { outside } = context
       return workloadOf(LEARNED.set(outside, withWrites(learned(outside), outside))!).drain(context)
