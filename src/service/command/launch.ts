@@ -148,8 +148,13 @@ function datasourceOfResources(cwd: string): Variables {
 
 /** Spring Boot 2 refuses a URI beside a host. A URI in its files must still be overridden: it leads to a real server. */
 function withOneMongoAddress(usual: Variables, env: Variables, cwd: string): Variables {
-  if (!('SPRING_DATA_MONGODB_HOST' in env)) return usual
-  if (/^[^#\n]*mongodb(?:\+srv)?:\/\//m.test(resourcesIn(cwd, /^application.*\.(?:properties|ya?ml)$/))) return usual
+  const text = resourcesIn(cwd, /^application.*\.(?:properties|ya?ml)$/)
+  const hasHost = /^spring\.data\.mongodb\.host\b|^( *)mongodb: *\r?\n(?:\1 .*\r?\n)*?\1 +host:/m.test(text)
+  if (
+    !(hasHost || 'SPRING_DATA_MONGODB_HOST' in env) ||
+    /^[^#\n]*(?:mongodb(?:\+srv)?:\/\/|mongodb\.uri|\suri:)/m.test(text)
+  )
+    return usual
   const { SPRING_DATA_MONGODB_URI: _uri, ...others } = usual
-  return { ...others, SPRING_DATA_MONGODB_PORT: '{mongodb.port}' }
+  return { ...others, SPRING_DATA_MONGODB_PORT: '{mongodb.port}', SPRING_DATA_MONGODB_HOST: '{mongodb.host}' }
 }

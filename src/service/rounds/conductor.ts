@@ -167,14 +167,12 @@ export class Conductor {
       )
       return ids.every(id => stage.ways.isCommitted(id))
     }
-    // Other rounds do not wait for rare commits, but this one would miss its moment.
-    const aimsAtCommit = habits.moments.some(({ name, kind }) => kind === 'commit' && name === round[0]?.moment)
-    if (aimsAtCommit && (habits.commitMs ?? 0) > RARE_COMMITS_MS) {
-      const hasCome = (): boolean => injection.count > 0 || ids.every(id => stage.ways.isCommitted(id))
-      await this.wait('a commit of offsets', () => hasCome() || this.isInLoop || stage.isQuietFor(FIRST_COMMIT_MS))
-    }
     if (!(await isSettled()) && this.commitWaitMs(habits) > 0 && !stage.isQuietFor(STALL_MS)) {
       ids.push(...this.feed(batch.trailers, false))
+      await isSettled()
+    }
+    if (injection.count === 0 && this.isDone(ids, habits)) {
+      await this.awaitLateMoment(round, injection, ids, habits)
       await isSettled()
     }
     stage.aim = () => undefined
@@ -275,9 +273,20 @@ export class Conductor {
     if (unread.length > 0) this.giveUp(`the service fetched no record of ${unread.join(' or ')}; it asks for ${others}`)
   }
 
-  private async awaitWrites(ids: readonly number[]): Promise<void> {
+  /** A round is done before a rare commit, or before the relay of an outbox has its turn, unless it aims at them. */
+  private async awaitLateMoment(round: Round, injection: Injection, ids: readonly number[], habits: Habits) {
+    const { stage } = this
+    const kind = habits.moments.find(({ name }) => name === round[0]?.moment)?.kind
+    const hasCome = (): boolean => injection.isBusy || injection.count > 0
+    if (kind === 'write' || kind === 'read') await this.awaitWrites(ids, hasCome)
+    if (kind !== 'commit' || (habits.commitMs ?? 0) <= RARE_COMMITS_MS) return
+    const isOver = (): boolean => ids.every(id => stage.ways.isCommitted(id)) || stage.isQuietFor(FIRST_COMMIT_MS)
+    await this.wait('a commit of offsets', () => hasCome() || this.isInLoop || isOver())
+  }
+
+  private async awaitWrites(ids: readonly number[], isNeedless = (): boolean => false): Promise<void> {
     const { stage, expected } = this
-    const lacking = (): readonly number[] => ids.filter(id => expected.isLacking(id))
+    const lacking = (): readonly number[] => (isNeedless() ? [] : ids.filter(id => expected.isLacking(id)))
     // The relay of an outbox may wait for its next turn, or for the lease of a dead process.
     const isPolled = (): boolean =>
       lacking().some(id => expected.isHandedOver(id)) &&
@@ -305,7 +314,7 @@ export class Conductor {
     const { stage } = this
     const allMs = limitMs ?? patient(MAX_WAIT_MS)
     if (await stage.until(condition, Math.min(allMs, LONG_WAIT_MS))) return
-    this.note?.(`waiting for ${what}, for at most ${timeSpan(allMs)}`)
+    this.note?.(`waiting for ${what}${limitMs === undefined ? '' : `, for at most ${timeSpan(limitMs)}`}`)
     if (!(await stage.until(condition, allMs - LONG_WAIT_MS)) && limitMs === undefined)
       this.giveUp(`the trial waited ${timeSpan(allMs)} for ${what}`)
   }

@@ -59,9 +59,9 @@ describe.skipIf(process.platform === 'win32')('a real process with PostgreSQL', 
     expect(passes[0]!.tried).toMatchObject([{ isInjected: true }])
   })
 
-  it('shows the moments of the relay of its outbox', async () => {
-    const { code, stderr, passes } = await run('outbox', '', '--faults', 'none')
+  it('gets a fault in the relay of its outbox', async () => {
+    const { code, stderr, passes } = await run('outbox', `allowed: ['handled-twice']`, '--rounds', '1')
     expect(code, stderr).toBe(0)
-    expect(passes[0]!.moments).toContain('before Produce receipts')
+    expect(passes[0]!.tried).toMatchObject([{ round: 'kill before postgres UPDATE outbox', isInjected: true }])
   })
 })
