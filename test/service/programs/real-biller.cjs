@@ -10,7 +10,8 @@ const pool = new Pool()
 const offsets = new Map()
 const commit = () => consumer.commitOffsets([...offsets.values()])
 const stop = async () => {
-  await commit()
+  // A commit fails during a rebalance.
+  await commit().catch(() => {})
   await consumer.disconnect()
   process.exit(0)
 }
