@@ -24,6 +24,16 @@ export type Source = 'read' | 'written' | 'preferred'
 
 const NONE: readonly number[] = Object.freeze([])
 
+/**
+ * The replicas that take the place of the last ISR member by the fix `last-replica-standing`. In KRaft they would wait
+ * in the ELR, so it is no error that they are down, and the nemesis must start one that the partition waits for.
+ */
+function successors(before: LeaderAndIsr | undefined, { leader, isr }: LeaderAndIsr): readonly number[] {
+  if (before?.eligibility === undefined || leader !== NO_LEADER) return NONE
+  const { elr, lastLeader } = before.eligibility
+  return isr.filter(id => !before.isr.includes(id) && (elr.includes(id) || id === lastLeader))
+}
+
 export class Observer {
   private readonly env: Env
   private readonly context: ControllerContext
@@ -99,10 +109,10 @@ export class Observer {
       const previousLeader = before.leader
       this.env.observe({ kind: 'leader-elected', ...partition.place, leader, previousLeader, leaderEpoch, reason })
     }
-    this.publish(partition, stored, source)
+    this.publish(partition, stored, source, successors(before, state))
   }
 
-  private publish(partition: Partition, { replicas, state, mzxid }: Stored, source: Source): void {
+  private publish(partition: Partition, { replicas, state, mzxid }: Stored, source: Source, exempt = NONE): void {
     if (state === undefined) return
     const { leader, leaderEpoch, partitionEpoch, isr } = state
     const chosen = source === 'read' ? NONE : [...new Set([leader, ...isr])]
@@ -120,7 +130,7 @@ export class Observer {
       lastKnownElr: NONE,
       recovering: state.leaderRecoveryState === RECOVERING,
       metadataOffset: mzxid,
-      inactive: chosen.filter(id => id >= 0 && !this.context.isLiveBroker(id)),
+      inactive: chosen.filter(id => id >= 0 && !this.context.isLiveBroker(id) && !exempt.includes(id)),
     })
   }
 

@@ -357,6 +357,8 @@ describe.each([false, true])('a known issue (fixed: %s)', LONG, isFixed => {
   it('last-replica-standing', () => {
     const world = lastStanding()
     world.startBroker(1, 'unclean')
+    // Broker 2 is down, but eligible: it has not joined against the rules.
+    expect(world.all('partition-registered').at(-1)).toMatchObject({ isr: [isFixed ? 2 : 1], inactive: [] })
     world.startBroker(3)
     expect(world.state().leader).toBe(isFixed ? -1 : 1)
     world.startBroker(2)
