@@ -9,6 +9,8 @@ import { VoteLinks } from './vote-links.ts'
 /**
  * Each vote that arrives postpones the repetition of a server's own. At the longest interval a sender and its receiver
  * tie, which ZooKeeper's jitter soon decides. Here the receiver would stay silent for ever without this limit.
+ * A repetition by the timer does not reset the count: it may be lost each time, on a connection that the sender has
+ * just given up. ZooKeeper sends its last vote again on each new connection (QuorumCnxManager.SendWorker).
  */
 const MAX_POSTPONEMENTS = 8
 
@@ -124,7 +126,7 @@ export class Election {
     this.timer = env.timer(msToUs(this.isFinalizing ? settings.electionFinalizeWaitMs : this.intervalMs), () => {
       if (this.isFinalizing) return this.leave(this.vote)
       this.intervalMs = Math.min(2 * this.intervalMs, settings.maxNotificationIntervalMs)
-      this.sendVote()
+      this.links.sendToAll(this.vote)
       this.wait()
     })
   }
