@@ -379,6 +379,7 @@ export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> =
   'last-replica-standing': new Set(['no-convergence', ...LOSS_OF_COMMITTED]),
   'removed-replica-stays-in-isr': new Set(LOSS_OF_COMMITTED),
   'alter-partition-meets-own-write': new Set(['no-progress', 'leader-out-of-step']),
+  'deposed-controller-refuses-isr': new Set(['no-progress', 'leader-out-of-step']),
   'new-partition-meets-own-write': new Set([
     'no-progress',
     'leaderless-partition',

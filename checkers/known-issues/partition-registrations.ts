@@ -35,6 +35,12 @@ export class PartitionRegistrations {
     return [...this.latest.values()].filter(({ topic }) => topic === name).map(keyOf)
   }
 
+  /** undefined unless the partition is registered, and its topic is the latest with its name. */
+  keyById(topicId: string, partition: number): string | undefined {
+    const found = [...this.latest.values()].find(one => one.topicId === topicId && one.partition === partition)
+    return found && keyOf(found)
+  }
+
   /** The keys of the partitions with a replica on this broker. */
   keysOn(brokerId: number): readonly string[] {
     return [...this.latest.values()].filter(({ replicas }) => replicas.includes(brokerId)).map(keyOf)

@@ -10,7 +10,19 @@ import { znodeKey } from './subjects.ts'
 const EPOCH_DURING_DELETE = -2
 
 export function zookeeperMechanisms(registrations: PartitionRegistrations): Detectors {
+  let controllerEpoch = 0
   return {
+    'controller-active': ({ epoch }) => void (controllerEpoch = Math.max(controllerEpoch, epoch)),
+    // The current controller is right to refuse: the topic has been deleted.
+    'isr-change-of-unknown-partition': ({ id, index, epoch }) => {
+      const key = epoch < controllerEpoch ? registrations.keyById(id, index) : undefined
+      if (key === undefined) return undefined
+      return {
+        issue: 'deposed-controller-refuses-isr',
+        keys: [key],
+        text: `refuses an ISR change of ${key}: it has been deposed, and does not know this newer partition`,
+      }
+    },
     'stale-replica-joined-isr': event => ({
       issue: 'isr-ignores-broker-epoch',
       keys: [keyOf(event)],

@@ -6,7 +6,7 @@ import type { Task } from '../base/task.ts'
 import type { ApiKey, RequestOf, ResponseOf } from '../protocol/api-keys.ts'
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
-import { ISR_CHANGE_NOTIFICATION_PATH } from '../zk-metadata/paths.ts'
+import { CONTROLLER_EPOCH_PATH, ISR_CHANGE_NOTIFICATION_PATH } from '../zk-metadata/paths.ts'
 import { IsrChangeZNode } from '../zk-metadata/zk-data.ts'
 import { isSameList } from './assignment.ts'
 import { type LeaderAndIsr, type Partition, RECOVERED, RECOVERING } from './controller-context.ts'
@@ -39,6 +39,7 @@ export function* alterPartition(
   let results: Map<Partition, Result>
   try {
     results = yield* applyProposals(controller, proposalsOf(controller, request))
+    yield* refuseUnknownPartitions(controller, request, results)
   } catch (error) {
     // Also if the controller has moved: it resigns only when its watch fires or its session expires.
     caught(error)
@@ -62,6 +63,35 @@ export function* alterPartition(
   respond({ topics })
   for (const [partition, result] of results)
     if (typeof result !== 'number') yield* maybeCompleteReassignment(controller, partition)
+}
+
+/**
+ * A leader does not repeat a change of a partition that the controller does not know. Kafka responds from memory, which
+ * in a deposed controller lacks the newer partitions. With the fix, it first checks that it is still the controller.
+ */
+function* refuseUnknownPartitions(
+  { env, context, zk }: Controller,
+  { brokerId, topics }: Request,
+  results: Map<Partition, Result>,
+): Task<void> {
+  // The leader then sends the whole request to another controller.
+  if ([...results.values()].includes(ErrorCode.NOT_CONTROLLER)) return
+  for (const { topicId, partitions } of topics) {
+    for (const { partitionIndex: partition } of partitions) {
+      if (context.topicsById.get(topicId)?.partitions.get(partition)?.leadership !== undefined) continue
+      if (env.fixes.has('deposed-controller-refuses-isr')) {
+        yield* zk.fenced([{ op: 'check', path: CONTROLLER_EPOCH_PATH, version: context.epochZkVersion }])
+        return
+      }
+      env.observe({
+        kind: 'isr-change-of-unknown-partition',
+        id: topicId,
+        index: partition,
+        brokerId,
+        epoch: context.epoch,
+      })
+    }
+  }
 }
 
 function proposalsOf({ context }: Controller, { brokerId: leader, topics }: Request): Map<Partition, Proposal> {

@@ -3,6 +3,7 @@
  * version of /controller_epoch.
  */
 import type { Task } from '../base/task.ts'
+import type { Check } from '../protocol/zookeeper/operations.ts'
 import { KafkaZkClient } from '../zk-metadata/kafka-zk-client.ts'
 import { CONTROLLER_EPOCH_PATH, CONTROLLER_PATH } from '../zk-metadata/paths.ts'
 import { ControllerEpochZNode, ControllerZNode } from '../zk-metadata/zk-data.ts'
@@ -63,7 +64,7 @@ export class ControllerZkClient extends KafkaZkClient {
    * Pipelines the writes, each in a multi behind a check of /controller_epoch.
    * @throws ControllerMovedError if a check fails; KeeperError if the session has ended
    */
-  *fenced(writes: readonly Write[], zkVersion = this.context.epochZkVersion): Task<ZkResponse[]> {
+  *fenced(writes: readonly (Write | Check)[], zkVersion = this.context.epochZkVersion): Task<ZkResponse[]> {
     if (writes.length === 0) return []
     const check = { op: 'check', path: CONTROLLER_EPOCH_PATH, version: zkVersion } as const
     const checks = this.env.defects.has('KAFKA-6082') ? [] : [check]

@@ -69,6 +69,26 @@ export const ZOOKEEPER_ISSUES = [
     plans: ['known-alter-partition-meets-own-write'],
   },
   {
+    id: 'deposed-controller-refuses-isr',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'The ISR of a new partition no longer changes after a controller failover.',
+    mechanism:
+      'A leader sends AlterPartition to the same controller until it loses the connection or gets NOT_CONTROLLER. A ' +
+      'deposed controller that has not yet resigned does not know the partitions that its successor has created, and ' +
+      "responds with UNKNOWN_TOPIC_ID or UNKNOWN_TOPIC_OR_PARTITION. The leader's change stays pending until the " +
+      'leader epoch rises. With the fix, the controller checks its epoch in ZooKeeper before such a response.',
+    notes:
+      'Read from the source; no report is known. KAFKA-14154 closed this for partitions that the controller knows.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/controller/KafkaController.scala',
+    methods: [
+      'KafkaController#tryProcessAlterPartition',
+      'NodeToControllerRequestThread#handleResponse',
+      'Partition#handleAlterPartitionError',
+    ],
+    plans: ['known-deposed-controller-refuses-isr'],
+  },
+  {
     id: 'new-partition-meets-own-write',
     only: 'zookeeper',
     area: 'zookeeper',

@@ -33,5 +33,13 @@ export type ZkControllerObservation =
   | (Replica & { readonly kind: 'unclean-replica-trusted'; readonly brokerId: number })
   /** Known issue alter-partition-meets-own-write: the leader `brokerId` is refused a change that ZooKeeper holds. */
   | (Replica & { readonly kind: 'isr-change-met-own-write'; readonly brokerId: number })
+  /** The controller of `epoch` refuses `brokerId`: it knows no partition `index` of the topic with this `id`. */
+  | {
+      readonly kind: 'isr-change-of-unknown-partition'
+      readonly id: string
+      readonly index: number
+      readonly brokerId: number
+      readonly epoch: number
+    }
   /** Known issue new-partition-meets-own-write: the partition stays without a leader, although its state exists. */
   | (Replica & { readonly kind: 'partition-creation-met-own-write' })

@@ -65,6 +65,12 @@ export const ZK_CONTROLLER_WORDS: WordsFor<ZkControllerObservation> = {
       'raised by its own write, whose response was lost',
     label: 'meets its own write',
   }),
+  'isr-change-of-unknown-partition': ({ brokerId, epoch }, names) => ({
+    kind: 'isr',
+    weight: 2,
+    text: `refuses ${names.host(brokerId)} an ISR change: in controller epoch ${epoch} it knows no such partition`,
+    label: 'unknown partition',
+  }),
   'partition-creation-met-own-write': event => ({
     kind: 'elected',
     weight: 2,

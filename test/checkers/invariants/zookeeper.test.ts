@@ -204,6 +204,18 @@ const meets = (t: ZooKeeperTrace, partition: number) =>
     .state(1, 0, [1])
     .see(1, { kind: 'isr-change-met-own-write', ...ORDERS, partition, brokerId: 1 })
     .settle()
+/** The trace's controller has epoch 1. */
+const refusesUnknown = (t: ZooKeeperTrace, epoch: number) =>
+  t
+    .state(1, 0, [1])
+    .see(2, {
+      kind: 'isr-change-of-unknown-partition',
+      id: ORDERS.topicId,
+      index: ORDERS.partition,
+      brokerId: 1,
+      epoch,
+    })
+    .settle()
 const joins: Events = t => t.replicate().assign([1, 2, 3]).state(1, 0, [1, 2, 3])
 const staleJoin = {
   kind: 'stale-replica-joined-isr',
@@ -239,6 +251,7 @@ describe('a known issue of ZooKeeper mode is a suspect only with its whole mecha
           .settle(),
       t => t.remove(STATE).settle(),
     ],
+    ['deposed-controller-refuses-isr', t => refusesUnknown(t, 0), t => refusesUnknown(t, 1)],
     ['KAFKA-14845', t => refused(t, 'unknown-session'), t => refused(t, 'registered-session')],
     ['late-control-request', t => setsBack(t, true), t => setsBack(t, false)],
   ])('%s', (issue, shows, nearMiss) => {
