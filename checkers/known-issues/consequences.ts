@@ -152,6 +152,9 @@ export const LOSS_OF_ZNODES = [
   ...LOSS_OF_COMMITTED,
 ]
 
+/** Anomalies that can follow when a leader never learns the state that ZooKeeper holds for its partition. */
+const STUCK_LEADER = ['no-progress', 'leader-out-of-step']
+
 /** By the id of the switch (`--fix`) that corrects a known issue: the anomalies that the behaviour can cause. */
 export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> = {
   'KAFKA-14359': new Set(['reorder', 'nonmonotonic-send', 'int-nonmonotonic-send', 'duplicate']),
@@ -378,14 +381,10 @@ export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> =
   // If no controller saw it go, the broker leads again in its old epoch, and writes other batches at the same offsets.
   'last-replica-standing': new Set(['no-convergence', ...LOSS_OF_COMMITTED]),
   'removed-replica-stays-in-isr': new Set(LOSS_OF_COMMITTED),
-  'alter-partition-meets-own-write': new Set(['no-progress', 'leader-out-of-step']),
-  'deposed-controller-refuses-isr': new Set(['no-progress', 'leader-out-of-step']),
-  'new-partition-meets-own-write': new Set([
-    'no-progress',
-    'leaderless-partition',
-    'leader-out-of-step',
-    'stale-metadata-cache',
-  ]),
+  'alter-partition-meets-own-write': new Set(STUCK_LEADER),
+  'deposed-controller-refuses-isr': new Set(STUCK_LEADER),
+  'new-partition-meets-own-write': new Set([...STUCK_LEADER, 'leaderless-partition', 'stale-metadata-cache']),
+  'deletion-stays-ineligible': new Set(['no-progress']),
   'KAFKA-14845': new Set(['no-progress', 'unregistered-broker']),
   'unconditional-znode-write': new Set(['lost-metadata', 'no-progress']),
   'late-control-request': new Set(['no-progress', 'stale-metadata-cache', 'leader-out-of-step']),

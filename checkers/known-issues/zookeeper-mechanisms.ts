@@ -47,6 +47,11 @@ export function zookeeperMechanisms(registrations: PartitionRegistrations): Dete
         `repeats its creation of the state znode of ${keyOf(event)} after a lost connection to ZooKeeper: it takes ` +
         'NODEEXISTS for a failure, and tells no broker to lead',
     }),
+    'deletion-mark-inherited': ({ topic }) => ({
+      issue: 'deletion-stays-ineligible',
+      keys: registrations.keysOfTopic(topic),
+      text: `does not begin to delete ${topic}: an earlier topic of that name was marked as ineligible for deletion`,
+    }),
     'zk-create-topic-met-own-write': ({ topic }) => ({
       issue: 'create-topic-meets-own-write',
       keys: [znodeKey(`/brokers/topics/${topic}`)],

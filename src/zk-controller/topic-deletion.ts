@@ -40,10 +40,18 @@ export function* processTopicDeletion(controller: Controller): Task<void> {
   yield* zk.deleteAll(marked.filter(topic => !context.topics.has(topic)).map(deleteTopicPath))
   const topics = marked.filter(topic => context.topics.has(topic))
   if (topics.length === 0) return
+  for (const topic of topics) checkInheritedMark(controller, topic)
   // As in Kafka, this comes too early for a topic that is not queued yet: its reassignment does not hold it up.
   for (const topic of topics) if (isBeingReassigned(controller, topic)) markIneligibleForDeletion(controller, topic)
   for (const topic of topics) context.topicsToBeDeleted.add(topic)
   yield* resumeDeletions(controller)
+}
+
+/** Kafka keeps the mark "ineligible" of a deleted topic, so it holds up the next topic of that name. */
+function checkInheritedMark({ env, context }: Controller, topic: string): void {
+  if (context.topicsToBeDeleted.has(topic) || !context.topicsIneligibleForDeletion.has(topic)) return
+  if (env.fixes.has('deletion-stays-ineligible')) context.topicsIneligibleForDeletion.delete(topic)
+  else env.observe({ kind: 'deletion-mark-inherited', topic })
 }
 
 /** Has no effect on a topic that is not queued for deletion. */

@@ -102,6 +102,25 @@ export const ZOOKEEPER_ISSUES = [
     plans: ['known-new-partition-meets-own-write'],
   },
   {
+    id: 'deletion-stays-ineligible',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'A topic that was created again cannot be deleted: `DeleteTopics` times out, although all brokers run.',
+    mechanism:
+      'A broker fails after it has deleted its replica of a topic, and the controller marks the topic as ineligible ' +
+      'for deletion. The other replicas complete the deletion, but the mark stays. The deletion of the next topic ' +
+      'of that name does not begin until the controller changes or a broker with one of its replicas registers. ' +
+      'With the fix, a topic does not inherit the mark.',
+    notes: 'Read from the source; no report is known.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/controller/ControllerContext.scala',
+    methods: [
+      'ControllerContext#removeTopic',
+      'TopicDeletionManager#failReplicaDeletion',
+      'TopicDeletionManager#resumeDeletions',
+    ],
+    plans: ['known-deletion-stays-ineligible'],
+  },
+  {
     id: 'KAFKA-14845',
     only: 'zookeeper',
     area: 'zookeeper',

@@ -29,6 +29,8 @@ export type ZkControllerObservation =
     })
   /** Known issue removed-replica-stays-in-isr: a leader commits without a member of its ISR that is no replica. */
   | (Replica & { readonly kind: 'removed-isr-member-passed'; readonly brokerId: number })
+  /** Known issue deletion-stays-ineligible: a deletion does not begin, because of an earlier topic of that name. */
+  | { readonly kind: 'deletion-mark-inherited'; readonly topic: string }
   /** Known issue last-replica-standing: a broker is back from an unclean shutdown and still counts as in sync. */
   | (Replica & { readonly kind: 'unclean-replica-trusted'; readonly brokerId: number })
   /** Known issue alter-partition-meets-own-write: the leader `brokerId` is refused a change that ZooKeeper holds. */

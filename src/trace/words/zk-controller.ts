@@ -15,6 +15,12 @@ export const ZK_CONTROLLER_WORDS: WordsFor<ZkControllerObservation> = {
     text: `completes its failover in controller epoch ${epoch}, with ${hosts(liveBrokers, names)} registered`,
     label: 'failover complete',
   }),
+  'deletion-mark-inherited': ({ topic }) => ({
+    kind: 'quorum',
+    weight: 2,
+    text: `does not begin to delete ${topic}: an earlier topic of that name was marked as ineligible for deletion`,
+    label: 'deletion held up',
+  }),
   'controller-write-fenced': ({ epoch }) => ({
     kind: 'quorum',
     weight: 2,
