@@ -388,6 +388,8 @@ export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> =
   'KAFKA-14845': new Set(['no-progress', 'unregistered-broker']),
   'unconditional-znode-write': new Set(['lost-metadata', 'no-progress']),
   'late-control-request': new Set(['no-progress', 'stale-metadata-cache', 'leader-out-of-step']),
+  // What a coordinator loses with its log is in `LOSS_OF_COORDINATOR_STATE`.
+  'stale-topic-config': new Set(),
   // No checker concludes from a failed creation that the topic does not exist.
   'create-topic-meets-own-write': new Set(),
 }

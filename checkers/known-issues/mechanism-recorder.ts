@@ -13,7 +13,12 @@ import { quorumMechanisms } from './quorum-mechanisms.ts'
 import { readerMechanisms } from './reader-mechanisms.ts'
 import { replicationMechanisms } from './replication-mechanisms.ts'
 import { transactionMechanisms } from './transaction-mechanisms.ts'
-import { lastReplicaMechanisms, lateRequestMechanisms, zookeeperMechanisms } from './zookeeper-mechanisms.ts'
+import {
+  lastReplicaMechanisms,
+  lateRequestMechanisms,
+  staleConfigMechanisms,
+  zookeeperMechanisms,
+} from './zookeeper-mechanisms.ts'
 
 /** An observer for every trial, so it must be cheap: it does only a few steps for each appended batch. */
 export class MechanismRecorder implements Observer {
@@ -43,6 +48,7 @@ export class MechanismRecorder implements Observer {
       zookeeperMechanisms(registrations),
       lateRequestMechanisms(registrations),
       lastReplicaMechanisms(),
+      staleConfigMechanisms(),
       // Last, because one observation may show both a mechanism and the loss that it causes.
       this.coordinatorLogs.detectors,
     ]

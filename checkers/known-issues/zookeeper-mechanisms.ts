@@ -1,7 +1,7 @@
 /** Detects the known issues of ZooKeeper mode's controller and brokers. `text`: a part of a sentence, see `Detection`. */
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { brokerPath } from '../invariants/zookeeper/kafka-znodes.ts'
-import { RETURN_OF_REPLICAS } from './consequences.ts'
+import { LOSS_OF_COORDINATOR_STATE, RETURN_OF_REPLICAS } from './consequences.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 import { znodeKey } from './subjects.ts'
@@ -73,6 +73,36 @@ export function zookeeperMechanisms(registrations: PartitionRegistrations): Dete
       keys: [znodeKey(path), ...(path === `/brokers/topics/${topic}` ? registrations.keysOfTopic(topic!) : [])],
       text: `loses the change of another writer: it overwrites a version of ${path} that it has not read`,
     }),
+  }
+}
+
+/**
+ * Detects stale-topic-config. Default configs mostly do no harm in a trial, so they count only when retention deletes
+ * records of an internal topic, which is to be compacted.
+ */
+export function staleConfigMechanisms(): Detectors {
+  /** By host, then by topic: when the running process first found no configs. */
+  const missed = new Map<string, Map<string, number>>()
+  return {
+    'process-started': (_event, node) => void missed.delete(node),
+    'zk-topic-config-missed': ({ topic }, node, time) => {
+      const topics = missed.get(node) ?? new Map<string, number>()
+      if (LOSS_OF_COORDINATOR_STATE.has(topic) && !topics.has(topic)) missed.set(node, topics.set(topic, time))
+    },
+    'log-start': (event, node): Detection | undefined => {
+      const since = missed.get(node)?.get(event.topic)
+      if (since === undefined || !event.reason.startsWith('retention-')) return undefined
+      return {
+        issue: 'stale-topic-config',
+        keys: [keyOf(event)],
+        since,
+        affectsCoordinator: true,
+        coordinatorTopic: event.topic,
+        text:
+          `deletes the records of ${keyOf(event)} below offset ${event.offset} by retention: its ZooKeeper server ` +
+          'did not have the configs of the topic yet when it created the log',
+      }
+    },
   }
 }
 

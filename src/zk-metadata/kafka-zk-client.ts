@@ -140,6 +140,12 @@ export class KafkaZkClient {
     return this.configsOf(type, entity, yield* this.getData(configPath(type, entity)))
   }
 
+  /** As `getEntityConfigs`, but undefined without a znode. */
+  *findEntityConfigs(type: ConfigType, entity: string): Task<Map<string, string> | undefined> {
+    const znode = yield* this.getData(configPath(type, entity))
+    return znode === undefined ? undefined : this.configsOf(type, entity, znode)
+  }
+
   /** As `getEntityConfigs`, in the order of `entities`. */
   *getEntitiesConfigs(type: ConfigType, entities: readonly string[]): Task<Map<string, string>[]> {
     const znodes = yield* this.getAllData(entities.map(entity => configPath(type, entity)))

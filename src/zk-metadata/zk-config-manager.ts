@@ -12,7 +12,7 @@ import { type Configs, listEntities } from './entity-configs.ts'
 import { type ConfigEntity, quotaEntityOf } from './entity-names.ts'
 import type { KafkaZkClient } from './kafka-zk-client.ts'
 import { NotificationListener } from './notification-listener.ts'
-import { CONFIG_CHANGES_PATH, CONFIG_TYPES, type ConfigType, DEFAULT_ENTITY } from './paths.ts'
+import { CONFIG_CHANGES_PATH, CONFIG_TYPES, type ConfigType, configTypePath, DEFAULT_ENTITY } from './paths.ts'
 import { ConfigChangeZNode } from './zk-data.ts'
 
 /** Called after the image has the entity's configs, also if they are as before. */
@@ -40,12 +40,32 @@ export class ZkConfigManager {
   }
 
   /**
-   * For logs that are about to be opened or created (LogManager#fetchLogConfig): no notification tells of the configs
+   * For logs that are about to be opened (LogManager#fetchLogConfig): no notification tells of the configs
    * with which a topic was created.
    * @throws KeeperError
    */
   *loadTopicConfigs(topics: Iterable<string>): Task<void> {
     for (const name of topics) yield* this.load({ type: 'topics', name })
+  }
+
+  /**
+   * As `loadTopicConfigs`, for logs that the controller asks for.
+   *
+   * Known issue stale-topic-config: the broker's server may lag behind the controller's, and lack the znode. With the
+   * fix, the broker reads again after a write, which its server answers only when it has caught up.
+   * @throws KeeperError
+   */
+  *loadConfigsOfNewLogs(topics: Iterable<string>): Task<void> {
+    const { zk } = this
+    for (const name of topics) {
+      const entity = { type: 'topics', name } as const
+      let configs = yield* zk.findEntityConfigs('topics', name)
+      if (configs === undefined && zk.env.fixes.has('stale-topic-config')) {
+        yield* zk.createRecursive(configTypePath('topics'))
+        configs = yield* zk.findEntityConfigs('topics', name)
+      } else if (configs === undefined) zk.env.observe({ kind: 'zk-topic-config-missed', topic: name })
+      this.apply(entity, configs ?? new Map())
+    }
   }
 
   /** Follows the notifications from now on, and loads all entities. @throws KeeperError */
@@ -60,8 +80,11 @@ export class ZkConfigManager {
 
   /** Applies a response at once, so that an older one never replaces a newer one. */
   private *load(entity: ConfigEntity): Task<void> {
+    this.apply(entity, yield* this.zk.getEntityConfigs(entity.type, entity.name))
+  }
+
+  private apply(entity: ConfigEntity, configs: Configs): void {
     const { type, name } = entity
-    const configs = yield* this.zk.getEntityConfigs(type, name)
     if (type === 'topics') this.setConfigs(resourceKey(TOPIC_RESOURCE, name), configs)
     else if (type !== 'brokers') this.setQuota(clientQuotaOf(entity, configs))
     else this.setConfigs(resourceKey(BROKER_RESOURCE, name === DEFAULT_ENTITY ? CLUSTER_DEFAULT : name), configs)

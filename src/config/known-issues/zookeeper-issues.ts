@@ -166,6 +166,21 @@ export const ZOOKEEPER_ISSUES = [
     test: 'test/broker/control-plane/zookeeper.test.ts',
   },
   {
+    id: 'stale-topic-config',
+    only: 'zookeeper',
+    area: 'zookeeper',
+    symptom: 'A broker ignores the configs of a new topic: retention deletes the state of a coordinator.',
+    mechanism:
+      'A broker reads the configs of a new log from its own ZooKeeper server, without a sync. If that server lags ' +
+      "behind the controller's, the znode is missing and the log gets the defaults, such as cleanup.policy=delete. " +
+      'No notification follows a creation, so they stay until a restart or a change of the configs. With the fix, a ' +
+      'broker that finds no znode lets its server catch up and reads again.',
+    notes: 'Read from the source. In KRaft a topic and its configs are in one batch of records.',
+    link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/zk/KafkaZkClient.scala',
+    methods: ['LogManager#fetchLogConfig', 'KafkaZkClient#getEntityConfigs', 'AdminZkClient#createTopicWithAssignment'],
+    plans: ['known-stale-topic-config'],
+  },
+  {
     id: 'create-topic-meets-own-write',
     only: 'zookeeper',
     area: 'zookeeper',

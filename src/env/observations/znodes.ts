@@ -15,5 +15,7 @@ export type ZnodeObservation =
    * the update began. `topic`: if the znode is about one.
    */
   | { readonly kind: 'zk-update-overwritten'; readonly path: string; readonly topic?: string; readonly ageUs: number }
+  /** A broker finds no znode with the configs of a topic, and creates its logs with the defaults. */
+  | { readonly kind: 'zk-topic-config-missed'; readonly topic: string }
   /** The repeated creation of a topic is refused; its first attempt, whose response was lost, may have created it. */
   | { readonly kind: 'zk-create-topic-met-own-write'; readonly topic: string }

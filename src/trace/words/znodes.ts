@@ -21,6 +21,12 @@ export const ZNODE_WORDS: WordsFor<ZnodeObservation> = {
     text: `overwrites ${path}, which has changed since it read it`,
     label: 'overwrites an update',
   }),
+  'zk-topic-config-missed': ({ topic }) => ({
+    kind: 'quorum',
+    weight: 2,
+    text: `finds no configs of ${topic} in ZooKeeper, and creates its logs with the defaults`,
+    label: 'misses topic configs',
+  }),
   'zk-create-topic-met-own-write': ({ topic }) => ({
     kind: 'quorum',
     weight: 2,

@@ -75,7 +75,7 @@ export class ZooKeeperControlPlane implements ControlPlane {
     this.topicCreation = this.admin.topicCreation
     this.controlRequests = new ControlRequests(broker, {
       cache,
-      loadTopicConfigs: topics => this.configs.loadTopicConfigs(topics),
+      loadTopicConfigs: topics => this.configs.loadConfigsOfNewLogs(topics),
       brokerEpoch: () => this.brokerEpoch(),
       onMetadata: topics => {
         for (const topic of topics) this.admin.topicUpdated(topic)
