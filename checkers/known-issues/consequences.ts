@@ -1,7 +1,4 @@
-/**
- * The anomalies that each known issue of Kafka can cause. A known issue explains no other anomaly
- * (known-issues.ts).
- */
+/** The anomalies that each known issue of Kafka can cause. It explains no other anomaly (known-issues.ts). */
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 
 /**

@@ -9,6 +9,8 @@ export interface ConfigKey {
   readonly least?: number
   readonly most?: number
   readonly oneOf?: readonly string[]
+  /** A choice that a list has twice is shown twice, as in Kafka 3.9. */
+  readonly showsRepeats?: boolean
 }
 
 /** Exclusive limit of each integer type. */
@@ -44,8 +46,9 @@ export function listItems(value: string): string[] {
 }
 
 /** The value as Kafka shows it: without blanks, choices once each, and numbers without a plus sign. */
-export function shownConfigValue({ type, oneOf }: ConfigKey, text: string): string {
-  if (type === 'list') return (oneOf === undefined ? listItems(text) : [...new Set(listItems(text))]).join(',')
+export function shownConfigValue({ type, oneOf, showsRepeats }: ConfigKey, text: string): string {
+  if (type === 'list')
+    return (oneOf === undefined || showsRepeats ? listItems(text) : [...new Set(listItems(text))]).join(',')
   if (type === 'boolean') return text.trim().toLowerCase()
   return type in LIMITS ? String(BigInt(text.trim().replace('+', ''))) : text.trim()
 }

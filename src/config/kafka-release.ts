@@ -32,6 +32,8 @@ export interface KafkaRelease {
   readonly removesMembersOneByOne: boolean
   /** A JoinGroup that the coordinator cannot handle gets its own member id back. */
   readonly returnsMemberIdOfRefusedJoin: boolean
+  /** A broker that is not the coordinator says so before it looks at the session timeout of a JoinGroup. */
+  readonly checksCoordinatorBeforeTimeout: boolean
   /** DescribeGroups shows the former assignments while the group rebalances. */
   readonly showsAssignmentsInRebalance: boolean
 }
@@ -50,6 +52,7 @@ export const KAFKA_4_3: KafkaRelease = {
   reportsUnknownGroupOfCommit: true,
   removesMembersOneByOne: false,
   returnsMemberIdOfRefusedJoin: false,
+  checksCoordinatorBeforeTimeout: false,
   showsAssignmentsInRebalance: true,
 }
 
@@ -67,5 +70,6 @@ export const KAFKA_3_9: KafkaRelease = {
   reportsUnknownGroupOfCommit: false,
   removesMembersOneByOne: true,
   returnsMemberIdOfRefusedJoin: true,
+  checksCoordinatorBeforeTimeout: true,
   showsAssignmentsInRebalance: false,
 }

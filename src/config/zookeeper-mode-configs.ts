@@ -9,6 +9,7 @@ import { TOPIC_CONFIGS, type TopicConfigKey, topicConfigProblem } from './topic.
 const UNLIMITED = '9223372036854775807'
 
 const TOPIC_DIFFERENCES: Readonly<Record<string, TopicConfigKey>> = {
+  'cleanup.policy': { ...TOPIC_CONFIGS['cleanup.policy']!, showsRepeats: true },
   'message.downconversion.enable': { type: 'boolean', standard: 'true', broker: 'log.message.downconversion.enable' },
   'message.format.version': { type: 'string', standard: '3.0-IV1', broker: 'log.message.format.version' },
   'message.timestamp.after.max.ms': { ...TOPIC_CONFIGS['message.timestamp.after.max.ms']!, standard: UNLIMITED },

@@ -162,17 +162,18 @@ export class GroupCoordinator implements ElectedCoordinator {
   joinGroup(sender: Sender, request: JoinGroupRequest): Future<JoinResponse> {
     const { groupId, memberId, sessionTimeoutMs } = request
     if (groupId === '') return Future.completed({ errorCode: ErrorCode.INVALID_GROUP_ID, memberId })
-    if (
-      sessionTimeoutMs < this.server.groupMinSessionTimeoutMs ||
-      sessionTimeoutMs > this.server.groupMaxSessionTimeoutMs
-    ) {
+    const isOutOfRange =
+      sessionTimeoutMs < this.server.groupMinSessionTimeoutMs || sessionTimeoutMs > this.server.groupMaxSessionTimeoutMs
+    if (isOutOfRange && !this.release.checksCoordinatorBeforeTimeout)
       return Future.completed({ errorCode: ErrorCode.INVALID_SESSION_TIMEOUT, memberId })
-    }
     const response = new Future<JoinResponse>()
     this.decideClassic(
       groupId,
       'classic-group-join',
-      scope => joinGroup(scope, sender, request, response),
+      scope => {
+        if (isOutOfRange) throw new ApiError(ErrorCode.INVALID_SESSION_TIMEOUT)
+        return joinGroup(scope, sender, request, response)
+      },
       errorCode =>
         void response.complete({ errorCode, memberId: this.release.returnsMemberIdOfRefusedJoin ? memberId : '' }),
     )
