@@ -42,6 +42,7 @@ function ask<T>(
     fetchQuotas: quotas('consumer_byte_rate'),
     requestQuotas: quotas('request_percentage'),
     cluster: { server: fixture.host.server },
+    controlPlane: { replicaTopicId: () => TOPIC_ID },
     replicas: { require: () => fixture.partition, find: () => fixture.partition },
     topicConfig: () => ({ ...fixture.host.topicConfig('orders'), compressionType }),
   } as unknown as BrokerContext

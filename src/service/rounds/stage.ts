@@ -168,7 +168,7 @@ export class Stage implements LiveSession, Observer {
   }
 
   /**
-   * Waits in virtual time, which stands still while this process does not get the processor.
+   * Waits in virtual time, which is paused while this process does not get the processor.
    * @returns false if the time is over first
    * @throws what has ended the session
    */
