@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { decodeLeniently } from '../../../base/file-text.ts'
+import { lazyExports, loadsLazily, SCRATCH_MODULE, scratchBuffer } from './costly-packages.ts'
 import { type EsModule, exposeEarly, isAssigned, type Located, ModuleGraph, type OtherModule } from './module-graph.ts'
 import { requiredNamespace } from './module-namespace.ts'
 import { codedError, type Kind } from './module-packages.ts'
@@ -252,7 +253,9 @@ export class ModuleLoader {
 
   private require(id: string, from: string, parent: CommonModule | undefined): unknown {
     if (typeof id !== 'string' || id === '') throw invalidName(id)
-    return this.exportsOf(this.located(id, from, parent))
+    if (id === SCRATCH_MODULE) return scratchBuffer
+    const located = this.located(id, from, parent)
+    return loadsLazily(id, from) ? lazyExports(() => this.exportsOf(located)) : this.exportsOf(located)
   }
 
   private exportsOf(located: Located | OtherModule): unknown {

@@ -8,6 +8,7 @@ import { decodeLeniently } from '../../../base/file-text.ts'
 import type { RewriterOf } from '../../probe.ts'
 import { showInStacks } from '../stacks.ts'
 import { CodeMap } from './code-map.ts'
+import { withSharedScratch } from './costly-packages.ts'
 import {
   COMPILED,
   type Converted,
@@ -96,7 +97,7 @@ export class ModuleSources {
     if (TYPED.test(file)) return this.compileTyped(file, source, !isModule)
     if (isModule) return this.compileModule(file, source)
     try {
-      return this.compileScript(file, source)
+      return this.compileScript(file, withSharedScratch(file, source))
     } catch (error) {
       const looksLikeModule = error instanceof SyntaxError && LOOKS_LIKE_MODULE.test(error.message)
       if (looksLikeModule && type === undefined && !file.endsWith('.cjs')) return this.compileModule(file, source)
