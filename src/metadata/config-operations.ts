@@ -15,12 +15,14 @@ export interface ConfigChange {
 /**
  * Returns the new value; null: none. Append and subtract work on lists. `current`: undefined if the setting has its
  * default.
+ * @param by a broker compares appended items only with the former ones, so it keeps repeats among them
  * @throws ApiError
  */
 export function changedValue(
   { name, configOperation, value }: ConfigChange,
   key: ConfigKey | undefined,
   current: string | undefined,
+  by: 'broker' | 'controller' = 'controller',
 ): string | null {
   if (configOperation === ConfigOperation.Delete) return null
   if (value === null) throw new ApiError(ErrorCode.INVALID_REQUEST, `Null value not supported for : ${name}`)
@@ -33,8 +35,9 @@ export function changedValue(
     throw new ApiError(ErrorCode.INVALID_CONFIG, `Can't ${verb} key ${name} because its type is not LIST.`)
   }
   const items = partsOf(current ?? key.standard ?? '').filter(item => item !== '')
+  const known = by === 'broker' ? [...items] : items
   for (const item of partsOf(value)) {
-    if (isAppended && !items.includes(item)) items.push(item)
+    if (isAppended && !known.includes(item)) items.push(item)
     if (!isAppended && items.includes(item)) items.splice(items.indexOf(item), 1)
   }
   return items.join(',')

@@ -74,7 +74,8 @@ export function changedConfigs(
   const settings = new Map(current)
   for (const config of configs) {
     const { name } = config
-    const value = changedValue({ configOperation: ConfigOperation.Set, ...config }, keyOf(name), settings.get(name))
+    const change = { configOperation: ConfigOperation.Set, ...config }
+    const value = changedValue(change, keyOf(name), settings.get(name), 'broker')
     if (value === null) settings.delete(name)
     else settings.set(name, value)
   }

@@ -5,6 +5,7 @@
  * until the controller sends LeaderAndIsr. A broker that loses its session serves on with the roles that it has.
  * Shutdown: ask the controller to move the leaderships, close the logs, close the session.
  */
+import { partitionName } from '../../../base/partition-name.ts'
 import type { Task } from '../../../base/task.ts'
 import { BROKER_PORT, ensembleOf } from '../../../config/cluster.ts'
 import { KAFKA_3_9 } from '../../../config/kafka-release.ts'
@@ -179,9 +180,13 @@ export class ZooKeeperControlPlane implements ControlPlane {
   /** The broker's own replica counts before the cache (KafkaApis#getCurrentLeader). */
   currentLeader(topicId: string, partition: number): CurrentLeader {
     const topic = this.image.topics.get(topicId)
-    const hosted = topic && this.broker.replicas.findNamed(topic.name, partition)
-    if (hosted === undefined) return currentLeader(this.image, topicId, partition)
-    return { leaderId: hosted.leaderId ?? -1, leaderEpoch: hosted.leaderEpoch }
+    const { replicas } = this.broker
+    const hosted = topic && replicas.findNamed(topic.name, partition)
+    if (hosted !== undefined) return { leaderId: hosted.leaderId ?? -1, leaderEpoch: hosted.leaderEpoch }
+    // A refused LeaderAndIsr leaves a replica that has never had a leader.
+    const isUnassigned = topic !== undefined && replicas.unassigned.has(partitionName(topic.name, partition))
+    if (isUnassigned && !replicas.isOffline(topic.name, partition)) return { leaderId: -1, leaderEpoch: -1 }
+    return currentLeader(this.image, topicId, partition)
   }
 
   /** The notification names only the broker. The controller finds the replicas by sending LeaderAndIsr for all. */
