@@ -15,7 +15,7 @@ const POSTGRES = `{ entry: 'readings.js', postgres: { migrations: 'CREATE TABLE 
 
 const options = new Command('bench-stores')
   .addOption(new Option('--store <NAME...>', 'only these stores').choices(Object.keys(STORES)))
-  .option('--seeds <N>', 'trials with each', '20')
+  .option('--seeds <N>', 'trials with each', '100')
   .option('--folder <DIR>', 'install the services here, and keep them')
   .parse()
   .opts<{ store?: string[]; seeds: string; folder?: string }>()
@@ -53,9 +53,14 @@ async function measure(name: string, installed: string, definition: string): Pro
 const folder = resolve(options.folder ?? mkdtempSync(join(tmpdir(), 'kafka-trial-stores-')))
 mkdirSync(folder, { recursive: true })
 try {
-  const postgres = await measure('postgres', await install('postgres', folder), POSTGRES)
+  const ofPostgres = await install('postgres', folder)
   for (const store of options.store ?? Object.keys(STORES)) {
-    const cost = await measure(store, await install(STORES[store]!.folder, folder), `STORES['${store}'].readings`)
+    const ofStore = await install(STORES[store]!.folder, folder)
+    // Side by side, so that other work on the machine slows both alike.
+    const [postgres, cost] = await Promise.all([
+      measure('postgres', ofPostgres, POSTGRES),
+      measure(store, ofStore, `STORES['${store}'].readings`),
+    ])
     console.log(`${''.padEnd(9)} ${(cost / postgres).toFixed(2)} of the cost with PostgreSQL`)
   }
 } finally {
