@@ -33,6 +33,8 @@ export const CONFIGS: readonly (readonly [string, string | null])[] = [
 const createTopics = move('CreateTopics', 5, turn => {
   const { dice, memory } = turn
   const validateOnly = dice.withProbability(0.4)
+  // Version 0 has no `validateOnly`, so there only a refused request is without effect.
+  const factors = turn.version === 0 ? [4, 0] : [-1, 1, 3, 4, 0]
   const topics = dice.some(() => {
     const isAssigned = !validateOnly || dice.withProbability(0.3)
     const assignments = [0, dice.usually(1, 0, 2)].map(partitionIndex => ({
@@ -42,7 +44,7 @@ const createTopics = move('CreateTopics', 5, turn => {
     return {
       name: anyTopic(turn),
       numPartitions: isAssigned ? dice.usually(-1, 2) : dice.pick(-1, 1, 3, 0, -2),
-      replicationFactor: isAssigned ? dice.usually(-1, 1) : dice.pick(-1, 1, 3, 4, 0),
+      replicationFactor: isAssigned ? dice.usually(-1, 1) : dice.pick(...factors),
       assignments: isAssigned ? assignments : [],
       configs: (dice.withProbability(0.4) ? [dice.pick(...CONFIGS)] : []).map(([name, value]) => ({ name, value })),
     }
