@@ -10,6 +10,7 @@
 import { partitionName } from '../base/partition-name.ts'
 import type { Task } from '../base/task.ts'
 import { msToUs } from '../base/time.ts'
+import { limit } from '../env/limit.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { ErrorCode } from '../protocol/errors.ts'
 import { requiresVerification } from '../storage/verification.ts'
@@ -85,7 +86,7 @@ export function* verifyForProduce(context: BrokerContext, transaction: Transacti
   for (;;) {
     const verdicts = yield* verifyTransaction(context, transaction)
     if (transaction.operation !== 'add' || !hasConcurrent(verdicts)) return verdicts
-    if (context.env.now() - startedUs >= msToUs(RETRY_FOR_MS)) return verdicts
+    if (context.env.now() - startedUs >= msToUs(limit(context.env, RETRY_FOR_MS, 0, 30))) return verdicts
     yield* context.env.sleep(msToUs(RETRY_BACKOFF_MS)).wait()
   }
 }

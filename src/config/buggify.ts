@@ -30,6 +30,11 @@ const sites = [
     describes: 'a server sends to the controller that it knows until a request is disconnected or gets NOT_CONTROLLER',
     isDrawnApart: true,
   },
+  {
+    id: 'small-limits',
+    describes: 'limits of servers that a trial would never reach are small: buffers, sizes of responses, long waits',
+    isDrawnApart: true,
+  },
 ] as const satisfies readonly Site[]
 
 export type BuggifySite = (typeof sites)[number]['id']

@@ -8,6 +8,7 @@ import type { Task } from '../base/task.ts'
 import { msToUs } from '../base/time.ts'
 import type { Millis } from '../base/time.ts'
 import type { Env } from '../env/env.ts'
+import { limit } from '../env/limit.ts'
 import { ControlType, controlTypeOf } from '../protocol/records/control-records.ts'
 import {
   baseOffsetOf,
@@ -58,7 +59,7 @@ export function* loadState(
     if (log === undefined || !o.isCurrent()) return false
     if (offset >= log.logEndOffset) return true
     // `true`: read at least one batch, even if it is larger than the limit.
-    const bytes = log.read(offset, READ_BYTES, log.logEndOffset, true)
+    const bytes = log.read(offset, limit(env, READ_BYTES, 1, 500), log.logEndOffset, true)
     const positions = batchPositions(bytes)
     // Below the log end there is always another batch, unless compaction has removed the rest.
     if (positions.length === 0) return true

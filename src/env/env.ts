@@ -13,6 +13,7 @@ import type { Disk } from './disk.ts'
 import type { InjectedErrors } from './injected-errors.ts'
 import type { Network } from './network.ts'
 import type { Observation } from './observation.ts'
+import type { StallPoint } from './pause-points.ts'
 
 export interface Timer {
   /** Idempotent; a cancelled timer never fires. */
@@ -73,9 +74,9 @@ export interface Env {
    * A point where a thread could be descheduled. With interleaving, the scheduler may run other tasks and events of
    * this node first. The fault `stall` holds the task here for long (pause-points.ts).
    */
-  pause(label: string): Task<void>
+  pause(label: StallPoint): Task<void>
   /** Whether a fault now holds tasks at this pause point: for steps that are only worth taking apart then. */
-  stallsAt?(label: string): boolean
+  stallsAt?(label: StallPoint): boolean
   /**
    * Draws a uniform unsigned 32-bit number. It depends only on the plan's root key, this node and the arguments, not on
    * how many numbers were drawn before.

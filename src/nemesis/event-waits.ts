@@ -22,6 +22,8 @@ export interface Wait {
   readonly place: number
   /** Whether events of this host count; absent: those of all hosts do. */
   readonly counts?: (host: string) => boolean
+  /** Goes on within the event if `when` has no delay. Otherwise it does so right after the event. */
+  readonly isInline?: boolean
   /** Called with undefined if the event has not happened in time. */
   readonly proceed: (happening: Happening | undefined) => void
 }
@@ -85,7 +87,8 @@ export class EventWaits {
       if (wait.count !== wait.when.nth) continue
       this.end(wait)
       // The operation is about to ask for its error, and that of SQLite cannot wait for a later event.
-      if (kind === 'dependency-used' && wait.when.after === 0) wait.proceed({ node, event })
+      const isInline = kind === 'dependency-used' || wait.isInline === true
+      if (isInline && wait.when.after === 0) wait.proceed({ node, event })
       else this.schedule(wait.when.after, () => wait.proceed({ node, event }))
     }
   }

@@ -87,6 +87,8 @@ const OF_PARTITION: Events = { ...PARTITION_MOMENTS, ...PARTICIPANT_MOMENTS }
 const OF_COORDINATOR: Events = COORDINATOR_MOMENTS
 const ANYWHERE: Events = { ...CLUSTER_MOMENTS, ...TRANSACTION_MOMENTS, ...GROUP_MOMENTS }
 
+export const MOMENTS = Object.keys({ ...OF_PARTITION, ...OF_COORDINATOR, ...ANYWHERE }) as readonly Moment[]
+
 /** `coordinator`: the partition with the state of the coordinator; only `loaded` refers to it. */
 export function eventOf(moment: Moment, focus: Focus, coordinator: Focus = focus): TriggerEvent {
   if (moment in OF_PARTITION) return { ...OF_PARTITION[moment]!, ...focus }

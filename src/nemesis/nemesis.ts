@@ -40,6 +40,8 @@ export class Nemesis implements Observer {
   private readonly pending: Set<number>
   /** Hosts that stay down permanently, and the fault that stopped each. */
   private readonly permanent = new Map<string, { readonly id: number; readonly heal: (() => void) | undefined }>()
+  /** Coverage marks that the fault phase has reached. */
+  private readonly marks = new Set<string>()
   private isActive = false
   private isOver = false
 
@@ -98,13 +100,24 @@ export class Nemesis implements Observer {
   private begin(from: number): void {
     for (const [index, fault] of this.faults.slice(from).entries()) {
       const { when } = fault
+      for (const { kind, point } of eventsOf(fault)) if (kind === 'point-reached') this.watch(point ?? '')
       if ('at' in when) {
         this.world.schedule(when.at, () => this.comeDue(fault, undefined))
         continue
       }
       const counts = (host: string): boolean => when.onStruck !== true || this.injected.hostsOf(when.since)[0] === host
-      this.wait({ when, place: from + index, counts, proceed: happening => this.comeDue(fault, happening) })
+      const isInline = when.on.kind === 'point-reached' && fault.action.kind === 'stall'
+      this.wait({ when, place: from + index, counts, isInline, proceed: happening => this.comeDue(fault, happening) })
     }
+  }
+
+  /** Threads pass pause points too often for an observation each, so only those that faults wait for are watched. */
+  private watch(point: string): void {
+    const { world, waits } = this
+    if (!world.capabilities.includes('threads')) return
+    const event = { kind: 'thread-stalled', point } as const
+    for (const host of [...world.hosts, ...world.clients])
+      world.threads(host).watch(point, () => waits.happened('point-reached', event, host))
   }
 
   private wait(wait: Wait): void {
@@ -124,6 +137,9 @@ export class Nemesis implements Observer {
       this.waits.happened('exposed', undefined, exposed)
     }
     this.waits.happened(event.kind, event, node)
+    if (event.kind !== 'mark' || this.marks.has(event.name)) return
+    this.marks.add(event.name)
+    this.waits.happened('new-mark', event, node)
   }
 
   private comeDue(fault: Fault, happening: Happening | undefined): void {

@@ -78,6 +78,8 @@ export interface ProcessPort extends ProcessState {
 export interface ThreadsPort {
   /** Holds the next thread at a pause point; with `eachUs` every thread, for that long. Returns how to end that. */
   stall(point: string, eachUs: Micros | undefined): () => void
+  /** Calls back whenever a thread reaches a pause point, in time to stall it. Replaces an earlier callback. */
+  watch(point: string, reached: () => void): void
 }
 
 export interface ClockPort {

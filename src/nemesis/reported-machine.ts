@@ -45,6 +45,7 @@ export function reportedProcess(world: WorldPort, host: string, disturb: Disturb
 
 export function reportedThreads(threads: ThreadsPort, host: string, disturb: Disturb): ThreadsPort {
   return {
+    watch: (point, reached) => threads.watch(point, reached),
     stall(point, eachUs) {
       const end = disturb(host, { kind: 'host-disturbed', how: 'stalled' }, () => threads.stall(point, eachUs))
       return () => disturb(host, { kind: 'host-disturbed', how: 'released' }, end)

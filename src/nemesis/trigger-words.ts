@@ -108,6 +108,8 @@ const EVENTS: { readonly [K in TriggerEvent['kind']]?: (details: Details) => Eve
   'transaction-decided': () => words('decision of a transaction', 'decided a transaction'),
   'group-state': () => words('change of a consumer group', 'changed the state of a consumer group'),
   'thread-stalled': () => words('stall of a thread', 'had a thread stalled'),
+  'point-reached': ({ point }) => words(`visit of the pause point ${point}`, `reached the pause point ${point}`),
+  'new-mark': () => words('coverage mark that is new in the trial', 'reached a new coverage mark'),
   'broker-started': () => words('start of a broker', 'started'),
   'process-started': ({ host = 'a process' }) => words(`start of ${host}`, 'started'),
   'log-loaded': ({ of }) => words(`loading of a log${of}`, `loaded its log${of}`),

@@ -12,10 +12,11 @@ import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../e
  */
 export interface TriggerEvent {
   /**
-   * `exposed`: a replica that may be elected, or join the ISR, lacks committed records (exposure.ts). All others are
-   * observations.
+   * `exposed`: a replica that may be elected, or join the ISR, lacks committed records (exposure.ts).
+   * `point-reached`: a thread gets to the pause point `point`. `new-mark`: a coverage mark is reached for the first time
+   * in the fault phase, so that rare marks count as much as frequent ones. All others are observations.
    */
-  readonly kind: ObservationKind | 'exposed'
+  readonly kind: ObservationKind | 'exposed' | 'point-reached' | 'new-mark'
   /** Only what this host reports: of `request-sent`, the sender. */
   readonly host?: string
   /** Only for request-sent. */
@@ -36,7 +37,7 @@ export interface TriggerEvent {
   readonly state?: string
   /** Only for client-rebalance and isr-proposed. */
   readonly change?: string
-  /** Only for thread-stalled: the pause point. */
+  /** Only for thread-stalled and point-reached: the pause point. */
   readonly point?: string
   /** Only for events of znodes: a part of the path, such as `/brokers/ids/` or `/state`. */
   readonly path?: string

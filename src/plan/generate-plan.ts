@@ -149,7 +149,7 @@ function emptyRecordsOf({ workload, features }: PlanBasis, { server, faults }: A
 
 function timingOf({ workload, options, cluster, shape, draft }: PlanBasis, scenarios: AllScenarios): PlanTiming {
   const { deliveryTimeoutMs, requestTimeoutMs } = shape.clientTimeouts
-  const settleMs = settleBoundMs(cluster.server, deliveryTimeoutMs, requestTimeoutMs)
+  const settleMs = settleBoundMs({ ...cluster.server, ...scenarios.server }, deliveryTimeoutMs, requestTimeoutMs)
   return {
     startUs: 0,
     chaosUs: shape.chaosUs + scenarios.longerUs,

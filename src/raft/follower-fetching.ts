@@ -8,6 +8,7 @@
 import { unit } from '../base/random.ts'
 import type { Task } from '../base/task.ts'
 import { type Micros, msToUs } from '../base/time.ts'
+import { limit } from '../env/limit.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import type { Draft } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/errors.ts'
@@ -93,7 +94,7 @@ export class FollowerFetching {
       replicaState: { replicaId: this.quorum.options.nodeId, replicaEpoch: -1 },
       maxWaitMs: config.quorumFetchMaxWaitMs,
       minBytes: 0,
-      maxBytes: FETCH_MAX_BYTES,
+      maxBytes: limit(this.quorum.env, FETCH_MAX_BYTES, 200),
       isolationLevel: 0,
       sessionId: 0,
       sessionEpoch: -1,
@@ -107,7 +108,7 @@ export class FollowerFetching {
               fetchOffset: this.quorum.log.endOffset,
               lastFetchedEpoch: this.quorum.log.lastEpoch,
               logStartOffset: -1,
-              partitionMaxBytes: FETCH_MAX_BYTES,
+              partitionMaxBytes: limit(this.quorum.env, FETCH_MAX_BYTES, 200),
               replicaDirectoryId: this.quorum.options.directoryId,
               highWatermark: this.quorum.log.highWatermark,
             },

@@ -47,7 +47,7 @@ export class Machine {
   readonly drawKey: number
   /** Delays tasks at pause points; undefined: never. */
   readonly interleaver: Interleaver | undefined
-  /** Undefined until a fault stalls a task. */
+  /** Undefined until a fault stalls a task, or waits for one at a pause point. */
   stalls: Stalls | undefined = undefined
   readonly injectedErrors = new InjectedErrors()
   /** Whether the operating system responds. */
@@ -164,6 +164,12 @@ export class Machine {
   /** See Stalls#begin. */
   stall(point: string, eachUs: Micros | undefined): () => void {
     return (this.stalls ??= new Stalls()).begin(point, eachUs, this.kernel.cause)
+  }
+
+  /** See Stalls#watch. */
+  watch(point: string, reached: () => void): void {
+    this.stalls ??= new Stalls()
+    this.stalls.watch(point, reached)
   }
 
   defer(item: Deferrable): void {

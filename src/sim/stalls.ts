@@ -13,6 +13,12 @@ interface Stall {
 
 export class Stalls {
   private stalls: readonly Stall[] = []
+  private readonly watchers = new Map<string, () => void>()
+
+  /** Calls back whenever a task reaches `point`. A stall that the callback begins holds this task. */
+  watch(point: string, reached: () => void): void {
+    this.watchers.set(point, reached)
+  }
 
   /**
    * Holds the next task that reaches `point`; with `eachUs` every task, each for that long at most. Returns the
@@ -34,11 +40,13 @@ export class Stalls {
 
   /** What a task of `process` must wait for at this point; undefined: nothing. */
   hold(process: Process, point: string): Future<void> | undefined {
+    const { cause } = process
+    this.watchers.get(point)?.()
+    process.cause = cause
     const stall = this.find(point)
     if (stall === undefined) return undefined
     const goesOn = stall.eachUs === undefined ? new Future<void>() : process.sleep(stall.eachUs)
     stall.held.push(goesOn)
-    const { cause } = process
     process.cause = stall.cause
     process.observe({ kind: 'thread-stalled', point })
     process.cause = cause

@@ -12,6 +12,7 @@ import type { Disk } from '../env/disk.ts'
 import type { Env, Timer } from '../env/env.ts'
 import type { Network } from '../env/network.ts'
 import type { Observation } from '../env/observation.ts'
+import type { StallPoint } from '../env/pause-points.ts'
 import { isStorageError } from './guarded-disk.ts'
 
 export class LogDirectoryEnv implements Env {
@@ -81,7 +82,7 @@ export class LogDirectoryEnv implements Env {
     this.env.spawn(name, untilOffline(task))
   }
 
-  pause(label: string): Task<void> {
+  pause(label: StallPoint): Task<void> {
     return this.env.pause(label)
   }
 

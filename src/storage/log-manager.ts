@@ -9,6 +9,7 @@ import type { Task } from '../base/task.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import { isCompacted, type TopicConfig } from '../config/topic.ts'
 import type { Env } from '../env/env.ts'
+import { limit } from '../env/limit.ts'
 import { ApiError } from '../protocol/api-error.ts'
 import { DirectoryId } from '../protocol/directory-id.ts'
 import { ErrorCode } from '../protocol/errors.ts'
@@ -273,9 +274,10 @@ export class LogManager {
    */
   start(): void {
     const { server } = this
+    const firstMs = limit(this.env, INITIAL_TASK_DELAY_MS, 0, 100)
     this.isStarted = true
     for (const log of this.byId.values()) this.cleanIfCompacted(log)
-    this.every('log-retention', server.logRetentionCheckIntervalMs, INITIAL_TASK_DELAY_MS, () => this.applyRetention())
+    this.every('log-retention', server.logRetentionCheckIntervalMs, firstMs, () => this.applyRetention())
     this.every(
       'producer-expiry',
       server.producerIdExpirationCheckIntervalMs,
@@ -288,10 +290,10 @@ export class LogManager {
       server.replicaHighWatermarkCheckpointIntervalMs,
       () => this.checkpointHighWatermarks(),
     )
-    this.every('recovery-point-checkpoint', server.logFlushOffsetCheckpointIntervalMs, INITIAL_TASK_DELAY_MS, () =>
+    this.every('recovery-point-checkpoint', server.logFlushOffsetCheckpointIntervalMs, firstMs, () =>
       this.inEach(directory => directory.checkpointRecoveryPoints(this.logsIn(directory))),
     )
-    this.every('log-start-checkpoint', server.logFlushStartOffsetCheckpointIntervalMs, INITIAL_TASK_DELAY_MS, () =>
+    this.every('log-start-checkpoint', server.logFlushStartOffsetCheckpointIntervalMs, firstMs, () =>
       this.inEach(directory => directory.checkpointLogStarts(this.logsIn(directory))),
     )
   }

@@ -96,7 +96,7 @@ class CopyStorm {
                 records.map(({ topic, partition, offset }) => [partition, { topic, partition, offset: offset + 1 }]),
               )
               const sent = yield* producer.sendOffsetsToTransaction([...next.values()], consumer.groupMetadata())
-              yield* env.pause('copied')
+              yield* env.pause('producer-sender')
               const outcome = sent.ok ? yield* producer.commitTransaction() : sent
               if (!outcome.ok) error = outcome.error
             }

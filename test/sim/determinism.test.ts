@@ -24,7 +24,7 @@ function* talk(env: Env, peer: string): Task<void> {
   let connection = env.network.connect(peer, PORT)
   for (let i = 0; i < 60; i++) {
     yield* env.sleep(700 + (env.draw('gap', peer, i) % 900)).wait()
-    yield* env.pause('before send')
+    yield* env.pause('producer-sender')
     if (!connection.isOpen) connection = env.network.connect(peer, PORT)
     connection.send(request(`${env.node} ${i}`, i))
     file.append(new Uint8Array([i, i >> 8, peer.charCodeAt(0)]))

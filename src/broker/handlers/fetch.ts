@@ -5,6 +5,7 @@
 import type { Task } from '../../base/task.ts'
 import type { Millis } from '../../base/time.ts'
 import { partitionName } from '../../base/partition-name.ts'
+import { limit } from '../../env/limit.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'
 import type { RpcRequest } from '../../rpc/rpc-server.ts'
@@ -74,7 +75,7 @@ function paramsOf(context: BrokerContext, request: RpcRequest<'Fetch'>): FetchPa
   // so the consumer would never get any. Therefore the quota limits the size.
   const maxBytes = Math.min(
     body.maxBytes,
-    MAX_BYTES,
+    limit(context.env, MAX_BYTES, 1_024),
     isFollower ? MAX_BYTES : context.fetchQuotas.mostBytes(request.clientId),
   )
   return {

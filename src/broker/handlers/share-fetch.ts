@@ -6,6 +6,7 @@ import { partitionName } from '../../base/partition-name.ts'
 import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
+import { limit } from '../../env/limit.ts'
 import { ApiError } from '../../protocol/api-error.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
 import { frameSize } from '../../protocol/frame-codec.ts'
@@ -69,7 +70,11 @@ export function* handleShareFetch(context: BrokerContext, request: RpcRequest<'S
   let targets: ShareTarget[] = []
   let results: readonly ShareFetchResult[] = []
   if (!isFinal) {
-    const maxBytes = Math.min(body.maxBytes, MAX_BYTES, context.fetchQuotas.mostBytes(request.clientId))
+    const maxBytes = Math.min(
+      body.maxBytes,
+      limit(env, MAX_BYTES, 1_024),
+      context.fetchQuotas.mostBytes(request.clientId),
+    )
     if (body.maxRecords > 0 && maxBytes > 0) targets = openShares(context, session, body.shareSessionEpoch)
     results = yield* acquired(
       context,

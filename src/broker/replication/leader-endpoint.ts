@@ -6,6 +6,7 @@ import { partitionName } from '../../base/partition-name.ts'
 import type { Millis } from '../../base/time.ts'
 import type { Defects } from '../../config/defects.ts'
 import type { Env } from '../../env/env.ts'
+import { limit } from '../../env/limit.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import type { Draft } from '../../protocol/codec.ts'
 import { ErrorCode } from '../../protocol/errors.ts'
@@ -48,12 +49,14 @@ export class LeaderEndpoint {
   readonly leaderId: number
   private readonly defects: Defects
   private readonly o: LeaderEndpointOptions
+  private readonly maxBytes: number
   private readonly client: RpcClient
   private readonly session = new FetchSessionHandler()
 
   constructor(env: Env, o: LeaderEndpointOptions) {
     this.defects = env.defects
     this.o = o
+    this.maxBytes = limit(env, RESPONSE_MAX_BYTES, 1, 500)
     this.leaderId = o.leaderId
     this.client = new RpcClient(env, {
       clientId: `broker-${o.brokerId}-fetcher-0`,
@@ -76,7 +79,7 @@ export class LeaderEndpoint {
       replicaState: fetchingReplica(this.defects, this.o),
       maxWaitMs: this.o.fetchWaitMaxMs,
       minBytes: this.o.fetchMinBytes,
-      maxBytes: RESPONSE_MAX_BYTES,
+      maxBytes: this.maxBytes,
       isolationLevel: 0,
       ...this.session.request(
         states.map(state => fetchTarget(this.defects, state)),

@@ -17,6 +17,7 @@ import { Future } from '../../base/task.ts'
 import type { Task } from '../../base/task.ts'
 import type { Millis } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
+import { limit } from '../../env/limit.ts'
 import type { MetadataDelta } from '../../metadata/metadata-delta.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { ApiError } from '../../protocol/api-error.ts'
@@ -320,7 +321,7 @@ export class CoordinatorRuntime<S extends CoordinatorState> implements ElectedCo
       records: current === shard && take() ? operation() : [],
       response: undefined,
       // The log rejected the records for now, so the timer's operation is still due.
-      onRefused: () => shard.schedule(name, TIMER_RETRY_BACKOFF_MS, operation),
+      onRefused: () => shard.schedule(name, limit(this.env, TIMER_RETRY_BACKOFF_MS, 50), operation),
     }))
     done.onSettled(() => {
       if (done.isFailed) this.env.observe({ kind: 'mark', name: 'coordinator-timer-failed' })

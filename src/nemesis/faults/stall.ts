@@ -1,12 +1,13 @@
 /**
  * One thread is paused between two of its steps, while the other threads of its process go on. The fault holds the
  * next thread that reaches the pause point until the fault ends. With `eachUs` it holds every thread that does, each
- * for that long. Other faults can wait until a thread is held: the event is `thread-stalled`.
+ * for that long. Other faults can wait until a thread is held: the event is `thread-stalled`. A stall that
+ * waits for `point-reached` holds the very thread that has reached the point.
  */
 import fc from 'fast-check'
 import { isCount, isOneOf, isOptional } from '../../base/value-checks.ts'
 import { duration } from '../../base/words.ts'
-import { KRAFT_POINT_NAMES, STALL_POINT_NAMES, STALL_POINTS } from '../../env/pause-points.ts'
+import { pointsThatNeed, STALL_POINT_NAMES, STALL_POINTS } from '../../env/pause-points.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
@@ -30,7 +31,7 @@ export const stall = defineFault('stall', fields, {
   weight: 1,
   draw: sources => ({
     target: sources.broker(),
-    point: fc.constantFrom(...KRAFT_POINT_NAMES),
+    point: fc.constantFrom(...pointsThatNeed('always')),
     durationUs: sources.outageUs(),
   }),
 

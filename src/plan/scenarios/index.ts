@@ -3,28 +3,21 @@
  * have left: a change of the order changes what seeds draw.
  */
 import { drawAbsence } from './cluster/absence.ts'
+import { drawCoincidences } from './cluster/coincidences.ts'
 import { drawExpiry } from './cluster/expiry.ts'
 import { drawInternalLogs } from './cluster/internal-logs.ts'
 import { drawOverdue } from './cluster/overdue.ts'
 import { drawQuotas } from './cluster/quotas.ts'
 import { drawRoleChanges } from './cluster/role-changes.ts'
 import { drawRolling } from './cluster/rolling.ts'
-import {
-  drawLongStall,
-  drawRestartDuringStall,
-  drawSlowCommittedReads,
-  drawSlowThreads,
-  drawUnsentRecords,
-} from './cluster/stalls.ts'
+import { drawRestartDuringStall, drawSlowCommittedReads, drawUnsentRecords } from './cluster/stalls.ts'
 import { drawBacklog } from './groups/backlog.ts'
-import { drawGroups } from './groups/groups.ts'
 import { drawGrowth } from './groups/growth.ts'
 import { drawImport } from './groups/import.ts'
 import { drawDeathInWork, drawLoneStall, drawRestartBeforeFailover, drawStallInWork } from './groups/member-faults.ts'
 import { drawMembers } from './groups/members.ts'
 import { drawRecreation } from './groups/recreation.ts'
 import { drawShareFailover } from './groups/share-failover.ts'
-import { drawCachedController } from './quorum/cached-controller.ts'
 import { drawCore } from './quorum/core.ts'
 import { drawQuorum } from './quorum/quorum.ts'
 import { drawCleaner } from './replication/cleaner.ts'
@@ -37,25 +30,19 @@ import { drawLateMessages } from './replication/late-messages.ts'
 import { drawLogDirs } from './replication/log-dirs.ts'
 import { drawMoves } from './replication/moves.ts'
 import { drawRepeatedReassignments } from './replication/reassignments.ts'
-import { drawRecovery } from './replication/recovery.ts'
 import { drawSleepingReader } from './replication/sleeping-reader.ts'
 import { addedClientsOf, type Scenario, type ScenarioBounds } from './scenario.ts'
 import { MAX_FAULTS } from './schedule.ts'
 import { drawDependencies } from './dependencies.ts'
 import { drawDeploys } from './deploys.ts'
 import { drawServices } from './services.ts'
+import { drawCachedController, drawGroups, drawRecovery, drawTransactions, drawUnusualSettings } from './settings.ts'
 import { drawFailingWork } from './transactions/failing-work.ts'
 import { drawHasty } from './transactions/hasty.ts'
 import { SIDE_APPLICATIONS } from './transactions/side-transactions.ts'
 import { drawTakeover } from './transactions/takeover.ts'
 import { drawTransactionPrelude } from './transactions/transaction-prelude.ts'
-import {
-  drawFailoverAtStep,
-  drawLaggingOffsets,
-  drawRepeatedMarkers,
-  drawSlowCompletion,
-} from './transactions/transaction-steps.ts'
-import { drawTransactions } from './transactions/transactions.ts'
+import { drawLaggingOffsets, drawRepeatedMarkers, drawSlowCompletion } from './transactions/transaction-steps.ts'
 import { drawDamagedServer } from './zookeeper/damaged-server.ts'
 import { drawChain, drawEnsembleCounts } from './zookeeper/zookeeper.ts'
 
@@ -87,6 +74,11 @@ const isRateNotLow: Condition = ({ basis }) => basis.options.faultRate !== 'low'
 const takesTransactions: Condition = bounds =>
   isRateNotLow(bounds) && isTransactional(bounds) && mayAddOperations(bounds)
 
+/** Users' own programs keep their settings, and so do the profiles of `trial guarantees`. */
+const testsCluster: Condition = bounds =>
+  bounds.basis.options.profile === 'any' &&
+  [hasPlainClients, isPipeline, isTransactional, isShareQueue, workloadIn('offsets')].some(fits => fits(bounds))
+
 const takesAdmins: Condition = bounds =>
   mayAddOperations(bounds) && (hasPlainClients(bounds) || isPipeline(bounds) || workloadIn('compacted-table')(bounds))
 
@@ -106,11 +98,11 @@ export const SCENARIOS: readonly Scenario[] = [
   { stream: 'quorum', draw: drawQuorum, faults: 'unlimited', only: 'kraft' },
   { stream: 'ensemble', draw: drawEnsembleCounts, only: 'zookeeper' },
   { stream: 'rolling', draw: drawRolling, faults: 'unlimited' },
-  { stream: 'recovery', draw: (_, random) => drawRecovery(random) },
-  { stream: 'transactions', draw: ({ basis }, random) => drawTransactions(random, basis.pinned.transactionVersion) },
+  { stream: 'recovery', draw: drawRecovery },
+  { stream: 'transactions', draw: drawTransactions },
   { stream: 'cleaner', draw: drawCleaner },
   { stream: 'configs', draw: drawConfig },
-  { stream: 'groups', draw: ({ coordinators }, random) => drawGroups(random, coordinators.groups.length > 0) },
+  { stream: 'groups', draw: drawGroups },
   { stream: 'log-dirs', draw: drawLogDirs },
   { stream: 'core', draw: drawCore, faults: 'unlimited' },
   { stream: 'departure', draw: drawDeparture },
@@ -127,8 +119,6 @@ export const SCENARIOS: readonly Scenario[] = [
   { stream: 'cached-controller', draw: drawCachedController, faults: 'unlimited' },
 
   // Something happens between two steps of a server.
-  { stream: 'long-stall', draw: drawLongStall, faults: 'unlimited', when: hasRoom },
-  { stream: 'slow-threads', draw: drawSlowThreads, faults: 'unlimited', when: hasRoom },
   { stream: 'slow-committed-reads', draw: drawSlowCommittedReads, faults: 'unlimited', when: hasRoom },
   { stream: 'restart-during-stall', draw: drawRestartDuringStall, faults: 'unlimited', when: hasRoom },
   { stream: 'unsent-records', draw: drawUnsentRecords, faults: 'unlimited', when: hasRoom },
@@ -189,9 +179,15 @@ export const SCENARIOS: readonly Scenario[] = [
   zookeeperChain('amid'),
   { stream: 'damaged-server', draw: drawDamagedServer, faults: 'unlimited', only: 'zookeeper', when: hasRoom },
 
+  {
+    stream: 'coincidences',
+    draw: (bounds, random) => drawCoincidences(bounds, random, testsCluster(bounds) ? 40 : 10),
+    faults: 'unlimited',
+    when: hasRoom,
+  },
+
   // These come late, because their preludes postpone the faults that were drawn before them.
   { stream: 'role-changes', draw: drawRoleChanges, faults: 'unlimited', sees: allClients },
-  { stream: 'failover-at-step', draw: drawFailoverAtStep, faults: 'unlimited', when: isRateNotLow },
   { stream: 'slow-completion', draw: drawSlowCompletion, faults: 'unlimited', when: isRateNotLow },
   { stream: 'repeated-markers', draw: drawRepeatedMarkers, faults: 'unlimited', when: isRateNotLow },
   { stream: 'lagging-offsets', draw: drawLaggingOffsets, faults: 'unlimited', when: takesTransactions },
@@ -202,6 +198,7 @@ export const SCENARIOS: readonly Scenario[] = [
     sees: allClients,
   })),
   { stream: 'transaction-prelude', draw: drawTransactionPrelude, faults: 'unlimited', when: takesTransactions },
+  { stream: 'unusual-settings', draw: drawUnusualSettings, when: testsCluster },
 
   { stream: 'services', draw: drawServices, faults: 'unlimited' },
   { stream: 'deploys', draw: drawDeploys, faults: 'unlimited' },

@@ -11,6 +11,7 @@ import type { Millis } from '../../base/time.ts'
 import type { Task } from '../../base/task.ts'
 import type { ServerConfig } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
+import type { StallPoint } from '../../env/pause-points.ts'
 import {
   batchSizeOf,
   isControlOf,
@@ -187,7 +188,7 @@ export class Cleaner {
     this.observer.trusted(bytes, at)
   }
 
-  private *pause(label: string, ms: Millis): Task<void> {
+  private *pause(label: StallPoint, ms: Millis): Task<void> {
     yield* this.env.pause(label)
     if (ms > 0) yield* this.env.sleep(msToUs(ms)).wait()
     this.check()

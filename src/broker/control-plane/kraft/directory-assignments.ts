@@ -10,6 +10,7 @@ import type { Millis } from '../../../base/time.ts'
 import { partitionName } from '../../../base/partition-name.ts'
 import type { ControllerChannel } from '../../../controller/controller-channel.ts'
 import type { Env, Timer } from '../../../env/env.ts'
+import { limit } from '../../../env/limit.ts'
 import type { MetadataImage } from '../../../metadata/metadata-image.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
@@ -63,12 +64,16 @@ export class DirectoryAssignments {
     this.schedule()
   }
 
+  private get maxAssignments(): number {
+    return limit(this.env, MAX_ASSIGNMENTS_PER_REQUEST, 1)
+  }
+
   /**
    * Schedules the next request. May move it to an earlier time, never to a later time
    * (AssignmentsManagerDeadlineFunction).
    */
   private schedule(): void {
-    const isFull = this.failures === 0 && !this.isInFlight && this.ready.size > MAX_ASSIGNMENTS_PER_REQUEST
+    const isFull = this.failures === 0 && !this.isInFlight && this.ready.size > this.maxAssignments
     const due = this.env.now() + (isFull ? 0 : msToUs(this.backoffMs()))
     if (due >= this.due) return
     this.due = due
@@ -91,7 +96,7 @@ export class DirectoryAssignments {
   private sendAll(): void {
     const sent: Assignment[] = []
     for (const [key, assignment] of this.ready) {
-      if (sent.length === MAX_ASSIGNMENTS_PER_REQUEST) break
+      if (sent.length === this.maxAssignments) break
       this.ready.delete(key)
       if (this.image.partition(assignment.topicId, assignment.partition)?.replicas.includes(this.brokerId) === true)
         sent.push(assignment)

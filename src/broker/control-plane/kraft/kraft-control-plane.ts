@@ -11,6 +11,7 @@ import { type Millis, msToUs } from '../../../base/time.ts'
 import { KAFKA_4_3 } from '../../../config/kafka-release.ts'
 import type { ControllerChannel } from '../../../controller/controller-channel.ts'
 import type { Env } from '../../../env/env.ts'
+import { limit } from '../../../env/limit.ts'
 import type { MetadataDelta } from '../../../metadata/metadata-delta.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../../metadata/metadata-image.ts'
 import { directoryOf } from '../../../metadata/partition-image.ts'
@@ -76,10 +77,10 @@ export class KRaftControlPlane implements ControlPlane {
             brokerId,
             brokerEpoch: () => this.brokerEpoch(),
             image: this.image,
-            channel: this.channel('directory-assignments', FORWARDING_TIMEOUT_MS),
+            channel: this.channel('directory-assignments', limit(this.env, FORWARDING_TIMEOUT_MS, 300)),
           })
     this.isrChannel = this.channel('alter-partition', NO_TIMEOUT_MS)
-    this.forwarding = this.channel('forwarding', FORWARDING_TIMEOUT_MS)
+    this.forwarding = this.channel('forwarding', limit(this.env, FORWARDING_TIMEOUT_MS, 300))
     this.topicCreation = new ForwardedTopicCreation(cluster.server, this.forwarding)
   }
 
@@ -129,7 +130,9 @@ export class KRaftControlPlane implements ControlPlane {
       return
     }
     this.lifecycle.beginControlledShutdown()
-    this.env.timer(msToUs(CONTROLLED_SHUTDOWN_TIMEOUT_MS), () => this.lifecycle?.mayShutDown.complete())
+    this.env.timer(msToUs(limit(this.env, CONTROLLED_SHUTDOWN_TIMEOUT_MS, 500)), () =>
+      this.lifecycle?.mayShutDown.complete(),
+    )
   }
 
   route(request: RpcRequest): void {

@@ -14,6 +14,7 @@
  */
 import type { Future } from '../../../base/task.ts'
 import { invariant } from '../../../base/assert.ts'
+import { limit } from '../../../env/limit.ts'
 import { ApiError } from '../../../protocol/api-error.ts'
 import { ErrorCode } from '../../../protocol/errors.ts'
 import type { JoinGroupRequest } from '../../../protocol/generated/types.ts'
@@ -212,7 +213,7 @@ function addMember(
   member.isNew = true
   if (group.state === 'PreparingRebalance' && group.previousState === 'Empty') group.newMemberAdded = true
   group.add(member, response)
-  scheduleHeartbeat(scope, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)
+  scheduleHeartbeat(scope, group, member, limit(scope.shard.env, NEW_MEMBER_JOIN_TIMEOUT_MS, 1_000))
   return decided(rebalanceOrCompleteJoin(scope, group))
 }
 

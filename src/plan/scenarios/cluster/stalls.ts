@@ -5,37 +5,13 @@
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { type Focus, micros } from '../../../nemesis/draw-action.ts'
-import type { Fault, FaultAction, FaultFamily, Occurrence, Role, StallPoint, Target } from '../../../nemesis/fault.ts'
+import type { Fault, FaultFamily, Occurrence, Role, StallPoint, Target } from '../../../nemesis/fault.ts'
 import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { stranding } from '../replication/exposure.ts'
 
 /** Percentages of the plans that each situation fits. */
-const SHARES = { longStall: 8, slowThreads: 6, slowCommittedReads: 20, restartDuringStall: 15, unsentRecords: 6 }
-
-const REPLICA_POINTS: readonly StallPoint[] = [
-  'produce',
-  'produce-appended',
-  'fetch',
-  'fetch-read',
-  'fetch-park',
-  'fetch-send',
-  'fetch-response',
-  'high-watermark-moved',
-  'metadata-publish',
-]
-const TRANSACTION_POINTS: readonly StallPoint[] = ['verified', 'write-marker', 'markers-written']
-const COORDINATOR_POINTS: Readonly<Record<string, readonly StallPoint[]>> = {
-  __consumer_offsets: ['coordinator-event'],
-  __transaction_state: ['send-markers', 'complete-transaction'],
-}
-
-/** A place where threads are likely to pass: a pause point, on the broker with a role for a partition. */
-interface Spot {
-  readonly point: StallPoint
-  readonly focus: Focus
-  readonly target: Target
-}
+const SHARES = { slowCommittedReads: 20, restartDuringStall: 15, unsentRecords: 6 }
 
 const roleOf = (role: Role, focus: Focus, pick = 0): Target => ({ role, pick, ...focus })
 const stalled = (point: StallPoint, since: number, after: Micros = 0): Occurrence => ({
@@ -45,14 +21,19 @@ const stalled = (point: StallPoint, since: number, after: Micros = 0): Occurrenc
   since,
 })
 
-/** Draws the faults of a situation for `share` percent of the plans. Services have faults of their own. */
+/** True for `share` percent of the plans that allow these families. Services have faults of their own. */
+export function isDrawn(bounds: ScenarioBounds, random: Random, share: number, needs: readonly FaultFamily[]): boolean {
+  const fits = bounds.services.length === 0 && needs.every(family => bounds.families.includes(family))
+  return fits && drawOne(fc.integer({ min: 0, max: 99 }), random) < share
+}
+
+/** Draws the faults of a situation for `share` percent of the plans. */
 export function sometimes(
-  { services, families }: ScenarioBounds,
+  bounds: ScenarioBounds,
   random: Random,
   situation: { share: number; needs: readonly FaultFamily[]; words: string; faults: () => Arbitrary<readonly Fault[]> },
 ): ScenarioParts {
-  if (services.length > 0 || !situation.needs.every(family => families.includes(family))) return {}
-  if (drawOne(fc.integer({ min: 0, max: 99 }), random) >= situation.share) return {}
+  if (!isDrawn(bounds, random, situation.share, situation.needs)) return {}
   return { faults: drawOne(situation.faults(), random), wordsOfFaults: [situation.words] }
 }
 
@@ -67,90 +48,25 @@ const between = ({ chaosUs }: ScenarioBounds, from: number, to: number): Arbitra
 const sessions = ({ server }: ScenarioBounds, from: number, to: number): Arbitrary<Micros> =>
   micros(Math.floor(server.brokerSessionTimeoutMs * from), server.brokerSessionTimeoutMs * to)
 
-function spots(bounds: ScenarioBounds): Arbitrary<Spot> {
-  const hasTransactions = bounds.coordinators.transactions.length > 0
-  return fc.constantFrom(...bounds.partitions).chain(focus =>
-    fc
-      .constantFrom(
-        ...REPLICA_POINTS,
-        ...(hasTransactions ? TRANSACTION_POINTS : []),
-        ...(COORDINATOR_POINTS[focus.topic] ?? []),
-      )
-      .map(point => ({
-        point,
-        focus,
-        target: roleOf(point === 'fetch-response' ? 'isr-follower' : 'leader', focus),
-      })),
-  )
-}
-
-/** One thread stalls while its broker loses the partition, or another replica restarts. */
-export function drawLongStall(bounds: ScenarioBounds, random: Random): ScenarioParts {
-  const { firstId, partitions } = bounds
-  if (partitions.length === 0) return {}
-  const drawn = fc.record({
-    spot: spots(bounds),
-    at: between(bounds, 0, 0.5),
-    durationUs: sessions(bounds, 0.3, 3),
-    awayUs: sessions(bounds, 1.1, 1.6),
-    downUs: micros(5, 300),
-    choice: fc.nat(2),
-  })
-  const faults = drawn.map(({ spot: { point, focus, target }, at, durationUs, awayUs, downUs, choice }): Fault[] => {
-    const subject = roleOf('subject', focus)
-    const around: FaultAction[] = [
-      { kind: 'partition', shape: 'controller-only', direction: 'both', target: subject, durationUs: awayUs },
-      {
-        kind: 'restart',
-        target: roleOf(point === 'fetch-response' ? 'leader' : 'isr-follower', focus),
-        durationUs: downUs,
-      },
-      { kind: 'break', target: subject },
-    ]
-    return [
-      { id: firstId, when: { at }, action: { kind: 'stall', target, point, durationUs } },
-      { id: firstId + 1, when: stalled(point, firstId), action: around[choice]! },
-    ]
-  })
-  const needs = ['crash', 'partition', 'network'] as const
-  return sometimes(bounds, random, { share: SHARES.longStall, needs, words: 'a long stall', faults: () => faults })
-}
-
-/** For much of the trial, every thread of every broker takes longer at one point than messages and replication do. */
-function slowAt(bounds: ScenarioBounds, points: Arbitrary<StallPoint>): Arbitrary<readonly Fault[]> {
-  const brokers = bounds.servers.filter(({ roles }) => roles.includes('broker'))
-  return fc
-    .record({
-      point: points,
-      at: between(bounds, 0, 0.2),
-      eachUs: fc.oneof(micros(5, 40), micros(40, 200)),
-      durationUs: between(bounds, 0.4, 0.8),
-    })
-    .map(({ at, ...stall }) =>
-      brokers.map(({ host }, index) => ({
-        id: bounds.firstId + index,
-        when: { at },
-        action: { kind: 'stall', target: { host }, ...stall },
-      })),
-    )
-}
-
-export function drawSlowThreads(bounds: ScenarioBounds, random: Random): ScenarioParts {
-  if (bounds.partitions.length === 0) return {}
-  const points = spots(bounds).map(({ point }) => point)
-  const faults = (): Arbitrary<readonly Fault[]> => slowAt(bounds, points)
-  return sometimes(bounds, random, { share: SHARES.slowThreads, needs: ['crash'], words: 'slow threads', faults })
-}
-
-/** Transactions begin, are replicated and end in the middle of a read_committed fetch. */
+/** For much of the trial, transactions begin, are replicated and end in the middle of every read_committed fetch. */
 export function drawSlowCommittedReads(bounds: ScenarioBounds, random: Random): ScenarioParts {
   if (bounds.coordinators.transactions.length === 0) return {}
-  return sometimes(bounds, random, {
-    share: SHARES.slowCommittedReads,
-    needs: ['crash'],
-    words: 'slow read_committed fetches',
-    faults: () => slowAt(bounds, fc.constant('fetch-stable-offset')),
+  const brokers = bounds.servers.filter(({ roles }) => roles.includes('broker'))
+  const drawn = fc.record({
+    point: fc.constant('fetch-stable-offset' as const),
+    at: between(bounds, 0, 0.2),
+    eachUs: fc.oneof(micros(5, 40), micros(40, 200)),
+    durationUs: between(bounds, 0.4, 0.8),
   })
+  const faults = drawn.map(({ at, ...stall }) =>
+    brokers.map(({ host }, index): Fault => ({
+      id: bounds.firstId + index,
+      when: { at },
+      action: { kind: 'stall', target: { host }, ...stall },
+    })),
+  )
+  const words = 'slow read_committed fetches'
+  return sometimes(bounds, random, { share: SHARES.slowCommittedReads, needs: ['crash'], words, faults: () => faults })
 }
 
 /** True if the survivability budget lets one broker lose data (`lossyBudget`). */

@@ -1,17 +1,17 @@
 /**
- * Faults at the steps that end a transaction: its coordinator fails over right after a change of state, or its markers
- * are slow, late or repeated. These draws have their own random streams, see `scenario.ts`.
+ * Faults at the steps that end a transaction: its markers are slow, late or repeated. These draws have their own random
+ * streams, see `scenario.ts`.
  */
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { type Micros, msToUs } from '../../../base/time.ts'
 import { micros } from '../../../nemesis/draw-fields.ts'
-import type { Fault, FaultAction, StallPoint, Target, TriggerEvent } from '../../../nemesis/fault.ts'
+import type { Fault, FaultAction, StallPoint, Target } from '../../../nemesis/fault.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
 import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 
 /** Percentages of the plans with transactions; `laggingOffsets`: of those with failing work (failing-work.ts). */
-const SHARES = { failover: 8, slowCompletion: 6, repeatedMarkers: 6, laggingOffsets: 30 }
+const SHARES = { slowCompletion: 6, repeatedMarkers: 6, laggingOffsets: 30 }
 
 const SUBJECT: Target = { role: 'subject', pick: 0 }
 
@@ -19,41 +19,6 @@ const SUBJECT: Target = { role: 'subject', pick: 0 }
 function isDrawn({ coordinators, services }: ScenarioBounds, random: Random, share: number): boolean {
   const fits = coordinators.transactions.length > 0 && services.length === 0
   return fits && drawOne(fc.integer({ min: 0, max: 99 }), random) < share
-}
-
-const mark = (name: string): TriggerEvent => ({ kind: 'mark', name })
-const STATES = ['Empty', 'Ongoing', 'PrepareCommit', 'PrepareAbort', 'CompleteCommit', 'CompleteAbort']
-const STEPS: readonly TriggerEvent[] = [
-  ...STATES.map((state): TriggerEvent => ({ kind: 'transaction-state', state })),
-  mark('transaction-timed-out'),
-  mark('ongoing-transaction-fenced-by-new-instance'),
-]
-
-/** The coordinator crashes right after a step, and sometimes so does the next one when it has loaded the state. */
-export function drawFailoverAtStep(bounds: ScenarioBounds, random: Random): ScenarioParts {
-  const { families, server, firstId } = bounds
-  if (!isDrawn(bounds, random, SHARES.failover) || !families.includes('crash')) return {}
-  const downUs = fc.oneof(micros(5, 100), micros(100, 2 * server.brokerSessionTimeoutMs))
-  const { step, nth, after, first, second } = drawOne(
-    fc.record({
-      step: fc.constantFrom(...STEPS),
-      nth: fc.constantFrom(1, 1, 2, 3),
-      after: fc.oneof({ weight: 2, arbitrary: fc.constant(0) }, { weight: 1, arbitrary: micros(0, 5) }),
-      first: downUs,
-      second: fc.oneof({ weight: 3, arbitrary: fc.constant(undefined) }, { weight: 1, arbitrary: downUs }),
-    }),
-    random,
-  )
-  const crash = (durationUs: Micros): FaultAction => ({ kind: 'crash', machine: false, target: SUBJECT, durationUs })
-  const loaded = { kind: 'coordinator-loaded', topic: '__transaction_state' } as const
-  const again: Fault[] =
-    second === undefined
-      ? []
-      : [{ id: firstId + 1, when: { on: loaded, nth: 1, after, since: firstId }, action: crash(second) }]
-  return {
-    faults: [{ id: firstId, when: { on: step, nth, after }, action: crash(first) }, ...again],
-    wordsOfFaults: ['a failover at a step of a transaction'],
-  }
 }
 
 /** From a request on and for half of the trial or more, the threads of one of its ends are slow at these points. */

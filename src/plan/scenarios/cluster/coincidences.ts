@@ -1,0 +1,48 @@
+/** Some plans get coincidences (src/nemesis/draw-coincidence.ts), of the situations that they can have. */
+import type { Random } from 'fast-check'
+import { type CoincidenceBounds, drawCoincidence } from '../../../nemesis/draw-coincidence.ts'
+import type { Fault } from '../../../nemesis/fault.ts'
+import { drawOne } from '../../seed-random.ts'
+import type { ScenarioBounds, ScenarioParts } from '../scenario.ts'
+import { statePartitions } from './absence.ts'
+import { isDrawn, ownPartitions } from './stalls.ts'
+
+export function drawCoincidences(bounds: ScenarioBounds, random: Random, share: number): ScenarioParts {
+  const { schedule, families, operations, others, firstId } = bounds
+  const partitions = [...ownPartitions(bounds), ...statePartitions(bounds)]
+  // A sequence that has replaced the schedule is to stay alone.
+  if (partitions.length === 0 || !schedule.faults.every(fault => others.includes(fault))) return {}
+  if (!isDrawn(bounds, random, share, ['crash', 'partition', 'network'])) return {}
+  const mayMoveLeaders = !operations.some(({ f }) => f === 'reassign')
+  const around = { families, partitions, mayMoveLeaders, has: needsMet(bounds), others: others.map(({ id }) => id) }
+  const draw = (id: number): Fault[] => drawOne(drawCoincidence({ ...schedule.bounds, ...around }, id), random)
+  // Many windows never open, so there are two.
+  const first = draw(firstId)
+  return { faults: [...first, ...draw(firstId + first.length)], wordsOfFaults: ['coincidences'] }
+}
+
+export function needsMet(bounds: ScenarioBounds): CoincidenceBounds['has'] {
+  const { cluster, coordinators, clients, operations, others, earlier } = bounds
+  const settings = [...earlier.values()].flatMap(({ server = {} }) => Object.keys(server))
+  const [transactions, groups] = [coordinators.transactions.length > 0, coordinators.groups.length > 0]
+  const shares = clients.some(({ kind }) => kind === 'share')
+  const has: Record<CoincidenceBounds['has'][number], boolean> = {
+    always: true,
+    kraft: cluster.metadata !== 'zookeeper',
+    zookeeper: cluster.metadata === 'zookeeper',
+    snapshots: settings.includes('metadataLogMaxRecordBytesBetweenSnapshots'),
+    transactions,
+    transactionalOffsets: transactions && groups,
+    expiringIds: settings.includes('transactionalIdExpirationMs'),
+    coordinators: transactions || groups || shares,
+    groups: groups || shares,
+    members: groups && operations.some(({ f }) => f === 'run'),
+    shares,
+    compaction: settings.includes('logCleanerBackoffMs'),
+    deletions: operations.some(({ f }) => f === 'delete-records'),
+    moves: others.some(({ action }) => action.kind === 'move-replica'),
+    // A plan does not depend on the defects that are switched on.
+    defects: false,
+  }
+  return Object.keys(has).flatMap(need => (has[need as keyof typeof has] ? [need as keyof typeof has] : []))
+}

@@ -1,0 +1,78 @@
+/** Settings of servers and clients that no fault or operation depends on. */
+import fc, { type Random } from 'fast-check'
+import * as RANGES from '../../config/setting-ranges.ts'
+import type { ClientSpec } from '../../config/workload.ts'
+import { drawOne } from '../seed-random.ts'
+import { FaultChain } from './fault-chain.ts'
+import type { ScenarioBounds, ScenarioParts } from './scenario.ts'
+
+/** Percentages: of the plans with unusual settings, and of the settings of such a plan. */
+const SHARE = 35
+const SHARES_OF_SETTINGS = [10, 10, 30]
+
+/** Each timeout and limit may get a value from its range, unless another scenario has set it. */
+export function drawUnusualSettings(bounds: ScenarioBounds, random: Random): ScenarioParts {
+  const dice = new FaultChain(bounds, random)
+  if (!dice.isDrawn(SHARE)) return {}
+  const share = dice.oneOf(SHARES_OF_SETTINGS)
+  const changes = <C extends object>(usual: C, ranges: Readonly<Record<string, RANGES.SettingRange>>): Partial<C> => {
+    const entries = Object.entries(ranges).flatMap(([name, range]) => {
+      if (typeof range === 'string' || !dice.isDrawn(share)) return []
+      if (!('percent' in range)) return [[name, dice.oneOf(range)]]
+      const percent = drawOne(fc.integer({ min: range.percent[0], max: range.percent[1] }), random)
+      return name in usual ? [[name, Math.ceil((Number(usual[name as keyof C]) * percent) / 100)]] : []
+    })
+    return Object.fromEntries(entries) as Partial<C>
+  }
+  const varied = <C extends object>(usual: C, ranges: Parameters<typeof changes>[1]): C => ({
+    ...usual,
+    ...changes(usual, ranges),
+  })
+  const taken = [...bounds.earlier.values()].reduce((all, parts) => ({ ...all, ...parts.server }), {})
+  const { share: shares = {}, zookeeper, ...now } = { ...bounds.server, ...taken }
+  const server = {
+    ...changes(now, RANGES.SERVER_RANGES),
+    ...taken,
+    ...(zookeeper === undefined
+      ? { share: varied(shares, RANGES.SHARE_RANGES) }
+      : { zookeeper: varied(zookeeper, RANGES.ZOOKEEPER_RANGES) }),
+  }
+  const clients = bounds.clients.map((client): ClientSpec => {
+    if (client.kind === 'producer') return { ...client, config: varied(client.config, RANGES.PRODUCER_RANGES) }
+    if (client.kind === 'consumer') return { ...client, config: varied(client.config, RANGES.CONSUMER_RANGES) }
+    if (client.kind === 'admin') return { ...client, config: varied(client.config, RANGES.ADMIN_RANGES) }
+    if (client.kind === 'share') return { ...client, config: varied(client.config, RANGES.SHARE_CONSUMER_RANGES) }
+    const consumer = varied(client.consumer, RANGES.CONSUMER_RANGES)
+    const app = { ...client, consumer, producer: varied(client.producer, RANGES.PRODUCER_RANGES) }
+    const sessionMs =
+      consumer.groupProtocol === 'consumer' ? server.groupConsumerSessionTimeoutMs : consumer.sessionTimeoutMs
+    return app.groupSessionTimeoutMs && sessionMs ? { ...app, groupSessionTimeoutMs: sessionMs } : app
+  })
+  return { server, clients, buggify: dice.isDrawn(50) ? ['small-limits'] : [], words: ['unusual settings'] }
+}
+
+/** Brokers recover a log after an unclean shutdown in no time, or slowly enough for a crash during the recovery. */
+export function drawRecovery(_: ScenarioBounds, random: Random): ScenarioParts {
+  const logRecoveryMs = drawOne(fc.constantFrom(0, 0, 0, 20, 120), random)
+  return logRecoveryMs === 0 ? {} : { server: { logRecoveryMs }, words: ['slow recovery'] }
+}
+
+/** TV2 (KIP-890), as in new clusters, in two of three plans. A broker gets three or two producer ids at a time. */
+export function drawTransactions({ basis }: ScenarioBounds, random: Random): ScenarioParts {
+  const transactionVersion = basis.pinned.transactionVersion ?? drawOne(fc.constantFrom<1 | 2>(2, 2, 1), random)
+  const producerIdBlockSize = drawOne(fc.constantFrom(3, 3, 2), random)
+  return { server: { transactionVersion, producerIdBlockSize }, words: transactionVersion === 2 ? [] : ['TV1'] }
+}
+
+/** Coordinators may look for unused groups so often that they delete one that is briefly empty and without offsets. */
+export function drawGroups({ coordinators }: ScenarioBounds, random: Random): ScenarioParts {
+  const checkMs = coordinators.groups.length > 0 ? drawOne(fc.constantFrom(0, 0, 300, 1_500), random) : 0
+  return checkMs === 0 ? {} : { server: { offsetsRetentionCheckIntervalMs: checkMs }, words: ['groups deleted'] }
+}
+
+/** In half of the plans with several possible controllers, servers keep sending to the one that they know. */
+export function drawCachedController({ servers, cluster }: ScenarioBounds, random: Random): ScenarioParts {
+  const role = cluster.metadata === 'zookeeper' ? 'broker' : 'controller'
+  const hasChoice = servers.filter(({ roles }) => roles.includes(role)).length > 1
+  return hasChoice && drawOne(fc.boolean(), random) ? { buggify: ['cached-controller'] } : {}
+}
