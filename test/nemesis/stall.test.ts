@@ -1,13 +1,13 @@
 /** The fault that holds threads at a pause point. */
 import { expect, it } from 'vitest'
-import type { Fault, FaultAction } from '../../src/nemesis/fault.ts'
+import type { Fault, FaultAction, StallPoint } from '../../src/nemesis/fault.ts'
 import { at, fault, SmallWorld } from './small-world.ts'
 
 const MS = 1_000
 const STALL = { kind: 'stall', target: at('broker-1'), point: 'fetch', durationUs: 50 * MS } as const
 
 /** Lets a thread reach each of the points, 10 ms apart, and returns when they went on. */
-function passed(action: FaultAction, points: readonly string[], ...others: Fault[]) {
+function passed(action: FaultAction, points: readonly StallPoint[], ...others: Fault[]) {
   const world = new SmallWorld([fault(action), ...others])
   const times: number[] = []
   world.nemesis.activate()
