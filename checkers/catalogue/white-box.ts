@@ -280,6 +280,17 @@ export const WHITE_BOX_ANOMALIES = defineAnomalies([
     link: 'https://cwiki.apache.org/confluence/pages/viewpage.action?pageId=65868090',
   },
   {
+    id: 'bad-request-accepted',
+    title: 'Bad request accepted',
+    checker: 'refusals',
+    definition:
+      'A server responded without an error to a request that is wrong in every state: it is malformed, or has an id ' +
+      'that does not exist, or an epoch that nobody has reached.',
+    forbiddenBy: ['integrity'],
+    example: ['stray client: OffsetCommit for group billing, generation 30000', 'broker 1: no error'],
+    falseAlarm: 'A request that is refused with another error than the usual one, or gets no response.',
+  },
+  {
     id: 'producer-state-mismatch',
     title: 'Producer state does not match the log',
     checker: 'producer-state',

@@ -22,6 +22,7 @@ import { LogStart } from './log-start.ts'
 import { MetadataRegression } from './metadata-regression.ts'
 import { MetadataSnapshots, VoterChanges } from './metadata-snapshots.ts'
 import { ProducerState } from './producer-state.ts'
+import { Refusals } from './refusals.ts'
 import { SingleHolder } from './share-records.ts'
 import { TimeIndex } from './time-index.ts'
 import { TransactionAgreement } from './transaction-agreement.ts'
@@ -141,6 +142,12 @@ export const MONITORS: readonly MonitorKind[] = [
     name: 'single-holder',
     describes: 'one member at a time holds a record of a share group, and completed records are not delivered again',
     create: (context, cluster) => new SingleHolder(context, cluster),
+  },
+  {
+    name: 'refusals',
+    only: 'kraft',
+    describes: 'servers refuse requests that are invalid, stale or misdirected',
+    create: (context, cluster) => new Refusals(context, cluster),
   },
   {
     name: 'convergence',

@@ -14,6 +14,8 @@ export const CONFIG_HOST = 'client-configs'
 export const ELECTION_HOST = 'client-elections'
 /** Runs ZooKeeper's shell. */
 export const SHELL_HOST = 'client-zookeeper-shell'
+/** Sends bad requests. */
+export const STRAY_HOST = 'client-stray'
 
 export const RESERVED_HOSTS: readonly string[] = [
   SETUP_HOST,
@@ -23,4 +25,5 @@ export const RESERVED_HOSTS: readonly string[] = [
   CONFIG_HOST,
   ELECTION_HOST,
   SHELL_HOST,
+  STRAY_HOST,
 ]

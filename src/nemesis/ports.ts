@@ -124,6 +124,12 @@ export interface AdminPort {
   changeVoters(changes: readonly VoterChange[]): void
 }
 
+/** A client that can copy the requests of all others. */
+export interface StrayPort {
+  /** Asks `broker` for the topic, and then sends bad requests of these APIs, until the returned function is called. */
+  sendBadRequests(apiKeys: readonly number[], broker: string, topic: string): () => void
+}
+
 /** The orchestrator of a user's service. */
 export interface InstancesPort {
   /** A spare machine runs no instance, and nothing starts one there. */
@@ -147,9 +153,19 @@ interface Ports {
   threads(host: string): ThreadsPort
   readonly admin: AdminPort
   dependencies(host: string): Pick<InjectedErrors, 'inject'>
+  readonly strays: StrayPort
 }
 
-export const CAPABILITIES = ['process', 'network', 'disks', 'clock', 'threads', 'admin', 'dependencies'] as const
+export const CAPABILITIES = [
+  'process',
+  'network',
+  'disks',
+  'clock',
+  'threads',
+  'admin',
+  'dependencies',
+  'strays',
+] as const
 export type Capability = (typeof CAPABILITIES)[number]
 
 /** The world with the ports of these capabilities, and no others. */

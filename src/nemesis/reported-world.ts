@@ -41,6 +41,7 @@ export function reportedWorld(world: WorldPort, fault: number): WorldPort {
     clock: host => reportedClock(world.clock(host), host, disturb),
     threads: host => reportedThreads(world.threads(host), host, disturb),
     admin: reportedAdmin(world.admin, disturb),
+    strays: world.strays,
     // Each operation that fails is observed where it does.
     dependencies: host => world.dependencies(host),
   }

@@ -25,7 +25,7 @@ export class Link implements Arrivals {
   readonly forward: Stream
   readonly backward: Stream
   server: Endpoint | undefined = undefined
-  private readonly port: number
+  readonly port: number
   private readonly live: Set<Link>
   private readonly kernel: Kernel
 

@@ -14,7 +14,11 @@ export interface Hold {
   release: (() => void) | undefined
 }
 
+/** Sees each request that is sent. */
+export type Tap = (request: Frame, from: string, to: { readonly host: string; readonly port: number }) => void
+
 export class MessageHolds {
+  readonly taps = new Set<Tap>()
   /** Holds that have no frame yet. */
   private readonly waiting: Hold[] = []
 

@@ -9,7 +9,7 @@ import type { Endpoint } from './endpoint.ts'
 import type { Kernel } from './kernel.ts'
 import { Link } from './link.ts'
 import type { EndOfProcess, Machine, NetworkOfMachine } from './machine.ts'
-import { MessageHolds } from './message-holds.ts'
+import { MessageHolds, type Tap } from './message-holds.ts'
 import { Path } from './path.ts'
 import type { Process } from './process.ts'
 import { PacketKind } from './stream.ts'
@@ -81,6 +81,12 @@ export class SimNetwork implements NetworkOfMachine {
    */
   holdNext(filter: MessageFilter): () => void {
     return this.holds.add(filter, this.kernel.trace === undefined ? -1 : this.kernel.cause)
+  }
+
+  /** Shows every request to `tap`, until the returned function is called. */
+  tap(tap: Tap): () => void {
+    this.holds.taps.add(tap)
+    return () => void this.holds.taps.delete(tap)
   }
 
   /** Sets an extra latency of a path (one way); 0 removes it. The order within a connection is kept. */

@@ -24,6 +24,7 @@ export const PacketKind = { Frame: 0, Syn: 1, Accept: 2, Refuse: 3, Fin: 4, Rese
 
 /** Receives the packets of a stream; implemented by the connection. */
 export interface Arrivals {
+  readonly port: number
   readonly id: number
   /** Called when the packet reaches the receiving machine. */
   arrive(packet: Packet): void
@@ -140,6 +141,8 @@ export class Stream {
       const { from, to } = path
       kernel.observe({ kind: 'request-sent', apiKey, to: to.host, correlationId }, from.host, from.incarnation)
     }
+    if (!isResponse && path.holds.taps.size > 0)
+      for (const tap of path.holds.taps) tap(sent, path.from.host, { host: path.to.host, port: this.connection.port })
     const packet = new Packet(this, PacketKind.Frame, sent, index, nth)
     packet.id = sendOrder
     packet.size = size

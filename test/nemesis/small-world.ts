@@ -69,6 +69,7 @@ export class SmallWorld implements WorldPort, AdminPort {
 
   readonly process = this.machine
   readonly threads = this.machine
+  readonly strays = { sendBadRequests: () => () => {} }
   readonly dependencies = () => ({ inject: () => () => {} })
   readonly disks = (host: string) => this.machine(host).disks
   readonly clock = (host: string) => this.machine(host).clock

@@ -26,6 +26,7 @@ import { Simulation } from '../../sim/simulation.ts'
 import type { TraceSink } from '../../trace/trace.ts'
 import type { Backend } from '../backend.ts'
 import { Administrator } from './administrator.ts'
+import { StrayClient } from './stray/stray-client.ts'
 import { Supervisor } from './supervisor.ts'
 
 export interface WorldOptions {
@@ -44,6 +45,7 @@ export class World implements WorldPort {
   readonly simulation: Simulation
   readonly network: Simulation['network']
   readonly admin: Administrator
+  readonly strays: StrayClient
   readonly capabilities: readonly Capability[]
   readonly hosts: readonly string[]
   readonly clients: string[]
@@ -116,6 +118,7 @@ export class World implements WorldPort {
     for (const host of this.clients) this.simulation.addMachine(host)
     this.network = this.simulation.network
     this.admin = new Administrator(this.simulation, this.cluster)
+    this.strays = new StrayClient(this.simulation, this.cluster)
   }
 
   /** True: file systems have checksums of their own, so a damaged file cannot be read. */

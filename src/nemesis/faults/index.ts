@@ -4,6 +4,7 @@
  */
 import { alterClientQuota } from './alter-client-quota.ts'
 import { alterConfig } from './alter-config.ts'
+import { badRequests } from './bad-requests.ts'
 import { clockDrift, clockStep, clockStrobe } from './clocks.ts'
 import { clog } from './clog.ts'
 import { breakConnections, halfOpen } from './connections.ts'
@@ -62,6 +63,7 @@ export const FAULTS = [
   alterClientQuota,
   moveReplica,
   moveLeader,
+  badRequests,
   deploy,
   scaleUp,
   scaleDown,

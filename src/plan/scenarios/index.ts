@@ -3,7 +3,7 @@
  * have left: a change of the order changes what seeds draw.
  */
 import { drawAbsence } from './cluster/absence.ts'
-import { drawCoincidences } from './cluster/coincidences.ts'
+import { drawBadRequests, drawCoincidences } from './cluster/coincidences.ts'
 import { drawExpiry } from './cluster/expiry.ts'
 import { drawInternalLogs } from './cluster/internal-logs.ts'
 import { drawOverdue } from './cluster/overdue.ts'
@@ -198,6 +198,13 @@ export const SCENARIOS: readonly Scenario[] = [
     sees: allClients,
   })),
   { stream: 'transaction-prelude', draw: drawTransactionPrelude, faults: 'unlimited', when: takesTransactions },
+  {
+    stream: 'bad-requests',
+    draw: drawBadRequests,
+    faults: 'unlimited',
+    only: 'kraft',
+    when: bounds => hasRoom(bounds) && testsCluster(bounds),
+  },
   { stream: 'unusual-settings', draw: drawUnusualSettings, when: testsCluster },
 
   { stream: 'services', draw: drawServices, faults: 'unlimited' },

@@ -52,6 +52,12 @@ export const FAULT_WORDS: WordsFor<SimulationObservation | Extract<Observation, 
     text: `has a thread that stalls ${STALL_POINTS[point as StallPoint] ?? `at ${point}`}`,
     label: 'a thread stalls',
   }),
+  'bad-request-accepted': ({ api, flaw, by }) => ({
+    kind: 'note',
+    weight: 1,
+    text: `gets no error from ${by} for a bad ${api} request with ${flaw}`,
+    label: 'a bad request is accepted',
+  }),
   // The trace also contains the message that was sent, and reports describe that one.
   'request-sent': ({ apiKey, to }) => unlisted(() => `sends ${apiName(apiKey)} to ${to}`),
   'message-held': ({ to, ...message }) => ({

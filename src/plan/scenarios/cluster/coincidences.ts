@@ -1,5 +1,6 @@
-/** Some plans get coincidences (src/nemesis/draw-coincidence.ts), of the situations that they can have. */
-import type { Random } from 'fast-check'
+/** General means: coincidences (src/nemesis/draw-coincidence.ts) of any situations, and bad requests. */
+import fc, { type Random } from 'fast-check'
+import { drawAction } from '../../../nemesis/draw-action.ts'
 import { type CoincidenceBounds, drawCoincidence } from '../../../nemesis/draw-coincidence.ts'
 import type { Fault } from '../../../nemesis/fault.ts'
 import { drawOne } from '../../seed-random.ts'
@@ -21,7 +22,18 @@ export function drawCoincidences(bounds: ScenarioBounds, random: Random, share: 
   return { faults: [...first, ...draw(firstId + first.length)], wordsOfFaults: ['coincidences'] }
 }
 
-export function needsMet(bounds: ScenarioBounds): CoincidenceBounds['has'] {
+/** From early on, since some requests that the stray client copies are sent only once. */
+export function drawBadRequests(bounds: ScenarioBounds, random: Random): ScenarioParts {
+  const { schedule, chaosUs, firstId } = bounds
+  if (!isDrawn(bounds, random, 20, ['config'])) return {}
+  const at = drawOne(fc.oneof(fc.constant(0), fc.nat(Math.floor(chaosUs / 2))), random)
+  const drawn = drawOne(drawAction('bad-requests', schedule.bounds, undefined, ['any-broker']), random)
+  const action = { ...drawn, durationUs: Math.floor(chaosUs / 2) }
+  const server = drawOne(fc.constantFrom({}, { exactResponses: true }), random)
+  return { server, faults: [{ id: firstId, when: { at }, action }], wordsOfFaults: ['bad requests'] }
+}
+
+function needsMet(bounds: ScenarioBounds): CoincidenceBounds['has'] {
   const { cluster, coordinators, clients, operations, others, earlier } = bounds
   const settings = [...earlier.values()].flatMap(({ server = {} }) => Object.keys(server))
   const [transactions, groups] = [coordinators.transactions.length > 0, coordinators.groups.length > 0]
