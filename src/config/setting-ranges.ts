@@ -68,7 +68,8 @@ export const SERVER_RANGES: Ranges<ServerConfig> = {
     ['offsetsTopicReplicationFactor', 'transactionStateLogReplicationFactor', 'transactionStateLogMinIsr'],
     'the guarantees assume it',
   ),
-  ...all(['messageMaxBytes', 'offsetMetadataMaxBytes', 'transactionMaxTimeoutMs'], REFUSES),
+  messageMaxBytes: 'coordinators cannot split their records: see RANGES_WITHOUT_COORDINATORS',
+  ...all(['offsetMetadataMaxBytes', 'transactionMaxTimeoutMs'], REFUSES),
   ...all(['groupMinSessionTimeoutMs', 'groupMaxSessionTimeoutMs', 'groupMaxSize', 'groupConsumerMaxSize'], REFUSES),
   ...all(['quorumKraftVersion', 'quorumFetchSnapshotMaxBytes', 'metadataMaxIdleIntervalMs'], ELSEWHERE),
   ...all(['metadataLogMaxRecordBytesBetweenSnapshots', 'metadataLogMaxSnapshotIntervalMs'], ELSEWHERE),
@@ -86,6 +87,9 @@ export const SERVER_RANGES: Ranges<ServerConfig> = {
   ...all(['offsetsRetentionMs', 'offsetsRetentionCheckIntervalMs'], ELSEWHERE),
   ...all(['transactionalIdExpirationMs', 'transactionRemoveExpiredTransactionCleanupIntervalMs'], ELSEWHERE),
 }
+
+/** Producers split their batches, and records that are too large fail. */
+export const RANGES_WITHOUT_COORDINATORS = { messageMaxBytes: [200, 450] }
 
 export const SHARE_RANGES: Ranges<ShareSettings> = {
   groupShareSessionTimeoutMs: percent(50, 100),

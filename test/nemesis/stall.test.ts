@@ -1,5 +1,7 @@
 /** The fault that holds threads at a pause point. */
+import { readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { STALL_POINT_NAMES } from '../../src/env/pause-points.ts'
 import type { Fault, FaultAction, StallPoint } from '../../src/nemesis/fault.ts'
 import { at, fault, SmallWorld } from './small-world.ts'
 
@@ -52,4 +54,30 @@ it('lets a fault wait for a held thread, on the host of an earlier fault only', 
   }
   world.run(5)
   expect(world.nemesis.fired.at(-1)).toMatchObject({ id: 2, hosts: ['broker-2'] })
+})
+
+it('holds the very thread whose visit of the point it waits for', () => {
+  const when = { on: { kind: 'point-reached', point: 'fetch' }, nth: 2, after: 0 } as const
+  const second = fault({ ...STALL, target: { role: 'subject', pick: 0 } }, { id: 1, when })
+  expect(passed({ ...STALL, point: 'log.load' }, ['fetch', 'produce', 'fetch', 'fetch'], second)).toEqual([
+    10, 20, 80, 40,
+  ])
+})
+
+it('counts only the first occurrence of each mark for `new-mark`', () => {
+  const when = { on: { kind: 'new-mark' }, nth: 2, after: 0 } as const
+  const world = new SmallWorld([fault({ ...STALL, target: { role: 'subject', pick: 0 } }, { when })])
+  world.nemesis.activate()
+  for (const name of ['frequent', 'frequent']) world.nemesis.observe({ kind: 'mark', name }, 'broker-1')
+  world.nemesis.observe({ kind: 'mark', name: 'rare' }, 'broker-2')
+  world.run(5)
+  expect(world.nemesis.fired).toMatchObject([{ hosts: ['broker-2'] }])
+})
+
+it('has no point in its table at which no code pauses', () => {
+  const code = readdirSync('src', { recursive: true, encoding: 'utf8' })
+    .filter(path => path.endsWith('.ts'))
+    .map(path => readFileSync(`src/${path}`, 'utf8'))
+    .join()
+  expect(STALL_POINT_NAMES.filter(point => !code.includes(`.pause('${point}'`))).toEqual([])
 })

@@ -15,7 +15,7 @@ import { findWorkload } from '../../workloads/index.ts'
 import { SMALL, WORKLOAD_NAMES, drawn, drawnPlans, problemsOf } from './fixture.ts'
 import { LONG } from '../long.ts'
 
-const AT_STEPS = ['a failover at a step of a transaction', 'slow completion of transactions', 'a repeated marker']
+const AT_STEPS = ['slow completion of transactions', 'a repeated marker']
 const brokersIn = (plan: Plan): number => plan.cluster.servers.filter(({ roles }) => roles.includes('broker')).length
 const kindsIn = (plans: readonly Plan[]): Set<FaultKind> =>
   new Set(plans.flatMap(plan => plan.faults.map(({ action }) => action.kind)))

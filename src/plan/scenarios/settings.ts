@@ -3,6 +3,7 @@ import fc, { type Random } from 'fast-check'
 import * as RANGES from '../../config/setting-ranges.ts'
 import type { ClientSpec } from '../../config/workload.ts'
 import { drawOne } from '../seed-random.ts'
+import { statePartitions } from './cluster/absence.ts'
 import { FaultChain } from './fault-chain.ts'
 import type { ScenarioBounds, ScenarioParts } from './scenario.ts'
 
@@ -32,6 +33,7 @@ export function drawUnusualSettings(bounds: ScenarioBounds, random: Random): Sce
   const { share: shares = {}, zookeeper, ...now } = { ...bounds.server, ...taken }
   const server = {
     ...changes(now, RANGES.SERVER_RANGES),
+    ...(statePartitions(bounds).length === 0 ? changes(now, RANGES.RANGES_WITHOUT_COORDINATORS) : {}),
     ...taken,
     ...(zookeeper === undefined
       ? { share: varied(shares, RANGES.SHARE_RANGES) }

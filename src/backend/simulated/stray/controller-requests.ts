@@ -134,6 +134,7 @@ const OF_SERVERS: readonly BadRequests[] = [
     { partitionEpoch: FAR },
     { partitionEpoch: -1 },
     { ...NEXT, newIsr: twice, newIsrWithEpochs: twice },
+    { ...NEXT, leaderRecoveryState: 1 },
     { ...NEXT, newIsr: [], newIsrWithEpochs: [] },
   ),
   copied('BrokerHeartbeat', ...WRONG_BROKER),

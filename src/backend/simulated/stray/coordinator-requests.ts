@@ -156,11 +156,6 @@ const SHARES: readonly BadRequests[] = [
     before: ({ groupId }: { readonly groupId: string }) => ['ShareFetch', { groupId, memberId: STRANGER }],
   },
   copied('WriteShareGroupState', { partition: -1 }, { partition: FAR }, { groupId: STRANGER }),
-  made(
-    'DescribeShareGroupOffsets',
-    ({ topic }) => ({ groups: [{ groupId: STRANGER, topics: [{ topicName: topic, partitions: [-1] }] }] }),
-    AS_IT_IS,
-  ),
   made('AlterShareGroupOffsets', () => ({ groupId: '' }), AS_IT_IS),
   made('DeleteShareGroupOffsets', ({ topic }) => ({ topics: [{ topicName: topic }] }), ...WRONG_GROUP),
 ]

@@ -109,7 +109,8 @@ export class StrayClient implements StrayPort {
       const sent = send(api, bad.body, bad.version)
       sent.onSettled(() => {
         const result = sent.result()
-        if (!result.ok) return
+        // A fetch beyond its quota gets an empty response, whatever it has asked for.
+        if (!result.ok || ('throttleTimeMs' in result.body && result.body.throttleTimeMs > 0)) return
         if (hasError(result.body)) env.observe({ kind: 'mark', name: 'bad-request-refused' })
         else env.observe({ kind: 'bad-request-accepted', api, flaw: flawName(flaw, index), by: host })
       })

@@ -5,8 +5,7 @@ import { Coverage } from '../../../../src/trial/coverage/coverage.ts'
 import { drawnPlans } from '../../fixture.ts'
 
 const SITUATIONS = [
-  'a long stall',
-  'slow threads',
+  'coincidences',
   'slow read_committed fetches',
   'a restart during a stall',
   'records sent after a truncation',
