@@ -151,6 +151,7 @@ function errorsOf(transaction: TransactionPartitions, result: RpcResult<AddParti
   const own = response.resultsByTransaction.find(
     ({ transactionalId }) => transactionalId === transaction.transactionalId,
   )
+  // Unreached: a coordinator responds for each transaction of the request.
   if (own === undefined) return allFail(transaction, ErrorCode.UNKNOWN_SERVER_ERROR)
   const errors = new Map<string, number>()
   for (const { name, resultsByPartition } of own.topicResults) {

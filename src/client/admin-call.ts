@@ -182,6 +182,7 @@ export class AdminCaller {
         // (KafkaAdminClient#maybeCompleteQuotaExceededException).
         if (result.sent || each.lastError !== QUOTA_EXCEEDED)
           each.lastError = result.reason === 'disconnected' ? 'DISCONNECTED' : 'TIMEOUT'
+        // Unreached: the brokers of a KRaft cluster serve the versions that this client sends.
         if (result.reason === 'unsupported-version') this.fail(each, 'UNSUPPORTED_VERSION')
         else if (each.attempts > this.config.retries) this.fail(each, each.lastError)
       }

@@ -112,6 +112,7 @@ export class Consumer {
    * @throws TrialError while subscribed
    */
   assign(partitions: readonly TopicPartition[]): void {
+    // Unreached: only code of users makes this mistake.
     if (this.group?.isMember === true)
       throw new TrialError('usage', 'A consumer that is subscribed cannot be assigned partitions.')
     for (const { topic } of partitions) this.metadata.add(topic)
@@ -173,6 +174,7 @@ export class Consumer {
    * @throws TrialError while another task polls this consumer (a consumer is not thread-safe)
    */
   *poll(timeoutMs: Millis): Task<PollResult> {
+    // Unreached: only code of users makes this mistake.
     if (this.isPolling)
       throw new TrialError('usage', 'Two polls of one consumer at a time: a consumer is not for two threads.')
     this.isPolling = true
@@ -306,6 +308,7 @@ export class Consumer {
   }
 
   private requireGroup(call: string): GroupConsumer {
+    // Unreached: only code of users makes this mistake.
     if (this.group === undefined) throw new TrialError('usage', `${call} needs a consumer with a group.id.`)
     return this.group
   }
@@ -336,6 +339,7 @@ export class Consumer {
   /** @throws TrialError when the partition is not assigned */
   private stateOf(topic: string, partition: number): FetchState {
     const state = this.states.get(partitionName(topic, partition))
+    // Unreached: only code of users makes this mistake.
     if (state === undefined)
       throw new TrialError('usage', `Partition ${partitionName(topic, partition)} is not assigned to this consumer.`)
     return state

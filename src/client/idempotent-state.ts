@@ -42,6 +42,7 @@ export class IdempotentState extends ProducerSequences {
 
   failed(batch: ProducerBatch, errorCode: number, _error: string, sequenceLost: boolean): void {
     this.untrack(batch)
+    // Unreached: no simulated broker returns this error.
     if (errorCode === ErrorCode.UNKNOWN_PRODUCER_ID) this.forgetPartition(batch)
     else if (sequenceLost || errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
       this.requestBump(batch, errorName(errorCode))
@@ -50,6 +51,7 @@ export class IdempotentState extends ProducerSequences {
   canRetry(batch: ProducerBatch, errorCode: number, logStartOffset: number): boolean {
     const state = this.of(batch)
     const afterExpired = this.unresolved.get(this.key(batch))
+    // Unreached: no simulated broker returns this error.
     if (errorCode === ErrorCode.UNKNOWN_PRODUCER_ID) {
       // Retry without a bump if the response has no log start offset (the partition has moved), or if the batch was
       // renumbered after it was sent (the error is about its old numbers).

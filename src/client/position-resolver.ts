@@ -88,6 +88,7 @@ export class PositionResolver {
   outOfRange(state: FetchState): void {
     const from = state.position?.offset ?? -1
     const strategy = this.config.autoOffsetReset
+    // Unreached: no shipped workload has auto.offset.reset=none.
     if (strategy === 'none') this.onError('OFFSET_OUT_OF_RANGE')
     else state.awaitReset({ strategy, from, reason: 'out-of-range' })
   }
@@ -103,6 +104,7 @@ export class PositionResolver {
       position: position.offset,
       divergence: endOffset,
     })
+    // Unreached: no shipped workload has auto.offset.reset=none.
     if (strategy === 'none') return this.onError('LOG_TRUNCATION')
     if (epoch < 0 || endOffset < 0) return state.awaitReset({ strategy, from: position.offset, reason: 'truncation' })
     state.seek({ offset: endOffset, offsetEpoch: epoch, leader: position.leader })
@@ -118,6 +120,7 @@ export class PositionResolver {
   /** Starts the reset of a partition that has had no position yet (`from` -1). */
   private initialize(state: FetchState): void {
     const strategy = this.config.autoOffsetReset
+    // Unreached: no shipped workload has auto.offset.reset=none.
     if (strategy === 'none') this.onError('NO_OFFSET_FOR_PARTITION')
     else state.awaitReset({ strategy, from: -1, reason: 'initial' })
   }

@@ -55,11 +55,15 @@ interface PendingSend {
 
 function checkConfig(config: ProducerConfig): void {
   if (!config.enableIdempotence) {
+    // Unreached: plans generate only configurations that the client accepts.
     if (config.transactionalId !== null) throw new TrialError('config', 'transactional.id needs enable.idempotence.')
     return
   }
+  // Unreached: plans generate only configurations that the client accepts.
   if (config.acks !== -1) throw new TrialError('config', `enable.idempotence needs acks=all, not acks=${config.acks}.`)
+  // Unreached: plans generate only configurations that the client accepts.
   if (config.retries === 0) throw new TrialError('config', 'enable.idempotence needs retries.')
+  // Unreached: plans generate only configurations that the client accepts.
   if (config.maxInFlightRequestsPerConnection > 5) {
     throw new TrialError('config', 'enable.idempotence allows at most 5 requests in flight a connection.')
   }
@@ -236,6 +240,7 @@ export class Producer {
   }
 
   private transactional(call: string): Transactions {
+    // Unreached: only code of users makes this mistake.
     if (this.transactions === undefined)
       throw new TrialError('usage', `${call} needs a producer with a transactional.id.`)
     return this.transactions
@@ -286,6 +291,7 @@ export class Producer {
     this.metadata.add(record.topic)
     const topic = this.metadata.topic(record.topic)
     if (topic === undefined || (record.partition !== undefined && record.partition >= topic.partitions.length)) {
+      // Unreached: the topics of a plan have valid names.
       if (this.metadata.topicError(record.topic) === ErrorCode.INVALID_TOPIC_EXCEPTION)
         return this.failSend(send, -1, ErrorCode.INVALID_TOPIC_EXCEPTION, 'INVALID_TOPIC_EXCEPTION')
       this.metadata.requestUpdate()

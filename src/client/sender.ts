@@ -306,6 +306,7 @@ export class Sender {
       this.accumulator.reenqueue(batch, this.env.now())
     } else if (errorCode === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
       // The log already has the batch, but the broker no longer knows its offset.
+      // Unreached: these brokers return the offset of a duplicate, or OUT_OF_ORDER_SEQUENCE_NUMBER.
       this.succeed(batch, response)
     } else {
       // If retries were left, the batch counts as never appended, and its sequence leaves a gap. After the last retry,

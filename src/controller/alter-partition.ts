@@ -124,6 +124,7 @@ function validateAlterPartition(
   if (new Set(isr).size !== isr.length || isr.some(id => !partition.replicas.includes(id)))
     return ErrorCode.INVALID_REQUEST
   if (!isr.includes(partition.leader)) return ErrorCode.INVALID_REQUEST
+  // Unreached: no broker sends another state, and no stray client may, since the controller then resigns.
   if (recoveryStateValue(recoveryStateOf(data.leaderRecoveryState)) !== data.leaderRecoveryState)
     throw new UnexpectedError(`${data.leaderRecoveryState} is no leader recovery state`)
   const recovering = recoveryStateOf(data.leaderRecoveryState) === 'RECOVERING'

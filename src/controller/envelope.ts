@@ -129,6 +129,7 @@ export function decodeEnvelopeResponse(
   const reader = new Reader(responseData)
   compiledMessage('ResponseHeader', responseHeaderVersion(apiKey, apiVersion)).decode(reader)
   const body = compiledMessage(apiDescription(apiKey).response, apiVersion).decode(reader)
+  // Unreached: controllers encode their responses with the same tables.
   if (reader.left !== 0) throw new DecodeError(`${reader.left} bytes left over in an envelope's response`)
   return body
 }

@@ -32,6 +32,7 @@ export function placeReplicas(
 ): number[][] {
   let draws = 0
   const racks = new RackList(brokers, bound => below(draw(draws++), bound))
+  // Unreached: CreateTopics has refused such a factor before, and other callers take that of a partition.
   if (replicationFactor <= 0)
     throw refusal(`Invalid replication factor ${replicationFactor}: the replication factor must be positive.`)
   if (racks.unfencedBrokers === 0) throw refusal('All brokers are currently fenced.')

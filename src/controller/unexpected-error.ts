@@ -16,6 +16,7 @@ const SECURITY_PROTOCOLS = [0, 1, 2, 3]
 
 /** @throws UnexpectedError for a listener of a registration with an unknown security protocol (ListenerInfo) */
 export function checkListeners(listeners: readonly { readonly securityProtocol: number }[]): void {
+  // Unreached: no broker has another protocol, and no stray client may, since the controller then resigns.
   if (listeners.some(({ securityProtocol }) => !SECURITY_PROTOCOLS.includes(securityProtocol)))
     throw new UnexpectedError('a listener has an unknown security protocol')
 }

@@ -53,6 +53,7 @@ export function handleFindCoordinator(context: BrokerContext, request: RpcReques
 
 function problemOfShareKey({ controlPlane }: BrokerContext, apiVersion: number, key: string): number {
   if (apiVersion < SHARE_VERSION) return ErrorCode.INVALID_REQUEST
+  // Unreached: only Kafka 3.9, in ZooKeeper mode, lacks it.
   if (!controlPlane.release.hasShareCoordinator) return ErrorCode.COORDINATOR_NOT_AVAILABLE
   return SHARE_PARTITION_KEY.test(key) ? ErrorCode.NONE : ErrorCode.INVALID_REQUEST
 }

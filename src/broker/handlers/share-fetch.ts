@@ -57,6 +57,7 @@ export function* handleShareFetch(context: BrokerContext, request: RpcRequest<'S
     if (!(error instanceof ApiError)) throw error
     env.observe({ kind: 'mark', name: 'share-session-error' })
     // The wait keeps a client that gets no session from asking again at once.
+    // Unreached: plans keep Kafka's limit, since checkers demand progress of every member.
     if (error.code === ErrorCode.SHARE_SESSION_LIMIT_REACHED)
       yield* env.sleep(msToUs(Math.max(0, body.maxWaitMs))).wait()
     request.respond({ errorCode: error.code, responses: [] })

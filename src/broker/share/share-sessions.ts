@@ -44,6 +44,7 @@ export class ShareSessions {
   open(groupId: string, memberId: string, connectionId: number): ShareSession {
     const key = keyOf(groupId, memberId)
     this.sessions.delete(key)
+    // Unreached: plans keep Kafka's limit, since checkers demand progress of every member.
     if (this.sessions.size >= this.maxSessions) throw new ApiError(ErrorCode.SHARE_SESSION_LIMIT_REACHED)
     const session: ShareSession = {
       groupId,

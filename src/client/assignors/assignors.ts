@@ -16,6 +16,7 @@ const ASSIGNORS: Readonly<Record<PartitionAssignmentStrategy, Assignor>> = {
 
 /** In order of preference. @throws TrialError for an empty list */
 export function assignorsOf(strategies: readonly PartitionAssignmentStrategy[]): readonly Assignor[] {
+  // Unreached: plans generate only configurations that the client accepts.
   if (strategies.length === 0) throw new TrialError('config', 'partition.assignment.strategy names no assignor.')
   return strategies.map(strategy => ASSIGNORS[strategy])
 }

@@ -30,6 +30,7 @@ export class GroupConsumer {
 
   constructor(consumer: ConsumerContext, groupId: string, assignment: Assignment) {
     const { env, config } = consumer
+    // Unreached: plans generate only configurations that the client accepts.
     if (config.groupProtocol === 'classic' && config.heartbeatIntervalMs >= config.sessionTimeoutMs)
       throw new TrialError('config', 'heartbeat.interval.ms must be lower than session.timeout.ms.')
     const coordinator = new GroupCoordinator(consumer, groupId)

@@ -103,6 +103,7 @@ export class ShareConsumer {
   acknowledge(record: ShareRecord, type: Acknowledgement): void {
     const key = recordKey(record)
     const held = this.handedOut.get(key)
+    // Unreached: only code of users makes this mistake.
     if (held === undefined)
       throw new TrialError('usage', `The record at offset ${record.offset} is not held by this consumer.`)
     this.handedOut.delete(key)
@@ -122,6 +123,7 @@ export class ShareConsumer {
     const deadline = this.env.now() + msToUs(timeoutMs)
     this.polls++
     this.acceptIfImplicit()
+    // Unreached: only code of users makes this mistake.
     if (this.handedOut.size > 0)
       throw new TrialError('usage', 'All records of a poll must be acknowledged before the next one.')
     this.passOnDecided()

@@ -91,6 +91,7 @@ function verdictOf(errorCode: number): Verdict {
     case ErrorCode.INVALID_PRODUCER_EPOCH:
     case ErrorCode.PRODUCER_FENCED:
       return { is: 'fatal', error: 'PRODUCER_FENCED' }
+    // Unreached: no simulated broker returns this error.
     case ErrorCode.UNKNOWN_PRODUCER_ID:
       return { is: 'abort-and-bump', error: errorName(errorCode) }
     case ErrorCode.TRANSACTION_ABORTABLE:
@@ -120,6 +121,7 @@ export function findCoordinator(
     body: findCoordinatorRequest(wanted.type, [wanted.key]),
     judge(response) {
       const [found] = coordinatorsOf(response, [wanted.key])
+      // Unreached: a broker responds for each key of the request.
       if (found === undefined) return { is: 'fatal', error: 'UNKNOWN_SERVER_ERROR' }
       if (found.errorCode === ErrorCode.NONE) onFound(found.node)
       // Any broker can look up a coordinator. Even after NOT_COORDINATOR the lookup is therefore only retried.

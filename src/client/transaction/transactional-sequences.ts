@@ -39,6 +39,7 @@ export class TransactionalSequences extends ProducerSequences {
   }
 
   canRetry(batch: ProducerBatch, errorCode: number, logStartOffset: number): boolean {
+    // Unreached: no simulated broker returns this error.
     if (errorCode === ErrorCode.UNKNOWN_PRODUCER_ID) return logStartOffset === -1 || batch.sequenceHasBeenReset
     if (errorCode === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
       // Retriable if an earlier batch of the partition may still be acknowledged. Otherwise its sequences stay missing.
@@ -61,6 +62,7 @@ export class TransactionalSequences extends ProducerSequences {
     this.state.sendFailed(errorCode, error)
     this.untrack(batch)
     if (this.state.phase === 'fatal-error') return
+    // Unreached: no simulated broker returns this error.
     if (errorCode === ErrorCode.UNKNOWN_PRODUCER_ID) this.forgetPartition(batch)
     else if (sequenceLost && wasTracked) this.of(batch).closeGap(batch.baseSequence, batch.recordCount)
   }

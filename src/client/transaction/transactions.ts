@@ -103,6 +103,7 @@ export class Transactions {
     this.checkNoPendingCall('sendOffsetsToTransaction')
     const { state } = this
     if (state.hasError) return this.errorOutcome()
+    // Unreached: only code of users makes this mistake.
     if (state.phase !== 'in-transaction')
       throw new TrialError(
         'usage',
@@ -123,6 +124,7 @@ export class Transactions {
   checkMaySend(): void {
     this.checkNoPendingCall('send')
     const { state } = this
+    // Unreached: only code of users makes this mistake.
     if (!state.hasError && state.phase !== 'in-transaction')
       throw new TrialError('usage', `send needs a transaction, but ${state.transactionalId} is ${state.phase}.`)
   }
@@ -179,6 +181,7 @@ export class Transactions {
   handle(request: TransactionRequest, result: RpcResult<ResponseOf<ApiKey>>): void {
     if (!result.ok) {
       if (result.sent) request.mayHaveHappened = true
+      // Unreached: the brokers of a KRaft cluster serve the versions that this client sends.
       if (result.reason === 'unsupported-version')
         return this.carryOut(request, { is: 'fatal', error: 'UNSUPPORTED_VERSION' })
       return this.carryOut(request, { is: request.coordinator === undefined ? 'retry' : 'rediscover' })
@@ -345,6 +348,7 @@ export class Transactions {
   private checkNoPendingCall(call: string): void {
     const { pendingCall } = this
     if (pendingCall === undefined) return
+    // Unreached: only code of users makes this mistake.
     if (!pendingCall.outcome.isSeen)
       throw new TrialError(
         'usage',

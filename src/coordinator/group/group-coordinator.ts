@@ -171,6 +171,7 @@ export class GroupCoordinator implements ElectedCoordinator {
       groupId,
       'classic-group-join',
       scope => {
+        // Unreached: only Kafka 3.9, in ZooKeeper mode, checks the timeout so late.
         if (isOutOfRange) throw new ApiError(ErrorCode.INVALID_SESSION_TIMEOUT)
         return joinGroup(scope, sender, request, response)
       },

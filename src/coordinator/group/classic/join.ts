@@ -73,6 +73,7 @@ export function joinGroup(
   if (found === undefined && memberId !== UNKNOWN_MEMBER) return refuse(ErrorCode.UNKNOWN_MEMBER_ID)
   const group = found ?? scope.classic.create(groupId, scope.nowMs())
   let decision: ClassicDecision
+  // Unreached: plans keep Kafka's limit, since checkers demand progress of every member.
   if (!isAccepted(scope, group, memberId)) {
     group.remove(memberId)
     decision = refuse(ErrorCode.GROUP_MAX_SIZE_REACHED, UNKNOWN_MEMBER)
@@ -106,6 +107,7 @@ function isAccepted(scope: GroupScope, group: ClassicGroup, memberId: string): b
 
 function joinNew(joining: Joining, group: ClassicGroup): ClassicDecision {
   const { scope, sender, request, response } = joining
+  // Unreached: a group is dead only after its coordinator has unloaded it, which then runs no operation.
   if (group.state === 'Dead') return rejectJoin(response, ErrorCode.COORDINATOR_NOT_AVAILABLE)
   if (!group.supportsProtocols(request.protocolType, request.protocols))
     return rejectJoin(response, ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
@@ -128,6 +130,7 @@ function joinNew(joining: Joining, group: ClassicGroup): ClassicDecision {
 function joinKnown(joining: Joining, group: ClassicGroup): ClassicDecision {
   const { request, response } = joining
   const { memberId } = request
+  // Unreached: a group is dead only after its coordinator has unloaded it, which then runs no operation.
   if (group.state === 'Dead') return rejectJoin(response, ErrorCode.COORDINATOR_NOT_AVAILABLE, memberId)
   if (!group.supportsProtocols(request.protocolType, request.protocols))
     return rejectJoin(response, ErrorCode.INCONSISTENT_GROUP_PROTOCOL, memberId)

@@ -22,6 +22,7 @@ import { cancelHeartbeat, maybeCompleteJoin, rebalanceOrCompleteJoin, scheduleHe
 export function heartbeat(scope: GroupScope, request: HeartbeatRequest): number {
   const group = scope.classic.find(request.groupId)
   if (group === undefined) throw new ApiError(ErrorCode.UNKNOWN_MEMBER_ID)
+  // Unreached: a group is dead only after its coordinator has unloaded it, which then runs no operation.
   if (group.state === 'Dead') throw new ApiError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
   group.validateMember(request.memberId, request.groupInstanceId)
   if (request.generationId !== group.generationId) throw new ApiError(ErrorCode.ILLEGAL_GENERATION)
@@ -40,6 +41,7 @@ export interface Left {
 export function leaveGroup(scope: GroupScope, request: LeaveGroupRequest): Left {
   const group = scope.classic.find(request.groupId)
   if (group === undefined) throw new ApiError(ErrorCode.UNKNOWN_MEMBER_ID)
+  // Unreached: a group is dead only after its coordinator has unloaded it, which then runs no operation.
   if (group.state === 'Dead') throw new ApiError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
   if (!scope.release.removesMembersOneByOne) return leaveTogether(scope, group, request.members, true)
   const left = request.members.map(one => leaveTogether(scope, group, [one], !group.pendingJoin.has(one.memberId)))

@@ -50,6 +50,7 @@ export function syncGroup(
 }
 
 function problemOf(group: ClassicGroup, request: SyncGroupRequest): number {
+  // Unreached: a group is dead only after its coordinator has unloaded it, which then runs no operation.
   if (group.state === 'Dead') return ErrorCode.COORDINATOR_NOT_AVAILABLE
   try {
     group.validateMember(request.memberId, request.groupInstanceId)

@@ -67,6 +67,7 @@ export function consumerGroupHeartbeat(
   const isJoining = request.memberEpoch === 0
   const group = groupFor(scope, request.groupId, isJoining, records)
   const { groupId } = group
+  // Unreached: plans keep Kafka's limit, since checkers demand progress of every member.
   if (!hasRoomFor(scope, group, request)) throw new ApiError(ErrorCode.GROUP_MAX_SIZE_REACHED)
   const memberId = request.memberId === '' ? scope.drawMemberId() : request.memberId
   const { member, former } = memberFor(scope, group, { ...request, memberId }, records)

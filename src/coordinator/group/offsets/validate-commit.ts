@@ -70,6 +70,7 @@ function validateClassic(
   group: ClassicGroup,
   { memberId, groupInstanceId, generationId, isTransactional }: Committer,
 ): void {
+  // Unreached: a group is dead only after its coordinator has unloaded it, which then runs no operation.
   if (group.state === 'Dead') throw new ApiError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
   if (generationId < 0 && group.isEmpty) return
   if (generationId >= 0 || memberId !== UNKNOWN_MEMBER || groupInstanceId !== null) {

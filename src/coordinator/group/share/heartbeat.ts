@@ -54,6 +54,7 @@ export function shareGroupHeartbeat(
   if (memberEpoch === LEAVE_EPOCH) return leave(scope, groupId, memberId, memberEpoch)
   const isJoining = memberEpoch === 0
   const group = groupFor(scope, groupId, isJoining)
+  // Unreached: plans keep Kafka's limit, since checkers demand progress of every member.
   if (group.members.size >= scope.share.groupShareMaxSize && !group.members.has(memberId))
     throw new ApiError(ErrorCode.GROUP_MAX_SIZE_REACHED)
   const member = memberFor(scope, group, memberId, memberEpoch)
