@@ -12,6 +12,7 @@ const ask = (kind: string, fields: Readonly<Record<string, string>> = {}): unkno
 /** What has no plain value. */
 const NEEDED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'alter-config': { topic: 'orders', name: 'retention.ms', value: '1000' },
+  'bad-requests': { topic: 'orders' },
   'alter-client-quota': { name: 'producer_byte_rate', value: '1000' },
 }
 

@@ -165,6 +165,10 @@ const CASES: readonly (readonly [string, FaultAction])[] = [
     { kind: 'move-leader', target: { ...LEADER, role: 'former-leader' }, scope: 'partition' },
   ],
   [
+    'a stray client sends bad requests for Produce and Fetch for 0.25 s',
+    { kind: 'bad-requests', target: HOST, topic: 'a', apiKeys: [0, 1], durationUs },
+  ],
+  [
     'broker-2 gets SIGTERM in a deploy, and its successor starts 0.25 s after its end',
     { kind: 'deploy', target: HOST, gapUs: durationUs },
   ],

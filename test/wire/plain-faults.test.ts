@@ -9,7 +9,7 @@ import { Session, sessionPlan } from './served-session.ts'
 import { SKIPPED } from '../nemesis/skip-reasons.ts'
 
 /** Kinds that need a field. */
-const NEEDY: readonly FaultKind[] = ['alter-config', 'alter-client-quota']
+const NEEDY: readonly FaultKind[] = ['alter-config', 'alter-client-quota', 'bad-requests']
 
 /** What became of the fault: 'injected', or why it was refused. The session is not judged. */
 async function injectAlone(kind: FaultKind): Promise<string | undefined> {

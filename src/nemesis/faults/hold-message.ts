@@ -9,7 +9,7 @@ import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 
 const isCounts = isListOf(isCount)
-const isApiKeys = check<readonly number[]>('a list of API keys', value => isCounts(value) && value.length > 0)
+export const isApiKeys = check<readonly number[]>('a list of API keys', value => isCounts(value) && value.length > 0)
 
 /**
  * The fault holds the next message with an API key in `apiKeys`: from `target` to a host in `peers` if `isSender`, and

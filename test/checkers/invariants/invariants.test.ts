@@ -12,6 +12,7 @@ import { EPOCH_CASES } from './cases-epochs.ts'
 import { GROUP_CASES } from './cases-groups.ts'
 import { LEADERSHIP_CASES } from './cases-leadership.ts'
 import { LOG_CASES } from './cases-logs.ts'
+import { REFUSAL_CASES } from './cases-refusals.ts'
 import { REPLICA_CASES } from './cases-replica.ts'
 import { SNAPSHOT_CASES } from './cases-snapshots.ts'
 import { TIME_INDEX_CASES } from './cases-time-index.ts'
@@ -24,6 +25,7 @@ const CASES = {
   ...REPLICA_CASES,
   ...SNAPSHOT_CASES,
   ...TIME_INDEX_CASES,
+  ...REFUSAL_CASES,
   ...COMPACTION_CASES,
   ...TRANSACTION_CASES,
   ...GROUP_CASES,
