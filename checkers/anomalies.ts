@@ -12,6 +12,7 @@ import { ISOLATION_ANOMALIES } from './catalogue/isolation.ts'
 import { LINEARIZABILITY_ANOMALIES } from './catalogue/linearizability.ts'
 import { MEMBER_ANOMALIES } from './catalogue/members.ts'
 import { PIPELINE_AND_GROUP_ANOMALIES } from './catalogue/pipelines-and-groups.ts'
+import { RULE_ANOMALIES } from './catalogue/rules.ts'
 import { SERVICE_OPTION_ANOMALIES } from './catalogue/service-options.ts'
 import { WHITE_BOX_ANOMALIES } from './catalogue/white-box.ts'
 import { ZOOKEEPER_ANOMALIES } from './catalogue/zookeeper.ts'
@@ -31,6 +32,7 @@ export const ANOMALIES: readonly Anomaly[] = [
   ...LINEARIZABILITY_ANOMALIES,
   ...WHITE_BOX_ANOMALIES,
   ...ZOOKEEPER_ANOMALIES,
+  ...RULE_ANOMALIES,
 ]
 
 /**
@@ -47,6 +49,7 @@ export type AnomalyId = (
   | typeof LINEARIZABILITY_ANOMALIES
   | typeof WHITE_BOX_ANOMALIES
   | typeof ZOOKEEPER_ANOMALIES
+  | typeof RULE_ANOMALIES
 )[number]['id']
 
 const byId = new Map(ANOMALIES.map(anomaly => [anomaly.id, anomaly]))

@@ -43,7 +43,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   client: [...GROUND, 'rpc'],
   nemesis: ['base', 'env', 'config', 'protocol'],
   plan: ['base', 'config', 'protocol', 'trace', 'nemesis'],
-  checkers: ['base', 'env', 'config', 'history'],
+  checkers: [...GROUND, 'history'],
   wire: [...GROUND, 'client', 'history'],
   workloads: [...GROUND, 'client', 'history', 'checkers'],
   'service/databases/sqlite': ['base', 'env'],

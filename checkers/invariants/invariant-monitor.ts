@@ -10,6 +10,7 @@ import type { AnomalyId } from '../anomalies.ts'
 import { FindingCollector } from '../finding-collector.ts'
 import type { GuaranteeId, GuaranteeSet } from '../guarantees.ts'
 import type { ClusterShadow, MonitoredServer } from './cluster-shadow.ts'
+import type { Setting } from './rules/watch.ts'
 import type { Moment, PartitionShadow } from './partition-shadow.ts'
 
 export interface MonitorContext {
@@ -23,6 +24,8 @@ export interface MonitorContext {
   readonly producersExpire?: boolean
   /** True if an unclean election has cost this partition a transaction marker (liveness/lost-markers.ts). */
   readonly hasLostMarker?: (partition: string) => boolean
+  /** Absent: the trial has clients or requests that are not ours, and the monitors of rules do not run. */
+  readonly setting?: Setting | undefined
 }
 
 export interface Violation {

@@ -4,6 +4,7 @@
  * cost hardly depends on the length of the logs.
  */
 import { belongsTo, type InModes } from '../../src/config/metadata-modes.ts'
+import type { Wiretap } from '../../src/env/exchange.ts'
 import type { Observation, ObservationKind, Observer } from '../../src/env/observation.ts'
 import type { CheckResult, Finding } from '../contract.ts'
 import { ClusterShadow } from './cluster-shadow.ts'
@@ -23,6 +24,9 @@ import { MetadataRegression } from './metadata-regression.ts'
 import { MetadataSnapshots, VoterChanges } from './metadata-snapshots.ts'
 import { ProducerState } from './producer-state.ts'
 import { Refusals } from './refusals.ts'
+import { RULE_BOOKS } from './rules/rule-books.ts'
+import { RuleMonitor } from './rules/rule-monitor.ts'
+import { Watch } from './rules/watch.ts'
 import { SingleHolder } from './share-records.ts'
 import { TimeIndex } from './time-index.ts'
 import { TransactionAgreement } from './transaction-agreement.ts'
@@ -36,7 +40,7 @@ interface MonitorKind extends InModes {
   readonly create: (context: MonitorContext, cluster: ClusterShadow) => InvariantMonitor
 }
 
-export const MONITORS: readonly MonitorKind[] = [
+const STATE_MONITORS: readonly MonitorKind[] = [
   {
     name: 'log-divergence',
     describes: 'replicas agree on all committed records, and on each batch with the same offset and leader epoch',
@@ -174,8 +178,14 @@ export const MONITORS: readonly MonitorKind[] = [
   },
 ]
 
+export const MONITORS: readonly Omit<MonitorKind, 'create'>[] = [...STATE_MONITORS, ...RULE_BOOKS]
+
 export class Invariants implements Observer {
   readonly cluster: ClusterShadow
+  readonly wiretap: Wiretap | undefined
+  private readonly watch: Watch | undefined
+  /** The monitors that get every observation. Those of rules get what they have asked the watch for. */
+  private readonly ofState: readonly InvariantMonitor[]
   private readonly monitors: readonly InvariantMonitor[]
   private readonly judges: (monitor: { readonly name: string }) => boolean
 
@@ -183,9 +193,16 @@ export class Invariants implements Observer {
   constructor(context: MonitorContext, names?: readonly string[], hasGuides = false) {
     this.cluster = new ClusterShadow(context.servers)
     this.judges = ({ name }) => names === undefined || names.includes(name)
-    this.monitors = MONITORS.filter(kind => belongsTo(kind, this.cluster.mode) && (hasGuides || this.judges(kind))).map(
-      ({ create }) => create(context, this.cluster),
-    )
+    const { cluster } = this
+    const runs = (kind: Omit<MonitorKind, 'create'>): boolean =>
+      belongsTo(kind, cluster.mode) && (hasGuides || this.judges(kind))
+    this.ofState = STATE_MONITORS.filter(runs).map(({ create }) => create(context, cluster))
+    // Rules are no guides: most name a wrong step, and no state that a follow-up could expose.
+    const books = RULE_BOOKS.filter(book => runs(book) && this.judges(book))
+    const watch = books.length === 0 ? undefined : context.setting && new Watch(context.setting, cluster)
+    const ofRules = watch === undefined ? [] : books.map(book => new RuleMonitor(book, context, watch))
+    this.monitors = [...this.ofState, ...ofRules]
+    this.wiretap = this.watch = watch
   }
 
   /** `request-sent` is half of all observations, and changes no state of any server. */
@@ -195,7 +212,8 @@ export class Invariants implements Observer {
 
   observe(event: Observation, node: string, incarnation: number, time: number): void {
     this.cluster.observe(event, node, time)
-    for (const monitor of this.monitors) monitor.observe(event, node, incarnation, time)
+    for (const monitor of this.ofState) monitor.observe(event, node, incarnation, time)
+    this.watch?.observe(event, node, time)
   }
 
   /**

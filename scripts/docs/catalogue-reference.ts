@@ -2,6 +2,7 @@
 import { ANOMALIES } from '../../checkers/anomalies.ts'
 import { type Mistake, MISTAKES } from '../../checkers/catalogue/mistakes.ts'
 import { CHECKERS } from '../../checkers/index.ts'
+import { RULE_BOOKS } from '../../checkers/invariants/rules/rule-books.ts'
 import { markdownTable, type Row } from '../../src/cli/table.ts'
 import { BUGGIFY_SITES } from '../../src/config/buggify.ts'
 import { DEFECTS } from '../../src/config/defects.ts'
@@ -59,6 +60,11 @@ export const CATALOGUES: Readonly<Record<string, () => string>> = {
     table(
       ['checker', 'kind', 'what it checks'],
       CHECKERS.map(({ name, kind, describes }) => [code(name), kind, describes]),
+    ),
+  rules: () =>
+    table(
+      ['monitor', 'rule', 'promise'],
+      RULE_BOOKS.flatMap(({ name, rules }) => rules.map(({ id, says }) => [code(name), code(id), `${says}.`])),
     ),
   causes: () =>
     table(

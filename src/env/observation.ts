@@ -2,6 +2,7 @@
  * The observations that node code publishes. White-box invariants, coverage counts, fault triggers and the trace
  * subscribe to them; nodes never read them. Fields are plain values that do not change later.
  */
+import type { Wiretap } from './exchange.ts'
 import type { BrokerObservation } from './observations/broker.ts'
 import type { ClientObservation } from './observations/client.ts'
 import type { ControllerObservation } from './observations/controller.ts'
@@ -58,5 +59,7 @@ export interface Observer {
    * created.
    */
   wants?(kind: ObservationKind): boolean
+  /** Gets requests and responses, which the trace has as frames. At most one observer of a run has a wiretap. */
+  readonly wiretap?: Wiretap | undefined
   observe(event: Observation, node: string, incarnation: number, time: number): void
 }

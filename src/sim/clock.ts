@@ -25,6 +25,7 @@ export class MachineClock implements Clock {
   driftPpm = 0
   /** Whether there was ever a drift. Otherwise local time equals true time. */
   hasDrifted = false
+  hasStepped = false
   /** True and local time of the last change of drift. */
   private anchorTrue: Micros = 0
   private anchorLocal: Micros = 0
@@ -53,6 +54,7 @@ export class MachineClock implements Clock {
 
   step(ms: Millis): void {
     this.offsetMs += Math.round(ms)
+    this.hasStepped = true
     this.changed(ms)
   }
 

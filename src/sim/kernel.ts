@@ -11,6 +11,7 @@ import { draw32, type RootKey } from '../base/random.ts'
 import { TimerWheel, WheelEntry } from '../base/timer-wheel.ts'
 import type { Micros } from '../base/time.ts'
 import type { Timer } from '../env/env.ts'
+import type { Exchange, Stage, Wiretap } from '../env/exchange.ts'
 import type { Observation, ObservationKind, Observer } from '../env/observation.ts'
 import { Choices } from './choices.ts'
 import { Digest, DigestKind } from './digest.ts'
@@ -65,6 +66,7 @@ export class Kernel {
   readonly digest: Digest
   readonly choices: Choices
   readonly trace: TraceSink | undefined
+  readonly wiretap: Wiretap | undefined
   readonly crashes: ProcessCrash[] = []
   /** See `Env`. */
   readonly newestRequests = new Map<string, number>()
@@ -92,6 +94,7 @@ export class Kernel {
     this.trace = options.trace
     this.choices = new Choices(options.choices, options.trace)
     this.observers = options.observers
+    this.wiretap = options.observers.find(({ wiretap }) => wiretap !== undefined)?.wiretap
   }
 
   /**
@@ -208,6 +211,14 @@ export class Kernel {
     const row = this.lastRow
     this.asConsequence(() => this.tellObservers(event, node, incarnation))
     return row
+  }
+
+  overhear(stage: Stage, exchange: Exchange): void {
+    try {
+      this.wiretap?.hear(stage, exchange, this.now)
+    } catch (error) {
+      this.harnessError ??= { error }
+    }
   }
 
   private tellObservers(event: Observation, node: string, incarnation: number): void {

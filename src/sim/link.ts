@@ -5,6 +5,7 @@
 import type { Micros } from '../base/time.ts'
 import type { CloseReason } from '../env/network.ts'
 import { Endpoint } from './endpoint.ts'
+import { Exchanges } from './exchanges.ts'
 import type { Kernel } from './kernel.ts'
 import type { Path } from './path.ts'
 import type { Process } from './process.ts'
@@ -21,6 +22,7 @@ export interface Destination {
 
 export class Link implements Arrivals {
   readonly id: number
+  readonly exchanges: Exchanges
   readonly client: Endpoint
   readonly forward: Stream
   readonly backward: Stream
@@ -35,6 +37,7 @@ export class Link implements Arrivals {
     this.port = port
     this.live = live
     this.kernel = kernel
+    this.exchanges = new Exchanges(kernel, port)
     this.forward = new Stream(kernel, this, out)
     this.backward = new Stream(kernel, this, back)
     // Not open (`false`) until the server accepts the connection.

@@ -9,10 +9,12 @@
  */
 import { invariant } from '../base/assert.ts'
 import type { Micros } from '../base/time.ts'
+import type { Exchange } from '../env/exchange.ts'
 import type { Frame } from '../env/network.ts'
 import { frameIndex } from './choices.ts'
 import { DigestKind } from './digest.ts'
 import type { Endpoint } from './endpoint.ts'
+import type { Exchanges } from './exchanges.ts'
 import { type Kernel, KernelEvent } from './kernel.ts'
 import type { Deferrable } from './machine.ts'
 import { type Hold, observeDelivered, observeHeld } from './message-holds.ts'
@@ -26,6 +28,7 @@ export const PacketKind = { Frame: 0, Syn: 1, Accept: 2, Refuse: 3, Fin: 4, Rese
 export interface Arrivals {
   readonly port: number
   readonly id: number
+  readonly exchanges: Exchanges
   /** Called when the packet reaches the receiving machine. */
   arrive(packet: Packet): void
   /** Runs in the receiving process. */
@@ -63,6 +66,7 @@ export class Packet extends KernelEvent implements Deferrable, TracedFrame {
   latency: Micros = 0
   /** When a hold caught this packet; -1: none did. */
   heldAt: Micros = -1
+  exchange: Exchange | undefined = undefined
 
   constructor(stream: Stream, kind: number, frame: Frame, index: number, nth: number) {
     // Stream sets the cause when the packet leaves.
@@ -148,6 +152,7 @@ export class Stream {
     packet.size = size
     this.tracePacket('sent', packet, kernel.cause)
     packet.cause = kernel.lastRow
+    this.connection.exchanges.sent(packet)
     if (this.isCut) {
       this.tracePacket('dropped', packet, this.cutBy)
       this.repeat(packet)
@@ -287,6 +292,7 @@ export class Stream {
     this.tracePacket('delivered', packet, packet.cause)
     this.kernel.cause = this.kernel.lastRow
     if (packet.heldAt >= 0) observeDelivered(this.kernel, packet)
+    this.connection.exchanges.delivered(packet)
   }
 
   /** The receiver has closed its end, so the packet is lost. `cause`: what closed it. */

@@ -5,15 +5,18 @@
 import { type SelectedCheckers, selectCheckers } from '../../checkers/index.ts'
 import type { GuaranteeSet } from '../../checkers/guarantees.ts'
 import { Invariants } from '../../checkers/invariants/invariants.ts'
+import type { Setting } from '../../checkers/invariants/rules/watch.ts'
 import { LostMarkers } from '../../checkers/liveness/lost-markers.ts'
 import { recreatedTopics } from '../../workloads/clients/topic-incarnations.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { isShipped } from '../../workloads/index.ts'
 import { IS_ONLY_RUN } from '../../workloads/outside.ts'
 import { type Backend, backendOf, type Driver } from '../backend/backend.ts'
+import { STRAY_HOST } from '../backend/reserved-hosts.ts'
 import type { World, WorldOptions } from '../backend/simulated/world.ts'
 import { Future } from '../base/task.ts'
 import type { Micros } from '../base/time.ts'
-import { DEFAULT_SERVER_CONFIG } from '../config/cluster.ts'
+import { controllersOf, DEFAULT_SERVER_CONFIG } from '../config/cluster.ts'
 import type { TopicSpec } from '../config/workload.ts'
 import type { Observation, Observer } from '../env/observation.ts'
 import { HistoryRecorder } from '../history/history-recorder.ts'
@@ -178,10 +181,28 @@ export class RunningTrial {
         servers,
         hasLostMarker: partition => this.lostMarkers.partitions.includes(partition),
         producersExpire: server.producerIdExpirationMs < DEFAULT_SERVER_CONFIG.producerIdExpirationMs,
+        setting: isShipped(this.workload) && !this.backend.hasRealClients ? this.setting() : undefined,
       },
       checkers.monitors,
       hasGuides,
     )
+  }
+
+  private setting(): Setting {
+    const { cluster, latency, fsync, buggify = [] } = this.plan
+    return {
+      server: { ...DEFAULT_SERVER_CONFIG, ...cluster.server },
+      voters: controllersOf(cluster).length,
+      maxStepUs: latency.maxUs + fsync.maxUs,
+      buggify,
+      stray: STRAY_HOST,
+      hasSteadyClock: host => {
+        const { hasDrifted, hasStepped } = this.simulation.machine(host).clock
+        return !hasDrifted && !hasStepped
+      },
+      isUnderWay: () => this.nemesis !== undefined,
+      choices: () => this.simulation.choicesFired,
+    }
   }
 
   private coverageObservers(): Observer[] {

@@ -1,0 +1,144 @@
+/**
+ * Every timeout takes effect. A silent peer usually returns when the faults heal, so a timer that never fires leaves no
+ * trace at the end of a trial. These rules look when the peer returns: by then it must have been given up.
+ */
+import type { Micros } from '../../../src/base/time.ts'
+import { shareSettings } from '../../../src/config/share.ts'
+import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { controllerView } from './controller-view.ts'
+import { faultsView, timeSince } from './faults.ts'
+import { groupViews, HEARTBEATS } from './group-views.ts'
+import { quorumView } from './quorum-rules.ts'
+import { type ReplicaView, replicaViews } from './replica-views.ts'
+import type { Rule } from './rule-monitor.ts'
+import { entry } from './watch.ts'
+
+const brokerSession: Rule = {
+  id: 'broker-session',
+  says: 'The controller fences a broker that sends no heartbeat for a session',
+  watch(watch, broke) {
+    const [controllers, faults] = [watch.view(controllerView), watch.view(faultsView)]
+    const pending = watch.pending('BrokerHeartbeat')
+    const activeAt = watch.perProcess(() => new Map<number, Micros>())
+    watch.responded('BrokerHeartbeat', ({ server, request }) => activeAt(server).set(request.brokerId, watch.now))
+    const silent = new WeakMap<object, string>()
+    watch.arrived('BrokerHeartbeat', ({ server, request }) => {
+      const { brokerId } = request
+      const { heardAt, fencedAt, registeredAt } = controllers.broker(server, brokerId)
+      const since = activeAt(server).get(brokerId) ?? watch.now
+      if (
+        heardAt <= Math.max(fencedAt, registeredAt) ||
+        !faults.isOverdue(server, since, watch.setting.server.brokerSessionTimeoutMs)
+      )
+        return
+      if (pending(server).filter(other => other.request.brokerId === brokerId).length === 1)
+        silent.set(request, timeSince(watch, since))
+    })
+    watch.responded('BrokerHeartbeat', ({ server, request, response }) => {
+      const { brokerId } = request
+      if (silent.has(request) && response.errorCode === ErrorCode.NONE)
+        broke(server, `has not fenced broker ${brokerId} in ${silent.get(request)} of silence`, { brokerId })
+    })
+  },
+}
+
+const quorumLeader: Rule = {
+  id: 'quorum-leader',
+  says: 'A voter gives up a leader that does not respond, and a leader resigns when no other voter fetches',
+  watch(watch, broke) {
+    const [quorum, faults] = [watch.view(quorumView), watch.view(faultsView)]
+    const heard = watch.perProcess(() => ({ at: 0 }))
+    const check = (host: string, role: string, timeouts: number): void => {
+      const member = quorum.of(host)
+      if (member.role !== role) return
+      const since = Math.max(heard(host).at, member.since)
+      heard(host).at = watch.now
+      if (
+        member.isVoter &&
+        quorum.othersNeeded &&
+        faults.isOverdue(host, since, timeouts * watch.setting.server.quorumFetchTimeoutMs)
+      )
+        broke(host, `is still ${role} after ${timeSince(watch, since)} of silence`)
+    }
+    for (const api of ['QuorumFetch', 'FetchSnapshot'] as const) {
+      watch.delivered(api, ({ client }) => check(client, 'follower', 1))
+      watch.arrived(api, ({ server }) => check(server, 'leader', 1.5))
+    }
+  },
+}
+
+const memberSession: Rule = {
+  id: 'member-session',
+  says: 'A coordinator removes a member that sends nothing for a session',
+  watch(watch, broke) {
+    const [groups, faults] = [watch.view(groupViews), watch.view(faultsView)]
+    const { server: settings } = watch.setting
+    const apis = [...HEARTBEATS, 'JoinGroup', 'SyncGroup', 'OffsetCommit'] as const
+    const open = apis.map(api => watch.pending(api))
+    const sessionMs = (api: (typeof apis)[number], groupId: string): number =>
+      api === 'ConsumerGroupHeartbeat'
+        ? settings.groupConsumerSessionTimeoutMs
+        : api === 'ShareGroupHeartbeat'
+          ? shareSettings(settings).groupShareSessionTimeoutMs
+          : groups.timeoutsOf(groupId).mostSessionMs
+    for (const api of apis) {
+      watch.responded(
+        api,
+        ({ server, request }) => (groups.member(server, request.groupId, request.memberId).activeAt = watch.now),
+      )
+      watch.arrived(api, ({ server, request }) => {
+        const { groupId, memberId } = request
+        const { heardAt, goneAt, activeAt } = groups.member(server, groupId, memberId)
+        if (api === 'OffsetCommit' || heardAt < 0 || goneAt >= 0 || removed.has(memberId)) return
+        // A new generation starts the sessions of all its members anew.
+        const since = Math.max(activeAt, groups.group(server, groupId).since)
+        if (!faults.isOverdue(server, since, sessionMs(api, groupId))) return
+        if (open.flatMap(pending => pending(server).filter(other => other.request.memberId === memberId)).length === 1)
+          silent.set(request, timeSince(watch, since))
+      })
+    }
+    for (const api of HEARTBEATS)
+      watch.responded(api, ({ server, request, response }) => {
+        const { groupId, memberId } = request
+        if (silent.has(request) && response.errorCode === ErrorCode.NONE)
+          broke(server, `has kept ${memberId} in group ${groupId} for ${silent.get(request)} of silence`, { groupId })
+      })
+    const silent = new WeakMap<object, string>()
+    const removed = new Set<string>()
+    watch.on('member-left', ({ memberId }) => removed.add(memberId))
+  },
+}
+
+const watermarkCheckpoint: Rule = {
+  id: 'watermark-checkpoint',
+  says: 'A broker writes its high watermarks to a checkpoint at the configured interval',
+  watch(watch, broke) {
+    const [replicas, faults] = [watch.view(replicaViews), watch.view(faultsView)]
+    const { logDirs = 1, replicaHighWatermarkCheckpointIntervalMs: intervalMs } = watch.setting.server
+    /** By host, then by topic id and partition: the replicas that a process has led, and what its checkpoint has. */
+    const led = new Map<string, Map<string, ReplicaView>>()
+    const due = new Map<string, Map<string, number>>()
+    watch.on('became-leader', (event, node) =>
+      entry(led, node, () => new Map()).set(`${event.topicId} ${event.partition}`, replicas.of(node, event)),
+    )
+    watch.on('process-stopped', ({ how }, node) => {
+      const old = [...(led.get(node) ?? [])].filter(
+        ([, view]) =>
+          view.leaderEpoch >= 0 && faults.isOverdue(node, Math.max(view.roleSince, view.watermarkSince), intervalMs),
+      )
+      due.set(node, new Map(how === 'crash' ? old.map(([id, view]) => [id, view.highWatermark]) : []))
+      led.delete(node)
+    })
+    watch.on('machine-crash-loss', (_event, node) => due.delete(node))
+    watch.on('log-loaded', ({ topic, topicId, partition, highWatermark, endOffset }, node) => {
+      const offset = Math.min(endOffset, due.get(node)?.get(`${topicId} ${partition}`) ?? 0)
+      if (highWatermark < offset && logDirs === 1 && !faults.mayHaveHarmedFiles)
+        broke(node, `loads ${topic}-${partition} with the high watermark ${highWatermark}, not ${offset}`, {
+          topic,
+          partition,
+        })
+    })
+  },
+}
+
+export const TIMEOUT_RULES: readonly Rule[] = [brokerSession, quorumLeader, memberSession, watermarkCheckpoint]

@@ -1,0 +1,140 @@
+/**
+ * What rules watch a trial through: the observations of nodes, and the requests and responses on the wire.
+ *
+ * A rule compares what a node says with what that same node knew, so that it holds whatever faults, lost logs and known
+ * issues have done to the rest of the cluster. A server reads a request at some time between its arrival and the
+ * response: a rule may rely only on state that has not changed in between, or that changes in one direction.
+ */
+import type { Micros } from '../../../src/base/time.ts'
+import { CONTROLLER_PORT, type ServerConfig } from '../../../src/config/cluster.ts'
+import type { Exchange, Stage, Wiretap } from '../../../src/env/exchange.ts'
+import type { Observation, ObservationKind, ObservationOf } from '../../../src/env/observation.ts'
+import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../../src/protocol/api-keys.ts'
+import type { ClusterShadow } from '../cluster-shadow.ts'
+
+/** What rules need to know of the plan and the simulator. */
+export interface Setting {
+  readonly server: ServerConfig
+  /** The number of voters with which the metadata quorum begins. */
+  readonly voters: number
+  /** The longest latency of a message plus that of an fsync, without faults. */
+  readonly maxStepUs: Micros
+  readonly buggify: readonly string[]
+  /** The host of the client that sends bad requests on purpose. The monitor `refusals` judges those. */
+  readonly stray: string
+  /** True if the clocks of this machine have kept true time until now. */
+  readonly hasSteadyClock: (host: string) => boolean
+  /** True once the cluster has started and clients may begin. */
+  readonly isUnderWay: () => boolean
+  /** The random events until now: delayed and lost messages, preemptions. */
+  readonly choices: () => readonly { readonly key: string; readonly value: number }[]
+}
+
+/** `QuorumFetch`: a Fetch of the metadata log. `Fetch` stands for the others. */
+export type Api = ApiName | 'QuorumFetch'
+type Key<A extends Api> = KeyOf<A extends ApiName ? A : 'Fetch'>
+export type Asked<A extends Api> = Exchange<RequestOf<Key<A>>, ResponseOf<Key<A>>>
+export type Answered<A extends Api> = Asked<A> & { readonly response: ResponseOf<Key<A>> }
+
+type Listener = (exchange: never) => void
+type Handler = (event: never, node: string) => void
+
+/** No API has this key. */
+const QUORUM_FETCH = 127
+const byKey = (): (Listener[] | undefined)[] => Array.from({ length: QUORUM_FETCH + 1 }, () => undefined)
+
+export class Watch implements Wiretap {
+  readonly setting: Setting
+  readonly cluster: ClusterShadow
+  now: Micros = 0
+  /** False while an observation is handled. */
+  isOnWire = false
+  private readonly handlers = new Map<ObservationKind, Handler[]>()
+  private readonly listeners = { sent: byKey(), arrived: byKey(), responded: byKey(), delivered: byKey() }
+  private readonly followed = new Uint8Array(QUORUM_FETCH + 1)
+  private readonly views = new Map<unknown, unknown>()
+  private readonly ofProcesses: Map<string, unknown>[] = []
+
+  constructor(setting: Setting, cluster: ClusterShadow) {
+    this.setting = setting
+    this.cluster = cluster
+  }
+
+  on<K extends ObservationKind>(kind: K, handler: (event: ObservationOf<K>, node: string) => void): void {
+    entry(this.handlers, kind, () => []).push(handler)
+  }
+
+  sent<A extends Api>(api: A, listener: (exchange: Asked<A>) => void): void {
+    this.listen('sent', api, listener)
+  }
+
+  arrived<A extends Api>(api: A, listener: (exchange: Asked<A>) => void): void {
+    this.listen('arrived', api, listener)
+  }
+
+  responded<A extends Api>(api: A, listener: (exchange: Answered<A>) => void): void {
+    this.listen('responded', api, listener)
+  }
+
+  delivered<A extends Api>(api: A, listener: (exchange: Answered<A>) => void): void {
+    this.listen('delivered', api, listener)
+  }
+
+  /** State that several rules share. It is built once, and sees each event before the rules that ask for it. */
+  view<T>(build: (watch: Watch) => T): T {
+    return entry(this.views, build, () => build(this)) as T
+  }
+
+  /** State for each host that ends with its process. */
+  perProcess<T>(create: () => T): (host: string) => T {
+    const states = new Map<string, T>()
+    this.ofProcesses.push(states)
+    return host => entry(states, host, create)
+  }
+
+  /** The requests that a server may be working on. One whose connection has closed stays among them. */
+  pending<A extends Api>(api: A): (server: string) => Asked<A>[] {
+    return entry(this.views, api, () => {
+      const open = this.perProcess(() => new Set<Asked<A>>())
+      this.arrived(api, exchange => open(exchange.server).add(exchange))
+      this.responded(api, exchange => open(exchange.server).delete(exchange))
+      return (server: string) => [...open(server)]
+    }) as (server: string) => Asked<A>[]
+  }
+
+  observe(event: Observation, node: string, time: Micros): void {
+    if (event.kind === 'process-started' || event.kind === 'process-stopped')
+      for (const states of this.ofProcesses) states.delete(node)
+    const handlers = this.handlers.get(event.kind)
+    if (handlers === undefined) return
+    this.now = time
+    this.isOnWire = false
+    for (const handler of handlers) handler(event as never, node)
+  }
+
+  follows(apiKey: number): boolean {
+    return this.followed[apiKey] === 1
+  }
+
+  hear(stage: Stage, exchange: Exchange, time: Micros): void {
+    const { apiKey, port } = exchange
+    const listeners = this.listeners[stage][apiKey === ApiKey.Fetch && port === CONTROLLER_PORT ? QUORUM_FETCH : apiKey]
+    if (listeners === undefined || exchange.client === this.setting.stray) return
+    this.now = time
+    this.isOnWire = true
+    for (const listener of listeners) listener(exchange as never)
+  }
+
+  private listen(stage: Stage, api: Api, listener: Listener): void {
+    const apiKey = ApiKey[api === 'QuorumFetch' ? 'Fetch' : api]
+    this.followed[apiKey] = 1
+    ;(this.listeners[stage][api === 'QuorumFetch' ? QUORUM_FETCH : apiKey] ??= []).push(listener)
+  }
+}
+
+/** The value of a key, which is created if the map has none. */
+export function entry<K, V>(map: Map<K, V>, key: K, create: () => NoInfer<V>): V {
+  let value = map.get(key)
+  if (value === undefined) map.set(key, (value = create()))
+  return value
+}
