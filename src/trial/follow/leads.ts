@@ -1,5 +1,6 @@
 /** What the finding of a monitor says about where to go on: the server, the moment, and the likely consequences. */
 import type { Finding } from '../../../checkers/contract.ts'
+import { RULE_BOOKS } from '../../../checkers/invariants/rules/rule-books.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Consequence, Lead } from '../../plan/follow-up/consequences.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -34,6 +35,8 @@ const LIKELY: Readonly<Record<string, readonly Consequence[]>> = {
   'metadata-snapshot-mismatch': BAD_METADATA,
   'two-voter-changes': BAD_METADATA,
   'epoch-regression': BAD_METADATA,
+  'voter-breaks-rule': BAD_METADATA,
+  'controller-breaks-rule': BAD_METADATA,
   'log-start-regression': BAD_DISK,
   'premature-removal': BAD_DISK,
   'wrong-compaction': BAD_DISK,
@@ -64,19 +67,21 @@ interface Found {
 }
 
 /**
- * One lead for each anomaly, server and partition. Partitions to which clients send come first, and then the earlier
- * violation, because later violations are often its effects. `beganAt`: the beginning of the fault phase.
+ * One lead for each anomaly, server and partition. A wrong state comes before a wrong step, which need not leave
+ * anything to expose. Then come partitions to which clients send, and then the earlier violation, because later
+ * violations are often its effects. `beganAt`: the beginning of the fault phase.
  */
 export function leadsOf(violations: readonly Finding[], plan: Plan, beganAt: Micros): Found[] {
   const written = new Set(plan.operations.flatMap(operation => (operation.f === 'send' ? [operation.topic] : [])))
   const idleness = ({ partition }: Lead): number => (partition === undefined || written.has(partition.topic) ? 0 : 1)
+  const isStep = ({ violation }: Found): number => Number(RULE_BOOKS.some(({ name }) => name === violation.checker))
   const nameOf = ({ violation, lead }: Found): string => `${violation.anomaly} ${violation.key} ${lead.host}`
   return violations
     .flatMap(violation => {
       const lead = leadOf(violation, plan, beganAt)
       return lead === undefined ? [] : [{ violation, lead }]
     })
-    .sort((a, b) => idleness(a.lead) - idleness(b.lead) || a.lead.atUs - b.lead.atUs)
+    .sort((a, b) => isStep(a) - isStep(b) || idleness(a.lead) - idleness(b.lead) || a.lead.atUs - b.lead.atUs)
     .filter((found, index, all) => all.findIndex(other => nameOf(other) === nameOf(found)) === index)
 }
 
