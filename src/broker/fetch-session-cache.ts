@@ -57,6 +57,8 @@ export class FetchSessionCache {
   private readonly evictionMs: Millis
   private readonly drawId: (attempt: number) => number
   private readonly sessions = new Map<number, FetchSession>()
+  /** Draws of one instant are equal. Kafka's are independent, so the id of an evicted session does not come again. */
+  private readonly usedIds = new Set<number>()
 
   /** `drawId` returns a uniform 32-bit number. */
   constructor(o: { maxSessions: number; evictionMs: Millis; drawId: (attempt: number) => number }) {
@@ -107,7 +109,9 @@ export class FetchSessionCache {
   private newId(): number {
     for (let attempt = 0; ; attempt++) {
       const id = this.drawId(attempt) & LAST_EPOCH
-      if (id !== 0 && !this.sessions.has(id)) return id
+      if (id === 0 || this.usedIds.has(id)) continue
+      this.usedIds.add(id)
+      return id
     }
   }
 }

@@ -2,12 +2,15 @@
  * A failing trial with its trace, run once for all tests of this folder. It is the first trial of a fixed campaign in
  * which clients notice that reads pass the high watermark.
  */
+import type { Finding } from '../../checkers/contract.ts'
+import { RULE_BOOKS } from '../../checkers/invariants/rules/rule-books.ts'
 import { type TracedRun, traceRun } from '../../src/artifacts/failure-report.ts'
 import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../src/plan/generate-options.ts'
 import { trialSeed } from '../../src/plan/seed-random.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { judgePlan } from '../../src/trial/judge-trial.ts'
 import type { Failure } from '../../src/trial/shrink-failure.ts'
+import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { findWorkload } from '../../workloads/index.ts'
 
 export interface FailingTrial {
@@ -27,10 +30,14 @@ const OPTIONS: GenerateOptions = {
 }
 const workload = findWorkload(OPTIONS.workload)!
 
+/** A rule notices the defect in almost every trial. */
+const firstBeyondRules = ({ findings }: TrialResult): Finding | undefined =>
+  findings.find(({ status, checker }) => status === 'bad' && !RULE_BOOKS.some(({ name }) => name === checker))
+
 async function find(): Promise<FailingTrial> {
   for (let index = 0; index < 60; index++) {
     const drawn = generatePlan(trialSeed('d', index), OPTIONS, workload)
-    const { failure } = await judgePlan(drawn, workload, { shrinkBudget: 60 })
+    const { failure } = await judgePlan(drawn, workload, { shrinkBudget: 60, select: firstBeyondRules })
     if (failure === undefined || failure.after.operations === failure.before.operations) continue
     const { plan, token, finding, before, after, executions, cutShort, remaining } = failure
     const run = await traceRun(

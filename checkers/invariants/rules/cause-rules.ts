@@ -233,9 +233,17 @@ const rebalance: Rule = {
   watch(watch, broke) {
     const joins = watch.pending('JoinGroup')
     const changedAt = watch.perProcess(() => ({ time: -1 }))
-    watch.on('member-left', (_event, node) => (changedAt(node).time = watch.now))
+    const replaced = new Set<string>()
+    watch.on('member-left', ({ groupId, isReplaced }, node) => {
+      changedAt(node).time = watch.now
+      if (isReplaced) replaced.add(groupId)
+    })
+    // Kafka goes on waiting for the SyncGroup of a replaced id, and rebalances at the timeout with nobody to remove.
+    const expiredAt = watch.perProcess(() => ({ time: -1 }))
+    watch.on('mark', ({ name }, node) => name === 'group-sync-expired' && (expiredAt(node).time = watch.now))
     watch.on('group-state', ({ groupId, from, to, members }, node) => {
       if (from !== 'Stable' || to !== 'PreparingRebalance' || changedAt(node).time === watch.now) return
+      if (replaced.has(groupId) && expiredAt(node).time === watch.now) return
       if (
         members <= watch.setting.server.groupMaxSize &&
         !joins(node).some(({ request }) => request.groupId === groupId)

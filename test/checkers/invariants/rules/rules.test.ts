@@ -1,9 +1,9 @@
 /** Tests every rule with messages that break it and with a near miss, and which trials the rules watch. */
 import { describe, expect, it } from 'vitest'
 import { RULE_BOOKS } from '../../../../checkers/invariants/rules/rule-books.ts'
+import { readPlanFile } from '../../../../src/trial/input/plan-file.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../../workloads/produce-consume.ts'
-import { UNHARMED } from '../../../trial/follow/unharmed-plan.ts'
 import { CLIENT_CASES } from './cases-clients.ts'
 import { SERVER_CASES } from './cases-servers.ts'
 import { Wire } from './wire-fixture.ts'
@@ -31,23 +31,17 @@ describe('the rules', () => {
 })
 
 describe('in a trial', () => {
-  const names = RULE_BOOKS.map(({ name }) => name)
-  const watched = runPlan({ ...UNHARMED, defects: ['reads-beyond-high-watermark'] }, produceConsume, {
-    checkers: names,
-  })
+  const { plan } = readPlanFile('test/corpus/kafka-7128-isr-below-epoch-start.trial.json')
+  const checkers = RULE_BOOKS.map(({ name }) => name)
 
   it('the rules see the messages, and change no digest', () => {
-    expect(watched.findings).toContainEqual(
-      expect.objectContaining({ evidence: expect.objectContaining({ rule: 'shows-committed' }) }),
-    )
-    const unwatched = runPlan({ ...UNHARMED, defects: ['reads-beyond-high-watermark'] }, produceConsume, {
-      checkers: [],
-    })
-    expect(watched.digests).toEqual(unwatched.digests)
+    const watched = runPlan(plan, produceConsume, { checkers })
+    expect(watched.checkers).toEqual(checkers)
+    expect(watched.findings.map(({ evidence }) => (evidence as { rule: string }).rule)).toContain('follows-fetches')
+    expect(watched.digests).toEqual(runPlan(plan, produceConsume, { checkers: [] }).digests)
   })
 
-  it("of a user's workload they do not run", () => {
-    expect(watched.checkers).toEqual(names)
-    expect(runPlan(UNHARMED, { ...produceConsume }, { checkers: names }).checkers).toEqual([])
+  it('of a workload that does not ship they do not run', () => {
+    expect(runPlan(plan, { ...produceConsume }, { checkers }).checkers).toEqual([])
   })
 })
