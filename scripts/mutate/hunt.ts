@@ -118,7 +118,7 @@ export class Hunt {
     }
   }
 
-  /** After a failure, those that had not acted stay open: the trial may have ended before their turn. */
+  /** After a failure only those that ran alone have had the trial. It stays open for the others. */
   private async runTogether(index: number, group: readonly number[], run: RunTrial): Promise<void> {
     const outcome = await run(index, group)
     const acted = group.filter(id => outcome.acted.includes(id))
@@ -129,8 +129,11 @@ export class Hunt {
     const isLive = (id: number): boolean => this.fateOf(id).noticed === undefined
     // An operand that was left out can fail before it is known to have acted.
     const suspects = acted.length > 0 ? acted : group
-    for (const id of suspects) if (isLive(id)) await this.runAlone(index, id, run)
-    if (!suspects.every(isLive)) return
+    // Those that have passed the fewest trials are the most likely cause.
+    for (const id of suspects.toSorted((a, b) => actedIn(this.fateOf(a)) - actedIn(this.fateOf(b)))) {
+      if (isLive(id)) await this.runAlone(index, id, run)
+      if (!isLive(id)) return
+    }
     const rest = group.filter(id => !suspects.includes(id))
     const mutants = await fewest([...suspects, ...rest], async on => (await run(index, on)).failed !== undefined)
     if (mutants.length > 1) this.state.combinations.push({ ...outcome.failed, index, name: outcome.name, mutants })
