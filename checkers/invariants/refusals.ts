@@ -1,16 +1,25 @@
 /** A request that is wrong in every state of the cluster (fault `bad-requests`) gets an error, or no response. */
+import type { Micros } from '../../src/base/time.ts'
+import { GROUP_TOPIC } from '../../src/coordinator/internal-topics.ts'
 import type { Observation } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
 
 export class Refusals extends InvariantMonitor {
+  /** By host and partition: until when the state of groups was loaded. Infinity: it still is. */
+  private readonly loading = new Map<string, Map<number, Micros>>()
+
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('refusals', context, cluster)
   }
 
-  observe(event: Observation, _node: string, _incarnation: number, time: number): void {
+  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+    if (event.kind === 'became-leader') this.loadsUntil(node, event, Infinity)
+    if (event.kind === 'coordinator-loaded' || event.kind === 'became-follower') this.loadsUntil(node, event, time)
     if (event.kind !== 'bad-request-accepted') return
-    const { api, flaw, by } = event
+    const { api, flaw, by, sentAt } = event
+    // A coordinator that is loading answers every Heartbeat without an error (GroupCoordinatorService#heartbeat).
+    if (api === 'Heartbeat' && [...(this.loading.get(by)?.values() ?? [])].some(until => until >= sentAt)) return
     if (!this.isNew(undefined, '', `${api} ${flaw}`)) return
     this.report('bad-request-accepted', undefined, by, time, {
       title: `${by} accepts a bad ${api} request with ${flaw}.`,
@@ -18,5 +27,9 @@ export class Refusals extends InvariantMonitor {
       event: `${by} responds to the ${api} request of a stray client without an error.`,
       contradiction: `Kafka refuses this request in every state; however, the response of ${by} has no error.`,
     })
+  }
+
+  private loadsUntil(node: string, { topic, partition }: { topic: string; partition: number }, until: Micros): void {
+    if (topic === GROUP_TOPIC) this.loading.set(node, (this.loading.get(node) ?? new Map()).set(partition, until))
   }
 }

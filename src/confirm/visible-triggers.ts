@@ -24,6 +24,8 @@ export function withVisibleTriggers(plan: Plan, rehearsal: Rehearsal, prefersEve
   const isServer = (node: string): boolean => plan.cluster.servers.some(({ host }) => host === node)
   const isHidden = (on: TriggerEvent): boolean =>
     on.kind === 'exposed' ||
+    on.kind === 'point-reached' ||
+    on.kind === 'new-mark' ||
     (!VISIBLE_KINDS.has(on.kind) && occurrencesOf(on, rehearsal.events).some(({ node }) => isServer(node)))
   const faults = plan.faults.map(fault => {
     const at = dueAt(fault, plan, rehearsal)

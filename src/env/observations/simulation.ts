@@ -28,7 +28,13 @@ export type SimulationObservation =
   | { readonly kind: 'thread-stalled'; readonly point: string }
   | { readonly kind: 'request-sent'; readonly apiKey: number; readonly to: string; readonly correlationId: number }
   /** The server `by` has responded to a bad request of this stray client without an error. */
-  | { readonly kind: 'bad-request-accepted'; readonly api: string; readonly flaw: string; readonly by: string }
+  | {
+      readonly kind: 'bad-request-accepted'
+      readonly api: string
+      readonly flaw: string
+      readonly by: string
+      readonly sentAt: number
+    }
   /** A fault holds up a message that this node has just sent. */
   | { readonly kind: 'message-held'; readonly apiKey: number; readonly isResponse: boolean; readonly to: string }
   /** This node's process gets a message that a fault has held up, `heldUs` after it was sent. */

@@ -39,6 +39,11 @@ export function drawUnusualSettings(bounds: ScenarioBounds, random: Random): Sce
       ? { share: varied(shares, RANGES.SHARE_RANGES) }
       : { zookeeper: varied(zookeeper, RANGES.ZOOKEEPER_RANGES) }),
   }
+  // Each commit then takes a whole wait, and a transaction with eight of them must fit into the timeouts of clients.
+  // A rolling restart sets a wait of its own.
+  const { replicaFetchMinBytes, replicaFetchWaitMaxMs } = { ...now, ...server }
+  if (bounds.others.some(({ action }) => action.kind === 'rolling-restart')) delete server.replicaFetchMinBytes
+  else if (replicaFetchMinBytes > 1) server.replicaFetchWaitMaxMs = Math.ceil(replicaFetchWaitMaxMs / 8)
   const clients = bounds.clients.map((client): ClientSpec => {
     if (client.kind === 'producer') return { ...client, config: varied(client.config, RANGES.PRODUCER_RANGES) }
     if (client.kind === 'consumer') return { ...client, config: varied(client.config, RANGES.CONSUMER_RANGES) }

@@ -66,6 +66,10 @@ const CORRECTIONS: Corrections = {
       concerns: ({ workload, served }) => served === undefined && findWorkload(workload) === undefined,
       rule: 'a refused call is no side effect, nor is the same PUT, DELETE or idempotency key again',
     },
+    {
+      concerns: ({ clients }) => clients.some(({ kind }) => kind === 'share'),
+      rule: 'a group coordinator commits a record before each request to initialize the state of a share group',
+    },
   ],
 }
 

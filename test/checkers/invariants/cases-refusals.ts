@@ -2,7 +2,7 @@
 import type { ClusterTrace, TraceCases } from '../cluster-fixture.ts'
 
 const accept = (t: ClusterTrace, by: string): ClusterTrace =>
-  t.see(1, { kind: 'bad-request-accepted', api: 'Heartbeat', flaw: 'flaw 5 (generationId)', by })
+  t.see(1, { kind: 'bad-request-accepted', api: 'Heartbeat', flaw: 'flaw 5 (generationId)', by, sentAt: 0 })
 
 export const REFUSAL_CASES: TraceCases = {
   'bad-request-accepted': {

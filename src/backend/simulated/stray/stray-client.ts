@@ -106,13 +106,13 @@ export class StrayClient implements StrayPort {
       const bad = badRequest(requests, flaw, known, copy)
       if (bad === undefined) continue
       if (before !== undefined) send(...before(copy?.body as never))
-      const sent = send(api, bad.body, bad.version)
+      const [sentAt, sent] = [this.simulation.now, send(api, bad.body, bad.version)]
       sent.onSettled(() => {
         const result = sent.result()
         // A fetch beyond its quota gets an empty response, whatever it has asked for.
         if (!result.ok || ('throttleTimeMs' in result.body && result.body.throttleTimeMs > 0)) return
         if (hasError(result.body)) env.observe({ kind: 'mark', name: 'bad-request-refused' })
-        else env.observe({ kind: 'bad-request-accepted', api, flaw: flawName(flaw, index), by: host })
+        else env.observe({ kind: 'bad-request-accepted', api, flaw: flawName(flaw, index), by: host, sentAt })
       })
     }
   }

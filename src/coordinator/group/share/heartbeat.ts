@@ -65,7 +65,8 @@ export function shareGroupHeartbeat(
   if (!members.includes(wanted)) members.push(wanted)
 
   const { toInitialize, initializing } = uninitialized(scope, group, members)
-  if (!sameAssignment(initializing, group.initializing))
+  // The record goes before every request, so a coordinator that cannot commit sends none.
+  if (toInitialize.size > 0 || !sameAssignment(initializing, group.initializing))
     records.push(
       partitionsRecord(scope.image, groupId, {
         initializing,
