@@ -17,11 +17,13 @@ export function faultSentence(
       ? 'None: no fault fired.'
       : `${injected} fault${injected === 1 ? '' : 's'} fired; the plan was not shrunk.`
   const faults = remaining.filter(({ kind }) => kind === 'fault' || kind === 'choice')
-  if (faults.length === 0) return 'None: it happens without any fault.'
+  const settings = remaining.filter(({ kind, without }) => kind === 'setting' && without === 'passes')
+  const also = settings.length === 0 ? '' : ` It needs ${settings.map(({ text }) => text).join(', and ')}.`
+  if (faults.length === 0) return `None: it happens without any fault.${also}`
   const texts = faults.map(({ text }) => text).join('; ')
   const runs = matchVariants(faults, whatIf).ofElements
   const needs = faults.map((fault, index) => needOf(fault, runs[index]))
-  return `${faults.length === 1 ? 'One fault' : `${faults.length} faults`}: ${texts}. ${needSentence(needs)}`
+  return `${faults.length === 1 ? 'One fault' : `${faults.length} faults`}: ${texts}. ${needSentence(needs)}${also}`
 }
 
 /** The faults of a report, each with what runs without it showed. Empty: it has none, or is too old to list them. */

@@ -1,6 +1,5 @@
 /** A request that is wrong in every state of the cluster (fault `bad-requests`) gets an error, or no response. */
 import type { Micros } from '../../src/base/time.ts'
-import { GROUP_TOPIC } from '../../src/coordinator/internal-topics.ts'
 import type { Observation } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
 import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
@@ -30,6 +29,7 @@ export class Refusals extends InvariantMonitor {
   }
 
   private loadsUntil(node: string, { topic, partition }: { topic: string; partition: number }, until: Micros): void {
-    if (topic === GROUP_TOPIC) this.loading.set(node, (this.loading.get(node) ?? new Map()).set(partition, until))
+    if (topic === '__consumer_offsets')
+      this.loading.set(node, (this.loading.get(node) ?? new Map()).set(partition, until))
   }
 }

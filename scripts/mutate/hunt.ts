@@ -91,10 +91,10 @@ export class Hunt {
   }
 
   async run(wanted: number, runners: readonly RunTrial[], onRun: () => void): Promise<void> {
-    const counted = runners.map((run): RunTrial => async (index, on) => {
+    const counted = runners.map((run): RunTrial => async (...order) => {
       onRun()
       this.state.runs++
-      return run(index, on)
+      return run(...order)
     })
     while (!this.sample(wanted).every(id => this.isDone(id))) {
       // A few more, so that one which turns out not to act costs no second campaign.
@@ -148,7 +148,8 @@ export class Hunt {
     }
     if (!this.isPlain(index, await run(index, [])))
       throw new Error(`${name} has changed without mutants: an earlier trial left state in its thread`)
-    fate.noticed ??= { ...failed, index, name }
+    const followed = failed.by === 'monitor' ? (await run(index, [id], true)).failed : undefined
+    fate.noticed ??= { ...failed, ...(followed?.isFollowed && { isFollowed: true }), index, name }
   }
 
   private isPlain(index: number, { digest }: Pick<Outcome, 'digest'>): boolean {

@@ -72,6 +72,8 @@ export function mutationSummary(mutation: Mutation): string[] {
     `noticed: ${noticed.length} (${share} %): ${noticedBy.clients} by what clients saw, ${noticedBy.monitor} only by ` +
       `monitors, ${noticedBy.crash} by a crash, ${noticedBy.endless} by a run without end, ` +
       `${noticedBy.unknown} by an unknown verdict`,
+    `follow-ups made ${noticed.filter(one => one.noticed!.isFollowed).length} of the ${noticedBy.monitor} findings ` +
+      'of monitors fail for clients',
     `survivors: ${survivors.length}; failures that need several mutants: ${combinations.length}`,
   ]
 }
@@ -91,7 +93,8 @@ export function mutationList(mutation: Mutation): string[] {
     'Noticed',
     ...mutation.noticed.flatMap(({ noticed, ...one }) => [
       placeOf(one),
-      `    after ${one.acted} passed trials, ${noticed!.name} (${noticed!.by}): ${noticed!.what}`,
+      `    after ${one.acted} passed trials, ${noticed!.name} ` +
+        `(${noticed!.by}${noticed!.isFollowed ? ', then clients' : ''}): ${noticed!.what}`,
     ]),
     ...(mutation.combinations.length === 0 ? [] : ['', 'Failures that need several mutants', ...mutation.combinations]),
   ]

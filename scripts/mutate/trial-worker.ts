@@ -1,15 +1,16 @@
-/** A thread that runs trials as `trial run` does without options, but neither follows, shrinks nor reports failures. */
+/** A thread that runs trials as `trial run` does without options, but neither shrinks nor reports failures. */
 import { parentPort, workerData } from 'node:worker_threads'
 import type { Finding } from '../../checkers/contract.ts'
 import { selectCheckers } from '../../checkers/index.ts'
 import { jobOf, planOfJob } from '../../src/campaign/jobs.ts'
 import { belongsTo } from '../../src/config/metadata-modes.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
+import { boundsOf } from '../../src/trial/follow/follow-violation.ts'
 import { judgePlan } from '../../src/trial/judge-trial.ts'
 import { whyUnknown } from '../../src/trial/trial-result.ts'
 import { findWorkload, WORKLOADS } from '../../workloads/index.ts'
 import { connect, type Flags, isEndless, progress } from './switches.ts'
-import type { Ending, Failed } from './trials.ts'
+import type { Ending, Failed, Order } from './trials.ts'
 
 const { flags, baseSeed } = workerData as { flags: Flags; baseSeed: string }
 const NAMES = WORKLOADS.filter(workload => belongsTo(workload, 'kraft')).map(({ name }) => name)
@@ -25,7 +26,7 @@ function failureOf(bad: readonly Finding[]): Failed {
   return { by: byOf(finding), what: `${finding.anomaly}: ${finding.title}`.slice(0, 240) }
 }
 
-async function run(index: number): Promise<Ending> {
+async function run({ index, follows }: Order): Promise<Ending> {
   const job = jobOf(index, baseSeed, NAMES, undefined)!
   const workload = findWorkload(job.workload)!
   const name = `${job.workload} ${job.seed}`
@@ -34,13 +35,17 @@ async function run(index: number): Promise<Ending> {
   connect(flags)
   let ending: Ending
   try {
-    const { result } = await judgePlan(plan, workload, {
+    const { result, failure } = await judgePlan(plan, workload, {
       shrinkBudget: 0,
-      mayShrink: async () => false,
+      mayShrink: async () => follows,
+      followWithin: boundsOf(DEFAULT_GENERATE_OPTIONS),
       progress: { wants: kind => kind === 'raft-append', observe: progress },
     })
     const bad = result.findings.filter(({ status }) => status === 'bad')
-    const failed: Failed = bad.length > 0 ? failureOf(bad) : { by: 'unknown', what: whyUnknown(result) ?? '' }
+    const failed: Failed =
+      bad.length > 0
+        ? { ...failureOf(bad), ...(failure?.followed && { isFollowed: true }) }
+        : { by: 'unknown', what: whyUnknown(result) ?? '' }
     ending = { name, digest: result.digests.events, ...(result.verdict === 'valid' ? {} : { failed }) }
   } catch (error) {
     ending = { name, digest: '', failed: { by: 'crash', what: `the harness failed: ${String(error)}`.slice(0, 240) } }
@@ -48,4 +53,4 @@ async function run(index: number): Promise<Ending> {
   return isEndless() ? { name, digest: '', failed: { by: 'endless', what: 'a loop without end' } } : ending
 }
 
-parentPort!.on('message', (index: number) => void run(index).then(ending => parentPort!.postMessage(ending)))
+parentPort!.on('message', (order: Order) => void run(order).then(ending => parentPort!.postMessage(ending)))

@@ -11,6 +11,14 @@ export interface Failed {
    */
   readonly by: 'clients' | 'monitor' | 'crash' | 'endless' | 'unknown'
   readonly what: string
+  /** Only monitors saw it, but a follow-up has failed for clients. */
+  readonly isFollowed?: true
+}
+
+/** `follows`: what only monitors see gets follow-ups. */
+export interface Order {
+  readonly index: number
+  readonly follows: boolean
 }
 
 export interface Ending {
@@ -27,7 +35,7 @@ export interface Outcome extends Ending {
 }
 
 /** Runs the trial with this index in the campaign, with these mutants switched on. */
-export type RunTrial = (index: number, on: readonly number[]) => Promise<Outcome>
+export type RunTrial = (index: number, on: readonly number[], follows?: boolean) => Promise<Outcome>
 
 /** About a hundred times what a trial takes. */
 const MAX_SECONDS = 40
@@ -51,10 +59,10 @@ export class TrialThread {
     this.maxSeconds = MAX_SECONDS * jobs
   }
 
-  readonly run: RunTrial = async (index, on) => {
+  readonly run: RunTrial = async (index, on, follows = false) => {
     for (const flags of Object.values(this.flags) as Uint8Array[]) flags.fill(0)
     for (const id of on) this.flags.on[id] = 1
-    const ending = await this.ask(index)
+    const ending = await this.ask({ index, follows })
     return { ...ending, acted: raised(this.flags.acted), ran: raised(this.flags.ran) }
   }
 
@@ -64,7 +72,7 @@ export class TrialThread {
     await worker?.terminate()
   }
 
-  private ask(index: number): Promise<Ending> {
+  private ask(order: Order): Promise<Ending> {
     const worker = (this.worker ??= new Worker(this.file, {
       workerData: { flags: this.flags, baseSeed: this.baseSeed },
       execArgv: [],
@@ -85,7 +93,7 @@ export class TrialThread {
       worker.on('error', (error: NodeJS.ErrnoException) =>
         error.code === 'ERR_WORKER_OUT_OF_MEMORY' ? cutOff('the limit of memory') : reject(error),
       )
-      worker.postMessage(index)
+      worker.postMessage(order)
     }).finally(() => {
       clearInterval(timer)
       worker.removeAllListeners('message').removeAllListeners('error')

@@ -70,6 +70,7 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
     defects: options.defects,
     mends: options.mends,
     buggify,
+    ...(scenarios.unusual.length > 0 && { unusual: scenarios.unusual }),
     wire: options.wire,
     beyondBudget: options.beyondBudget,
     swarm: [

@@ -9,6 +9,7 @@ import type { BuggifySite } from '../config/buggify.ts'
 import type { ClusterConfig } from '../config/cluster.ts'
 import type { DefectId } from '../config/defects.ts'
 import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
+import type { UnusualSetting } from '../config/unusual-settings.ts'
 import type { ClientSpec, PlanOperation, TopicSpec } from '../config/workload.ts'
 import type { Fault } from '../nemesis/fault.ts'
 import type { ServedSession } from './served-session.ts'
@@ -86,6 +87,7 @@ export interface Plan {
   readonly mends: readonly KnownIssueId[]
   /** Rare but legal choices that are forced; absent: none. */
   readonly buggify?: readonly BuggifySite[]
+  readonly unusual?: readonly UnusualSetting[]
   /** Do connections carry messages as objects, or as bytes in Kafka's wire format? */
   readonly wire: 'objects' | 'bytes'
   /** True: faults may take down more brokers than the configuration survives. */

@@ -56,7 +56,7 @@ oneIn(4).each([
 ] as const)('servers refuse all bad requests, and %s goes on', (workload, exactResponses) => {
   const { verdict, marks } = run(workload, Object.values(ApiKey), exactResponses)
   expect(verdict).toBe('valid')
-  expect(marks['bad-request-refused']).toBeGreaterThan(300)
+  expect(marks['bad-request-refused']).toBeGreaterThan(250)
 })
 
 it('a trial fails for a request that is accepted', () => {

@@ -33,7 +33,7 @@ function* talk(env: Env, peer: string): Task<void> {
 }
 
 const WILD: Partial<SimulationOptions> = {
-  choices: { mode: 'drawn', delay: 0.05, delayMaxUs: 20_000, break: 0.03, tornWrite: 0.5 },
+  choices: { mode: 'drawn', delay: 0.1, delayMaxUs: 20_000, break: 0.03, tornWrite: 0.5 },
   interleaving: { kind: 'random', probability: 0.2, depth: 0 },
 }
 

@@ -8,6 +8,7 @@ import type { Micros, Millis } from '../../base/time.ts'
 import type { BuggifySite } from '../../config/buggify.ts'
 import type { ClusterConfig, ServerConfig, ServerSpec } from '../../config/cluster.ts'
 import type { InModes } from '../../config/metadata-modes.ts'
+import type { UnusualSetting } from '../../config/unusual-settings.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, TopicSpec } from '../../config/workload.ts'
 import type { Coordinators, Focus } from '../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily } from '../../nemesis/fault.ts'
@@ -35,6 +36,7 @@ export interface ScenarioParts {
   readonly faults?: readonly Fault[]
   /** The faults drawn before that stay in the plan; absent: all. */
   readonly others?: readonly Fault[]
+  readonly unusual?: readonly UnusualSetting[]
   readonly buggify?: readonly BuggifySite[]
   /** Replace the clients of the workload, and all operations of the plan. */
   readonly clients?: readonly ClientSpec[]

@@ -1,6 +1,7 @@
 /** Settings of servers and clients that no fault or operation depends on. */
 import fc, { type Random } from 'fast-check'
 import * as RANGES from '../../config/setting-ranges.ts'
+import { differences } from '../../config/unusual-settings.ts'
 import type { ClientSpec } from '../../config/workload.ts'
 import { drawOne } from '../seed-random.ts'
 import { statePartitions } from './cluster/absence.ts'
@@ -55,7 +56,11 @@ export function drawUnusualSettings(bounds: ScenarioBounds, random: Random): Sce
       consumer.groupProtocol === 'consumer' ? server.groupConsumerSessionTimeoutMs : consumer.sessionTimeoutMs
     return app.groupSessionTimeoutMs && sessionMs ? { ...app, groupSessionTimeoutMs: sessionMs } : app
   })
-  return { server, clients, buggify: dice.isDrawn(50) ? ['small-limits'] : [], words: ['unusual settings'] }
+  const unusual = [
+    ...differences({ ...bounds.server, ...taken }, server),
+    ...clients.flatMap((client, index) => differences(bounds.clients[index]!, client, client.host)),
+  ].filter(({ of, name }) => of !== 'server' || !(name in (bounds.basis.draft.server ?? {})))
+  return { server, clients, unusual, buggify: dice.isDrawn(50) ? ['small-limits'] : [], words: ['unusual settings'] }
 }
 
 /** Brokers recover a log after an unclean shutdown in no time, or slowly enough for a crash during the recovery. */

@@ -1,4 +1,5 @@
 /** Describes an element of a plan (an operation, a fault, a server, ...) in words, for shrinking and its report. */
+import { describeUnusual } from '../../config/unusual-settings.ts'
 import { describeFault } from '../../nemesis/describe-fault.ts'
 import { describeChoice } from '../../trace/words/describe-choice.ts'
 import type { Element } from './elements.ts'
@@ -28,6 +29,8 @@ export function describeElement(plan: Plan, element: Element): string {
     }
     case 'buggify':
       return `forced choice ${element.site}`
+    case 'setting':
+      return `the setting ${describeUnusual(plan, element.name)}`
     case 'server':
       return `server ${element.host}`
     case 'partition':

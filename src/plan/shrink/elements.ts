@@ -1,7 +1,7 @@
 /**
  * The elements that shrinking can remove from a plan, in a fixed order: client operations, faults, explicit choices
- * (random events that the plan lists), buggify sites (rare but legal behaviour that the trial forces), servers,
- * partitions, moments, halves. A shrunk plan is the original plan with a subset of its elements.
+ * (random events that the plan lists), buggify sites (rare but legal behaviour that the trial forces), unusual
+ * settings, servers, partitions, moments, halves. A shrunk plan is the original with a subset of its elements.
  *
  * The moment of a fault is the time at which it is due, from which other faults count. Its half is the same fault with
  * half the duration. Both can be kept without the whole fault. Beside the whole fault they have no effect.
@@ -9,6 +9,7 @@
 import type { BuggifySite } from '../../config/buggify.ts'
 import type { ServerConfig, ServerSpec } from '../../config/cluster.ts'
 import type { ShareSettings } from '../../config/share.ts'
+import { groupOfSetting, keepUnusual } from '../../config/unusual-settings.ts'
 import type { ClientSpec, PlanOperation, TopicSpec } from '../../config/workload.ts'
 import type { Fault } from '../../nemesis/fault.ts'
 import type { Plan } from '../plan.ts'
@@ -19,6 +20,7 @@ export type Element =
   | { readonly kind: 'fault'; readonly id: number; readonly isHalf?: true }
   | { readonly kind: 'choice'; readonly key: string }
   | { readonly kind: 'buggify'; readonly site: BuggifySite }
+  | { readonly kind: 'setting'; readonly name: string }
   | { readonly kind: 'server'; readonly host: string }
   | { readonly kind: 'partition'; readonly topic: string; readonly partition: number }
   | { readonly kind: 'moment'; readonly id: number }
@@ -34,6 +36,7 @@ export function elementsOf(plan: Plan): readonly Element[] {
   if (plan.choices.mode === 'explicit')
     for (const choice of plan.choices.fired) elements.push({ kind: 'choice', key: choice.key })
   for (const site of plan.buggify ?? []) elements.push({ kind: 'buggify', site })
+  for (const name of new Set(plan.unusual?.map(groupOfSetting))) elements.push({ kind: 'setting', name })
   for (const server of plan.cluster.servers) elements.push({ kind: 'server', host: server.host })
   for (const topic of plan.topics) {
     for (let partition = 0; partition < topic.partitions; partition++)
@@ -63,8 +66,9 @@ export function isByItself(plan: Plan, element: Element): boolean {
  * The plan with only the kept elements (`kept[i]` for `elements[i]`), or undefined when the remaining cluster could
  * not work.
  */
-export function keepElements(plan: Plan, elements: readonly Element[], kept: readonly boolean[]): Plan | undefined {
+export function keepElements(whole: Plan, elements: readonly Element[], kept: readonly boolean[]): Plan | undefined {
   const left = new KeptElements(elements, kept)
+  const plan = keepUnusual(whole, left.settings)
   const servers = withOddEnsemble(plan.cluster.servers.filter(server => left.hosts.has(server.host)))
   const brokers = servers.filter(server => server.roles.includes('broker')).length
   if (brokers === 0 || servers.every(({ roles }) => roles.every(role => role === 'broker'))) return undefined
@@ -112,6 +116,7 @@ class KeptElements {
   readonly moments = new Set<number>()
   readonly choices = new Set<string>()
   readonly sites = new Set<BuggifySite>()
+  readonly settings = new Set<string>()
   readonly hosts = new Set<string>()
   /** For each topic, one more than the highest kept partition. */
   readonly partitions = new Map<string, number>()
@@ -128,6 +133,7 @@ class KeptElements {
     else if (element.kind === 'moment') this.moments.add(element.id)
     else if (element.kind === 'choice') this.choices.add(element.key)
     else if (element.kind === 'buggify') this.sites.add(element.site)
+    else if (element.kind === 'setting') this.settings.add(element.name)
     else if (element.kind === 'server') this.hosts.add(element.host)
     else {
       const { topic, partition } = element

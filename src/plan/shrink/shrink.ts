@@ -45,7 +45,7 @@ export interface Shrunk {
   readonly removed: readonly string[]
 }
 
-const DISTURBANCES: readonly Element['kind'][] = ['choice', 'buggify', 'fault', 'moment']
+const DISTURBANCES: readonly Element['kind'][] = ['choice', 'buggify', 'setting', 'fault', 'moment']
 const ALL_CLASSES = [DISTURBANCES, ['operation'], ['partition', 'server']] as const
 
 /** @returns the smallest failing plan found; `kept` refers to `elementsOf(plan)` of the plan given */
@@ -93,7 +93,7 @@ function groupsOf(plan: Plan, elements: readonly Element[]): number[][] {
     if (element.kind === 'choice') add('0-choices', index)
     else if (element.kind === 'fault') add(`1-${kindOf.get(element.id)}`, index)
     else if (element.kind === 'operation') add(`2-${clientOf.get(element.id)}`, index)
-    else if (element.kind === 'buggify') add('0-buggify', index)
+    else if (element.kind === 'buggify' || element.kind === 'setting') add(`0-${element.kind}`, index)
     else if (element.kind === 'partition') add('3-partitions', index)
     else if (element.kind === 'server') add(`4-${element.host}`, index)
   })
@@ -101,7 +101,7 @@ function groupsOf(plan: Plan, elements: readonly Element[]): number[][] {
 }
 
 /** The order in which remaining elements are listed. */
-const LISTED: readonly Element['kind'][] = ['operation', 'fault', 'moment', 'choice', 'buggify', 'server', 'partition']
+const LISTED = ['operation', 'fault', 'moment', 'choice', 'buggify', 'setting', 'server', 'partition']
 
 function remainingOf(shrinking: ShrinkingPlan): RemainingElement[] {
   const idOf = (element: Element): number => ('id' in element ? element.id : 0)

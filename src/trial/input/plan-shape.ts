@@ -215,6 +215,9 @@ const PLAN = {
   defects: isListOf(isNameIn('defect', isDefectId)),
   mends: isListOf(isNameIn('fix', isKnownIssueId)),
   buggify: isOptional(isListOf(isOneOf(...BUGGIFY_SITES.map(({ id }) => id)))),
+  unusual: isOptional(
+    isListOf(isShaped({ of: isText, part: isOptional(isText), name: isText, former: isOptional(isCount) })),
+  ),
   wire: isOneOf('objects', 'bytes'),
   served: isOptional(isSession),
   swarm: isListOf(isString),

@@ -7,7 +7,11 @@ import { drawCoincidence } from '../../../src/nemesis/draw-coincidence.ts'
 import { isFault, targetsOf } from '../../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { drawPlan } from '../../../src/plan/generate-plan.ts'
+import { drawBasis } from '../../../src/plan/plan-basis.ts'
+import { describeElement } from '../../../src/plan/shrink/describe-element.ts'
+import { elementsOf, keepElements } from '../../../src/plan/shrink/elements.ts'
 import { drawOne, rootOf } from '../../../src/plan/seed-random.ts'
+import { findWorkload } from '../../../workloads/index.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { drawnPlans } from '../fixture.ts'
 
@@ -65,6 +69,31 @@ it('checkers are told the session timeout that a member has', () => {
   )
   expect(members.length).toBeGreaterThan(10)
   expect(members.filter(([told, actual]) => told !== actual)).toEqual([])
+})
+
+it('shrinking restores the unusual settings that it does not keep', () => {
+  const name = 'brokerHeartbeatIntervalMs'
+  const plan = plans.find(({ unusual }) => unusual?.some(setting => setting.name === name))!
+  const elements = elementsOf(plan)
+  const keep = (...names: string[]) =>
+    keepElements(
+      plan,
+      elements,
+      elements.map(element => element.kind !== 'setting' || names.includes(element.name)),
+    )!
+  const [none, one] = [keep(), keep(name)]
+  const { server } = drawBasis(
+    plan.seed,
+    { ...DEFAULT_GENERATE_OPTIONS, workload: plan.workload },
+    findWorkload(plan.workload)!,
+    rootOf(plan.seed).random,
+  ).cluster
+  expect(none.unusual).toBeUndefined()
+  expect(none.cluster.server[name]).toBe(server[name])
+  expect(none.clients).not.toEqual(keep(...plan.unusual!.map(setting => setting.name)).clients)
+  expect(one.cluster.server).toEqual({ ...none.cluster.server, [name]: plan.cluster.server[name] })
+  expect(one.unusual).toEqual([{ of: 'server', name, former: server[name] }])
+  expect(describeElement(one, { kind: 'setting', name })).toContain(`interval.ms=${plan.cluster.server[name]}`)
 })
 
 it('plans of a profile keep their settings, and get no bad requests', () => {

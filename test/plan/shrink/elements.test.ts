@@ -5,6 +5,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Element, elementsOf, isByItself, keepElements } from '../../../src/plan/shrink/elements.ts'
+import { groupOfSetting } from '../../../src/config/unusual-settings.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { SMALL, drawnPlans, problemsOf } from '../fixture.ts'
 
@@ -19,6 +20,8 @@ const named = (element: Element): string => {
       return `choice ${element.key}`
     case 'server':
       return `server ${element.host}`
+    case 'setting':
+      return `setting ${element.name}`
     case 'buggify':
       return `buggify ${element.site}`
     case 'partition':
@@ -106,6 +109,7 @@ describe('elements', () => {
           awaited.size +
           effective.filter(({ action }) => 'durationUs' in action).length +
           (plan.buggify?.length ?? 0) +
+          new Set(plan.unusual?.map(groupOfSetting)).size +
           plan.cluster.servers.length +
           plan.topics.reduce((sum, { partitions }) => sum + partitions, 0),
       )

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { keepUnusual } from '../../../src/config/unusual-settings.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
@@ -20,7 +21,8 @@ const asData = (plan: Plan): unknown => JSON.parse(JSON.stringify({ ...plan, swa
 
 /** A plan as shrinking leaves it: two faults and six operations. */
 function small(seed: string, workload: (typeof WORKLOADS)[number]): Plan {
-  const plan = generatePlan(seed, { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name }, workload)
+  const whole = generatePlan(seed, { ...DEFAULT_GENERATE_OPTIONS, workload: workload.name }, workload)
+  const plan = keepUnusual(whole, new Set())
   const operations = plan.operations.slice(0, 6)
   const hosts = new Set(operations.map(({ client }) => client))
   return {

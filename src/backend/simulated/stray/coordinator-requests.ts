@@ -89,7 +89,11 @@ const GROUPS: readonly BadRequests[] = [
     { version: 8, name: STRANGER },
     { topicId: NO_SUCH_ID },
   ),
-  made('OffsetDelete', ({ topic }) => ({ topics: [{ name: topic, partitions: [{}] }] }), ...WRONG_GROUP),
+  made(
+    'OffsetDelete',
+    ({ topic }) => ({ groupId: 'group', topics: [{ name: topic, partitions: [{}] }] }),
+    ...WRONG_GROUP,
+  ),
   made('DeleteGroups', () => ({ groupsNames: [STRANGER] }), AS_IT_IS),
   made('DescribeGroups', () => ({ groups: [STRANGER] }), AS_IT_IS),
   made('ConsumerGroupDescribe', () => ({ groupIds: [STRANGER] }), AS_IT_IS),
@@ -157,7 +161,11 @@ const SHARES: readonly BadRequests[] = [
   },
   copied('WriteShareGroupState', { partition: -1 }, { partition: FAR }, { groupId: STRANGER }),
   made('AlterShareGroupOffsets', () => ({ groupId: '' }), AS_IT_IS),
-  made('DeleteShareGroupOffsets', ({ topic }) => ({ topics: [{ topicName: topic }] }), ...WRONG_GROUP),
+  made(
+    'DeleteShareGroupOffsets',
+    ({ topic }) => ({ groupId: 'group', topics: [{ topicName: topic }] }),
+    ...WRONG_GROUP,
+  ),
 ]
 
 export const COORDINATOR_REQUESTS = [...GROUPS, ...TRANSACTIONS, ...SHARES]

@@ -46,6 +46,8 @@ describe('the quorum of a plan', () => {
         plans[index]!.swarm.includes('a broker that leaves for good')
       )
         continue
+      // A coincidence may wait for any fault, also for a change of voters.
+      if (plan.swarm.includes('coincidences')) continue
       // Only the ids of later faults may differ, and whether a controller may be lost permanently.
       const actions = (all: typeof plan.faults) =>
         all
