@@ -24,7 +24,7 @@ function* talk(env: Env, peer: string): Task<void> {
   let connection = env.network.connect(peer, PORT)
   for (let i = 0; i < 60; i++) {
     yield* env.sleep(700 + (env.draw('gap', peer, i) % 900)).wait()
-    yield* env.pause('producer-sender')
+    yield* env.pause('fetch-response')
     if (!connection.isOpen) connection = env.network.connect(peer, PORT)
     connection.send(request(`${env.node} ${i}`, i))
     file.append(new Uint8Array([i, i >> 8, peer.charCodeAt(0)]))
@@ -33,7 +33,7 @@ function* talk(env: Env, peer: string): Task<void> {
 }
 
 const WILD: Partial<SimulationOptions> = {
-  choices: { mode: 'drawn', delay: 0.1, delayMaxUs: 20_000, break: 0.03, tornWrite: 0.5 },
+  choices: { mode: 'drawn', delay: 0.05, delayMaxUs: 20_000, break: 0.03, tornWrite: 0.5 },
   interleaving: { kind: 'random', probability: 0.2, depth: 0 },
 }
 
