@@ -19,6 +19,8 @@ import type { Story } from './story.ts'
 import type { PlacedOperation } from './timeline.ts'
 
 const CHANGES: readonly string[] = ['create-topic', 'delete-topic', 'alter-config', 'create-partitions']
+/** A broker forwards a deletion again after a failover of the controller, and then gets these for its own deletion. */
+const GONE: readonly string[] = ['UNKNOWN_TOPIC_ID', 'UNKNOWN_TOPIC_OR_PARTITION']
 
 interface Change {
   readonly f: string
@@ -72,7 +74,7 @@ class MetadataHistory {
     return changes?.some(({ f, outcome }) => f === 'delete-topic' && outcome !== 'fail') === true
   }
 
-  private takeChange({ at, operation: { f, type, value, process } }: PlacedOperation): void {
+  private takeChange({ at, operation: { f, type, value, process, error } }: PlacedOperation): void {
     if (type === 'invoke' && isObject(value)) {
       const change: Change = { f, value, invoked: at, completed: -1, outcome: 'open' }
       this.open.set(process, change)
@@ -86,7 +88,8 @@ class MetadataHistory {
     if (change === undefined) return
     this.open.delete(process)
     change.completed = at
-    if (type === 'ok' || type === 'fail') change.outcome = type
+    const mayHaveDeleted = f === 'delete-topic' && GONE.includes(String(error))
+    if (type === 'ok' || (type === 'fail' && !mayHaveDeleted)) change.outcome = type
   }
 
   private takeDescription({ at, operation: { f, value } }: PlacedOperation): void {

@@ -303,6 +303,8 @@ export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> =
     'producer-state-mismatch',
     'wrong-offset-for-timestamp',
     'forgotten-producer',
+    // A fetch ends at the position of an offset, and an earlier batch of the file may have a later offset.
+    'replica-breaks-rule',
   ]),
   // The log itself stays right: offsets that repeat after this failure are a defect (KAFKA-7866).
   'failed-index-loses-abort': new Set(LOSS_OF_ABORT),

@@ -31,8 +31,10 @@ export class LostDecisions {
     const loaded = before?.state
     if (loaded !== undefined && coordinatorEpoch < loaded.coordinatorEpoch) return undefined
     const isLost = loaded !== undefined && lacks(event, loaded)
+    // Several coordinators in a row may load the same record, and the first one has acted on it already.
+    const since = !isLost && loaded?.offset === event.offset ? before!.time : time
     if (!event.isReplicated && (isDecision(event) || event.state === 'Ongoing'))
-      this.unreplicated.set(transactionalId, { state: event, node, time })
+      this.unreplicated.set(transactionalId, { state: event, node, time: since })
     // Once this record is replicated, the loaded record before it in the log is replicated too and cannot get lost.
     // After a loss it is forgotten as well, so that the loss is reported only once.
     else if (event.isReplicated || isLost) this.unreplicated.delete(transactionalId)

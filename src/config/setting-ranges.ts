@@ -147,6 +147,13 @@ export const PRODUCER_RANGES: Ranges<ProducerConfig> = {
   ...all(['acks', 'retries', 'maxInFlightRequestsPerConnection', 'deliveryTimeoutMs', 'batchSize'], ELSEWHERE),
 }
 
+/** Kafka's producer refuses a delivery timeout below the sum of these two. */
+export function withRoomToLinger<C extends Partial<ProducerConfig>>(config: C): C {
+  const { lingerMs = 0, requestTimeoutMs = 0, deliveryTimeoutMs = Infinity } = config
+  const least = lingerMs + requestTimeoutMs
+  return deliveryTimeoutMs < least ? { ...config, deliveryTimeoutMs: least } : config
+}
+
 const FETCHING = {
   ...COMMON,
   fetchMinBytes: [200, 100_000],

@@ -28,6 +28,8 @@ const SERVER = 'server'
 /** Settings that are generated to fit another one. They stay or go with that. */
 const FOLLOWS: Readonly<Record<string, string>> = {
   replicaFetchMinBytes: 'replicaFetchWaitMaxMs',
+  lingerMs: 'requestTimeoutMs',
+  deliveryTimeoutMs: 'requestTimeoutMs',
   groupConsumerSessionTimeoutMs: 'sessionTimeoutMs',
   groupSessionTimeoutMs: 'sessionTimeoutMs',
 }

@@ -236,9 +236,9 @@ export function clearElr(
         state.image.configs.get(resourceKey(BROKER_RESOURCE, CLUSTER_DEFAULT))?.get(MIN_INSYNC_REPLICAS) ??
         1,
     )
-    // The partition needs its ELR: it has no in-sync replica to elect, or the ISR is too small to commit without it.
+    // The partition needs its ELR: it has no leader, or the ISR is too small to commit without it.
     const isStranded = (partition: PartitionImage): boolean =>
-      (partition.isr.length === 0 && partition.leader === NO_LEADER) ||
+      partition.leader === NO_LEADER ||
       (partition.elr.length > 0 && partition.isr.length < Math.min(minIsr, partition.replicas.length))
     const stranded = [...state.partitions()].filter(
       ({ topic, partition }) => (topicName === '' || topic.name === topicName) && isStranded(partition),

@@ -372,12 +372,13 @@ export class Stream {
   /** Delays a scheduled packet, and also the packets behind it that would otherwise overtake it. */
   private postpone(first: Packet, extra: Micros): void {
     if (extra === 0 || !first.isQueued) return
+    const { lastArrival } = this
     let after = first.time + extra
     for (const packet of this.inFlight) {
       if (!packet.isQueued || packet.time > after) continue
       this.reschedule(packet, after++)
     }
-    this.lastArrival = Math.max(this.lastArrival, after - 1)
+    this.lastArrival = Math.max(lastArrival, after - 1)
   }
 
   private dropFrom(at: number): void {

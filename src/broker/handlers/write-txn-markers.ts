@@ -98,7 +98,6 @@ function writeOne(context: BrokerContext, marker: Marker, topic: string, index: 
   const { producerId, producerEpoch, coordinatorEpoch, transactionResult: commit, transactionVersion } = marker
   const named = { producerId, topic, index }
   try {
-    // Unreached: only with the fix drop-late-transaction-requests.
     if (dropsLateMarker(context.env, [`${producerId} ${coordinatorEpoch} ${index}`, 'marker', topic], sendOrder))
       throw new ApiError(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     if (topic === GROUP_TOPIC) {

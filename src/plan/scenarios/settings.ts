@@ -46,12 +46,13 @@ export function drawUnusualSettings(bounds: ScenarioBounds, random: Random): Sce
   if (bounds.others.some(({ action }) => action.kind === 'rolling-restart')) delete server.replicaFetchMinBytes
   else if (replicaFetchMinBytes > 1) server.replicaFetchWaitMaxMs = Math.ceil(replicaFetchWaitMaxMs / 8)
   const clients = bounds.clients.map((client): ClientSpec => {
-    if (client.kind === 'producer') return { ...client, config: varied(client.config, RANGES.PRODUCER_RANGES) }
+    const producer = <C extends object>(usual: C): C => RANGES.withRoomToLinger(varied(usual, RANGES.PRODUCER_RANGES))
+    if (client.kind === 'producer') return { ...client, config: producer(client.config) }
     if (client.kind === 'consumer') return { ...client, config: varied(client.config, RANGES.CONSUMER_RANGES) }
     if (client.kind === 'admin') return { ...client, config: varied(client.config, RANGES.ADMIN_RANGES) }
     if (client.kind === 'share') return { ...client, config: varied(client.config, RANGES.SHARE_CONSUMER_RANGES) }
     const consumer = varied(client.consumer, RANGES.CONSUMER_RANGES)
-    const app = { ...client, consumer, producer: varied(client.producer, RANGES.PRODUCER_RANGES) }
+    const app = { ...client, consumer, producer: producer(client.producer) }
     const sessionMs =
       consumer.groupProtocol === 'consumer' ? server.groupConsumerSessionTimeoutMs : consumer.sessionTimeoutMs
     return app.groupSessionTimeoutMs && sessionMs ? { ...app, groupSessionTimeoutMs: sessionMs } : app

@@ -35,7 +35,7 @@ interface FixedRun extends ObservedRun {
   readonly fixes: readonly LateFix[]
 }
 
-/** No finding is attributed to more known issues than this. */
+/** No more known issues than this may cause a finding together. */
 const MAX_FIXES = 2
 
 /**
@@ -118,8 +118,10 @@ class Attribution {
       if (isFreeOf(finding, fixed.result)) return { suspect, others: [] }
       tried.push([suspect, fixed])
     }
-    if (run.fixes.length + 1 >= MAX_FIXES) return undefined
     for (const [suspect, fixed] of tried) {
+      // A run that is free of the anomaly, but stuck, may get one more fix so that it can be drained.
+      const isOnlyStuck = !fixed.result.findings.some(other => sameAnomaly(finding, other))
+      if (fixed.fixes.length >= MAX_FIXES + Number(isOnlyStuck)) continue
       const others = await this.explainRest(finding, fixed)
       if (others !== undefined) return { suspect, others: others.filter(other => other !== suspect.issue) }
     }
@@ -129,9 +131,10 @@ class Attribution {
   /** The known issues by which the run with one fix still has the anomaly, or is stuck. Undefined: there are others. */
   private async explainRest(finding: Finding, fixed: FixedRun): Promise<readonly KnownIssueId[] | undefined> {
     const { findings, drained } = fixed.result
-    const rest = findings.filter(
-      other => sameAnomaly(finding, other) || (!drained && other.status === 'bad' && other.anomaly === 'no-progress'),
-    )
+    const same = findings.filter(other => sameAnomaly(finding, other))
+    const stuck = findings.filter(({ status, anomaly }) => !drained && status === 'bad' && anomaly === 'no-progress')
+    // A proof ends with a drained run, so it covers both.
+    const rest = same.length > 0 ? same : stuck
     const others = new Set<KnownIssueId>()
     for (const other of rest) {
       const proof = await this.prove(finding, fixed, this.suspectsOf(other, fixed))
@@ -161,7 +164,9 @@ class Attribution {
   }
 
   private async runWith({ issue, since }: Suspect, original: FixedRun): Promise<FixedRun | undefined> {
-    const fixes = [...original.fixes, { id: issue, since }]
+    // From `since` on the run takes another course, in which the earlier issues may occur sooner.
+    const earlier = original.fixes.map(fix => ({ ...fix, since: Math.min(fix.since, since) }))
+    const fixes = [...earlier, { id: issue, since }]
     const key = JSON.stringify(fixes)
     if (!this.runs.has(key)) {
       const lateFixes = new LateFixes(fixes)

@@ -1,7 +1,7 @@
 /** Coincidences, unusual settings and bad requests in generated plans. */
 import { expect, it } from 'vitest'
 import { isServerConfig } from '../../../src/config/server-checks.ts'
-import { SERVER_RANGES } from '../../../src/config/setting-ranges.ts'
+import { SERVER_RANGES, withRoomToLinger } from '../../../src/config/setting-ranges.ts'
 import { POINTS_BY_NEED, type PointNeed, pointsThatNeed, STALL_POINT_NAMES } from '../../../src/env/pause-points.ts'
 import { drawCoincidence } from '../../../src/nemesis/draw-coincidence.ts'
 import { isFault, targetsOf } from '../../../src/nemesis/fault.ts'
@@ -94,6 +94,12 @@ it('shrinking restores the unusual settings that it does not keep', () => {
   expect(one.cluster.server).toEqual({ ...none.cluster.server, [name]: plan.cluster.server[name] })
   expect(one.unusual).toEqual([{ of: 'server', name, former: server[name] }])
   expect(describeElement(one, { kind: 'setting', name })).toContain(`interval.ms=${plan.cluster.server[name]}`)
+})
+
+it('a producer that lingers longer gets a delivery timeout that Kafka accepts', () => {
+  const hasty = { lingerMs: 30, requestTimeoutMs: 400, deliveryTimeoutMs: 400 }
+  expect(withRoomToLinger(hasty).deliveryTimeoutMs).toBe(430)
+  expect(withRoomToLinger({ ...hasty, requestTimeoutMs: 200 }).deliveryTimeoutMs).toBe(400)
 })
 
 it('plans of a profile keep their settings, and get no bad requests', () => {

@@ -14,7 +14,9 @@ it('a token gives back the plan, which runs with the same digests', async () => 
   const plan = drawn(0, { operations: 20, faultRate: 'high', profile: 'safe' })
   const whole = withExplicitChoices(plan, runPlan(plan, produceConsume).choicesFired, 'drawn')
   const elements = elementsOf(whole)
-  const kept = elements.map(({ kind }, index) => kind !== 'setting' && ((kind !== 'fault' && kind !== 'operation') || index % 5 === 0))
+  const kept = elements.map(
+    ({ kind }, index) => kind !== 'setting' && ((kind !== 'fault' && kind !== 'operation') || index % 5 === 0),
+  )
   const smaller = { ...keepElements(whole, elements, kept)!, redraw: 3 }
   const { digests } = runPlan(smaller, produceConsume)
   const token = tokenOf(smaller, digests, BAD)!
