@@ -1,10 +1,10 @@
 /**
  * Coincidences: one rule by which any two rare situations meet, so that no pair needs a scenario of its own.
  *
- * 1. A window opens: a thread stalls at any pause point, a message of any API is late, or a fault hits the node on which
- *    any moment or coverage mark has just occurred. Mostly the wait for it begins at another fault of the plan.
- * 2. At once a second fault follows, mostly on the same node.
- * 3. The window closes at any other pause point, moment or coverage mark, or after a time.
+ * 1. A window opens: a thread stalls at any pause point, a message of any API is late, or a fault hits the node on
+ * which any moment or coverage mark has just occurred. Mostly the wait for it begins at another fault of the plan. 2.
+ * At once a second fault follows, mostly on the same node. 3. The window closes at any other pause point, moment or
+ * coverage mark, or after a time.
  */
 import fc, { type Arbitrary } from 'fast-check'
 import { type PointNeed, pointsThatNeed, type StallPoint } from '../env/pause-points.ts'

@@ -12,9 +12,9 @@ import type { Observation, ObservationKind, ObservationOf, RaftRole } from '../e
  */
 export interface TriggerEvent {
   /**
-   * `exposed`: a replica that may be elected, or join the ISR, lacks committed records (exposure.ts).
-   * `point-reached`: a thread gets to the pause point `point`. `new-mark`: a coverage mark is reached for the first time
-   * in the fault phase, so that rare marks count as much as frequent ones. All others are observations.
+   * `exposed`: a replica that may be elected, or join the ISR, lacks committed records (exposure.ts). `point-reached`:
+   * a thread gets to the pause point `point`. `new-mark`: a coverage mark is reached for the first time in the fault
+   * phase, so that rare marks count as much as frequent ones. All others are observations.
    */
   readonly kind: ObservationKind | 'exposed' | 'point-reached' | 'new-mark'
   /** Only what this host reports: of `request-sent`, the sender. */
