@@ -3,6 +3,7 @@
  * a new setting needs a range, or the reason why it has none.
  */
 import type { AdminConfig, ConsumerConfig, ProducerConfig, ShareConsumerConfig } from './client.ts'
+import { leastDeliveryTimeoutMs } from './client-problems.ts'
 import type { ServerConfig } from './cluster.ts'
 import type { ShareSettings } from './share.ts'
 import type { ZooKeeperSettings } from './zookeeper.ts'
@@ -150,7 +151,7 @@ export const PRODUCER_RANGES: Ranges<ProducerConfig> = {
 /** Kafka's producer refuses a delivery timeout below the sum of these two. */
 export function withRoomToLinger<C extends Partial<ProducerConfig>>(config: C): C {
   const { lingerMs = 0, requestTimeoutMs = 0, deliveryTimeoutMs = Infinity } = config
-  const least = lingerMs + requestTimeoutMs
+  const least = leastDeliveryTimeoutMs({ lingerMs, requestTimeoutMs })
   return deliveryTimeoutMs < least ? { ...config, deliveryTimeoutMs: least } : config
 }
 
