@@ -98,8 +98,8 @@ export const RULE_ANOMALIES = defineAnomalies([
     title: 'A request or its response is mishandled',
     checker: 'request-rules',
     definition:
-      'A server left out part of a response or took a good request for malformed, or a sender went on as if it had ' +
-      'got no response.',
+      'A server responded too late or never, left out part of a response or took a good request for malformed; or a ' +
+      'sender went on as if it had got no response.',
     example: ['client: DeleteRecords for orders-0 and orders-1', 'broker 1: result for orders-0 only'],
     falseAlarm: 'A few requests to an old coordinator, sent before the client has handled the first refusal.',
   },

@@ -229,6 +229,7 @@ export class Invariants implements Observer {
   checkSettled(isUp: (host: string) => boolean, time: number): void {
     this.cluster.settle(time)
     for (const monitor of this.monitors) monitor.checkSettled(isUp, time)
+    this.watch?.settle(time)
   }
 
   results(): CheckResult[] {

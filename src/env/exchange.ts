@@ -2,10 +2,11 @@
 import type { Micros } from '../base/time.ts'
 
 /**
- * `arrived`: the server's process has the request, but may read it much later. `delivered`: the client's process has
- * the response. An exchange may end after any stage.
+ * `arrived`: the server's process has the request, but may read it much later. `completed`: it has dealt with it, also
+ * if no response is due or the client has gone. `delivered`: the client's process has the response. An exchange may end
+ * after any stage.
  */
-export type Stage = 'sent' | 'arrived' | 'responded' | 'delivered'
+export type Stage = 'sent' | 'arrived' | 'read' | 'completed' | 'responded' | 'delivered'
 
 /** Bodies are complete messages. Times are true virtual times; -1: the stage has not been reached. */
 export interface Exchange<Request = object, Response = object> {
@@ -21,6 +22,7 @@ export interface Exchange<Request = object, Response = object> {
   readonly sentAt: Micros
   response: Response | undefined
   arrivedAt: Micros
+  readAt: Micros
   deliveredAt: Micros
 }
 

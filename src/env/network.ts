@@ -64,6 +64,8 @@ export interface Connection {
   send(frame: Frame): void
   /** Asks the operating system to probe the other end after this time without traffic, instead of after two hours. */
   keepAlive?(idleUs: Micros): void
+  /** Tells monitors how far a server is with a request. Changes nothing in the run. */
+  note?(stage: 'read' | 'completed', correlationId: number): void
   /** Closes this end. Frames that were already sent may or may not arrive. */
   close(): void
 }

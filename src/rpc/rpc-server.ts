@@ -99,6 +99,7 @@ class ServerChannel implements ArrivingConnection {
     this.busy = true
     const { cause } = this.env
     this.env.cause = arrived.cause
+    this.connection.note?.('read', arrived.frame.correlationId)
     this.handle(new ChannelRequest(this, arrived.frame) as AnyRequest)
     this.env.cause = cause
   }
@@ -181,6 +182,7 @@ class ChannelRequest implements RpcRequest {
   private markCompleted(): void {
     invariant(!this.isCompleted, `request of API ${this.apiKey} answered twice`)
     this.isCompleted = true
+    this.channel.connection.note?.('completed', this.correlationId)
   }
 }
 

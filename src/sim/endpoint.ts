@@ -43,6 +43,10 @@ export class Endpoint implements Connection {
     this.idleUs = idleUs
   }
 
+  note(stage: 'read' | 'completed', correlationId: number): void {
+    this.link.exchanges.note(stage, correlationId)
+  }
+
   close(): void {
     if (this.isClosed) return
     this.trace('closed')

@@ -32,6 +32,7 @@ export class Exchanges {
       sentAt: kernel.now,
       response: undefined,
       arrivedAt: -1,
+      readAt: -1,
       deliveredAt: -1,
     }
     kernel.overhear('sent', packet.exchange)
@@ -45,6 +46,13 @@ export class Exchanges {
       this.open.push(exchange)
     }
     this.kernel.overhear(frame.isResponse ? 'delivered' : 'arrived', exchange)
+  }
+
+  note(stage: 'read' | 'completed', correlationId: number): void {
+    const exchange = this.open.find(one => one.correlationId === correlationId)
+    if (exchange === undefined) return
+    if (stage === 'read') exchange.readAt = this.kernel.now
+    this.kernel.overhear(stage, exchange)
   }
 
   private responded(packet: Packet): void {

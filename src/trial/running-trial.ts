@@ -189,12 +189,13 @@ export class RunningTrial {
   }
 
   private setting(): Setting {
-    const { cluster, latency, fsync, buggify = [] } = this.plan
+    const { cluster, clients, latency, fsync, buggify = [] } = this.plan
     return {
       server: { ...DEFAULT_SERVER_CONFIG, ...cluster.server },
       voters: controllersOf(cluster).length,
       maxStepUs: latency.maxUs + fsync.maxUs,
       buggify,
+      retryBackoffMs: host => clients.find(client => client.host === host)?.config.retryBackoffMs ?? 0,
       stray: STRAY_HOST,
       hasSteadyClock: host => {
         const { hasDrifted, hasStepped } = this.simulation.machine(host).clock

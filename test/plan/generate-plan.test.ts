@@ -170,6 +170,8 @@ describe('what the user fixes', () => {
           // Neither do those of a prelude, which ends with a mere moment. The low rate has no preludes.
           .filter(({ faults }) => faultRate === 'low' || !faults.some(({ isMoment }) => isMoment))
           .filter(({ swarm }) => !swarm.includes('end offset watched'))
+          // Coincidences and bad requests come on top, except at the low rate.
+          .filter(({ swarm }) => faultRate === 'low' || !swarm.some(word => /^(coincidences|bad requests)$/.test(word)))
           // Nor do stalls, interrupted restarts and the faults around them.
           .filter(
             ({ faults }) =>

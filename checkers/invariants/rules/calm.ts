@@ -7,8 +7,8 @@
  */
 import { US_PER_MS } from '../../../src/base/time.ts'
 import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
+import { errorIn } from './exchange-rules.ts'
 import { faultsView } from './faults.ts'
-import { errorIn } from './request-rules.ts'
 import { quorumView } from './quorum-rules.ts'
 import type { Rule } from './rule-monitor.ts'
 import type { Setting, Watch } from './watch.ts'
@@ -72,10 +72,10 @@ const NEEDS_CAUSE: ReadonlySet<number> = new Set([
   ErrorCode.STALE_BROKER_EPOCH,
   ErrorCode.NOT_CONTROLLER,
   ErrorCode.FENCED_LEADER_EPOCH,
-
   ErrorCode.INVALID_REQUEST,
   ErrorCode.TRANSACTION_COORDINATOR_FENCED,
 ])
+const needsCause = (errorCode: number): boolean => NEEDS_CAUSE.has(errorCode)
 
 export const calm: Rule = {
   id: 'calm',
@@ -125,7 +125,7 @@ export const calm: Rule = {
     const faults = watch.view(faultsView)
     for (const api of WATCHED)
       watch.responded(api, ({ server: node, response }) => {
-        const errorCode = faults.hasAny ? undefined : errorIn(response, NEEDS_CAUSE)
+        const errorCode = faults.hasAny ? undefined : errorIn(response, needsCause)
         if (errorCode !== undefined && watch.setting.isUnderWay())
           disturbed(node, `responds ${errorName(errorCode)} to ${api}`)
       })

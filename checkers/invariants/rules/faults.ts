@@ -22,8 +22,9 @@ const LETS_THREADS_RUN: ReadonlySet<string> = new Set([
   'slow',
   'alter-config',
   'alter-client-quota',
+  'bad-requests',
 ])
-const KEEPS_FILES: ReadonlySet<string> = new Set([...LETS_THREADS_RUN, 'pause', 'stall', 'bad-requests'])
+const KEEPS_FILES: ReadonlySet<string> = new Set([...LETS_THREADS_RUN, 'pause', 'stall'])
 
 export interface Faults {
   hasAny: boolean

@@ -1,33 +1,10 @@
-/** What holds for the requests of every component: they are answered in full, and their senders heed the answers. */
+/** Requests of several components are answered in full, and their senders heed the answers. */
 import type { Micros } from '../../../src/base/time.ts'
 import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { errorIn } from './exchange-rules.ts'
 import { isEarly, timeSince } from './faults.ts'
 import type { Rule } from './rule-monitor.ts'
 import { entry } from './watch.ts'
-
-const LISTS = [
-  'responses',
-  'topics',
-  'groups',
-  'results',
-  'markers',
-  'transactionStates',
-  'partitions',
-  'partitionResponses',
-] as const
-
-type Part = { readonly errorCode?: number } & { readonly [list in (typeof LISTS)[number]]?: readonly object[] | null }
-
-/** The first of these errors at any depth of a response. */
-export function errorIn(part: Part, errors: ReadonlySet<number>): number | undefined {
-  if (part.errorCode !== undefined && errors.has(part.errorCode)) return part.errorCode
-  for (const list of LISTS)
-    for (const inner of part[list] ?? []) {
-      const found = errorIn(inner, errors)
-      if (found !== undefined) return found
-    }
-  return undefined
-}
 
 interface ByPartition {
   readonly topics: readonly { readonly partitions: readonly ({ partitionIndex: number } | { partition: number })[] }[]
@@ -57,34 +34,7 @@ const answersEveryPartition: Rule = {
   },
 }
 
-const INVALID: ReadonlySet<number> = new Set([ErrorCode.INVALID_REQUEST])
-const TOPIC_RESOURCE = 2
-
-const acceptsWellFormed: Rule = {
-  id: 'accepts-well-formed',
-  says: 'No server takes a request of a reference client about topics, offsets or transactions for malformed',
-  watch(watch, broke) {
-    const apis = [
-      'CreateTopics',
-      'DeleteTopics',
-      'DeleteRecords',
-      'OffsetCommit',
-      'OffsetFetch',
-      'InitProducerId',
-      'EndTxn',
-    ] as const
-    for (const api of apis)
-      watch.responded(api, ({ server, response }) => {
-        if (errorIn(response, INVALID) !== undefined) broke(server, `responds INVALID_REQUEST to ${api}`)
-      })
-    watch.responded('IncrementalAlterConfigs', ({ server, response }) => {
-      if (response.responses.some(one => one.resourceType === TOPIC_RESOURCE && INVALID.has(one.errorCode)))
-        broke(server, 'responds INVALID_REQUEST to a change of the settings of a topic')
-    })
-  },
-}
-
-const MOVED: ReadonlySet<number> = new Set([ErrorCode.NOT_COORDINATOR])
+const hasMoved = (errorCode: number): boolean => errorCode === ErrorCode.NOT_COORDINATOR
 /** A consumer may send several commits before it polls, and so handles the first response. */
 const MAX_MISDIRECTED = 10
 
@@ -111,7 +61,7 @@ const findsCoordinator: Rule = {
     ] as const
     for (const api of [...ofMembers, ...ofOthers])
       watch.delivered(api, ({ client, server, sentAt, response }) => {
-        if (errorIn(response, MOVED) === undefined) return
+        if (errorIn(response, hasMoved) === undefined) return
         const known = entry(clients(client), `${server} ${api}`, () => ({ refusals: 0, at: -1 }))
         if (sentAt <= known.at) return
         known.at = watch.now
@@ -144,9 +94,4 @@ const keepsHeartbeatInterval: Rule = {
   },
 }
 
-export const REQUEST_RULES: readonly Rule[] = [
-  answersEveryPartition,
-  acceptsWellFormed,
-  findsCoordinator,
-  keepsHeartbeatInterval,
-]
+export const REQUEST_RULES: readonly Rule[] = [answersEveryPartition, findsCoordinator, keepsHeartbeatInterval]

@@ -3,6 +3,7 @@ import { calm } from './calm.ts'
 import { CAUSE_RULES } from './cause-rules.ts'
 import { CONSUMER_RULES } from './consumer-rules.ts'
 import { CONTROLLER_RULES } from './controller-rules.ts'
+import { EXCHANGE_RULES } from './exchange-rules.ts'
 import { GROUP_RULES } from './group-rules.ts'
 import { PRODUCER_RULES } from './producer-rules.ts'
 import { QUORUM_RULES } from './quorum-rules.ts'
@@ -65,9 +66,9 @@ const BOOKS: readonly RuleBook[] = [
   },
   {
     name: 'request-rules',
-    describes: 'requests are answered in full and not taken for malformed, and their senders heed the answers',
+    describes: 'requests are answered in full, in time and not taken for malformed, and their senders heed the answers',
     anomaly: 'request-breaks-rule',
-    rules: REQUEST_RULES,
+    rules: [...EXCHANGE_RULES, ...REQUEST_RULES],
   },
   {
     name: 'disturbances',

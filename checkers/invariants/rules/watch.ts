@@ -5,7 +5,7 @@
  * issues have done to the rest of the cluster. A server reads a request at some time between its arrival and the
  * response: a rule may rely only on state that has not changed in between, or that changes in one direction.
  */
-import type { Micros } from '../../../src/base/time.ts'
+import type { Micros, Millis } from '../../../src/base/time.ts'
 import { CONTROLLER_PORT, type ServerConfig } from '../../../src/config/cluster.ts'
 import type { Exchange, Stage, Wiretap } from '../../../src/env/exchange.ts'
 import type { Observation, ObservationKind, ObservationOf } from '../../../src/env/observation.ts'
@@ -20,6 +20,8 @@ export interface Setting {
   /** The longest latency of a message plus that of an fsync, without faults. */
   readonly maxStepUs: Micros
   readonly buggify: readonly string[]
+  /** retry.backoff.ms of a client; 0 if the plan does not set it. */
+  readonly retryBackoffMs: (host: string) => Millis
   /** The host of the client that sends bad requests on purpose. The monitor `refusals` judges those. */
   readonly stray: string
   /** True if the clocks of this machine have kept true time until now. */
@@ -41,6 +43,7 @@ type Handler = (event: never, node: string) => void
 
 /** No API has this key. */
 const QUORUM_FETCH = 127
+const APIS = [...Object.keys(ApiKey), 'QuorumFetch'] as readonly Api[]
 const byKey = (): (Listener[] | undefined)[] => Array.from({ length: QUORUM_FETCH + 1 }, () => undefined)
 
 export class Watch implements Wiretap {
@@ -50,7 +53,15 @@ export class Watch implements Wiretap {
   /** False while an observation is handled. */
   isOnWire = false
   private readonly handlers = new Map<ObservationKind, Handler[]>()
-  private readonly listeners = { sent: byKey(), arrived: byKey(), responded: byKey(), delivered: byKey() }
+  private readonly listeners = {
+    sent: byKey(),
+    arrived: byKey(),
+    read: byKey(),
+    completed: byKey(),
+    responded: byKey(),
+    delivered: byKey(),
+  }
+  private readonly atEnd: (() => void)[] = []
   private readonly followed = new Uint8Array(QUORUM_FETCH + 1)
   private readonly views = new Map<unknown, unknown>()
   private readonly ofProcesses: Map<string, unknown>[] = []
@@ -78,6 +89,22 @@ export class Watch implements Wiretap {
 
   delivered<A extends Api>(api: A, listener: (exchange: Answered<A>) => void): void {
     this.listen('delivered', api, listener)
+  }
+
+  /** For rules that hold for every API. */
+  each(stage: Stage, listener: (exchange: Exchange, api: Api) => void, except: readonly Api[] = []): void {
+    for (const api of APIS) if (!except.includes(api)) this.listen(stage, api, exchange => listener(exchange, api))
+  }
+
+  /** Runs when the faults have ended and the cluster has recovered. */
+  settled(handler: () => void): void {
+    this.atEnd.push(handler)
+  }
+
+  settle(time: Micros): void {
+    this.now = time
+    this.isOnWire = true
+    for (const handler of this.atEnd) handler()
   }
 
   /** State that several rules share. It is built once, and sees each event before the rules that ask for it. */
@@ -119,7 +146,9 @@ export class Watch implements Wiretap {
   hear(stage: Stage, exchange: Exchange, time: Micros): void {
     const { apiKey, port } = exchange
     const listeners = this.listeners[stage][apiKey === ApiKey.Fetch && port === CONTROLLER_PORT ? QUORUM_FETCH : apiKey]
-    if (listeners === undefined || exchange.client === this.setting.stray) return
+    if (listeners === undefined) return
+    // A bad request may be refused, but not forgotten.
+    if (exchange.client === this.setting.stray && stage !== 'read' && stage !== 'completed') return
     this.now = time
     this.isOnWire = true
     for (const listener of listeners) listener(exchange as never)

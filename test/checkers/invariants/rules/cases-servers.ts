@@ -166,6 +166,16 @@ export const SERVER_CASES: Record<string, RuleCase> = {
       inTopic({}),
       inTopic({ errorCode: isBad ? ErrorCode.INVALID_REQUEST : ErrorCode.NONE }),
     ),
+  'responds-in-time': (wire, isBad) => {
+    const respond = wire.ask('Produce', { ...produceOf(new Uint8Array()), acks: isBad ? 1 : -1, timeoutMs: 1_000 })
+    wire.wait(1_000)
+    respond(produced())
+  },
+  'backs-off': (wire, isBad) => {
+    wire.client = 'client-1'
+    for (let attempt = 0; attempt < 6; attempt++)
+      wire.wait(isBad ? 1 : 80).exchange('EndTxn', {}, { errorCode: ErrorCode.CONCURRENT_TRANSACTIONS })
+  },
   'finds-coordinator': (wire, isBad) => {
     for (let attempt = 0; attempt < 11; attempt++) {
       wire.exchange('EndTxn', {}, { errorCode: ErrorCode.NOT_COORDINATOR })

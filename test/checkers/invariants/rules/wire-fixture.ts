@@ -33,6 +33,7 @@ export class Wire {
         voters: 3,
         maxStepUs: 1_000,
         buggify: [],
+        retryBackoffMs: () => 100,
         stray: 'stray',
         hasSteadyClock: () => true,
         isUnderWay: () => this.isUnderWay,
@@ -74,13 +75,14 @@ export class Wire {
       sentAt: this.time + 1_000,
       response: undefined,
       arrivedAt: this.time + 2_000,
+      readAt: this.time + 3_000,
       deliveredAt: -1,
     }
-    this.reach('sent', exchange).reach('arrived', exchange)
+    this.reach('sent', exchange).reach('arrived', exchange).reach('read', exchange)
     return body => {
       exchange.response = projectMessage<object>(response, max, body)
-      exchange.deliveredAt = this.time + 2_000
-      return this.reach('responded', exchange).reach('delivered', exchange)
+      exchange.deliveredAt = this.time + 3_000
+      return this.reach('completed', exchange).reach('responded', exchange).reach('delivered', exchange)
     }
   }
 

@@ -1,0 +1,155 @@
+/** What holds for the requests of every API, also of one that is added later. Exceptions are listed with their reason. */
+import { type Millis, US_PER_MS } from '../../../src/base/time.ts'
+import { CONTROLLER_PORT } from '../../../src/config/cluster.ts'
+import { shareSettings } from '../../../src/config/share.ts'
+import type { Exchange } from '../../../src/env/exchange.ts'
+import { ErrorCode, errorName, isRetriable } from '../../../src/protocol/errors.ts'
+import { faultsView, timeSince } from './faults.ts'
+import type { Rule } from './rule-monitor.ts'
+import type { Api, Asked, Setting } from './watch.ts'
+
+/** The first error at any depth of a response that `isWanted` accepts. */
+export function errorIn(part: object, isWanted: (errorCode: number) => boolean): number | undefined {
+  const fields = part as { readonly errorCode?: number; readonly [name: string]: unknown }
+  if (fields.errorCode !== undefined && isWanted(fields.errorCode)) return fields.errorCode
+  for (const name in fields) {
+    const list = fields[name]
+    if (!Array.isArray(list) || typeof list[0] !== 'object') continue
+    for (const inner of list as object[]) {
+      const found = errorIn(inner, isWanted)
+      if (found !== undefined) return found
+    }
+  }
+  return undefined
+}
+
+/** How long a server may let a request wait. Infinity: it waits for clients or other servers, longer than a trial. */
+function maxWaitMs({ server }: Setting, api: Api, exchange: Exchange): Millis {
+  switch (api) {
+    case 'Fetch':
+    case 'QuorumFetch':
+      return (exchange as Asked<'Fetch'>).request.maxWaitMs
+    case 'Produce': {
+      const { transactionalId, acks, timeoutMs } = (exchange as Asked<'Produce'>).request
+      return transactionalId !== null ? Infinity : acks === -1 ? timeoutMs : 0
+    }
+    case 'DeleteRecords':
+    case 'AddRaftVoter':
+      return (exchange as Asked<'DeleteRecords' | 'AddRaftVoter'>).request.timeoutMs
+    case 'Heartbeat':
+    case 'LeaveGroup':
+    case 'ConsumerGroupHeartbeat':
+    case 'ShareGroupHeartbeat':
+    case 'OffsetCommit':
+    case 'OffsetFetch':
+    case 'OffsetDelete':
+      return server.offsetCommitTimeoutMs
+    case 'InitializeShareGroupState':
+    case 'ReadShareGroupState':
+    case 'WriteShareGroupState':
+      return shareSettings(server).shareCoordinatorWriteTimeoutMs
+    case 'ApiVersions':
+    case 'Metadata':
+    case 'FindCoordinator':
+    case 'ListOffsets':
+    case 'OffsetForLeaderEpoch':
+    case 'DescribeConfigs':
+    case 'DescribeProducers':
+    case 'DescribeLogDirs':
+    case 'Vote':
+    case 'BeginQuorumEpoch':
+    case 'EndQuorumEpoch':
+    case 'FetchSnapshot':
+      return 0
+    default:
+      // A controller waits for its quorum, and resigns when that has been silent for one and a half fetch timeouts.
+      return exchange.port === CONTROLLER_PORT ? 1.5 * server.quorumFetchTimeoutMs : Infinity
+  }
+}
+
+const respondsInTime: Rule = {
+  id: 'responds-in-time',
+  says: 'A server lets a request wait only for what it needs, and no longer than the timeout for that',
+  watch(watch, broke) {
+    const faults = watch.view(faultsView)
+    const open = new Map<Exchange, Api>()
+    const check = (exchange: Exchange, api: Api): void => {
+      const { server, readAt } = exchange
+      if (faults.isOverdue(server, readAt, Math.max(0, maxWaitMs(watch.setting, api, exchange))))
+        broke(server, `lets ${api} wait for ${timeSince(watch, readAt)}`)
+    }
+    watch.each('read', (exchange, api) => open.set(exchange, api))
+    watch.each('completed', (exchange, api) => open.delete(exchange) && check(exchange, api))
+    watch.on('process-stopped', (_event, node) => {
+      for (const exchange of open.keys()) if (exchange.server === node) open.delete(exchange)
+    })
+    watch.settled(() => open.forEach((api, exchange) => check(exchange, api)))
+  },
+}
+
+/** Frequent requests whose refusal stops all progress, which the checker of liveness finds at no cost. */
+const FETCHES: readonly Api[] = ['Fetch', 'QuorumFetch']
+
+/** Kafka also says INVALID_REQUEST when these meet another state than their sender knew. */
+const MAY_BE_OUTDATED: readonly Api[] = [
+  'AlterPartition',
+  'AddRaftVoter',
+  'UpdateRaftVoter',
+  'ShareFetch',
+  'ShareAcknowledge',
+  'ReadShareGroupState',
+  'WriteShareGroupState',
+  'ReadShareGroupStateSummary',
+]
+
+const isInvalid = (errorCode: number): boolean => errorCode === ErrorCode.INVALID_REQUEST
+
+const acceptsWellFormed: Rule = {
+  id: 'accepts-well-formed',
+  says: 'No server takes a request of another server or of a reference client for malformed',
+  watch(watch, broke) {
+    watch.each(
+      'responded',
+      ({ server, response }, api) => {
+        if (errorIn(response!, isInvalid) !== undefined) broke(server, `responds INVALID_REQUEST to ${api}`)
+      },
+      // The producer opens connections with an empty ApiVersions request.
+      [...FETCHES, ...MAY_BE_OUTDATED, 'ApiVersions'],
+    )
+  },
+}
+
+/** The jitter of a backoff takes up to a fifth off. */
+const LEAST_JITTER = 0.8
+/** A call that begins anew, as after a seek, does not wait for the backoff of the one before. */
+const MAX_HASTY = 4
+
+const backsOff: Rule = {
+  id: 'backs-off',
+  says: 'A client waits for retry.backoff.ms before it repeats a request that a broker has refused',
+  watch(watch, broke) {
+    const clients = watch.perProcess(() => new Map<Api, { last: Exchange; hasty: number }>())
+    watch.each(
+      'delivered',
+      (exchange, api) => {
+        const { client, server, sentAt, request, response } = exchange
+        if (watch.cluster.idOf(client) !== undefined) return
+        const errorCode = errorIn(response!, isRetriable)
+        if (errorCode === undefined) return void clients(client).delete(api)
+        const { last, hasty = 0 } = clients(client).get(api) ?? {}
+        const isHasty =
+          last?.server === server &&
+          sentAt >= last.deliveredAt &&
+          sentAt - last.sentAt < LEAST_JITTER * watch.setting.retryBackoffMs(client) * US_PER_MS &&
+          JSON.stringify(request) === JSON.stringify(last.request)
+        clients(client).set(api, { last: exchange, hasty: isHasty ? hasty + 1 : 0 })
+        if (isHasty && hasty >= MAX_HASTY && watch.setting.hasSteadyClock(client))
+          broke(client, `repeats ${api} ${hasty + 1} times at once after ${errorName(errorCode)}`)
+      },
+      // Kafka's consumers repeat a fetch at once until they have new metadata. An application decides when to commit.
+      [...FETCHES, 'ShareFetch', 'OffsetCommit'],
+    )
+  },
+}
+
+export const EXCHANGE_RULES: readonly Rule[] = [respondsInTime, acceptsWellFormed, backsOff]
