@@ -195,7 +195,11 @@ export class RunningTrial {
       voters: controllersOf(cluster).length,
       maxStepUs: latency.maxUs + fsync.maxUs,
       buggify,
-      retryBackoffMs: host => clients.find(client => client.host === host)?.config.retryBackoffMs ?? 0,
+      retryBackoffMs: host => {
+        const spec = clients.find(client => client.host === host)
+        const own = spec?.kind === 'app' ? [spec.producer, spec.consumer] : []
+        return Math.min(spec?.config.retryBackoffMs ?? 0, ...own.map(config => config.retryBackoffMs ?? Infinity))
+      },
       stray: STRAY_HOST,
       hasSteadyClock: host => {
         const { hasDrifted, hasStepped } = this.simulation.machine(host).clock

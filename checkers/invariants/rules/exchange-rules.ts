@@ -92,6 +92,8 @@ const FETCHES: readonly Api[] = ['Fetch', 'QuorumFetch']
 
 /** Kafka also says INVALID_REQUEST when these meet another state than their sender knew. */
 const MAY_BE_OUTDATED: readonly Api[] = [
+  // A follower that has voted for itself restarts as a candidate of an epoch of which it has records.
+  'Vote',
   'AlterPartition',
   'AddRaftVoter',
   'UpdateRaftVoter',

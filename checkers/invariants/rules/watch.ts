@@ -20,7 +20,7 @@ export interface Setting {
   /** The longest latency of a message plus that of an fsync, without faults. */
   readonly maxStepUs: Micros
   readonly buggify: readonly string[]
-  /** retry.backoff.ms of a client; 0 if the plan does not set it. */
+  /** The shortest retry.backoff.ms on the host of a client; 0 if the plan does not set it. */
   readonly retryBackoffMs: (host: string) => Millis
   /** The host of the client that sends bad requests on purpose. The monitor `refusals` judges those. */
   readonly stray: string
