@@ -132,4 +132,14 @@ export const RULE_ANOMALIES = defineAnomalies([
     ],
     falseAlarm: 'A server that is paused or stalled, waits for its disk, or has a slow clock.',
   },
+  {
+    ...COMMON,
+    id: 'ignored-setting',
+    title: 'Work that a setting asks for is not done',
+    checker: 'duties',
+    definition: 'A log was not cleaned or trimmed long after that was due, or a controller or consumer ignored racks.',
+    promise: 'Configuration: compaction, retention and rack awareness take effect.',
+    example: ['broker 1: orders-0 has 9 000 bytes', 'broker 1: no segment deleted', '', 'retention.bytes is 2 000.'],
+    falseAlarm: 'A setting that has been changed since; an open transaction; a broker that is paused or stalled.',
+  },
 ])

@@ -172,6 +172,7 @@ export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> =
   'follower-offsets-outlive-epoch': new Set(LOSS_OF_COMMITTED),
   'fetch-without-broker-epoch': new Set(LOSS_OF_COMMITTED),
   'min-isr-applied-late': new Set(LOSS_OF_COMMITTED),
+  'truncated-append-acknowledged': new Set(LOSS_OF_COMMITTED),
   'elr-outlives-replica': new Set(['no-progress', ...LOSS_OF_COMMITTED]),
   'last-leader-outlives-replica': new Set(['no-progress']),
   'elr-cleared-without-leader': new Set(['no-progress', ...LOSS_OF_COMMITTED]),

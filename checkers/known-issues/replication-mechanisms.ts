@@ -35,6 +35,11 @@ export function replicationMechanisms(registrations: PartitionRegistrations): De
       keys: [keyOf(event)],
       text: `keeps its high watermark at ${event.offset} although the ISR has more records and is now large enough`,
     }),
+    'truncated-append-acknowledged': event => ({
+      issue: 'truncated-append-acknowledged',
+      keys: [keyOf(event)],
+      text: `acknowledges offset ${event.offset} for a record that it has truncated since,`,
+    }),
     'unfenced-after-shutdown': event => ({
       issue: 'late-heartbeat-unfences',
       // The controller may elect the stopping broker as the leader of any partition.

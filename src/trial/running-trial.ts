@@ -189,12 +189,14 @@ export class RunningTrial {
   }
 
   private setting(): Setting {
-    const { cluster, clients, latency, fsync, buggify = [] } = this.plan
+    const { cluster, topics, clients, latency, fsync, buggify = [] } = this.plan
     return {
       server: { ...DEFAULT_SERVER_CONFIG, ...cluster.server },
       voters: controllersOf(cluster).length,
       maxStepUs: latency.maxUs + fsync.maxUs,
       buggify,
+      topics,
+      rackOf: brokerId => cluster.servers.find(({ nodeId }) => nodeId === brokerId)?.rack ?? null,
       retryBackoffMs: host => {
         const spec = clients.find(client => client.host === host)
         const own = spec?.kind === 'app' ? [spec.producer, spec.consumer] : []

@@ -8,6 +8,9 @@ import { faultsView, timeSince } from './faults.ts'
 import type { Rule } from './rule-monitor.ts'
 import type { Api, Asked, Setting } from './watch.ts'
 
+/** Most requests are these. If one is refused or late, replication stops or a peer times out, which others notice. */
+const FETCHES: readonly Api[] = ['Fetch', 'QuorumFetch']
+
 /** The first error at any depth of a response that `isWanted` accepts. */
 export function errorIn(part: object, isWanted: (errorCode: number) => boolean): number | undefined {
   const fields = part as { readonly errorCode?: number; readonly [name: string]: unknown }
@@ -26,9 +29,6 @@ export function errorIn(part: object, isWanted: (errorCode: number) => boolean):
 /** How long a server may let a request wait. Infinity: it waits for clients or other servers, longer than a trial. */
 function maxWaitMs({ server }: Setting, api: Api, exchange: Exchange): Millis {
   switch (api) {
-    case 'Fetch':
-    case 'QuorumFetch':
-      return (exchange as Asked<'Fetch'>).request.maxWaitMs
     case 'Produce': {
       const { transactionalId, acks, timeoutMs } = (exchange as Asked<'Produce'>).request
       return transactionalId !== null ? Infinity : acks === -1 ? timeoutMs : 0
@@ -78,17 +78,14 @@ const respondsInTime: Rule = {
       if (faults.isOverdue(server, readAt, Math.max(0, maxWaitMs(watch.setting, api, exchange))))
         broke(server, `lets ${api} wait for ${timeSince(watch, readAt)}`)
     }
-    watch.each('read', (exchange, api) => open.set(exchange, api))
-    watch.each('completed', (exchange, api) => open.delete(exchange) && check(exchange, api))
+    watch.each('read', (exchange, api) => open.set(exchange, api), FETCHES)
+    watch.each('completed', (exchange, api) => open.delete(exchange) && check(exchange, api), FETCHES)
     watch.on('process-stopped', (_event, node) => {
       for (const exchange of open.keys()) if (exchange.server === node) open.delete(exchange)
     })
     watch.settled(() => open.forEach((api, exchange) => check(exchange, api)))
   },
 }
-
-/** Frequent requests whose refusal stops all progress, which the checker of liveness finds at no cost. */
-const FETCHES: readonly Api[] = ['Fetch', 'QuorumFetch']
 
 /** Kafka also says INVALID_REQUEST when these meet another state than their sender knew. */
 const MAY_BE_OUTDATED: readonly Api[] = [

@@ -1,8 +1,9 @@
-/** The monitors that are lists of rules: one for each component, and one each for requests, causes and timeouts. */
+/** The monitors that are lists of rules: one for each component, and for requests, causes, timeouts and duties. */
 import { calm } from './calm.ts'
 import { CAUSE_RULES } from './cause-rules.ts'
 import { CONSUMER_RULES } from './consumer-rules.ts'
 import { CONTROLLER_RULES } from './controller-rules.ts'
+import { DUTY_RULES } from './duty-rules.ts'
 import { EXCHANGE_RULES } from './exchange-rules.ts'
 import { GROUP_RULES } from './group-rules.ts'
 import { PRODUCER_RULES } from './producer-rules.ts'
@@ -81,6 +82,12 @@ const BOOKS: readonly RuleBook[] = [
     describes: 'a broker, voter or member that stays silent is given up, and checkpoints are written',
     anomaly: 'missed-timeout',
     rules: TIMEOUT_RULES,
+  },
+  {
+    name: 'duties',
+    describes: 'logs are cleaned and trimmed, replicas are spread over racks, and consumers read in their rack',
+    anomaly: 'ignored-setting',
+    rules: DUTY_RULES,
   },
 ]
 

@@ -7,6 +7,7 @@
  */
 import type { Micros, Millis } from '../../../src/base/time.ts'
 import { CONTROLLER_PORT, type ServerConfig } from '../../../src/config/cluster.ts'
+import type { TopicSpec } from '../../../src/config/workload.ts'
 import type { Exchange, Stage, Wiretap } from '../../../src/env/exchange.ts'
 import type { Observation, ObservationKind, ObservationOf } from '../../../src/env/observation.ts'
 import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../../src/protocol/api-keys.ts'
@@ -20,6 +21,8 @@ export interface Setting {
   /** The longest latency of a message plus that of an fsync, without faults. */
   readonly maxStepUs: Micros
   readonly buggify: readonly string[]
+  readonly topics: readonly TopicSpec[]
+  readonly rackOf: (brokerId: number) => string | null
   /** The shortest retry.backoff.ms on the host of a client; 0 if the plan does not set it. */
   readonly retryBackoffMs: (host: string) => Millis
   /** The host of the client that sends bad requests on purpose. The monitor `refusals` judges those. */

@@ -209,6 +209,24 @@ const issues = [
     },
   },
   {
+    id: 'truncated-append-acknowledged',
+    area: 'logs',
+    symptom: 'A record is acknowledged with `acks=all` at an offset that holds another record.',
+    mechanism:
+      'A request handler appends a record and is held up before its request waits in the purgatory. Meanwhile the ' +
+      'broker becomes a follower, truncates the record, and becomes leader again. The request then checks only that ' +
+      'the broker leads and that the high watermark has passed the offset, and succeeds.',
+    notes: 'One thread must stand still during two changes of the leader, while the others go on.',
+    link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/cluster/Partition.scala',
+    methods: ['ReplicaManager#appendRecords', 'Partition#checkEnoughReplicasReachOffset'],
+    plans: ['known-truncated-append-acknowledged'],
+    upstream: {
+      status: 'not-found',
+      searched: 'DelayedProduce, leader epoch not checked, truncation, re-elected leader',
+      note: 'Pull request 633 for KAFKA-1148 proposed to check the leader epoch there, and was closed.',
+    },
+  },
+  {
     id: 'elr-outlives-replica',
     only: 'kraft',
     area: 'controller',

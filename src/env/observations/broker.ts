@@ -89,6 +89,8 @@ export type BrokerObservation =
    * watermark does not advance.
    */
   | (Replica & { readonly kind: 'watermark-left-behind'; readonly offset: number })
+  /** The known issue of this name: a leader acknowledges its append at `offset`, where it now has another record. */
+  | (Replica & { readonly kind: 'truncated-append-acknowledged'; readonly offset: number })
   /**
    * Known issue deposed-leader-resets-readers: a leader responded that its log ends below `offset`, or that it does
    * not know `epoch` (-1: none in the request).

@@ -138,6 +138,12 @@ export const REPLICATION_WORDS: WordsFor<BrokerObservation> = {
       'checks again only with the next write, fetch or ISR change',
     label: label(`watermark stays at ${event.offset}`, 'watermark stays'),
   }),
+  'truncated-append-acknowledged': event => ({
+    kind: 'watermark',
+    weight: 2,
+    text: `acknowledges offset ${event.offset} of ${placeOf(event)} for a record that it has truncated since`,
+    label: label(`acknowledges truncated ${event.offset}`, 'wrong acknowledgement'),
+  }),
   'read-beyond-end': event => ({
     kind: 'failed',
     weight: 2,

@@ -176,6 +176,30 @@ export const SERVER_CASES: Record<string, RuleCase> = {
     for (let attempt = 0; attempt < 6; attempt++)
       wire.wait(isBad ? 1 : 80).exchange('EndTxn', {}, { errorCode: ErrorCode.CONCURRENT_TRANSACTIONS })
   },
+  'cleans-logs': (wire, isBad) => {
+    const table = { ...ORDERS, topic: 'table' }
+    wire.append(0, table).append(1, table)
+    wire
+      .commit(isBad ? 2 : 1, table)
+      .wait(100_000)
+      .commit(2, table)
+  },
+  'applies-retention': (wire, isBad) => {
+    wire.append(0).append(1).append(2).commit(3)
+    wire.wait(isBad ? 700_000 : 500_000).commit(3)
+  },
+  'spreads-racks': (wire, isBad) => {
+    for (const brokerId of [1, 2, 3]) wire.see('broker-registered', { brokerId, brokerEpoch: brokerId })
+    const replicas = [1, isBad ? 2 : 3]
+    const lists = { replicas, isr: replicas, elr: [], lastKnownElr: [], inactive: [] }
+    wire.see('partition-registered', { ...ORDERS, ...lists, leader: 1, leaderEpoch: 0, partitionEpoch: 0 })
+  },
+  'reads-preferred-replica': (wire, isBad) => {
+    for (let fetches = 0; fetches < 60; fetches++) {
+      wire.server = isBad || fetches % 20 > 0 ? 'node-1' : 'node-3'
+      wire.wait(10).exchange('Fetch', fetchOf(-1), fetched({ preferredReadReplica: 3 }))
+    }
+  },
   'finds-coordinator': (wire, isBad) => {
     for (let attempt = 0; attempt < 11; attempt++) {
       wire.exchange('EndTxn', {}, { errorCode: ErrorCode.NOT_COORDINATOR })

@@ -14,6 +14,8 @@ import { STRICT } from '../../history-fixture.ts'
 export const TOPIC_ID = 'b3JkZXJzb3JkZXJzb3JkZQ'
 export const ORDERS = { topic: 'orders', topicId: TOPIC_ID, partition: 0 }
 
+const SMALL = { partitions: 1, replicationFactor: 2, configs: { 'segment.bytes': '100' } }
+
 /** `isBad`: whether the case breaks its rule, or only comes close. */
 export type RuleCase = (wire: Wire, isBad: boolean) => unknown
 
@@ -29,10 +31,15 @@ export class Wire {
       uncleanElections: () => false,
       servers: [1, 2, 3].map(nodeId => ({ nodeId, host: `node-${nodeId}` })),
       setting: {
-        server: DEFAULT_SERVER_CONFIG,
+        server: { ...DEFAULT_SERVER_CONFIG, rackAwareReplicaSelector: true },
         voters: 3,
         maxStepUs: 1_000,
         buggify: [],
+        topics: [
+          { ...SMALL, name: 'orders', configs: { ...SMALL.configs, 'retention.bytes': '100' } },
+          { ...SMALL, name: 'table', configs: { ...SMALL.configs, 'cleanup.policy': 'compact' } },
+        ],
+        rackOf: brokerId => (brokerId < 3 ? 'a' : 'b'),
         retryBackoffMs: () => 100,
         stray: 'stray',
         hasSteadyClock: () => true,
@@ -96,7 +103,7 @@ export class Wire {
   }
 
   append(offset: number, replica = ORDERS, asLeader = true): this {
-    const batch = { baseOffset: offset, lastOffset: offset, leaderEpoch: 3, crc: 1, producerId: -1 }
+    const batch = { baseOffset: offset, lastOffset: offset, leaderEpoch: 3, crc: 1, producerId: -1, sizeInBytes: 100 }
     return this.see('log-append', { ...replica, asLeader, batch: batch as ObservationOf<'log-append'>['batch'] })
   }
 
