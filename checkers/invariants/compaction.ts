@@ -11,9 +11,9 @@
  * while data of its transaction is left. The last batch of each producer stays. An empty batch stays only if it is the
  * last of its producer or the last that was cleaned.
  */
-import type { Observation, ObservationOf, RemovedRecord } from '../../src/env/observation.ts'
+import type { ObservationOf, RemovedRecord } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'
 
 type Cleaned = ObservationOf<'log-cleaned'>
@@ -27,12 +27,13 @@ interface Mistake {
 }
 
 export class Compaction extends InvariantMonitor {
+  override readonly kinds = ['log-cleaned'] as const
+
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('compaction', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
-    if (event.kind !== 'log-cleaned') return
+  observe(event: Observed<Compaction>, node: string, _incarnation: number, time: number): void {
     const partition = this.cluster.partitionOf(event)
     if (partition === undefined) return
     for (const mistake of mistakesOf(event)) this.reportMistake(mistake, event, partition, node, time)

@@ -6,18 +6,18 @@
  * active until then. So a broker counts only from its unfencing on. The ELR may also contain brokers that a
  * reassignment has removed from the replicas: these cannot be elected.
  */
-import type { Observation } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'
 
 export class LeaderCompleteness extends InvariantMonitor {
+  override readonly kinds = ['became-leader'] as const
+
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('leader-completeness', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
-    if (event.kind !== 'became-leader') return
+  observe(event: Observed<LeaderCompleteness>, node: string, _incarnation: number, time: number): void {
     // ClusterShadow has just compared the log of the new leader with the committed log.
     const { mismatch } = this.cluster
     if (mismatch === undefined) return
@@ -45,11 +45,20 @@ export class LeaderCompleteness extends InvariantMonitor {
 }
 
 export class CandidateCompleteness extends InvariantMonitor {
+  override readonly kinds = [
+    'high-watermark',
+    'partition-registered',
+    'zk-committed',
+    'zk-role',
+    'log-truncate',
+    'broker-unfenced',
+  ] as const
+
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('candidate-completeness', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<CandidateCompleteness>, node: string, _incarnation: number, time: number): void {
     switch (event.kind) {
       case 'high-watermark':
         if (this.cluster.advanced) this.checkAll(this.cluster.partitionOf(event)!, time)

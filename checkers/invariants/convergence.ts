@@ -20,6 +20,8 @@ interface Difference {
 }
 
 export class Convergence extends InvariantMonitor {
+  override readonly kinds = []
+
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('convergence', context, cluster)
   }

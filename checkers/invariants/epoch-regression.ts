@@ -5,9 +5,9 @@
  * A leader that has dropped the state of a producer accepts any epoch in its next batch, and followers copy that batch
  * (ProducerAppendInfo#checkProducerEpoch).
  */
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'
 import type { StateChange } from './zookeeper/kafka-znodes.ts'
 
@@ -24,6 +24,17 @@ interface Regression {
 }
 
 export class EpochRegression extends InvariantMonitor {
+  override readonly kinds = [
+    'became-leader',
+    'became-follower',
+    'partition-registered',
+    'broker-registered',
+    'zk-committed',
+    'zk-role',
+    'log-append',
+    'raft-role',
+    'process-started',
+  ] as const
   /**
    * By node and partition: the last leader epoch, and the process that used it. Only epochs of one process are
    * compared, because a restarted broker replays old metadata.
@@ -50,7 +61,7 @@ export class EpochRegression extends InvariantMonitor {
     super('epoch-regression', context, cluster)
   }
 
-  observe(event: Observation, node: string, incarnation: number, time: number): void {
+  observe(event: Observed<EpochRegression>, node: string, incarnation: number, time: number): void {
     switch (event.kind) {
       case 'became-leader':
       case 'became-follower': {

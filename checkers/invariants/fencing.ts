@@ -4,13 +4,19 @@
  * registration; heartbeats of an earlier process of this broker do not count (KIP-380, KIP-631). In ZooKeeper
  * mode a broker counts as fenced without its znode, and as unfenced with it, whatever metadata it has.
  */
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 
 type Registered = ObservationOf<'partition-registered'>
 
 export class Fencing extends InvariantMonitor {
+  override readonly kinds = [
+    'broker-metadata-applied',
+    'partition-registered',
+    'zk-write-repeated',
+    'broker-unfenced',
+  ] as const
   /**
    * By partition: its last registration. Only registrations by one controller are compared, because the next controller
    * may lack those that were not committed.
@@ -26,7 +32,7 @@ export class Fencing extends InvariantMonitor {
     super('fencing', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<Fencing>, node: string, _incarnation: number, time: number): void {
     if (event.kind === 'broker-metadata-applied')
       this.applied.set(event.brokerId, Math.max(event.offset, this.applied.get(event.brokerId) ?? -1))
     else if (node !== this.cluster.controller) return

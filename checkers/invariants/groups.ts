@@ -9,9 +9,9 @@
  * the commits of such a member from the histories of clients.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { Moment } from './partition-shadow.ts'
 
 interface Replayed {
@@ -21,6 +21,7 @@ interface Replayed {
 }
 
 export class CoordinatorState extends InvariantMonitor {
+  override readonly kinds = ['transaction-state', 'coordinator-state'] as const
   /** By `topic-partition offset`: the first state that a coordinator reported there. */
   private readonly replayed = new Map<string, Replayed>()
   private readonly transactions = new Map<string, AcknowledgedTransaction>()
@@ -29,7 +30,7 @@ export class CoordinatorState extends InvariantMonitor {
     super('coordinator-state', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<CoordinatorState>, node: string, _incarnation: number, time: number): void {
     if (event.kind === 'transaction-state') return this.checkTransaction(event, node, time)
     if (event.kind !== 'coordinator-state') return
     const { topic, partition, offset, digest, coordinatorEpoch } = event
@@ -109,6 +110,7 @@ interface Owners {
 }
 
 export class SingleOwner extends InvariantMonitor {
+  override readonly kinds = ['group-state', 'member-assigned', 'topic-created'] as const
   private readonly groups = new Map<string, Owners>()
   /** By topic id. */
   private readonly topicNames = new Map<string, string>()
@@ -117,7 +119,7 @@ export class SingleOwner extends InvariantMonitor {
     super('single-owner', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<SingleOwner>, node: string, _incarnation: number, time: number): void {
     // A classic group enters CompletingRebalance when a new generation begins, and no member owns a partition yet. The
     // number of the generation does not suffice to notice this: a group that is deleted and created again counts from
     // the beginning.

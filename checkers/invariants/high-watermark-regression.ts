@@ -1,10 +1,10 @@
 /** The high watermark only rises while one broker leads in one epoch, and never exceeds the leader's log end. */
-import type { Observation } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'
 
 export class HighWatermarkRegression extends InvariantMonitor {
+  override readonly kinds = ['high-watermark'] as const
   /** By partition and node: the last high watermark that the node published as leader, and in which leader epoch. */
   private readonly leaderships = new Map<
     PartitionShadow,
@@ -15,8 +15,8 @@ export class HighWatermarkRegression extends InvariantMonitor {
     super('hw-regression', context, cluster)
   }
 
-  observe(event: Observation, node: string, incarnation: number, time: number): void {
-    if (event.kind !== 'high-watermark' || !event.asLeader) return
+  observe(event: Observed<HighWatermarkRegression>, node: string, incarnation: number, time: number): void {
+    if (!event.asLeader) return
     const partition = this.cluster.partitionOf(event)
     if (partition === undefined) return
     let leaders = this.leaderships.get(partition)

@@ -3,7 +3,7 @@
  * call `isNew` before they report a partition and node; otherwise a broken replica could be reported at every following
  * event.
  */
-import type { Observation } from '../../src/env/observation.ts'
+import type { Observation, ObservationKind, ObservationOf } from '../../src/env/observation.ts'
 import type { Json } from '../../src/history/operation.ts'
 import type { ExplanationStep, Finding, Monitor } from '../contract.ts'
 import type { AnomalyId } from '../anomalies.ts'
@@ -41,7 +41,12 @@ export interface Violation {
   readonly requires?: readonly GuaranteeId[] | 'never'
 }
 
+/** The observations that a monitor gets. The compiler refuses a case for a kind that it has not asked for. */
+export type Observed<M extends { readonly kinds: readonly ObservationKind[] }> = ObservationOf<M['kinds'][number]>
+
 export abstract class InvariantMonitor implements Monitor {
+  /** The kinds that `observe` gets; undefined: all. */
+  readonly kinds: readonly ObservationKind[] | undefined = undefined
   readonly name: string
   protected readonly context: MonitorContext
   protected readonly cluster: ClusterShadow

@@ -184,8 +184,9 @@ export class Invariants implements Observer {
   readonly cluster: ClusterShadow
   readonly wiretap: Wiretap | undefined
   private readonly watch: Watch | undefined
-  /** The monitors that get every observation. Those of rules get what they have asked the watch for. */
+  /** The monitors that get observations. Those of rules get what they have asked the watch for. */
   private readonly ofState: readonly InvariantMonitor[]
+  private readonly byKind = new Map<ObservationKind, readonly InvariantMonitor[]>()
   private readonly monitors: readonly InvariantMonitor[]
   private readonly judges: (monitor: { readonly name: string }) => boolean
 
@@ -212,7 +213,11 @@ export class Invariants implements Observer {
 
   observe(event: Observation, node: string, incarnation: number, time: number): void {
     this.cluster.observe(event, node, time)
-    for (const monitor of this.ofState) monitor.observe(event, node, incarnation, time)
+    const { kind } = event
+    let monitors = this.byKind.get(kind)
+    if (monitors === undefined)
+      this.byKind.set(kind, (monitors = this.ofState.filter(({ kinds }) => kinds?.includes(kind) ?? true)))
+    for (const monitor of monitors) monitor.observe(event, node, incarnation, time)
     this.watch?.observe(event, node, time)
   }
 

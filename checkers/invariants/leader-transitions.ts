@@ -4,9 +4,9 @@
  * has applied metadata with a later epoch of the partition, it appends no more records as leader of the earlier epoch.
  * That holds only with KRaft: in ZooKeeper mode metadata and roles come apart, and a broker may keep its old role.
  */
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 
 interface Leadership {
   readonly incarnation: number
@@ -16,6 +16,7 @@ interface Leadership {
 }
 
 export class LeaderTransitions extends InvariantMonitor {
+  override readonly kinds = ['became-leader', 'log-append', 'broker-metadata-applied', 'process-started'] as const
   /** `node topicId-partition` -> the last leadership that began there. */
   private readonly leaderships = new Map<string, Leadership>()
   /** By running broker: the metadata that it has applied. */
@@ -25,7 +26,7 @@ export class LeaderTransitions extends InvariantMonitor {
     super('reigns', context, cluster)
   }
 
-  observe(event: Observation, node: string, incarnation: number, time: number): void {
+  observe(event: Observed<LeaderTransitions>, node: string, incarnation: number, time: number): void {
     switch (event.kind) {
       case 'became-leader':
         return this.checkStart(event, node, incarnation, time)

@@ -4,20 +4,21 @@
  * `TwoLeadersOneEpoch`: an epoch has one leader, for partitions, the metadata quorum, and in ZooKeeper mode the
  * ensemble and the controller.
  */
-import type { Observation } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { Moment, PartitionShadow } from './partition-shadow.ts'
 
 export class QuorumSuperset extends InvariantMonitor {
+  override readonly kinds = ['high-watermark'] as const
+
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('quorum-superset', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<QuorumSuperset>, node: string, _incarnation: number, time: number): void {
     // The ISR matters only when the leader commits new records with it (`advanced`). At other times the leader and the
     // controller may not know each other's latest change yet.
-    if (event.kind !== 'high-watermark' || !event.asLeader || !this.cluster.advanced) return
+    if (!event.asLeader || !this.cluster.advanced) return
     const partition = this.cluster.partitionOf(event)!
     const { registration } = partition
     if (registration === undefined || registration.leaderEpoch !== event.leaderEpoch) return
@@ -61,6 +62,7 @@ interface FirstLeader {
 }
 
 export class TwoLeadersOneEpoch extends InvariantMonitor {
+  override readonly kinds = ['became-leader', 'raft-role', 'zk-role', 'controller-active'] as const
   /** By id and epoch of the leadership. */
   private readonly firstLeaders = new Map<string, FirstLeader>()
 
@@ -68,7 +70,7 @@ export class TwoLeadersOneEpoch extends InvariantMonitor {
     super('two-leaders-one-epoch', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<TwoLeadersOneEpoch>, node: string, _incarnation: number, time: number): void {
     if (event.kind === 'became-leader') {
       const partition = this.cluster.partitionOf(event)
       if (partition === undefined) return

@@ -2,17 +2,18 @@
  * Log matching: if two replicas have a batch with the same offset and leader epoch, the batches are equal; and two
  * replicas never consider different records committed.
  */
-import type { Observation } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow, ReplicaShadow } from './partition-shadow.ts'
 
 export class LogDivergence extends InvariantMonitor {
+  override readonly kinds = ['high-watermark', 'log-append'] as const
+
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('log-divergence', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<LogDivergence>, node: string, _incarnation: number, time: number): void {
     if (event.kind === 'high-watermark') {
       // ClusterShadow has just compared the log below this high watermark with the committed log.
       const { mismatch } = this.cluster

@@ -3,19 +3,20 @@
  * whole log. Retention removes a segment only when the segment is too old or the log is too large, and a segment of
  * the metadata log only when a snapshot covers it.
  */
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'
 
 export class LogStart extends InvariantMonitor {
+  override readonly kinds = ['log-loaded', 'log-deleted', 'raft-log-start', 'log-start'] as const
   private readonly starts = new Map<string, { incarnation: number; offset: number }>()
 
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('log-start', context, cluster)
   }
 
-  observe(event: Observation, node: string, incarnation: number, time: number): void {
+  observe(event: Observed<LogStart>, node: string, incarnation: number, time: number): void {
     if (event.kind === 'log-loaded' || event.kind === 'log-deleted') {
       this.starts.delete(`${node} ${event.topicId}-${event.partition}`)
       return

@@ -6,9 +6,9 @@
  * happens when a paused leader of an earlier epoch continues without these records. The member then follows that leader
  * and truncates its log to match. The member has not applied the lost records, and no majority depends on it.
  */
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { Moment } from './partition-shadow.ts'
 import { CommittedLog, type Mismatch, ShadowLog } from './shadow-log.ts'
 
@@ -27,6 +27,15 @@ interface CommitEpoch {
 }
 
 export class MetadataRegression extends InvariantMonitor {
+  override readonly kinds = [
+    'process-started',
+    'raft-recovered',
+    'raft-append',
+    'raft-snapshot-loaded',
+    'raft-truncate',
+    'raft-high-watermark',
+    'raft-role',
+  ] as const
   private readonly committed = new CommittedLog()
   private readonly participants = new Map<string, Participant>()
   private readonly commitEpochs: CommitEpoch[] = []
@@ -37,7 +46,7 @@ export class MetadataRegression extends InvariantMonitor {
     super('metadata-regression', context, cluster)
   }
 
-  observe(event: Observation, node: string, incarnation: number, time: number): void {
+  observe(event: Observed<MetadataRegression>, node: string, incarnation: number, time: number): void {
     switch (event.kind) {
       case 'process-started':
         if (event.wiped) this.participants.delete(node)

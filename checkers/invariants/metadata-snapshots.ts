@@ -3,9 +3,9 @@
  * committed records. The voters of the quorum change one at a time, and each change waits until the previous change is
  * committed.
  */
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext, type Violation } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Violation, type Observed } from './invariant-monitor.ts'
 import type { Moment } from './partition-shadow.ts'
 
 interface Written {
@@ -15,6 +15,7 @@ interface Written {
 }
 
 export class MetadataSnapshots extends InvariantMonitor {
+  override readonly kinds = ['raft-high-watermark', 'raft-snapshot'] as const
   /** By `endOffset-epoch`: the first snapshot that a node wrote of the log before this offset. */
   private readonly written = new Map<string, Written>()
   /** The highest high watermark that a leader of the quorum has had. */
@@ -25,7 +26,7 @@ export class MetadataSnapshots extends InvariantMonitor {
     super('metadata-snapshots', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<MetadataSnapshots>, node: string, _incarnation: number, time: number): void {
     if (event.kind === 'raft-high-watermark' && event.asLeader && event.offset > this.committedEnd) {
       this.committedEnd = event.offset
       this.committedBy = this.cluster.moment(
@@ -80,12 +81,14 @@ export class MetadataSnapshots extends InvariantMonitor {
 }
 
 export class VoterChanges extends InvariantMonitor {
+  override readonly kinds = ['raft-voters'] as const
+
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('voter-changes', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
-    if (event.kind !== 'raft-voters' || !this.isNew(undefined, node, `${event.offset} ${event.epoch}`)) return
+  observe(event: Observed<VoterChanges>, node: string, _incarnation: number, time: number): void {
+    if (!this.isNew(undefined, node, `${event.offset} ${event.epoch}`)) return
     const { offset, epoch, voters, previous, previousOffset, highWatermark } = event
     const changed = [
       ...voters.filter(voter => !previous.includes(voter)),

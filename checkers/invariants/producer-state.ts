@@ -7,9 +7,9 @@
  * snapshot knows more than the log. After a producer has expired, a transaction marker restores its epoch, but not its
  * sequence.
  */
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow, ReplicaShadow } from './partition-shadow.ts'
 import type { ShadowLog } from './shadow-log.ts'
 
@@ -40,12 +40,13 @@ interface Difference {
 }
 
 export class ProducerState extends InvariantMonitor {
+  override readonly kinds = ['producer-state'] as const
+
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('producer-state', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
-    if (event.kind !== 'producer-state') return
+  observe(event: Observed<ProducerState>, node: string, _incarnation: number, time: number): void {
     const partition = this.cluster.partitionOf(event)
     if (partition === undefined) return
     const replica = partition.replica(node)

@@ -1,10 +1,10 @@
 /** A request that is wrong in every state of the cluster (fault `bad-requests`) gets an error, or no response. */
 import type { Micros } from '../../src/base/time.ts'
-import type { Observation } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 
 export class Refusals extends InvariantMonitor {
+  override readonly kinds = ['became-leader', 'coordinator-loaded', 'became-follower', 'bad-request-accepted'] as const
   /** By host and partition: until when the state of groups was loaded. Infinity: it still is. */
   private readonly loading = new Map<string, Map<number, Micros>>()
 
@@ -12,7 +12,7 @@ export class Refusals extends InvariantMonitor {
     super('refusals', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<Refusals>, node: string, _incarnation: number, time: number): void {
     if (event.kind === 'became-leader') this.loadsUntil(node, event, Infinity)
     if (event.kind === 'coordinator-loaded' || event.kind === 'became-follower') this.loadsUntil(node, event, time)
     if (event.kind !== 'bad-request-accepted') return

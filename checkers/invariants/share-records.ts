@@ -5,9 +5,9 @@
  * A deposed leader that does not know its successor yet may hand out the same records as the successor.
  * Acknowledgements of these records are rejected, so from a deposed leader only persisted decisions count.
  */
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { Moment } from './partition-shadow.ts'
 
 type ShareRecords = ObservationOf<'share-records'>
@@ -26,14 +26,14 @@ interface SharePartition {
 }
 
 export class SingleHolder extends InvariantMonitor {
+  override readonly kinds = ['share-records'] as const
   private readonly shares = new Map<string, SharePartition>()
 
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('single-holder', context, cluster)
   }
 
-  observe(event: Observation, node: string): void {
-    if (event.kind !== 'share-records') return
+  observe(event: Observed<SingleHolder>, node: string): void {
     const { groupId, topicId, partition, leaderEpoch, change, firstOffset, lastOffset, memberId, deliveryCount } = event
     const key = `${groupId} ${topicId} ${partition}`
     let share = this.shares.get(key)

@@ -5,18 +5,19 @@
  * knows only the largest timestamp, so it checks that the result lies in the right batch and is not too old.
  */
 import type { BatchColumns } from '../../src/env/batch-columns.ts'
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { PartitionShadow } from './partition-shadow.ts'
 
 export class TimeIndex extends InvariantMonitor {
+  override readonly kinds = ['offset-for-timestamp'] as const
+
   constructor(context: MonitorContext, cluster: ClusterShadow) {
     super('time-index', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
-    if (event.kind !== 'offset-for-timestamp') return
+  observe(event: Observed<TimeIndex>, node: string, _incarnation: number, time: number): void {
     const partition = this.cluster.partitionOf(event)
     const log = partition?.replicas.get(node)?.log
     if (partition === undefined || log === undefined) return

@@ -15,10 +15,10 @@
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { US_PER_SECOND } from '../../src/base/time.ts'
-import type { Observation, ObservationOf } from '../../src/env/observation.ts'
+import type { ObservationOf } from '../../src/env/observation.ts'
 import { OperatorAborts } from '../operator-aborts.ts'
 import type { ClusterShadow } from './cluster-shadow.ts'
-import { InvariantMonitor, type MonitorContext } from './invariant-monitor.ts'
+import { InvariantMonitor, type MonitorContext, type Observed } from './invariant-monitor.ts'
 import type { Moment, PartitionShadow } from './partition-shadow.ts'
 
 type State = ObservationOf<'transaction-state'>
@@ -43,6 +43,15 @@ const FINISHED_WITHIN_US = 5 * US_PER_SECOND
 const EPOCH_BUMP_VERSION = 2
 
 export class TransactionAgreement extends InvariantMonitor {
+  override readonly kinds = [
+    'transaction-state',
+    'transaction-opened',
+    'marker-written',
+    'operator-aborts',
+    'producer-state',
+    'log-deleted',
+    'fault',
+  ] as const
   /** By producer id: the latest state that a coordinator reported. Producer ids are never assigned twice. */
   private readonly coordinated = new Map<number, Coordinated>()
   /** By transactional id: its current producer id. */
@@ -61,7 +70,7 @@ export class TransactionAgreement extends InvariantMonitor {
     super('transaction-agreement', context, cluster)
   }
 
-  observe(event: Observation, node: string, _incarnation: number, time: number): void {
+  observe(event: Observed<TransactionAgreement>, node: string, _incarnation: number, time: number): void {
     switch (event.kind) {
       case 'transaction-state':
         return this.followCoordinator(event, node)

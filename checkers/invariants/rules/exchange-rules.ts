@@ -6,7 +6,7 @@ import type { Exchange } from '../../../src/env/exchange.ts'
 import { ErrorCode, errorName, isRetriable } from '../../../src/protocol/errors.ts'
 import { faultsView, timeSince } from './faults.ts'
 import type { Rule } from './rule-monitor.ts'
-import type { Api, Asked, Setting } from './watch.ts'
+import { type Api, type Asked, entry, type Setting } from './watch.ts'
 
 /** Most requests are these. If one is refused or late, replication stops or a peer times out, which others notice. */
 const FETCHES: readonly Api[] = ['Fetch', 'QuorumFetch']
@@ -123,6 +123,9 @@ const LEAST_JITTER = 0.8
 /** A call that begins anew, as after a seek, does not wait for the backoff of the one before. */
 const MAX_HASTY = 4
 
+/** Kafka's consumers repeat these with the next poll, which cuts a backoff short, or when the application asks. */
+const OF_POLLS: readonly Api[] = ['ShareFetch', 'OffsetCommit', 'OffsetFetch', 'FindCoordinator', 'JoinGroup']
+
 const backsOff: Rule = {
   id: 'backs-off',
   says: 'A client waits for retry.backoff.ms before it repeats a request that a broker has refused',
@@ -131,22 +134,21 @@ const backsOff: Rule = {
     watch.each(
       'delivered',
       (exchange, api) => {
-        const { client, server, sentAt, request, response } = exchange
-        if (watch.cluster.idOf(client) !== undefined) return
-        const errorCode = errorIn(response!, isRetriable)
-        if (errorCode === undefined) return void clients(client).delete(api)
-        const { last, hasty = 0 } = clients(client).get(api) ?? {}
-        const isHasty =
-          last?.server === server &&
+        const { client, server, sentAt, request } = exchange
+        const known = entry(clients(client), api, () => ({ last: exchange, hasty: 0 }))
+        const { last } = known
+        known.last = exchange
+        const isSoon =
+          last.server === server &&
           sentAt >= last.deliveredAt &&
-          sentAt - last.sentAt < LEAST_JITTER * watch.setting.retryBackoffMs(client) * US_PER_MS &&
-          JSON.stringify(request) === JSON.stringify(last.request)
-        clients(client).set(api, { last: exchange, hasty: isHasty ? hasty + 1 : 0 })
-        if (isHasty && hasty >= MAX_HASTY && watch.setting.hasSteadyClock(client))
-          broke(client, `repeats ${api} ${hasty + 1} times at once after ${errorName(errorCode)}`)
+          sentAt - last.sentAt < LEAST_JITTER * watch.setting.retryBackoffMs(client) * US_PER_MS
+        const errorCode = isSoon ? errorIn(last.response!, isRetriable) : undefined
+        const isHasty = errorCode !== undefined && JSON.stringify(request) === JSON.stringify(last.request)
+        known.hasty = isHasty ? known.hasty + 1 : 0
+        if (isHasty && known.hasty > MAX_HASTY && watch.setting.hasSteadyClock(client))
+          broke(client, `repeats ${api} ${known.hasty} times at once after ${errorName(errorCode)}`)
       },
-      // Kafka's consumers repeat a fetch at once until they have new metadata. An application decides when to commit.
-      [...FETCHES, 'ShareFetch', 'OffsetCommit'],
+      [...FETCHES, ...OF_POLLS, 'BrokerHeartbeat'],
     )
   },
 }
