@@ -113,10 +113,14 @@ function touchesSubject(finding: Finding, further: Subjects, seen: Mechanisms): 
   const logs = seen.coordinators.logsBehind(subjects, named.groups.length === 0)
   // Whoever needs a coordinator waits while its log has no leader, or commits nothing.
   const isWaiting = anomaly === 'no-progress' && key === undefined
+  const offsets = offsetsOf(finding)
+  // A finding about a producer of which the log has no batch can only name it.
+  const concerns = (id: number, partition: string): boolean =>
+    offsets.length === 0 ? evidenceOf(finding)['producerId'] === id : seen.producersAt(partition, offsets).has(id)
   // A client may renumber because a broker wrongly rejected a batch that the broker still held. That is the broker's
   // fault, so the renumbering explains nothing.
   const isOfProducer = (id: number): boolean =>
-    key !== undefined && seen.producersAt(key, offsetsOf(finding)).has(id) && !seen.wronglyRefused.has(`${key} ${id}`)
+    key !== undefined && concerns(id, key) && !seen.wronglyRefused.has(`${key} ${id}`)
   return one =>
     (keys.has(one.key) || (logs.has(one.key) && (isWaiting || one.affectsCoordinator === true))) &&
     (one.producerId === undefined || isOfProducer(one.producerId))
