@@ -7,7 +7,8 @@
  */
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import type { Observation } from '../../src/env/observation.ts'
-import { canLoseCommitted, LOSS_OF_COORDINATOR_STATE } from './consequences.ts'
+import { canLoseCommitted } from './consequences.ts'
+import { LOSS_OF_COORDINATOR_STATE } from './harms.ts'
 import { type Detection, type Detectors, type InPartition, keyOf } from './detector.ts'
 
 interface CoordinatorLog {

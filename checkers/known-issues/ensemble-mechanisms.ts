@@ -5,7 +5,7 @@
  */
 import type { Observation } from '../../src/env/observation.ts'
 import { describeWrite, type Write, WriteHistory } from '../invariants/zookeeper/write-history.ts'
-import { LOSS_OF_ZNODES } from './consequences.ts'
+import { LOSS_OF_ZNODES } from './harms.ts'
 import type { Detection, Detectors } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 import { ENSEMBLE, znodeKey } from './subjects.ts'

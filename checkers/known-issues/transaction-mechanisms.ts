@@ -5,7 +5,7 @@
 import { msToUs, usToMs } from '../../src/base/time.ts'
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { OperatorAborts } from '../operator-aborts.ts'
-import { WRONG_OUTCOME_OF_OFFSETS } from './consequences.ts'
+import { WRONG_OUTCOME_OF_OFFSETS } from './harms.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
 import { LostDecisions } from './lost-decisions.ts'
 import { transactionKey } from './subjects.ts'

@@ -1,7 +1,7 @@
 /** Detects the known issues of ZooKeeper mode's controller and brokers. `text`: a part of a sentence, see `Detection`. */
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { brokerPath } from '../invariants/zookeeper/kafka-znodes.ts'
-import { LOSS_OF_COORDINATOR_STATE, RETURN_OF_REPLICAS } from './consequences.ts'
+import { LOSS_OF_COORDINATOR_STATE, RETURN_OF_REPLICAS } from './harms.ts'
 import { type Detection, type Detectors, keyOf } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 import { znodeKey } from './subjects.ts'

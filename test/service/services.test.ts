@@ -36,7 +36,7 @@ describe('a service without a check', () => {
     expect(await outcome('')).toBe('valid')
   })
 
-  it('is told which record it has never handled', async () => {
+  it('is told which record it has never handled', LONG, async () => {
     expect(await outcome('drops')).toMatch(/never-handled +Record 100000\d .*orders/)
   })
 

@@ -8,6 +8,7 @@ import type { Plan } from '../../src/plan/plan.ts'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import type { Workload } from '../../workloads/contract.ts'
+import { LONG } from '../long.ts'
 
 /** The only replica of the partition comes back with nothing. */
 const LOSS: Fault = {
@@ -103,7 +104,7 @@ describe('the default check of services', () => {
     expect([verdict, findings]).toMatchObject(['invalid', [{ anomaly: 'never-handled', status: 'bad' }]])
   })
 
-  it('does not blame a service for records that took the offsets of lost ones', async () => {
+  it('does not blame a service for records that took the offsets of lost ones', LONG, async () => {
     // kafkajs does not notice the loss if the log has grown beyond its position when it fetches again.
     const on = { kind: 'request-sent', apiKey: ApiKey.Produce, host: 'client-3' } as const
     const pause = { kind: 'pause', target: { host: 'client-3' }, durationUs: 4_000_000 } as const

@@ -1,5 +1,6 @@
 /** What a group coordinator promises about members, generations and commits. */
 import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
+import { faultsView } from './faults.ts'
 import { groupViews } from './group-views.ts'
 import { replicaViews } from './replica-views.ts'
 import type { Rule } from './rule-monitor.ts'
@@ -77,6 +78,29 @@ const checksMember: Rule = {
     })
     const removed = new Set<string>()
     watch.on('member-left', ({ memberId }) => removed.add(memberId))
+  },
+}
+
+const keepsWaitingMember: Rule = {
+  id: 'keeps-waiting-member',
+  says: 'The session of a member does not expire while its JoinGroup or SyncGroup waits for the other members',
+  watch(watch, broke) {
+    const [groups, faults] = [watch.view(groupViews), watch.view(faultsView)]
+    const waiting = watch.perProcess(() => new Set<Asked<'JoinGroup' | 'SyncGroup'>>())
+    for (const api of ['JoinGroup', 'SyncGroup'] as const) {
+      watch.at('read', api, exchange => waiting(exchange.server).add(exchange))
+      watch.at('completed', api, exchange => waiting(exchange.server).delete(exchange))
+    }
+    let expiredAt = -1
+    watch.on('mark', ({ name }) => name === 'group-session-expired' && (expiredAt = watch.now))
+    watch.on('member-left', ({ groupId, memberId }, node) => {
+      // A member that has never been part of a generation has a timeout for joining instead.
+      if (expiredAt !== watch.now || groups.member(node, groupId, memberId).syncedIn < 0) return
+      expiredAt = -1
+      for (const { request, readAt } of waiting(node))
+        if (request.memberId === memberId && faults.isOverdue(node, readAt, 0))
+          broke(node, `lets the session of ${memberId} expire while it waits in group ${groupId}`, { groupId })
+    })
   },
 }
 
@@ -191,6 +215,7 @@ const storesCommits: Rule = {
 export const GROUP_RULES: readonly Rule[] = [
   checksGeneration,
   checksMember,
+  keepsWaitingMember,
   checksMemberEpoch,
   agreesOnGeneration,
   storesCommits,

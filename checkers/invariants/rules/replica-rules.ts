@@ -213,7 +213,8 @@ const listsWatermark: Rule = {
       for (const { name, partitions } of response.topics)
         for (const { partitionIndex, errorCode, offset } of partitions) {
           const asked = request.topics.find(one => one.name === name)?.partitions
-          if (asked?.find(one => one.partitionIndex === partitionIndex)?.timestamp !== -1) continue
+          const isLatest = asked?.find(one => one.partitionIndex === partitionIndex)?.timestamp === -1
+          if (!isLatest && errorCode === NONE) continue
           const view = replicas.find(server, name, '', partitionIndex)
           if (view?.isLeader !== true || !view.hasRoleSince(arrivedAt) || view.watermarkSince >= arrivedAt) continue
           const { highWatermark, epochStart } = view

@@ -1,10 +1,12 @@
 /** The monitors that are lists of rules: one for each component, and for requests, causes, timeouts and duties. */
+import { ASSIGNMENT_RULES } from './assignment-rules.ts'
 import { calm } from './calm.ts'
 import { CAUSE_RULES } from './cause-rules.ts'
 import { CONSUMER_RULES } from './consumer-rules.ts'
 import { CONTROLLER_RULES } from './controller-rules.ts'
 import { DUTY_RULES } from './duty-rules.ts'
 import { EXCHANGE_RULES } from './exchange-rules.ts'
+import { FOLLOWER_RULES } from './follower-rules.ts'
 import { GROUP_RULES } from './group-rules.ts'
 import { PRODUCER_RULES } from './producer-rules.ts'
 import { QUORUM_RULES } from './quorum-rules.ts'
@@ -20,7 +22,7 @@ const BOOKS: readonly RuleBook[] = [
     name: 'replica-rules',
     describes: 'a broker acknowledges, serves and reloads only what its replica has, in its role and epoch',
     anomaly: 'replica-breaks-rule',
-    rules: REPLICA_RULES,
+    rules: [...REPLICA_RULES, ...FOLLOWER_RULES],
   },
   {
     name: 'quorum-rules',
@@ -37,9 +39,9 @@ const BOOKS: readonly RuleBook[] = [
   {
     name: 'group-rules',
     describes:
-      'a group coordinator accepts exactly its members in their generation or epoch, and stores what it confirms',
+      'a group accepts exactly its members in their generation or epoch, assigns soundly, and stores what it confirms',
     anomaly: 'group-breaks-rule',
-    rules: GROUP_RULES,
+    rules: [...GROUP_RULES, ...ASSIGNMENT_RULES],
   },
   {
     name: 'transaction-rules',

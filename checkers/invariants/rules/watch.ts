@@ -94,6 +94,10 @@ export class Watch implements Wiretap {
     this.listen('delivered', api, listener)
   }
 
+  at<A extends Api>(stage: Stage, api: A, listener: (exchange: Asked<A>) => void): void {
+    this.listen(stage, api, listener)
+  }
+
   /** For rules that hold for every API. */
   each(stage: Stage, listener: (exchange: Exchange, api: Api) => void, except: readonly Api[] = []): void {
     for (const api of APIS) if (!except.includes(api)) this.listen(stage, api, exchange => listener(exchange, api))

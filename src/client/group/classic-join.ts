@@ -12,6 +12,7 @@ import { failureCode } from '../../rpc/failure-code.ts'
 import type { RpcResult } from '../../rpc/rpc-client.ts'
 import type { GroupMember } from '../assignors/assignor.ts'
 import type { BrokerNode } from '../cluster-metadata.ts'
+import { nameOf } from '../topic-partition.ts'
 import type { ClassicMember } from './classic-member.ts'
 import { decodeSubscription, encodeAssignment, encodeSubscription } from './consumer-protocol.ts'
 import type { Generation } from './generation.ts'
@@ -76,7 +77,20 @@ export class ClassicJoin {
     }
     const assignor = member.assignors.find(({ name }) => name === leaderResponse.protocolName)
     if (assignor === undefined) return this.end(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
-    const shares = assignor.assign(member.topics.countsForAssignment(), membersOf(leaderResponse))
+    const [counts, members] = [member.topics.countsForAssignment(), membersOf(leaderResponse)]
+    const shares = assignor.assign(counts, members)
+    member.context.env.observe({
+      kind: 'assignment-computed',
+      groupId: member.context.coordinator.groupId,
+      assignor: assignor.name,
+      partitionCounts: [...counts],
+      members: members.map(({ memberId, topics }) => ({
+        memberId,
+        topics,
+        partitions: (shares.get(memberId) ?? []).map(({ topic, partition }) => [topic, partition]),
+      })),
+      owned: members.flatMap(({ ownedPartitions }) => ownedPartitions.map(nameOf)),
+    })
     this.sendSyncGroup(
       [...shares].map(([memberId, partitions]) => ({ memberId, assignment: encodeAssignment(partitions) })),
     )

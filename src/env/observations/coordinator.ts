@@ -94,6 +94,20 @@ export type CoordinatorObservation =
       readonly protocol: 'classic' | 'share'
       readonly isReplaced: boolean
     }
+  /** What an assignor was given and has returned: on the leader of a classic group, or on a KIP-848 coordinator. */
+  | {
+      readonly kind: 'assignment-computed'
+      readonly groupId: string
+      readonly assignor: string
+      readonly partitionCounts: readonly (readonly [topic: string, count: number])[]
+      readonly members: readonly {
+        readonly memberId: string
+        readonly topics: readonly string[]
+        readonly partitions: readonly (readonly [topic: string, partition: number])[]
+      }[]
+      /** Each `topic-partition` that a member of a cooperative group has not revoked. */
+      readonly owned: readonly string[]
+    }
   /** Known issue late-join-fences: a delayed JoinGroup of a static member is treated as new. */
   | { readonly kind: 'late-join-taken'; readonly groupId: string; readonly instanceId: string }
   /**

@@ -8,6 +8,7 @@ type GroupKind =
   | 'group-deleted'
   | 'member-assigned'
   | 'member-left'
+  | 'assignment-computed'
   | 'late-join-taken'
   | 'static-member-joined'
   | 'stranger-fenced'
@@ -34,6 +35,8 @@ export const GROUP_WORDS: WordsFor<GroupObservation> = {
     isReplaced
       ? unlisted(() => `gives ${names.member(memberId)} a new id in group ${shown(groupId)}`)
       : removedMember(groupId, names.member(memberId)),
+  'assignment-computed': ({ groupId, assignor }) =>
+    unlisted(() => `assigns the partitions of group ${shown(groupId)} with ${shown(assignor)}`),
   'late-join-taken': ({ groupId, instanceId }) => ({
     kind: 'group',
     weight: 2,

@@ -8,7 +8,7 @@ import { loadState } from '../../../src/coordinator/load-state.ts'
 import { GroupState } from '../../../src/coordinator/group/group-state.ts'
 import { GROUP_TOPIC } from '../../../src/coordinator/internal-topics.ts'
 import { Coordinator, form, joinNew, settled } from './group-fixture.ts'
-import { LONG, oneIn } from '../../long.ts'
+import { LONG } from '../../long.ts'
 
 type Step = (coordinator: Coordinator) => void
 
@@ -117,9 +117,10 @@ test(
   },
 )
 
-oneIn(3).each(['before append', 'before commit', 'before answer'] as const)(
+test.each(['before append', 'before commit', 'before answer'] as const)(
   'killed %s of each of two hundred operations: the next one has the committed prefix, and who asks again sees the ' +
     'same offsets in the end',
+  LONG,
   boundary => {
     let unchanged = 0
     /**

@@ -312,7 +312,7 @@ function nextTarget(
   )
   if (!members.includes(wanted)) members.push(wanted)
   const computed = computeTarget(
-    scope.image,
+    scope,
     group,
     members.map(one => ({
       memberId: one.memberId,

@@ -5,8 +5,8 @@
  * As in Kafka, heartbeats call this at most once per group.consumer.assignment.interval.ms. Unlike Kafka, which can use
  * a background thread (KIP-1263), the heartbeat waits for the result.
  */
-import type { MetadataImage } from '../../../metadata/metadata-image.ts'
 import type { CoordinatorRecord } from '../../coordinator-record.ts'
+import type { GroupScope } from '../group-shard.ts'
 import { sameAssignment } from './assignment.ts'
 import type { Assignment } from './assignment.ts'
 import type { AssignedMember, Assignor } from './assignor.ts'
@@ -34,7 +34,7 @@ export interface ComputedTarget {
 }
 
 export function computeTarget(
-  image: MetadataImage,
+  { image, shard }: GroupScope,
   group: ConsumerGroup,
   members: readonly TargetMember[],
   epoch: number,
@@ -47,8 +47,22 @@ export function computeTarget(
     return { memberId, instanceId, current, topicIds: images.map(({ id }) => id) }
   })
   const partitionCounts = new Map([...counts].sort(([a], [b]) => (a < b ? -1 : 1)))
-  const targets =
-    specs.length === 0 ? new Map<string, Assignment>() : preferredAssignor(members).assign(specs, partitionCounts)
+  const assignor = preferredAssignor(members)
+  const targets = specs.length === 0 ? new Map<string, Assignment>() : assignor.assign(specs, partitionCounts)
+  shard.env.observe({
+    kind: 'assignment-computed',
+    groupId: group.groupId,
+    assignor: assignor.name,
+    partitionCounts: [...partitionCounts].map(([id, count]) => [image.topics.get(id)!.name, count]),
+    members: members.map(({ memberId, topics }) => ({
+      memberId,
+      topics,
+      partitions: [...(targets.get(memberId) ?? [])].flatMap(([id, partitions]) =>
+        partitions.map(partition => [image.topics.get(id)?.name ?? id, partition] as const),
+      ),
+    })),
+    owned: [],
+  })
   const records: CoordinatorRecord[] = []
   for (const [memberId, target] of targets) {
     const before = group.targets.get(memberId)

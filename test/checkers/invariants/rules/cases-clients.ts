@@ -21,6 +21,18 @@ const stable = (wire: Wire): Wire =>
     .exchange('SyncGroup', { ...MEMBER, generationId: 4 })
 const beat = (wire: Wire, generationId = 4, response = {}): Wire =>
   wire.exchange('Heartbeat', { ...MEMBER, generationId }, response)
+const assign = (wire: Wire, shares: number[][], owned: string[] = []): Wire =>
+  wire.see('assignment-computed', {
+    groupId: 'g',
+    assignor: 'cooperative-sticky',
+    partitionCounts: [['orders', 3]],
+    members: shares.map((share, index) => ({
+      memberId: `m${index}`,
+      topics: ['orders'],
+      partitions: share.map(partition => ['orders', partition]),
+    })),
+    owned,
+  })
 const state = (wire: Wire, name: string, offset: number, partitions = ['orders-0']): Wire =>
   wire.see('transaction-state', { ...PRODUCER, coordinatorEpoch: 1, state: name, offset, partitions })
 const share = (wire: Wire, change: ObservationOf<'share-records'>['change'], deliveryCount = 1): Wire =>
@@ -162,5 +174,12 @@ export const CLIENT_CASES: Record<string, RuleCase> = {
       { producerId: 7, producerEpoch: 2, reason: 'OUT_OF_ORDER_SEQUENCE_NUMBER' },
       wire.client,
     ),
+  'keeps-waiting-member': (wire, isBad) => {
+    const respond = stable(wire).ask('JoinGroup', MEMBER)
+    if (!isBad) respond({})
+    wire.wait(1_000).seeAtOnce({ kind: 'mark', name: 'group-session-expired' }, { kind: 'member-left', ...MEMBER })
+  },
+  'assigns-each-once': (wire, isBad) => assign(wire, [[0], [2]], isBad ? [] : ['orders-1']),
+  'balances-members': (wire, isBad) => assign(wire, isBad ? [[0, 1, 2], []] : [[0, 1], [2]]),
   'member-session': (wire, isBad) => beat(beat(stable(wire)).wait(isBad ? 3_000 : 1_000)),
 }

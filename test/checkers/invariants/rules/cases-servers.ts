@@ -65,6 +65,23 @@ export const SERVER_CASES: Record<string, RuleCase> = {
     wire.exchange('Fetch', fetchOf(2), fetched({ highWatermark: isBad ? 5 : 6 })).server = wire.client
     wire.append(5, ORDERS, false).see('high-watermark', { ...ORDERS, offset: 6, previous: 5, asLeader: false })
   },
+  'copies-known-epochs': (wire, isBad) =>
+    wire.see('became-follower', { ...ORDERS, leaderEpoch: isBad ? 2 : 3 }).append(5, ORDERS, false),
+  'follows-log-start': (wire, isBad) => {
+    wire.client = wire.server
+    wire
+      .see('became-follower', { ...ORDERS, leaderEpoch: 3 })
+      .append(4, ORDERS, false)
+      .exchange('Fetch', fetchOf(2, { fetchOffset: 5 }), fetched({ highWatermark: 5, logStartOffset: 3 }))
+      .exchange('Fetch', fetchOf(2, { fetchOffset: 6, logStartOffset: isBad ? 0 : 3 }))
+  },
+  'drops-lagging-follower': (wire, isBad) =>
+    wire
+      .lead({ isr: [1, 2] })
+      .append(5)
+      .exchange('Fetch', fetchOf(2, { fetchOffset: isBad ? 5 : 6 }))
+      .wait(100_000)
+      .exchange('Fetch', fetchOf(2, { fetchOffset: 6 })),
   'reloads-log': (wire, isBad) =>
     wire
       .lead()

@@ -65,6 +65,11 @@ export class Wire {
     return this
   }
 
+  seeAtOnce(...events: readonly Partial<Observation>[]): this {
+    for (const event of events) this.invariants.observe(event as Observation, this.server, 0, this.time)
+    return this
+  }
+
   /** Sends a request and lets it arrive. The result responds, and delivers the response. */
   ask(api: Api, draft: object): (response: object) => this {
     const apiKey = ApiKey[api === 'QuorumFetch' ? 'Fetch' : api]
