@@ -1,4 +1,5 @@
 /** What a group coordinator promises about members, generations and commits. */
+import type { Micros } from '../../../src/base/time.ts'
 import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
 import { faultsView } from './faults.ts'
 import { groupViews } from './group-views.ts'
@@ -86,10 +87,11 @@ const keepsWaitingMember: Rule = {
   says: 'The session of a member does not expire while its JoinGroup or SyncGroup waits for the other members',
   watch(watch, broke) {
     const [groups, faults] = [watch.view(groupViews), watch.view(faultsView)]
-    const waiting = watch.perProcess(() => new Set<Asked<'JoinGroup' | 'SyncGroup'>>())
+    // By member, since a request that a later one has replaced never gets a response.
+    const waiting = watch.perProcess(() => new Map<string, Micros>())
     for (const api of ['JoinGroup', 'SyncGroup'] as const) {
-      watch.at('read', api, exchange => waiting(exchange.server).add(exchange))
-      watch.at('completed', api, exchange => waiting(exchange.server).delete(exchange))
+      watch.at('read', api, ({ server, request }) => waiting(server).set(request.memberId, watch.now))
+      watch.at('completed', api, ({ server, request }) => waiting(server).delete(request.memberId))
     }
     let expiredAt = -1
     watch.on('mark', ({ name }) => name === 'group-session-expired' && (expiredAt = watch.now))
@@ -97,9 +99,8 @@ const keepsWaitingMember: Rule = {
       // A member that has never been part of a generation has a timeout for joining instead.
       if (expiredAt !== watch.now || groups.member(node, groupId, memberId).syncedIn < 0) return
       expiredAt = -1
-      for (const { request, readAt } of waiting(node))
-        if (request.memberId === memberId && faults.isOverdue(node, readAt, 0))
-          broke(node, `lets the session of ${memberId} expire while it waits in group ${groupId}`, { groupId })
+      if (faults.isOverdue(node, waiting(node).get(memberId) ?? watch.now, 0))
+        broke(node, `lets the session of ${memberId} expire while it waits in group ${groupId}`, { groupId })
     })
   },
 }

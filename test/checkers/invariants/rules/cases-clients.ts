@@ -175,8 +175,8 @@ export const CLIENT_CASES: Record<string, RuleCase> = {
       wire.client,
     ),
   'keeps-waiting-member': (wire, isBad) => {
-    const respond = stable(wire).ask('JoinGroup', MEMBER)
-    if (!isBad) respond({})
+    stable(wire).ask('JoinGroup', MEMBER)
+    if (!isBad) wire.exchange('JoinGroup', MEMBER)
     wire.wait(1_000).seeAtOnce({ kind: 'mark', name: 'group-session-expired' }, { kind: 'member-left', ...MEMBER })
   },
   'assigns-each-once': (wire, isBad) => assign(wire, [[0], [2]], isBad ? [] : ['orders-1']),
