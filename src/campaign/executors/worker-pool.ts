@@ -7,13 +7,16 @@ import { programFile } from '../../base/package-folder.ts'
 
 const SCRIPT = programFile('src/campaign/executors/campaign-worker.js')
 
+/** Most objects of a trial die with it. With more room than the default of 48 MB, fewer are copied before that. */
+const resourceLimits = { maxYoungGenerationSizeMb: 192 }
+
 export class WorkerPool {
   private readonly places: (Worker | undefined)[] = []
 
   /** The thread of a place, started if there is none. */
   at(place: number): Worker {
     // With a copy of the environment, a thread could not change its time zone, as trials of services do.
-    return (this.places[place] ??= new Worker(SCRIPT, { env: SHARE_ENV }))
+    return (this.places[place] ??= new Worker(SCRIPT, { env: SHARE_ENV, resourceLimits }))
   }
 
   /** Ends the thread of a place: it hangs, has died, or is no longer needed. */
