@@ -92,6 +92,8 @@ const LOSS_OF_GROUPS = [
   'vanished-offset',
   // The group counts its generations from an earlier one again, so two members own a partition in one generation.
   'double-ownership',
+  // The group knows a static member by an earlier id.
+  'fenced-living-member',
   // A pipeline continues at an older offset, or where auto.offset.reset says.
   'duplicate-output',
   'missing-output',
