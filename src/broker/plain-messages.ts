@@ -15,14 +15,21 @@ export function withPlainMessages(request: RpcRequest): RpcRequest {
   return wrapRequest(request, (body, mutedForMs) => request.respond(plain(body) as object, mutedForMs))
 }
 
+/** Copies only what it changes, since few responses have a message. */
 function plain(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(plain)
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
-  const fields = Object.fromEntries(Object.entries(value).map(([name, field]) => [name, plain(field)]))
+  if (Array.isArray(value)) {
+    const items = value.map(plain)
+    return items.some((item, index) => item !== value[index]) ? items : value
+  }
+  let fields = value as Record<string, unknown>
+  for (const name in value) {
+    const field = plain(fields[name])
+    if (field !== fields[name]) fields = { ...fields, [name]: field }
+  }
   const { errorCode, errorMessage } = fields
-  if (typeof errorCode === 'number' && typeof errorMessage === 'string')
-    fields['errorMessage'] = withoutName(errorMessage, errorName(errorCode))
-  return fields
+  if (typeof errorCode !== 'number' || typeof errorMessage !== 'string') return fields
+  return { ...fields, errorMessage: withoutName(errorMessage, errorName(errorCode)) }
 }
 
 function withoutName(message: string, name: string): string | null {

@@ -2,8 +2,8 @@
  * Converts a metadata image into the records of a snapshot (Kafka: MetadataImage#write). Applied to an empty image, the
  * records create an equal image with the same order. Equal images therefore give equal bytes.
  */
-import { crc32c } from '../base/crc32c.ts'
-import { encodeMetadataRecord, metadataRecord, type MetadataRecord } from '../protocol/metadata-records.ts'
+import { mix } from '../base/random.ts'
+import { hashOfMetadataRecord, metadataRecord, type MetadataRecord } from '../protocol/metadata-records.ts'
 import type { ControllerRegistration } from './controller-registration.ts'
 import type { BrokerRegistration, MetadataImage, PartitionImage } from './metadata-image.ts'
 import { recoveryStateValue } from './partition-image.ts'
@@ -85,13 +85,6 @@ function partitionRecord(topicId: string, partitionId: number, partition: Partit
 }
 
 /** Checksum of an image, from its `imageRecords`. Equal images have equal checksums. */
-export function crcOfRecords(records: readonly MetadataRecord[]): number {
-  const encoded = records.map(encodeMetadataRecord)
-  const all = new Uint8Array(encoded.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const bytes of encoded) {
-    all.set(bytes, at)
-    at += bytes.length
-  }
-  return crc32c(all)
+export function checksumOfRecords(records: readonly MetadataRecord[]): number {
+  return records.reduce((checksum, record) => mix(checksum, hashOfMetadataRecord(record)), 0) >>> 0
 }

@@ -25,6 +25,13 @@ export function metadataRecord<T extends MetadataRecordType>(
   return { type, version, data: compiledMessage(type, version).transfer(draft as object) } as unknown as MetadataRecord
 }
 
+/** Equal for equal records, and cheaper than their bytes. */
+export function hashOfMetadataRecord({ type, version, data }: MetadataRecord): number {
+  const message = compiledMessage(type, version)
+  message.transfer(data)
+  return message.tally.hash
+}
+
 export function encodeMetadataRecord(record: MetadataRecord): Uint8Array {
   const message = compiledMessage(record.type, record.version)
   const body = message.transfer(record.data)

@@ -11,7 +11,7 @@ import type { Task } from '../base/task.ts'
 import { type Micros, msToUs } from '../base/time.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import type { Env } from '../env/env.ts'
-import { crcOfRecords, imageRecords } from '../metadata/image-records.ts'
+import { checksumOfRecords, imageRecords } from '../metadata/image-records.ts'
 import { MetadataImage } from '../metadata/metadata-image.ts'
 import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import type { RaftClient } from './raft-client.ts'
@@ -67,7 +67,8 @@ export class SnapshotGenerator {
     const replayed = this.replay(id.endOffset)
     const isNew = yield* this.raft.writeSnapshot(id, { lastContainedLogTimestamp, records })
     this.isWriting = false
-    if (isNew) this.env.observe({ kind: 'raft-snapshot', ...id, crc: crcOfRecords(records), replayed: replayed ?? -1 })
+    if (isNew)
+      this.env.observe({ kind: 'raft-snapshot', ...id, crc: checksumOfRecords(records), replayed: replayed ?? -1 })
   }
 
   /** Checksum of the state before `endOffset`, rebuilt from disk; undefined when a newer snapshot exists by now. */
@@ -77,6 +78,6 @@ export class SnapshotGenerator {
     const image = new MetadataImage()
     for (const record of snapshot?.records ?? []) image.apply(record)
     for (const batch of batches) for (const record of batch.records) image.apply(record)
-    return crcOfRecords(imageRecords(image))
+    return checksumOfRecords(imageRecords(image))
   }
 }

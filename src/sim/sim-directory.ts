@@ -66,7 +66,8 @@ export class SimDirectory {
   }
 
   markSynced(upTo: number): void {
-    this.journal = this.journal.filter(operation => operation.position >= upTo)
+    const { journal } = this
+    while (journal.length > 0 && journal[0]!.position < upTo) journal.shift()
   }
 
   /** The creation of a subdirectory became durable, because the subdirectory was synced. */

@@ -21,6 +21,7 @@ export class CheckpointFile {
   private readonly env: Env
   private readonly directory: string
   private readonly path: string
+  private readonly temporary: string
   /** Number of calls of `write`, and how many of them are durable. */
   private written = 0
   private durable = 0
@@ -31,17 +32,18 @@ export class CheckpointFile {
     this.env = env
     this.directory = directory
     this.path = `${directory}/${name}`
+    this.temporary = `${this.path}.tmp`
   }
 
   /** The entries of the newest intact version; undefined when there is none. */
   read(): string[] | undefined {
-    return this.readIntact(`${this.path}.tmp`) ?? this.readIntact(this.path)
+    return this.readIntact(this.temporary) ?? this.readIntact(this.path)
   }
 
   write(lines: readonly string[]): void {
     if (this.abandoned) return
     const text = `${VERSION}\n${lines.length}\n${lines.map(line => `${line}\n`).join('')}`
-    const file = this.env.disk.open(`${this.path}.tmp`)
+    const file = this.env.disk.open(this.temporary)
     file.truncate(0)
     file.append(new TextEncoder().encode(text))
     this.written++
@@ -76,7 +78,7 @@ export class CheckpointFile {
 
   private *replaceUntilDurable(): Task<void> {
     const { disk } = this.env
-    const temporary = `${this.path}.tmp`
+    const { temporary } = this
     while (this.durable < this.written && !this.abandoned) {
       const version = this.written
       yield* disk.open(temporary).fsync()

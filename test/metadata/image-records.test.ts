@@ -3,7 +3,7 @@
  * also when they are loaded over a different image; the delta then lists the differences.
  */
 import { describe, expect, it } from 'vitest'
-import { crcOfRecords, imageRecords } from '../../src/metadata/image-records.ts'
+import { checksumOfRecords, imageRecords } from '../../src/metadata/image-records.ts'
 import { MetadataDelta } from '../../src/metadata/metadata-delta.ts'
 import { MetadataImage } from '../../src/metadata/metadata-image.ts'
 import { metadataRecord, type MetadataRecord } from '../../src/protocol/metadata-records.ts'
@@ -94,7 +94,7 @@ describe('the records of an image', () => {
     expect(again).toEqual(image)
     for (const field of ['brokers', 'controllers', 'topics', 'topicIds', 'configs', 'quotas', 'features'] as const)
       expect([...again[field].keys()]).toEqual([...image[field].keys()])
-    expect(crcOfRecords(imageRecords(again))).toBe(crcOfRecords(imageRecords(image)))
+    expect(checksumOfRecords(imageRecords(again))).toBe(checksumOfRecords(imageRecords(image)))
   })
 
   it('hold every field that an image has', () => {
@@ -105,7 +105,7 @@ describe('the records of an image', () => {
   })
 
   it('differ when the images differ', () => {
-    const sums = HISTORY.map((_, index) => crcOfRecords(imageRecords(imageOf(HISTORY.slice(0, index + 1)))))
+    const sums = HISTORY.map((_, index) => checksumOfRecords(imageRecords(imageOf(HISTORY.slice(0, index + 1)))))
     expect(new Set(sums).size).toBe(HISTORY.length)
   })
 })

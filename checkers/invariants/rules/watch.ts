@@ -41,13 +41,17 @@ type Key<A extends Api> = KeyOf<A extends ApiName ? A : 'Fetch'>
 export type Asked<A extends Api> = Exchange<RequestOf<Key<A>>, ResponseOf<Key<A>>>
 export type Answered<A extends Api> = Asked<A> & { readonly response: ResponseOf<Key<A>> }
 
-type Listener = (exchange: never) => void
+type Listener = (exchange: never, api: Api) => void
 type Handler = (event: never, node: string) => void
+
+interface OfApi {
+  readonly api: Api
+  readonly byStage: Map<Stage, Listener[]>
+}
 
 /** No API has this key. */
 const QUORUM_FETCH = 127
 const APIS = [...Object.keys(ApiKey), 'QuorumFetch'] as readonly Api[]
-const byKey = (): (Listener[] | undefined)[] => Array.from({ length: QUORUM_FETCH + 1 }, () => undefined)
 
 export class Watch implements Wiretap {
   readonly setting: Setting
@@ -56,14 +60,8 @@ export class Watch implements Wiretap {
   /** False while an observation is handled. */
   isOnWire = false
   private readonly handlers = new Map<ObservationKind, Handler[]>()
-  private readonly listeners = {
-    sent: byKey(),
-    arrived: byKey(),
-    read: byKey(),
-    completed: byKey(),
-    responded: byKey(),
-    delivered: byKey(),
-  }
+  /** By API key. */
+  private readonly listeners = Array.from({ length: QUORUM_FETCH + 1 }, (): OfApi | undefined => undefined)
   private readonly atEnd: (() => void)[] = []
   private readonly followed = new Uint8Array(QUORUM_FETCH + 1)
   private readonly views = new Map<unknown, unknown>()
@@ -100,7 +98,7 @@ export class Watch implements Wiretap {
 
   /** For rules that hold for every API. */
   each(stage: Stage, listener: (exchange: Exchange, api: Api) => void, except: readonly Api[] = []): void {
-    for (const api of APIS) if (!except.includes(api)) this.listen(stage, api, exchange => listener(exchange, api))
+    for (const api of APIS) if (!except.includes(api)) this.listen(stage, api, listener)
   }
 
   /** Runs when the faults have ended and the cluster has recovered. */
@@ -123,7 +121,7 @@ export class Watch implements Wiretap {
   perProcess<T>(create: () => T): (host: string) => T {
     const states = new Map<string, T>()
     this.ofProcesses.push(states)
-    return host => entry(states, host, create)
+    return host => states.get(host) ?? entry(states, host, create)
   }
 
   /** The requests that a server may be working on. One whose connection has closed stays among them. */
@@ -152,19 +150,21 @@ export class Watch implements Wiretap {
 
   hear(stage: Stage, exchange: Exchange, time: Micros): void {
     const { apiKey, port } = exchange
-    const listeners = this.listeners[stage][apiKey === ApiKey.Fetch && port === CONTROLLER_PORT ? QUORUM_FETCH : apiKey]
-    if (listeners === undefined) return
+    const ofApi = this.listeners[apiKey === ApiKey.Fetch && port === CONTROLLER_PORT ? QUORUM_FETCH : apiKey]
+    const listeners = ofApi?.byStage.get(stage)
+    if (ofApi === undefined || listeners === undefined) return
     // A bad request may be refused, but not forgotten.
     if (exchange.client === this.setting.stray && stage !== 'read' && stage !== 'completed') return
     this.now = time
     this.isOnWire = true
-    for (const listener of listeners) listener(exchange as never)
+    for (const listener of listeners) listener(exchange as never, ofApi.api)
   }
 
   private listen(stage: Stage, api: Api, listener: Listener): void {
     const apiKey = ApiKey[api === 'QuorumFetch' ? 'Fetch' : api]
     this.followed[apiKey] = 1
-    ;(this.listeners[stage][api === 'QuorumFetch' ? QUORUM_FETCH : apiKey] ??= []).push(listener)
+    const ofApi = (this.listeners[api === 'QuorumFetch' ? QUORUM_FETCH : apiKey] ??= { api, byStage: new Map() })
+    entry(ofApi.byStage, stage, () => []).push(listener)
   }
 }
 

@@ -8,7 +8,7 @@ import { programFile } from '../../base/package-folder.ts'
 const SCRIPT = programFile('src/campaign/executors/campaign-worker.js')
 
 /** Most objects of a trial die with it. With more room than the default of 48 MB, fewer are copied before that. */
-const resourceLimits = { maxYoungGenerationSizeMb: 192 }
+const resourceLimits = { maxYoungGenerationSizeMb: 96 }
 
 export class WorkerPool {
   private readonly places: (Worker | undefined)[] = []
