@@ -3,10 +3,10 @@
  *
  * 1. A new transaction coordinator loads a record above its high watermark. If the record is a decision, the
  *    coordinator writes the markers; if it is an open transaction, the coordinator verifies its partitions.
- * 2. Another coordinator takes over. Its log lacks the record, or has a different decision after it.
+ * 2. Another coordinator takes over. Its log lacks the record, or has another decision or other partitions after it.
  *
- * The different decision comes from the coordinator before step 1, which did not know yet that it had been replaced.
- * The new coordinator had loaded the log before this decision was replicated.
+ * That later record comes from the coordinator before step 1, whose write had timed out, and which did not know yet
+ * that it had been replaced. The new coordinator had loaded the log before the later record was replicated.
  */
 import type { ObservationOf } from '../../src/env/observation.ts'
 import type { Detection } from './detector.ts'
@@ -56,9 +56,13 @@ function lacks(event: TransactionState, loaded: TransactionState): boolean {
     isDecision(loaded) &&
     event.state !== loaded.state &&
     event.producerEpoch === loaded.producerEpoch
-  return (
-    event.offset < loaded.offset || (event.offset === loaded.offset && event.state !== loaded.state) || isOtherDecision
-  )
+  const hasOtherPartitions =
+    event.state === 'Ongoing' &&
+    loaded.state === 'Ongoing' &&
+    event.producerEpoch === loaded.producerEpoch &&
+    loaded.partitions.some(partition => !event.partitions.includes(partition))
+  const isShorter = event.offset < loaded.offset || (event.offset === loaded.offset && event.state !== loaded.state)
+  return isShorter || isOtherDecision || hasOtherPartitions
 }
 
 function lostRecord({ transactionalId, state, partitions }: TransactionState, previous: string): Detection {

@@ -763,9 +763,9 @@ const issues = [
     symptom: 'A transaction hangs, and blocks consumers with `read_committed`.',
     mechanism:
       'A new transaction coordinator reads its log to the end, beyond the high watermark, and confirms partitions ' +
-      'that were added to a transaction there. If these records are lost with this coordinator, the next one does ' +
-      'not know the transaction. Records written in the meantime then belong to a transaction that never ends, or ' +
-      'that ends with the next transaction of the producer.',
+      'that were added to a transaction there. If these records are lost with this coordinator, or the previous ' +
+      'one writes a state without them after a timeout, the next one does not know the transaction. Records written ' +
+      'in the meantime then belong to a transaction that never ends, or that ends with the next one of the producer.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/coordinator/transaction/TransactionStateManager.scala',
     methods: ['TransactionStateManager#loadTransactionMetadata'],
     plans: ['known-verified-before-replication'],
