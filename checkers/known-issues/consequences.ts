@@ -187,6 +187,8 @@ export const CONSEQUENCES: Readonly<Record<KnownIssueId, ReadonlySet<string>>> =
     'duplicate-output',
     'missing-output',
     'unexpected-output',
+    // The cleaner removes the last record of a key for a later one that was committed wrongly.
+    'lost-latest',
   ]),
   'transaction-timeout-by-wall-clock': new Set(['no-progress', 'fenced-living-producer']),
   'late-init-fences': new Set(['fenced-living-producer']),
