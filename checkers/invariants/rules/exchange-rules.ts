@@ -1,4 +1,6 @@
-/** What holds for the requests of every API, also of one that is added later. Exceptions are listed with their reason. */
+/**
+ * What holds for the requests of every API, also of one that is added later. Exceptions are listed with their reason.
+ */
 import { type Millis, US_PER_MS } from '../../../src/base/time.ts'
 import { CONTROLLER_PORT } from '../../../src/config/cluster.ts'
 import { shareSettings } from '../../../src/config/share.ts'
