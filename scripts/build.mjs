@@ -118,14 +118,17 @@ function removeLeftovers(dist, sources, modules) {
 }
 
 const TYPED_ARRAYS = /\b((?:Big)?(?:Ui|I)nt\d+(?:Clamped)?Array|Float\d+Array|DataView)<ArrayBuffer(?:Like)?>/g
+/** Without `export {}` a declaration file exports all that it declares. */
+const NO_INFER = 'type NoInfer<T> = [T][T extends unknown ? 0 : never];\nexport {};\n'
 
 /**
- * Fixes two forms that the compiler writes into declarations. Some tools cannot resolve `./x.ts`, and TypeScript before
- * 5.7 does not know `Int32Array<ArrayBuffer>`.
+ * Fixes three forms that the compiler writes into declarations. Some tools cannot resolve `./x.ts`, TypeScript before
+ * 5.7 does not know `Int32Array<ArrayBuffer>`, and before 5.4 not `NoInfer`.
  */
 function fixDeclarations(path) {
   const text = readFileSync(path, 'utf8')
-  const fixed = text
+  const lacksNoInfer = text.includes('NoInfer<') && !text.includes(NO_INFER)
+  const fixed = (lacksNoInfer ? text + NO_INFER : text)
     .replace(/(\bfrom |\bimport\()(["'])(\.\.?\/[^"']+)\.ts\2/g, '$1$2$3.js$2')
     .replace(TYPED_ARRAYS, '$1')
   if (fixed !== text) writeFileSync(path, fixed)

@@ -41,6 +41,14 @@ it('writes declarations that TypeScript 5.0 reads', () => {
   expect(read('dist/src/index.d.ts')).toBe('export declare const one: Uint8Array;\n')
 })
 
+it('declares NoInfer where a declaration uses it, once', LONG, () => {
+  write('src/two.ts', 'export const two = <T>(value: T, _other: NoInfer<T>): T => value\n')
+  expect(build(root)).toBe(0)
+  write('src/index.ts', 'export const one = 1\n')
+  expect(build(root)).toBe(0)
+  expect(read('dist/src/two.d.ts').match(/^type NoInfer<T>/gm)).toHaveLength(1)
+})
+
 it('bundles what entries share into one file, with a source map', () => {
   expect(read('dist/src/index.js')).toContain('from "./parts/two.js"')
   expect(read('dist/src/vitest/index.js')).toContain('from "../parts/two.js"')

@@ -94,12 +94,9 @@ interface Rules<K extends string, F extends FieldChecks, C extends Capability = 
    */
   draw(sources: FieldSources): DrawnFields<F>
   /** Applies the fault to the world, and returns how to undo it. */
-  inject(context: InjectionContext<NotInferred<C>>, action: ActionFor<K, F>): Outcome
+  inject(context: InjectionContext<NoInfer<C>>, action: ActionFor<K, F>): Outcome
   cost(action: ActionFor<K, F>): Cost
 }
-
-/** `NoInfer`, which users' compilers before TypeScript 5.4 do not know. */
-type NotInferred<T> = [T][T extends unknown ? 0 : never]
 
 export interface FaultDefinition<K extends string, F extends FieldChecks> extends Rules<K, F> {
   readonly kind: K
