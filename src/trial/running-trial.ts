@@ -199,6 +199,7 @@ export class RunningTrial {
       rackOf: brokerId => cluster.servers.find(({ nodeId }) => nodeId === brokerId)?.rack ?? null,
       retryBackoffMs: host => {
         const spec = clients.find(client => client.host === host)
+        if (spec?.kind === 'admin' && spec.config.retries === 0) return 0
         const own = spec?.kind === 'app' ? [spec.producer, spec.consumer] : []
         return Math.min(spec?.config.retryBackoffMs ?? 0, ...own.map(config => config.retryBackoffMs ?? Infinity))
       },

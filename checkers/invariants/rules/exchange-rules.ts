@@ -126,7 +126,7 @@ const LEAST_JITTER = 0.8
 const MAX_HASTY = 4
 
 /** Kafka's consumers repeat these with the next poll, which cuts a backoff short, or when the application asks. */
-const OF_POLLS: readonly Api[] = ['ShareFetch', 'OffsetCommit', 'OffsetFetch', 'FindCoordinator', 'JoinGroup']
+const OF_POLLS: readonly Api[] = ['ShareFetch', 'OffsetCommit']
 
 const backsOff: Rule = {
   id: 'backs-off',

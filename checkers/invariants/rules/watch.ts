@@ -23,7 +23,10 @@ export interface Setting {
   readonly buggify: readonly string[]
   readonly topics: readonly TopicSpec[]
   readonly rackOf: (brokerId: number) => string | null
-  /** The shortest retry.backoff.ms on the host of a client; 0 if the plan does not set it. */
+  /**
+   * The shortest retry.backoff.ms on the host of a client; 0 if the plan does not set it. Also 0 for an admin client
+   * without retries: each of its requests is a new call of the application.
+   */
   readonly retryBackoffMs: (host: string) => Millis
   /** The host of the client that sends bad requests on purpose. The monitor `refusals` judges those. */
   readonly stray: string
