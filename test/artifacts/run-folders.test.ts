@@ -27,6 +27,7 @@ import type { TrialResult } from '../../src/trial/trial-result.ts'
 import { packPlan, unpackPlan } from '../../src/plan/token/pack-plan.ts'
 import { SMALL } from '../plan/fixture.ts'
 import { model } from '../reports/model.ts'
+import { LONG } from '../long.ts'
 
 const DAY = 24 * 3_600_000
 const MARK = 'kafka-trial.sha256'
@@ -115,7 +116,7 @@ describe('pruneRuns', () => {
     expect(readdirSync(out).sort()).toEqual(['latest', 't3-C'])
   })
 
-  it('keeps a hundred', () => {
+  it('keeps a hundred', LONG, () => {
     for (let index = 0; index < 103; index++) age(write({ token: `t3-${index}` }, false, false), index / 10)
     const told = [100, 101, 102].map(
       index => `removed the old run ${join(out, `t3-${index}`)}: there are ${index} newer ones`,
@@ -229,7 +230,7 @@ describe('a report', () => {
   })
 
   // The trace of a virtual hour exceeds the longest string of Node.
-  it('has a long trace compressed in parts, as one file', () => {
+  it('has a long trace compressed in parts, as one file', LONG, () => {
     const trace = new ColumnarTrace()
     for (let time = 0; time < 40; time++) trace.choice(time, 'x'.repeat(1_000_000), time)
     const packed = readFileSync(join(out, write({ trace }), 'trace.jsonl.gz'))

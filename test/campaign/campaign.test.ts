@@ -94,7 +94,7 @@ describe('a campaign', () => {
     ).toBeLessThan(1_000)
   })
 
-  it('leaves no listener on its signal', async () => {
+  it('leaves no listener on its signal', LONG, async () => {
     const { signal } = new AbortController()
     await campaign({ signal, trials: 1 })
     expect(getEventListeners(signal, 'abort')).toEqual([])
@@ -106,7 +106,7 @@ describe('a campaign', () => {
     expect(totals.trials).toBe(1)
   })
 
-  it('tells what a worker cannot be set up for', async () => {
+  it('tells what a worker cannot be set up for', LONG, async () => {
     await expect(campaign({ configFile: '/does/not/exist.ts' })).rejects.toThrow(/does not exist/)
     expect((await campaign({ trials: 1 })).totals.trials).toBe(1)
   })

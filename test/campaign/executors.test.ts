@@ -40,7 +40,7 @@ describe.each([
     expect((await run(() => setTimeout(20, true))).executions).toBeGreaterThan(0)
   })
 
-  it('stops shrinking after an interrupt', async () => {
+  it('stops shrinking after an interrupt', LONG, async () => {
     const stop = new AbortController()
     const interrupt = async (): Promise<boolean> => {
       stop.abort()

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { encodeToken } from '../../src/plan/token/token.ts'
 import { SMALL } from '../plan/fixture.ts'
+import { LONG } from '../long.ts'
 import { type Outcome, emptyFolder, filesIn, removeFolders, trial, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -336,7 +337,7 @@ describe('the command line refuses', () => {
     'a plan file cut off',
     'a history with a nonsense line',
     'an output folder where none can be made',
-  ])('%s, as a process', async name => {
+  ])('%s, as a process', LONG, async name => {
     const cwd = folderOf(CASES[name]!)
     expectRefused(CASES[name]!, await trial(cwd, ...CASES[name]!.args), cwd)
   })

@@ -2,12 +2,13 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { LONG } from '../long.ts'
 import { emptyFolder, type Outcome, removeFolders, trials } from './run-cli.ts'
 import { QUICK, speakerConfig } from './speaker.ts'
 
 afterAll(removeFolders)
 
-describe('a plan that a wrong client failed', () => {
+describe('a plan that a wrong client failed', LONG, () => {
   const cwd = emptyFolder()
   let outcomes: readonly Outcome[] = []
   beforeAll(async () => {

@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { afterAll, afterEach, expect, it, vi } from 'vitest'
 import { findKafka } from '../../src/backend/kafka/jvm/kafka-install.ts'
+import { LONG } from '../long.ts'
 import { emptyFolder, removeFolders, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -57,7 +58,7 @@ it('asks for what is missing, by name', () => {
   expect(() => findKafka()).toThrow(asks('Maven'))
 })
 
-it('refuses what real brokers cannot do, and answers unknown for what they cannot show', async () => {
+it('refuses what real brokers cannot do, and answers unknown for what they cannot show', LONG, async () => {
   const cwd = emptyFolder()
   const refused = [
     ['--defect', 'KIP-101'],

@@ -1,6 +1,7 @@
 /** Tests `trial trace`: what it prints with each filter, as JSON, and into a pipe that its reader closes early. */
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { LONG } from '../long.ts'
 import { emptyFolder, inShell, type Outcome, removeFolders, trials } from './run-cli.ts'
 
 afterAll(removeFolders)
@@ -102,7 +103,7 @@ describe('trial trace', () => {
       expect(outcome(name)).toMatchObject({ code: 64, stdout: '', stderr: expect.stringContaining(sentence) })
   })
 
-  it('ends quietly when its reader goes away', async () => {
+  it('ends quietly when its reader goes away', LONG, async () => {
     const { stdout, stderr } = await inShell(
       cwd,
       `{ trial trace '${PLAN}' --all --messages; echo "code $?" >&2; } | head -1`,

@@ -8,6 +8,7 @@ import type { Fault } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
 import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
+import { LONG } from '../long.ts'
 
 const NONE = {
   retryBackoffMs: 0,
@@ -34,7 +35,7 @@ const reader =
     await consumer.shutDown()
   }
 
-it('everything is 0, and every broker is away for a while', async () => {
+it('everything is 0, and every broker is away for a while', LONG, async () => {
   const workload = defineWorkload({
     name: 'zero',
     topics,

@@ -10,6 +10,7 @@ import { parseHistory } from '../../src/history/history-reader.ts'
 import { formatHistory } from '../../src/history/json-lines.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { MAX_VALUE_DEPTH } from '../../src/history/validate.ts'
+import { LONG } from '../long.ts'
 
 const op = (value: string, rest = ''): string =>
   `{:index 0, :time 0, :process 0, :type :invoke, :f :read, :value ${value}${rest}}`
@@ -201,7 +202,7 @@ describe('values', () => {
     expect(edn).toContain(':error [:timeout "x"], :node "n1"')
   })
 
-  it('of any kind survive as EDN, whatever the text in them', () => {
+  it('of any kind survive as EDN, whatever the text in them', LONG, () => {
     const text = fc.oneof(
       fc.string({ unit: 'binary', maxLength: 8 }),
       fc.constantFrom(

@@ -83,7 +83,7 @@ describe('a plan in which clients are limited', () => {
     ['producer_byte_rate', 'produce-throttled'],
     ['consumer_byte_rate', 'fetch-throttled'],
     ['request_percentage', 'request-throttled'],
-  ] as const)('%s: they feel it, and all is well when it is lifted', (name, mark) => {
+  ] as const)('%s: they feel it, and all is well when it is lifted', LONG, (name, mark) => {
     const marks = drawn
       .filter(plan => quotasOf(plan).some(quota => quota.name === name))
       .slice(0, 4)

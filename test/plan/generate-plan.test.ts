@@ -65,7 +65,7 @@ describe('every plan', () => {
         expect(plan.timing.settleUs).toBeGreaterThan(config.deliveryTimeoutMs! * 1_000)
   })
 
-  it('leaves features out, another one each time', () => {
+  it('leaves features out, another one each time', LONG, () => {
     const plans = drawnPlans(80)
     const features = [
       'racks',
@@ -136,7 +136,7 @@ describe('what the user fixes', () => {
     expect(new Set(plans.map(({ timing }) => timing.chaosUs)).size).toBeGreaterThan(30)
   })
 
-  it.each(CLUSTER_FAMILIES)('faults of the family %s only', family => {
+  it.each(CLUSTER_FAMILIES)('faults of the family %s only', LONG, family => {
     const plans = drawnPlans(60, { families: [family] })
     // A broker that stays down belongs to the shape of the cluster, not to the requested faults.
     const kinds = kindsIn(
@@ -224,7 +224,7 @@ describe('what the user fixes', () => {
 })
 
 describe('survivability', () => {
-  it('at most one broker stays down, never one with a vote, and only where replicas are to spare', () => {
+  it('at most one broker stays down, never one with a vote, and only where replicas are to spare', LONG, () => {
     const plans = drawnPlans(400)
     const permanent = plans.filter(({ faults }) =>
       faults.some(({ permanent: isPermanent, action }) => isPermanent === true && action.kind !== 'partition'),

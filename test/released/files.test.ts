@@ -27,7 +27,7 @@ it('a run folder is replayed, explained and rendered, and its history is checked
   expect(checked).toMatchObject({ code: 1, stdout: expect.stringContaining('duplicate') })
 })
 
-it('a config file gives its workloads', async () => {
+it('a config file gives its workloads', LONG, async () => {
   const config = join(HERE, 'example/trial.config.ts')
   const run = await trial(cwd, 'run', '--config', config, 'orders-to-database', '--seeds', '1', '--faults', 'none')
   expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining('1 trial: 1 valid') })

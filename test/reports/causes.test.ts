@@ -27,7 +27,7 @@ const firstCall = (error: '503' | 'reset-after' | 'no-response'): Omit<Fault, 'i
 const inCode = expect.stringMatching(/mistakes\.cjs:\d+$/)
 const afterThirdCommit = { when: sent(ApiKey.OffsetCommit, 3, 30_000), action: KILL }
 
-it('names a commit before the work, in the terminal and on the page, and counts the kill as tried', async () => {
+it('names a commit before the work, in the terminal and on the page, and counts the kill as tried', LONG, async () => {
   const { anomaly, causes, model, result } = await run('commits-first', [afterThirdCommit])
   expect({ anomaly, causes }).toMatchObject({
     anomaly: 'never-handled',

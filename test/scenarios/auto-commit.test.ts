@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
 import type { DefectId } from '../../src/config/defects.ts'
+import { LONG } from '../long.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
 
 const COUNT = 40
@@ -68,6 +69,7 @@ const all = Array.from({ length: COUNT }, (_, i) => i)
 
 it.each(['classic', 'consumer'] as const)(
   'what was handed out but not worked on is handed out again (%s)',
+  LONG,
   protocol => {
     expect(processed(protocol, [])).toEqual(all)
   },

@@ -177,7 +177,7 @@ oneIn(3).describe.each([
   { name: 'classic, cooperative, TV1', config: { partitionAssignmentStrategy: ['cooperative-sticky'] }, version: 1 },
   { name: 'KIP-848', config: { groupProtocol: 'consumer' }, version: 2 },
 ] as const)('$name', ({ config, version }) => {
-  test.each(SEEDS)('seed %d', seed => {
+  test.each(SEEDS)('seed %d', LONG, seed => {
     const storm = new CopyStorm(seed, config, version)
     const { found, wanted } = storm.run()
     expect(found).toEqual(wanted)

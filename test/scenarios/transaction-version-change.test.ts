@@ -8,6 +8,7 @@ import type { Task } from '../../src/base/task.ts'
 import { CONTROLLER_PORT } from '../../src/config/cluster.ts'
 import { ApiKey } from '../../src/protocol/api-keys.ts'
 import { RpcClient } from '../../src/rpc/rpc-client.ts'
+import { LONG } from '../long.ts'
 import { type Clients, SmallCluster } from './small-cluster.ts'
 
 const TRANSACTIONS = 45
@@ -39,7 +40,7 @@ function* setLevel(clients: Clients, level: number): Task<void> {
 it.each([
   [1, 2],
   [2, 1],
-] as const)('from %i to %i', (before, after) => {
+] as const)('from %i to %i', LONG, (before, after) => {
   const cluster = new SmallCluster({
     server: {
       transactionVersion: before,

@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
 import type { Producer } from '../../src/client/producer.ts'
 import type { TransactionOutcome } from '../../src/client/transaction/transaction-outcome.ts'
+import { LONG } from '../long.ts'
 import { type Clients, SmallCluster } from './small-cluster.ts'
 
 const ALL = [
@@ -83,7 +84,7 @@ describe.each([1, 2] as const)('transaction.version %i', transactionVersion => {
     expect(committed).toEqual([['heir'], ['heir']])
   })
 
-  it('goes on when its coordinator and its leaders die one after another', () => {
+  it('goes on when its coordinator and its leaders die one after another', LONG, () => {
     const cluster = new SmallCluster({ server: { transactionVersion } })
     let done = 0
     let victim = 1

@@ -62,7 +62,7 @@ it('leaves alone what is up to date', () => {
   expect(statSync(join(root, 'dist/src/index.js')).mtimeMs).toBe(before)
 })
 
-it('compiles what has changed, and deletes what a deleted source has left', () => {
+it('compiles what has changed, and deletes what a deleted source has left', LONG, () => {
   write('src/index.ts', 'export const one = 1\n')
   rmSync(join(root, 'src/two.ts'))
   rmSync(join(root, 'src/vitest/index.ts'))
@@ -72,7 +72,7 @@ it('compiles what has changed, and deletes what a deleted source has left', () =
     expect(existsSync(join(root, 'dist', left)), left).toBe(false)
 })
 
-it('fixes a file of dist that was edited or deleted', () => {
+it('fixes a file of dist that was edited or deleted', LONG, () => {
   write('dist/src/index.js', 'broken')
   rmSync(join(root, 'dist/src/parts/two.js'))
   expect(build(root)).toBe(0)

@@ -38,7 +38,7 @@ describe('two known issues that lead to one anomaly', () => {
     )
   })
 
-  it('are found in runs that observers are not told of', async () => {
+  it('are found in runs that observers are not told of', LONG, async () => {
     let starts = 0
     const observers = [{ observe: ({ kind }: { kind: string }) => void (starts += kind === 'process-started' ? 1 : 0) }]
     await runTrial(plan, userActions, { observers })

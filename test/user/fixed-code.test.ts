@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { defineWorkload, type ScriptContext, type Workload } from '../../src/index.ts'
 import { replayToken, runTrials } from '../../src/vitest/index.ts'
+import { LONG } from '../long.ts'
 
 const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
 afterAll(() => rmSync(out, { recursive: true, force: true }))
@@ -91,11 +92,15 @@ describe('a token of a client that was wrong', () => {
       },
     ],
   ]
-  it.each(unsteady)('is refused when %s decides what the client does, and says where that is', async (cause, keep) => {
-    await expect(replayToken(token, { expect: 'valid', workloads: [copier(keep)], out })).rejects.toThrow(
-      new RegExp(
-        `^two runs of 't\\S+' differ: look at ${cause.replace('.', '\\.')} at test/user/fixed-code\\.test\\.ts:\\d+`,
-      ),
-    )
-  })
+  it.each(unsteady)(
+    'is refused when %s decides what the client does, and says where that is',
+    LONG,
+    async (cause, keep) => {
+      await expect(replayToken(token, { expect: 'valid', workloads: [copier(keep)], out })).rejects.toThrow(
+        new RegExp(
+          `^two runs of 't\\S+' differ: look at ${cause.replace('.', '\\.')} at test/user/fixed-code\\.test\\.ts:\\d+`,
+        ),
+      )
+    },
+  )
 })

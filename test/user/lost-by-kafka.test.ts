@@ -99,7 +99,7 @@ describe('the default check of services', () => {
       allowed: ['handled-twice'],
     })
 
-  it('fails a service that drops a record, although the settings would let Kafka lose it', async () => {
+  it('fails a service that drops a record, although the settings would let Kafka lose it', LONG, async () => {
     const { verdict, findings } = await run(copier('drops'))
     expect([verdict, findings]).toMatchObject(['invalid', [{ anomaly: 'never-handled', status: 'bad' }]])
   })

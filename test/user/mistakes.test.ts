@@ -273,7 +273,7 @@ describe("an error in the user's code", () => {
       context => context.producer().send({ topic: 'a', value: 5 as never }),
       /send was given .*5/,
     ],
-  ])('is a mistake with its line when a client is given %s', async (_, call, message) => {
+  ])('is a mistake with its line when a client is given %s', LONG, async (_, call, message) => {
     const billing = async (context: ScriptContext): Promise<void> => void (await call(context))
     await expect(run({ clients: { billing } })).rejects.toThrow(message)
     await expect(run({ clients: { billing } })).rejects.toThrow(

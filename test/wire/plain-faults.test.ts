@@ -4,6 +4,7 @@ import { askedFault } from '../../src/nemesis/asked-fault.ts'
 import { CLUSTER_KINDS, type FaultKind } from '../../src/nemesis/fault.ts'
 import { runServed } from '../../src/trial/run-plan.ts'
 import { served } from '../../workloads/served.ts'
+import { LONG } from '../long.ts'
 import { createTopic, produce } from './clients.ts'
 import { Session, sessionPlan } from './served-session.ts'
 import { SKIPPED } from '../nemesis/skip-reasons.ts'
@@ -30,7 +31,7 @@ async function injectAlone(kind: FaultKind): Promise<string | undefined> {
   return outcome
 }
 
-it('fire without any field, or are refused for a reason', async () => {
+it('fire without any field, or are refused for a reason', LONG, async () => {
   const refused: Record<string, string | undefined> = {}
   for (const kind of CLUSTER_KINDS.filter(one => !NEEDY.includes(one))) {
     const outcome = await injectAlone(kind)
@@ -44,4 +45,4 @@ it('fire without any field, or are refused for a reason', async () => {
     'replace-log-dir': oneDisk,
     'misdirected-write': SKIPPED.nothingStored,
   })
-}, 60_000)
+})

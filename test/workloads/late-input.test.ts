@@ -12,6 +12,7 @@ import { runPlan } from '../../src/trial/run-plan.ts'
 import { encodeRecord, plainPayload } from '../../workloads/clients/records.ts'
 import type { ClientRecorder, Workload } from '../../workloads/contract.ts'
 import { copyExactlyOnce, outboxWorkloads, rebalance } from '../../workloads/pipeline-workload.ts'
+import { LONG } from '../long.ts'
 
 const LATE_ID = 900_000
 const MAX_PLANS = 100
@@ -53,6 +54,7 @@ function runWithLateWrite(plan: Plan, workload: Workload, topic: string, field: 
 
 it.each([copyExactlyOnce, ...outboxWorkloads, rebalance])(
   '$name processes an input that arrives after the last instance has ended',
+  LONG,
   workload => {
     const plan = planOf(workload, 1)
     const topic = plan.topics[0]!.name

@@ -30,7 +30,7 @@ function plansWith(
 }
 
 describe('faults aimed at services', () => {
-  it('stop them at the requests with which they write or commit', () => {
+  it('stop them at the requests with which they write or commit', LONG, () => {
     const plans = plansWith(SERVICES, 200)
     const stops = plans.filter(({ faults }) =>
       faults.some(

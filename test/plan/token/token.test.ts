@@ -10,6 +10,7 @@ import type { Plan } from '../../../src/plan/plan.ts'
 import { decodeToken, encodeToken, type TokenContent } from '../../../src/plan/token/token.ts'
 import { isToken } from '../../../src/base/token-form.ts'
 import { WORKLOADS } from '../../../workloads/index.ts'
+import { LONG } from '../../long.ts'
 
 const CORPUS = fileURLToPath(new URL('../../corpus/', import.meta.url))
 const corpus = readdirSync(CORPUS)
@@ -54,7 +55,7 @@ describe('a token', () => {
     expect(decodeToken(FIRST)).toEqual({ plan: asData(plan), ...digests })
   })
 
-  it('holds any plan of the corpus with its digests', () => {
+  it('holds any plan of the corpus with its digests', LONG, () => {
     expect(corpus.length).toBeGreaterThan(100)
     for (const plan of corpus) {
       const token = encodeToken({ plan, ...digests })

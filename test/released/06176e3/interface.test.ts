@@ -31,14 +31,14 @@ it('every command takes its flags', async () => {
     expect(outcomes[index]!.stderr, name).toContain("unknown option '--last-flag'")
 })
 
-it('the names of reporters, workloads, defects, fixes, checkers, faults and anomalies are accepted', async () => {
+it('the names of reporters, workloads, defects, fixes, checkers, faults and anomalies are accepted', LONG, async () => {
   const lines = released.accepted.map(line => line.split(' '))
   const outcomes = await runAll(lines)
   const refused = outcomes.flatMap(({ code, stderr }, index) => (code === 0 ? [] : [[lines[index], stderr]]))
   expect(refused).toEqual([])
 })
 
-it('JSON keeps its keys', async () => {
+it('JSON keeps its keys', LONG, async () => {
   const outcomes = await runAll(released.outputs.map(({ command }) => command.split(' ')))
   for (const [index, { command, keys }] of released.outputs.entries()) {
     for (const [place, expected] of Object.entries<string>(keys as Record<string, string>)) {

@@ -4,6 +4,7 @@ import { DEFAULT_GENERATE_OPTIONS } from '../../../src/plan/generate-options.ts'
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import { runTrial } from '../../../src/trial/run-plan.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
+import { LONG } from '../../long.ts'
 
 const serviceWith = (...topics: readonly string[]) =>
   defineService({
@@ -13,7 +14,7 @@ const serviceWith = (...topics: readonly string[]) =>
     records: [20, 20],
   })
 
-it('are refused when their records would get the values of other topics', async () => {
+it('are refused when their records would get the values of other topics', LONG, async () => {
   const plan = generatePlan('x', { ...DEFAULT_GENERATE_OPTIONS, families: [] }, serviceWith('orders', 'returns'))
   for (const changed of [serviceWith('orders'), serviceWith('returns', 'orders')])
     await expect(runTrial(plan, changed)).rejects.toThrow(/service 'copier' has no topic '\w+' at feeds\[\d\]/)

@@ -5,7 +5,7 @@ import type { Plan } from '../../../../src/plan/plan.ts'
 import { runPlan } from '../../../../src/trial/run-plan.ts'
 import { findWorkload } from '../../../../workloads/index.ts'
 import { drawn } from '../../fixture.ts'
-import { oneIn } from '../../../long.ts'
+import { LONG, oneIn } from '../../../long.ts'
 
 const endOf = ({ faults }: Plan) => faults.find(({ isMoment }) => isMoment === true)
 
@@ -53,7 +53,7 @@ describe('a prelude', () => {
     ['leader', 'produce-consume'],
     ['coordinator', 'transactions'],
     ['controller', 'produce-consume'],
-  ])('delivers an answer after a %s has returned', (role, workload) => {
+  ])('delivers an answer after a %s has returned', LONG, (role, workload) => {
     const plans = plansWith(`a late answer of a ${role}`, 12, workload)
     expect(some(plans, plan => `late-answer-after-${role}-returned` in run(plan).marks)).toBe(true)
   })

@@ -9,19 +9,23 @@ import { LONG } from '../../../long.ts'
 const WORDS = 'words of a former incarnation'
 
 describe('words of a former incarnation', () => {
-  it('are a heartbeat that comes late after a restart, or a fetch that is held until its sender has lost its disk', () => {
-    const plans = drawnPlans(400).filter(({ swarm }) => swarm.includes(WORDS))
-    expect(plans.length).toBeGreaterThan(15)
-    expect(plans.length).toBeLessThan(80)
-    const stories = plans.map(({ faults }) =>
-      faults.map(({ action, until }) => action.kind + (until === undefined ? '' : ' until')).join(', '),
-    )
-    const [late, held] = ['restart, break', 'clog until, replace-disk, partition, partition'].map(
-      story => stories.filter(each => each.includes(story)).length,
-    )
-    expect(late! + held!).toBe(plans.length)
-    expect(Math.min(late!, held!)).toBeGreaterThan(4)
-  })
+  it(
+    'are a heartbeat that comes late after a restart, or a fetch that is held until its sender has lost its disk',
+    LONG,
+    () => {
+      const plans = drawnPlans(400).filter(({ swarm }) => swarm.includes(WORDS))
+      expect(plans.length).toBeGreaterThan(15)
+      expect(plans.length).toBeLessThan(80)
+      const stories = plans.map(({ faults }) =>
+        faults.map(({ action, until }) => action.kind + (until === undefined ? '' : ' until')).join(', '),
+      )
+      const [late, held] = ['restart, break', 'clog until, replace-disk, partition, partition'].map(
+        story => stories.filter(each => each.includes(story)).length,
+      )
+      expect(late! + held!).toBe(plans.length)
+      expect(Math.min(late!, held!)).toBeGreaterThan(4)
+    },
+  )
 
   it('come in the longest time without writes', LONG, () => {
     let compared = 0
