@@ -6,6 +6,8 @@ import type { ReportModel, StorySection } from './report-model.ts'
 type Remaining = StorySection['remaining'][number]
 export type Need = 'needed' | 'not needed' | 'not tested'
 
+export const NONE_TESTED = 'Which of them are needed was not tested.'
+
 /** @param injected number of faults that fired */
 export function faultSentence(
   { remaining }: Pick<StorySection, 'remaining'>,
@@ -56,7 +58,7 @@ const isDecided = ({ ends }: Variant): boolean => ends !== 'undecided' && ends !
 function needSentence(needs: readonly Need[]): string {
   const [needed, untested] = (['needed', 'not tested'] as const).map(need => needs.filter(one => one === need).length)
   if (needs.length === 1) return ONE[needs[0]!]
-  if (untested === needs.length) return 'Which of them are needed was not tested.'
+  if (untested === needs.length) return NONE_TESTED
   if (needed === needs.length) return 'Without any one of them this failure does not occur, as tested.'
   const rest = untested === 0 ? '' : ` ${untested} ${untested === 1 ? 'was' : 'were'} not tested.`
   return needed === 0

@@ -1,5 +1,6 @@
 /** Makes the report of a run on real servers from the run itself, since no second run would be the same. */
 import type { Finding } from '../../checkers/contract.ts'
+import { NONE_TESTED } from '../../reports/fault-sentence.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import type { KafkaRun } from '../confirm/run-on-kafka.ts'
 import { sizeOf } from '../trial/shrink-failure.ts'
@@ -41,7 +42,9 @@ export function describeKafkaRun(run: KafkaRun, workload: Workload, options: Kaf
     'What the page shows of logs, leaders and ISRs was read from their files and messages.',
     'Another run of the same plan has another timing, and may end otherwise.',
   ]
-  const whichFaults = result.faults.length === 0 ? 'None.' : `${result.faults.map(({ text }) => text).join('; ')}.`
+  const faults = result.faults.map(({ text }) => text)
+  const whichFaults =
+    faults.length === 0 ? 'None.' : `${faults.join('; ')}.${faults.length > 1 ? ` ${NONE_TESTED}` : ''}`
   return {
     ...traced,
     realKafka: { name: `${name}-kafka`, version, logs },
