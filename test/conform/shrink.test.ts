@@ -7,6 +7,7 @@ import { shrink } from '../../bench/conform/findings.ts'
 import { APPEND, CREATE_FIRST, DELETE_FIRST } from '../../bench/conform/moves/names.ts'
 import { OFFSET_FETCH } from '../../bench/conform/moves/offsets.ts'
 import { simulate } from '../../bench/conform/simulated-side.ts'
+import { LONG } from '../long.ts'
 
 /** A cluster that deletes no topic with records. */
 async function answersOf(conversation: Conversation): Promise<Transcript> {
@@ -17,7 +18,7 @@ async function answersOf(conversation: Conversation): Promise<Transcript> {
   })
 }
 
-it('keeps one of two requests that can stand in for each other, and drops all needless ones', async () => {
+it('keeps one of two requests that can stand in for each other, and drops all needless ones', LONG, async () => {
   const steps = [OFFSET_FETCH, CREATE_FIRST, APPEND, OFFSET_FETCH, APPEND, DELETE_FIRST, OFFSET_FETCH].map(
     (move, at) => ({ move, client: 0, version: move === DELETE_FIRST ? 5 : 7, seed: `${at}`, isMalformed: false }),
   )

@@ -12,7 +12,7 @@ import { runPlan } from '../../src/trial/run-plan.ts'
 import { WORKLOADS } from '../../workloads/index.ts'
 import { produceConsume } from '../../workloads/produce-consume.ts'
 import { fault, SmallWorld } from './small-world.ts'
-import { LONG, oneIn } from '../long.ts'
+import { LONG } from '../long.ts'
 
 const MS = 1_000
 const REBALANCE = WORKLOADS.find(({ name }) => name === 'rebalance')!
@@ -79,7 +79,7 @@ describe('a plan in which clients are limited', () => {
     }
   })
 
-  oneIn(3).each([
+  it.each([
     ['producer_byte_rate', 'produce-throttled'],
     ['consumer_byte_rate', 'fetch-throttled'],
     ['request_percentage', 'request-throttled'],

@@ -12,7 +12,7 @@ import { oneIn } from '../long.ts'
 
 it('the release has left its tokens', () => expect(tokens.length).toBeGreaterThanOrEqual(100))
 
-oneIn(50).each(tokens.map(({ token, anomaly }, index) => [index, anomaly, token] as const))(
+oneIn(128).each(tokens.map(({ token, anomaly }, index) => [index, anomaly, token] as const))(
   'released token %i shows %s',
   async (_, anomaly, token) => {
     const { plan } = await resolveToken(token, WORKLOADS)

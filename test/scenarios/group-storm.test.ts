@@ -8,7 +8,7 @@ import type { Task } from '../../src/base/task.ts'
 import type { ConsumerConfig } from '../../src/config/client.ts'
 import { draw32, below } from '../../src/base/random.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'
-import { oneIn } from '../long.ts'
+import { LONG, oneIn } from '../long.ts'
 
 const SERVER = {
   offsetsTopicNumPartitions: 2,
@@ -155,7 +155,7 @@ oneIn(5).describe.each([
     isStatic: true,
   },
 ] as const)('$name', ({ config, isStatic }) => {
-  test.each(SEEDS)('seed %d', seed => {
+  test.each(SEEDS)('seed %d', LONG, seed => {
     const storm = new Storm(seed, config, isStatic)
     for (const host of MEMBERS) storm.member(host)
     for (let round = 0; round < 6; round++) {

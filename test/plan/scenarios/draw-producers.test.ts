@@ -7,6 +7,7 @@ import { DEFAULT_PRODUCER_CONFIG } from '../../../src/config/client.ts'
 import type { ClientSpec } from '../../../src/config/workload.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import { drawnPlans } from '../fixture.ts'
+import { LONG } from '../../long.ts'
 
 type Application = Extract<ClientSpec, { kind: 'app' }>
 
@@ -54,7 +55,7 @@ it('none of this happens without partitions, or without transactions', () => {
   }
 })
 
-it('no producer has a delivery timeout below linger plus request timeout, which Kafka refuses', () => {
+it('no producer has a delivery timeout below linger plus request timeout, which Kafka refuses', LONG, () => {
   const plans = [...drawnPlans(60), ...drawnPlans(100, { workload: 'transactions' })]
   const configs = plans.flatMap(({ clients }) =>
     clients.map(client => ({

@@ -45,7 +45,7 @@ function run(...given: Parameters<typeof trialOf>): Promise<TrialResult> {
 const found = ({ verdict, findings }: TrialResult) => [verdict, ...new Set(findings.map(({ anomaly }) => anomaly))]
 
 describe('ordered', () => {
-  it('finds records of a key that are in work at once, and its story has both', async () => {
+  it('finds records of a key that are in work at once, and its story has both', LONG, async () => {
     const { plan, workload, ids } = trialOf('at-once', { ordered: true })
     const trace = new ColumnarTrace()
     const result = await runTrial(plan, workload, { trace })

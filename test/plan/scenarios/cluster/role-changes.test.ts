@@ -49,7 +49,7 @@ describe('a prelude', () => {
     expect(new Set(preludes({ chaosMs: 2_000 }).map(({ timing }) => timing.chaosUs))).toEqual(new Set([2_000_000]))
   })
 
-  oneIn(3).each([
+  it.each([
     ['leader', 'produce-consume'],
     ['coordinator', 'transactions'],
     ['controller', 'produce-consume'],
