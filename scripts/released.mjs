@@ -15,6 +15,7 @@ const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const RELEASES = [
   { commit: '8fd9719145168061083a981910b7a8d8027da6d7', folder: join(ROOT, '.released') },
   { commit: '06176e3d8fbe1a88ee0d654264da6358e2d49e1d', folder: join(ROOT, '.released/.later/06176e3') },
+  { commit: 'f946f5e944bb0064a26238d52c6b04e42e19b567', folder: join(ROOT, '.released/.later/f946f5e9') },
 ]
 
 const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')

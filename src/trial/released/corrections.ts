@@ -71,6 +71,7 @@ const CORRECTIONS: Corrections = {
       rule: 'a group coordinator commits a record before each request to initialize the state of a share group',
     },
   ],
+  f946f5e9: [],
 }
 
 /**

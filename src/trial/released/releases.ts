@@ -4,6 +4,7 @@
 export const RELEASES = [
   { commit: '8fd9719', build: '2f36889ad73ffa4f' },
   { commit: '06176e3', build: '6730b32ef4b0ee32' },
+  { commit: 'f946f5e9', build: '070b916cb38e02bd' },
 ] as const
 
 export type Release = (typeof RELEASES)[number]['commit']
