@@ -7,16 +7,14 @@ import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { createInterface } from 'node:readline'
 import type { Writable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { stripVTControlCharacters } from 'node:util'
 import { masked } from '../base/secrets.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { spawnKeeper } from './keeper.ts'
+import { readLines } from './output-lines.ts'
 import { livingGroups, signalGroup } from './process-table.ts'
 
-const MAX_LINE_LENGTH = 2_000
 /** New descendants are looked for often at first, when wrappers start them, and then ever more rarely. */
 const FIRST_SCAN_MS = 50
 const MAX_SCAN_MS = 1_000
@@ -154,10 +152,7 @@ export class ProcessGroup {
     if (child.pid !== undefined) {
       this.groups = new Set([child.pid])
       this.scanAfter(FIRST_SCAN_MS)
-      for (const input of outputs)
-        createInterface({ input, crlfDelay: Infinity }).on('line', line =>
-          onLine(masked(stripVTControlCharacters(line)).slice(0, MAX_LINE_LENGTH)),
-        )
+      for (const output of outputs) readLines(output, onLine)
     }
     const reason = await exitOf(child)
     // SIGTERM ends a shell at once, while the service that it has started is still shutting down.
