@@ -13,9 +13,17 @@ import { fileURLToPath } from 'node:url'
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 /** Oldest first. The first is built in `.released` itself, where `npm run detect` looks for it. */
 const RELEASES = [
-  { commit: '8fd9719145168061083a981910b7a8d8027da6d7', folder: join(ROOT, '.released') },
-  { commit: '06176e3d8fbe1a88ee0d654264da6358e2d49e1d', folder: join(ROOT, '.released/.later/06176e3') },
-  { commit: 'f946f5e944bb0064a26238d52c6b04e42e19b567', folder: join(ROOT, '.released/.later/f946f5e9') },
+  { name: '8fd9719', commit: '8fd9719145168061083a981910b7a8d8027da6d7', folder: join(ROOT, '.released') },
+  {
+    name: '06176e3',
+    commit: '06176e3d8fbe1a88ee0d654264da6358e2d49e1d',
+    folder: join(ROOT, '.released/.later/06176e3'),
+  },
+  {
+    name: 'f946f5e9',
+    commit: 'f946f5e944bb0064a26238d52c6b04e42e19b567',
+    folder: join(ROOT, '.released/.later/f946f5e9'),
+  },
 ]
 
 const mainOf = ({ folder }) => join(folder, 'dist/src/cli/main.js')
@@ -64,11 +72,11 @@ function refuse(problem, hint) {
 const [named = ''] = process.argv.slice(2)
 const wanted = RELEASES.filter(({ commit }) => commit.startsWith(named))
 if (wanted.length === 0)
-  refuse(`'${named}' is not a release`, `releases: ${RELEASES.map(({ commit }) => commit.slice(0, 7)).join(', ')}`)
+  refuse(`'${named}' is not a release`, `releases: ${RELEASES.map(({ name }) => name).join(', ')}`)
 for (const release of wanted.filter(one => !isBuilt(one))) {
   if (!isInClone(release))
     refuse(
-      `the released commit ${release.commit.slice(0, 7)} is not in this clone`,
+      `the released commit ${release.name} is not in this clone`,
       'a shallow clone gets it with `git fetch --unshallow`',
     )
   build(release)

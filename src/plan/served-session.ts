@@ -27,7 +27,12 @@ export type SessionInput =
   /** The last input, at the end of the session. */
   | readonly [at: Micros, what: 'end']
 
+/** Raise it when an older version would misread or refuse new recordings, and keep reading the older formats. */
+export const RECORDING_FORMAT = 1
+
 export interface ServedSession {
+  /** The format of `inputs`, whether they are in the plan or in a file beside it. Absent: 1. */
+  readonly format?: number
   /** Wall clock of all machines at virtual time 0: real clients refuse to work with a cluster of another year. */
   readonly epochMs: Millis
   /** In the order of their times. A long session is read from its file, part by part. */

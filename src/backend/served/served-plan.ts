@@ -13,6 +13,7 @@ import { zookeeperSettings } from '../../config/zookeeper.ts'
 import { inZooKeeperMode } from '../../plan/cluster-of.ts'
 import { settleBoundMs } from '../../plan/generate-plan.ts'
 import { type LatencyModel, PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
+import { RECORDING_FORMAT } from '../../plan/served-session.ts'
 import { rootOf } from '../../plan/seed-random.ts'
 import { type Millis, US_PER_MS } from '../../base/time.ts'
 
@@ -71,7 +72,7 @@ export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
     wire: 'objects',
     beyondBudget,
     swarm: [],
-    served: { epochMs: nowMs - BEFORE_START_MS, inputs: [] },
+    served: { format: RECORDING_FORMAT, epochMs: nowMs - BEFORE_START_MS, inputs: [] },
   }
 }
 

@@ -6,6 +6,7 @@ import { decodeFile, parseJsonFile } from '../../base/file-text.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { isOptional, isShaped, isText } from '../../base/value-checks.ts'
 import { PLAN_FORMAT, type Plan } from '../../plan/plan.ts'
+import { RECORDING_FORMAT } from '../../plan/served-session.ts'
 import { planProblem } from './plan-problems.ts'
 import { migratedPlan, RELEASED_BUILD } from '../released/migrate-plan.ts'
 import { StoredSession } from '../../backend/served/stored-session.ts'
@@ -57,6 +58,14 @@ export function parsePlanFile(content: string | Uint8Array, name: string): PlanF
       'a plan file has the fields format, build, plan and digests',
     )
   }
+  // This comes first, because the inputs of a newer format would be reported as damaged.
+  const recording = file.plan.served?.format
+  if (typeof recording === 'number' && recording > RECORDING_FORMAT)
+    throw new TrialError(
+      'input',
+      `'${name}' has a recording of format ${recording}, and this version reads formats up to ${RECORDING_FORMAT}`,
+      'upgrade kafka-trial, or use the version that wrote it',
+    )
   const problem = planProblem(file.plan)
   if (problem !== undefined) {
     throw new TrialError('input', `the plan in '${name}' cannot run: ${problem}`, 'correct this value in the file')

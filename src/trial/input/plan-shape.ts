@@ -171,6 +171,7 @@ const isChoices = isShapedBy(({ mode }) => isShaped({ mode: isMode, ...(isMode(m
 
 /** Its inputs are checked one by one (plan-problems.ts): there may be too many for a list. */
 const isSession = isShaped({
+  format: isOptional(isWholeWithin(1)),
   epochMs: isCount,
   inputs: check(
     'a list of inputs, or the name of a file with them',

@@ -5,22 +5,19 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { emptyFolder, filesIn, removeFolders, trial, trials } from '../../cli/run-cli.ts'
+import { emptyFolder, filesIn, removeFolders, trial } from '../../cli/run-cli.ts'
 import { replayKnown, runQueue, service } from './program.ts'
-import { releasedProject } from './project.ts'
+import { itOpensRunFolder, itReplays } from '../compatibility.ts'
+import { releasedProject, runAll } from '../project.ts'
 import tokens from './tokens.json' with { type: 'json' }
 import { LONG } from '../../long.ts'
 
 afterAll(removeFolders)
 
-const cwd = releasedProject()
-const runAll = (...lines: readonly string[]) => trials(lines.map(line => ({ cwd, args: line.split(' ') })))
+const cwd = releasedProject('06176e3')
 
-it('tokens and plan files show their anomalies', LONG, async () => {
-  const outcomes = await runAll(...tokens.map(({ run }) => `replay ${run} --no-report`))
-  for (const [index, { what, anomaly }] of tokens.entries())
-    expect(outcomes[index], what).toMatchObject({ code: 1, stdout: expect.stringMatching(`(FAIL|KNOWN) ${anomaly} `) })
-})
+itReplays(cwd, tokens)
+itOpensRunFolder(cwd)
 
 it(
   'a plan that needs the fault index-write-error shows its known issue, or names the corrected rule',
@@ -31,19 +28,6 @@ it(
     expect(stdout + stderr).toMatch(/known: aborted-read|corrected since: /)
   },
 )
-
-it('a run folder is replayed, explained and rendered, and its history is checked', LONG, async () => {
-  const outcomes = await runAll(
-    'replay runs/unseen --no-report',
-    'why runs/unseen',
-    'report runs/unseen',
-    'report runs/unseen --format html --write page.html',
-    'check runs/unseen/history.jsonl',
-    'list runs --out runs',
-  )
-  expect(outcomes.map(({ code }) => code)).toEqual([1, 0, 0, 0, 1, 0])
-  for (const index of [0, 2, 4, 5]) expect(outcomes[index]!.stdout).toContain('unseen')
-})
 
 it('a served session is replayed with the request of its client', LONG, async () => {
   const { code, stderr } = await trial(cwd, 'replay', 'runs/session', '--out', 'served', '--trace', 'off')
@@ -64,6 +48,7 @@ it('an interrupted campaign is resumed with its settings and its results', LONG,
 
 it('the corpus of regression plans and that of the search are read', LONG, async () => {
   const [regressions, search] = await runAll(
+    cwd,
     'corpus run --dir corpus --json',
     'run produce-consume --search learning --corpus search-corpus.json --seeds 1 --seed d --nodes 3 --sim-time 1s',
   )

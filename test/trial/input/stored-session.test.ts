@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { Plan } from '../../../src/plan/plan.ts'
-import type { SessionInput } from '../../../src/plan/served-session.ts'
+import { RECORDING_FORMAT, type SessionInput } from '../../../src/plan/served-session.ts'
 import { servedPlan } from '../../../src/backend/served/served-plan.ts'
 import { SessionRecorder } from '../../../src/backend/served/session-recorder.ts'
 import { readPlanFile } from '../../../src/trial/input/plan-file.ts'
@@ -26,9 +26,9 @@ const INPUTS: readonly SessionInput[] = [
 ]
 const text = INPUTS.map(input => `${JSON.stringify(input)}\n`).join('')
 
-function planFileWith(inputs: unknown, name = 'x.trial.json'): string {
+function planFileWith(inputs: unknown, name = 'x.trial.json', fields = {}): string {
   const path = join(folder, name)
-  const file = { format: 1, build: 'b', plan: { ...plan, served: { ...plan.served, inputs } } }
+  const file = { format: 1, build: 'b', plan: { ...plan, served: { ...plan.served, inputs, ...fields } } }
   writeFileSync(path, JSON.stringify(file))
   return path
 }
@@ -57,6 +57,15 @@ describe('a stored session', () => {
     expect(inputsOf(stored)).toEqual(INPUTS)
     writeFileSync(join(folder, 'cut.jsonl'), text.slice(0, -4))
     expect([...new StoredSession(join(folder, 'cut.jsonl'))]).toEqual(INPUTS.slice(0, -1))
+  })
+
+  it('has a format number, is read without one, and is refused with a newer one before its inputs are read', () => {
+    const read = (format: unknown, inputs: unknown) => readPlanFile(planFileWith(inputs, undefined, { format })).plan
+    const newer = RECORDING_FORMAT + 1
+    expect(plan.served).toHaveProperty('format', RECORDING_FORMAT)
+    expect(inputsOf(read(undefined, INPUTS))).toEqual(INPUTS)
+    expect(() => read(newer, [[5, 'new-kind']])).toThrow(`format ${newer}`)
+    for (const wrong of [0, '1']) expect(() => read(wrong, INPUTS)).toThrow('plan.served.format')
   })
 
   it('is checked when its plan is read', () => {

@@ -1,0 +1,88 @@
+/** The tests that the releases have in common. `cwd` is a copy of the project of one release. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it, type TestOptions } from 'vitest'
+import { trial } from '../cli/run-cli.ts'
+import { LONG } from '../long.ts'
+import { runAll } from './project.ts'
+
+/** `run` is a token, a plan file or a run folder. */
+type ReleasedRun = Readonly<Record<'what' | 'anomaly' | 'run', string>>
+
+interface ReleasedInterface {
+  readonly flags: Readonly<Record<string, readonly string[]>>
+  /** Command lines that end with exit code 0. */
+  readonly accepted: readonly string[]
+  /** `keys` has the paths of the JSON keys in `stdout` or a file, joined by `|`. */
+  readonly outputs: readonly { readonly command: string; readonly keys: object }[]
+}
+
+export function itReplays(cwd: string, runs: readonly ReleasedRun[]): void {
+  for (const { what, anomaly, run } of runs)
+    it(`${what}: the replay shows ${anomaly}`, LONG, async () => {
+      const outcome = await trial(cwd, 'replay', run, '--no-report')
+      expect(outcome, outcome.stderr).toMatchObject({
+        code: 1,
+        stdout: expect.stringMatching(`(FAIL|KNOWN) ${anomaly} `),
+      })
+    })
+}
+
+export function itOpensRunFolder(cwd: string): void {
+  it('a run folder is replayed, explained and rendered, and its history is checked', LONG, async () => {
+    const outcomes = await runAll(
+      cwd,
+      'replay runs/unseen --no-report',
+      'why runs/unseen',
+      'report runs/unseen',
+      'report runs/unseen --format html --write page.html',
+      'check runs/unseen/history.jsonl',
+      'list runs --out runs',
+    )
+    expect(outcomes.map(({ code }) => code)).toEqual([1, 0, 0, 0, 1, 0])
+    for (const index of [0, 2, 4, 5]) expect(outcomes[index]!.stdout).toContain('unseen')
+  })
+}
+
+/** Paths such as `failures[].token`. */
+function keysOf(value: unknown, path = ''): string[] {
+  if (Array.isArray(value)) return value.flatMap(item => keysOf(item, `${path}[]`))
+  if (typeof value !== 'object' || value === null) return []
+  return Object.entries(value).flatMap(([key, item]) => [`${path}.${key}`, ...keysOf(item, `${path}.${key}`)])
+}
+
+export function itKeepsInterface(cwd: string, released: ReleasedInterface, ofFlags: TestOptions = {}): void {
+  it('every command takes its flags', ofFlags, async () => {
+    const commands = Object.entries(released.flags)
+    // The first flag that a command does not know is reported, so this one must be it.
+    const outcomes = await runAll(cwd, ...commands.map(([name, flags]) => [name, ...flags, '--last-flag'].join(' ')))
+    for (const [index, [name]] of commands.entries())
+      expect(outcomes[index]!.stderr, name).toContain("unknown option '--last-flag'")
+  })
+
+  it(
+    'the names of reporters, workloads, defects, fixes, checkers, faults and anomalies are accepted',
+    LONG,
+    async () => {
+      const lines = released.accepted
+      const outcomes = await runAll(cwd, ...lines)
+      const refused = outcomes.flatMap(({ code, stderr }, index) => (code === 0 ? [] : [[lines[index], stderr]]))
+      expect(refused).toEqual([])
+    },
+  )
+
+  it('JSON keeps its keys', LONG, async () => {
+    const outcomes = await runAll(cwd, ...released.outputs.map(({ command }) => command))
+    for (const [index, { command, keys }] of released.outputs.entries()) {
+      for (const [place, expected] of Object.entries<string>(keys as Record<string, string>)) {
+        const text = place === 'stdout' ? outcomes[index]!.stdout : readFileSync(join(cwd, place), 'utf8')
+        const values = /^.*\}\n\{/.test(text) ? text.trim().split('\n') : [text]
+        const found = new Set(values.flatMap(value => keysOf(JSON.parse(value))))
+        expect(
+          expected.split('|').filter(key => !found.has(key)),
+          `${command}: ${place}`,
+        ).toEqual([])
+      }
+    }
+  })
+}
