@@ -18,6 +18,7 @@ const python: ServiceOptions = {
   name: 'python',
   cwd: './python-invoices',
   command: ['.venv/bin/python', 'main.py'],
+  isolate: true,
   feeds: [{ name: 'orders', value: id => ({ order_id: id, customer: 'ada', cents: 12 }) }],
   postgres: { migrations: './python-invoices/schema.sql' },
 }
@@ -26,6 +27,7 @@ const go: ServiceOptions = {
   name: 'go',
   cwd: './go-webhooks',
   command: ['./webhooks'],
+  isolate: true,
   env: { PARTNER_URL: 'http://partner.example' },
   feeds: [{ name: 'orders', value: order }],
 }
@@ -34,6 +36,7 @@ const spring: ServiceOptions = {
   name: 'spring',
   cwd: './spring-shipping',
   command: ['java', '-jar', 'target/shipping.jar'],
+  isolate: true,
   feeds: [{ name: 'orders', headers: { __TypeId__: 'com.example.shipping.Order' }, value: order }],
   writes: [{ name: 'shipments' }],
   // It promises at least once.
@@ -44,6 +47,7 @@ const streams: ServiceOptions = {
   name: 'streams',
   cwd: './streams-numbering',
   command: ['java', '-jar', 'target/numbering.jar'],
+  isolate: true,
   env: { STATE_DIR: '{disk}' },
   feeds: [{ name: 'orders', value: order }],
   writes: [{ name: 'numbered-orders' }],

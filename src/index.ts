@@ -6,6 +6,7 @@ export { defineService } from './service/workload/define-service.ts'
 export type { ServiceCall } from '../workloads/user/scripts/service-calls.ts'
 export type {
   FedTopicDefinition,
+  IsolationDefinition,
   PostgresDefinition,
   ProgramDefinition,
   RedisDefinition,

@@ -20,6 +20,27 @@ export interface Pass {
   readonly tried: readonly TriedRound[]
   /** Every planned round has been tried. */
   readonly isComplete: boolean
+  /** Absent in the results of earlier releases. */
+  readonly network?: NetworkReport
+}
+
+/** `fallback`: isolation was asked for, but the system has no namespaces. `open`: it was not asked for. */
+export type NetworkKind = 'isolated' | 'fallback' | 'open'
+
+export interface RefusedConnection {
+  readonly host: string
+  /** Absent if only the lookup of the name was seen. */
+  readonly port?: number
+  /** As in `ports` of a definition. Absent if it is none that a trial has, or is not known. */
+  readonly protocol?: string
+}
+
+/** What the processes of a service could reach. */
+export interface NetworkReport {
+  readonly kind: NetworkKind
+  readonly refused: readonly RefusedConnection[]
+  /** Databases of the definition to which no process connected. */
+  readonly unusedDatabases: readonly string[]
 }
 
 /** How a failure of real processes was confirmed. */

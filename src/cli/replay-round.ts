@@ -6,12 +6,14 @@ import { roundText } from '../service/rounds/round.ts'
 import { readRoundToken } from '../service/rounds/round-token.ts'
 import type { CommonFlags } from './command-context.ts'
 import { onInterrupt } from './interrupt.ts'
+import type { IsolationFlags } from './isolation-flags.ts'
 import { loadWorkloads } from './load-workloads.ts'
 import type { Output } from './output.ts'
 import { printFailure } from './print-failure.ts'
 import { runCommand } from './run/run-commands.ts'
+import { isSwitchedOn } from './settings.ts'
 
-interface Flags extends CommonFlags {
+interface Flags extends CommonFlags, IsolationFlags {
   readonly out: string
   readonly report: boolean
   readonly trace: string
@@ -35,7 +37,7 @@ export async function replayRound(token: string, flags: Flags, output: Output): 
         `--${flag} needs a recording, and this token starts real processes`,
         'give the folder of the report',
       )
-  const { workloads, file } = await loadWorkloads(flags)
+  const { workloads, file, config } = await loadWorkloads(flags)
   const workload = flags.ownService?.workload ?? workloads.find(one => one.name === name)
   if (workload?.command === undefined)
     throw new TrialError(
@@ -58,6 +60,8 @@ export async function replayRound(token: string, flags: Flags, output: Output): 
       failsOnClusterBug: false,
       configFile: file,
       words: flags.ownService?.words,
+      isolate: isSwitchedOn('isolate', flags.isolate, config),
+      allowRealServers: isSwitchedOn('allowRealServers', flags.allowRealServers, config),
     },
     output,
   ).finally(() => interrupt.done())

@@ -3,9 +3,10 @@ import type { Command } from 'commander'
 import type { Workload } from '../../workloads/contract.ts'
 import { TrialError } from '../base/trial-error.ts'
 import type { ServiceOptions } from '../service/definition.ts'
+import { ISOLATION_FLAGS, type IsolationFlags, withIsolationFlags } from './isolation-flags.ts'
 import { wholeNumber } from './suggest.ts'
 
-export interface ServiceFlags {
+export interface ServiceFlags extends IsolationFlags {
   readonly feed?: string[]
   readonly writes?: string[]
   readonly value?: string
@@ -23,10 +24,10 @@ export interface TypedService {
 }
 
 const NAMES = ['feed', 'writes', 'value', 'header', 'env', 'instances', 'postgres', 'allow'] as const
-export const SERVICE_FLAGS = NAMES.map(name => `--${name}`)
+export const SERVICE_FLAGS = [...ISOLATION_FLAGS, ...NAMES.map(name => `--${name}`)]
 
 export const withServiceFlags = (command: Command): Command =>
-  command
+  withIsolationFlags(command)
     .option('--feed <TOPIC...>', 'topics that the command after -- reads; default: learned')
     .option('--writes <TOPIC...>', 'topics that it writes; default: learned')
     .option('--value <TEXT>', 'the value of its records, with {id}; default: {"id":{id},"key":"{key}"}')

@@ -6,12 +6,13 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { delimiter, join, resolve } from 'node:path'
 import type { Writable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { masked } from '../base/secrets.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { spawnKeeper } from './keeper.ts'
+import { isProgram } from './on-path.ts'
 import { readLines } from './output-lines.ts'
 import { livingGroups, signalGroup } from './process-table.ts'
 
@@ -24,6 +25,8 @@ const MAX_OUTPUT_WAIT_MS = 200
 
 export interface CommandOptions {
   readonly command: readonly string[]
+  /** A program with arguments that replaces itself with the command, such as `nsenter`. */
+  readonly wrapper?: readonly string[]
   readonly cwd: string
   /** All variables: none is inherited. */
   readonly env: Readonly<Record<string, string>>
@@ -133,13 +136,10 @@ export class ProcessGroup {
     this.input?.write(text)
   }
 
-  private async run({
-    command: [program = '', ...args],
-    cwd,
-    env,
-    onLine = () => {},
-    hasInput = false,
-  }: CommandOptions): Promise<ProcessEnd> {
+  private async run(options: CommandOptions): Promise<ProcessEnd> {
+    const { command, wrapper = [], cwd, env, onLine = () => {}, hasInput = false } = options
+    if (wrapper.length > 0) checkProgram(options)
+    const [program = '', ...args] = [...wrapper, ...command]
     const child = spawn(program, args, {
       cwd,
       env,
@@ -185,6 +185,13 @@ const exitOf = (child: ChildProcess): Promise<string> =>
   new Promise((resolve, reject) => {
     child.on('error', reject).on('exit', (code, signal) => resolve(signal ?? `exit code ${code}`))
   })
+
+/** Throws what `spawn` would. A wrapper would only end with an exit code, as if the command had failed. */
+function checkProgram({ command: [program = ''], cwd, env }: CommandOptions): void {
+  const folders = program.includes('/') ? [''] : (env['PATH'] ?? '/usr/bin:/bin').split(delimiter)
+  const paths = folders.map(folder => resolve(cwd, folder, program))
+  if (!paths.some(isProgram)) throw Object.assign(new Error(), { code: paths.some(existsSync) ? 'EACCES' : 'ENOENT' })
+}
 
 function notStarted({ command: [program], cwd }: CommandOptions, { code, message }: NodeJS.ErrnoException): TrialError {
   if (!existsSync(cwd)) return new TrialError('config', `there is no folder ${cwd}`, 'see `cwd` of the service')

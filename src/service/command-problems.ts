@@ -2,6 +2,8 @@
 import type { Refuse } from '../../workloads/user/scripts/definition-problems.ts'
 import { shownValue as shown } from '../base/shown-value.ts'
 import type { ProgramDefinition, ServiceDefinition } from './definition.ts'
+import { parseAddress } from './isolation.ts'
+import { checkFields } from './unknown-fields.ts'
 
 const OF_PROGRAM: { readonly [Field in keyof ProgramDefinition]?: string } = {
   entry: 'keep one of them: `entry` runs inside the simulation, `command` as a real process',
@@ -20,6 +22,7 @@ const OF_SERVICE: { readonly [Field in keyof ServiceDefinition]?: string } = {
 }
 
 export function checkCommands(definition: ServiceDefinition, refuse: Refuse): void {
+  checkIsolation(definition, refuse)
   const programs = [definition, ...Object.values(definition.services ?? {})]
   if (programs.every(({ command }) => command === undefined)) return
   const refuseFields = (given: object, hints: object): void => {
@@ -35,4 +38,18 @@ export function checkCommands(definition: ServiceDefinition, refuse: Refuse): vo
     refuseFields(program, OF_PROGRAM)
   }
   refuseFields(definition, OF_SERVICE)
+}
+
+function checkIsolation({ isolate = false, command }: ServiceDefinition, refuse: Refuse): void {
+  if (typeof isolate === 'boolean') return
+  const example = "{ passThrough: ['localhost:5672'] }"
+  if (typeof isolate !== 'object' || isolate === null || Array.isArray(isolate))
+    refuse(`has isolate: ${shown(isolate)}`, `give \`true\`, or ${example}`)
+  checkFields(isolate, ['passThrough'], ' in `isolate`', refuse)
+  const { passThrough = [] } = isolate
+  // The value is not shown, since a URL may have a password.
+  if (!Array.isArray(passThrough) || !passThrough.every(parseAddress))
+    refuse('has a `passThrough` that is no list of HOST:PORT', `for example isolate: ${example}`)
+  if (command === undefined && passThrough.length > 0)
+    refuse('has both `entry` and `passThrough`', 'a simulated service reaches no real server; use `command`')
 }

@@ -43,6 +43,7 @@ const FIELDS = [
   'name',
   'describes',
   'services',
+  'isolate',
   'feeds',
   'requests',
   'writes',

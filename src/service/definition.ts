@@ -145,6 +145,17 @@ export interface SqliteDefinition {
   readonly migrations?: PostgresDefinition['migrations']
 }
 
+/** The exceptions to the isolation of real processes. */
+export interface IsolationDefinition {
+  /**
+   * Real servers that the processes may connect to, as `HOST:PORT`. The trial neither checks nor undoes what they do
+   * there.
+   * @default []
+   * @example ['localhost:5672']
+   */
+  readonly passThrough?: readonly string[]
+}
+
 /** The argument of `defineService`: a service that takes requests needs no feeds. */
 export type ServiceOptions = Omit<ServiceDefinition, 'feeds'> & Partial<Pick<ServiceDefinition, 'feeds'>>
 
@@ -159,6 +170,12 @@ export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
    * @default {}
    */
   readonly services?: Readonly<Record<string, ProgramDefinition>>
+  /**
+   * Runs each instance of a `command` in a network namespace, where every address leads to the trial or is refused.
+   * Where the system has none, the trial starts no process beside a real server that it knows of.
+   * @default false
+   */
+  readonly isolate?: boolean | IsolationDefinition
   /** Topics that the services read, and that the trial fills. May be left out beside `requests`. */
   readonly feeds: readonly FedTopicDefinition[]
   /**

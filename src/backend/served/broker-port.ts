@@ -9,10 +9,12 @@ export const LOOPBACK = '127.0.0.1'
 export class BrokerPort {
   readonly port: number
   private readonly accept: (socket: Socket) => void
+  private readonly address: string
   private server: Server | undefined = undefined
 
-  constructor(port: number, accept: (socket: Socket) => void) {
+  constructor(port: number, accept: (socket: Socket) => void, address = LOOPBACK) {
     this.port = port
+    this.address = address
     this.accept = accept
   }
 
@@ -35,7 +37,7 @@ export class BrokerPort {
     server.on('error', () => {
       if (this.server === server) this.server = undefined
     })
-    server.listen(this.port, LOOPBACK)
+    server.listen(this.port, this.address)
     this.server = server
   }
 }

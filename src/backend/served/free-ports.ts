@@ -37,17 +37,17 @@ export async function portsFrom(
   for (let tried = 0; tried < LAST - FIRST; tried += count) {
     const ports = block(FIRST + ((start + tried) % (LAST - FIRST)))
     if (ports.some(port => taken.includes(port))) continue
-    const problems = await Promise.all(ports.map(problemWith))
+    const problems = await Promise.all(ports.map(port => problemWith(port)))
     if (problems.every(problem => problem === undefined)) return ports
   }
   throw new TrialError('usage', `there are no ${count} free ports from ${FIRST} on`, 'name one with --port')
 }
 
 /** Code of the error with which a port cannot be opened. */
-function problemWith(port: number): Promise<string | undefined> {
+export function problemWith(port: number, address = LOOPBACK): Promise<string | undefined> {
   return new Promise(resolve => {
     const server = createServer()
     server.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message))
-    server.listen(port, LOOPBACK, () => server.close(() => resolve(undefined)))
+    server.listen(port, address, () => server.close(() => resolve(undefined)))
   })
 }

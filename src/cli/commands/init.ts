@@ -15,12 +15,14 @@ import { type CommonFlags, runAction } from '../command-context.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { initService } from '../init/init-service.ts'
+import { realServersOption } from '../isolation-flags.ts'
 import type { Output } from '../output.ts'
 
 interface InitFlags extends CommonFlags {
   readonly workflow?: boolean
   readonly service?: string
   readonly try: boolean
+  readonly allowRealServers?: boolean
 }
 
 const WORKFLOW = join('.github', 'workflows', 'kafka-trial.yml')
@@ -30,6 +32,7 @@ export function defineInit(command: Command): void {
     .option('--workflow', `also write ${WORKFLOW}, which runs trials on GitHub for each push`)
     .option('--service <NAME>', 'which of several consumers to test: its name, its folder or its main file')
     .option('--no-try', 'do not run the service: write only what its source plainly says')
+    .addOption(realServersOption())
     .addHelpText(
       'after',
       '\nExisting files stay as they are. --config FILE writes the config file there.\n' +
@@ -38,7 +41,8 @@ export function defineInit(command: Command): void {
     .action((flags: InitFlags) => runAction(flags, output => init(flags, output)))
 }
 
-async function init({ config, workflow, service, try: isTried }: InitFlags, output: Output): Promise<ExitCode> {
+async function init(flags: InitFlags, output: Output): Promise<ExitCode> {
+  const { config, workflow, service, try: isTried, allowRealServers } = flags
   const file = config ?? CONFIG_FILES.find(name => existsSync(name)) ?? CONFIG_FILES[0]!
   const isInstalled = hasOwnPackage(file)
   const isNew = !existsSync(file)
@@ -54,7 +58,7 @@ async function init({ config, workflow, service, try: isTried }: InitFlags, outp
           '`npm install --save-dev`, by the URL of its repository or the path of its package file',
       )
   }
-  const request = { file, wanted: service, isTried, isInstalled, run, write: writeAll }
+  const request = { file, wanted: service, isTried, allowRealServers, isInstalled, run, write: writeAll }
   const code = isNew ? await initService(request, output) : undefined
   if (code !== undefined) return code
   writeAll(example('billing.config.ts'))

@@ -127,7 +127,7 @@ export function defineRun(command: Command): void {
       `\nExamples:\n${[
         trialCommand('run', '--seeds', '1000'),
         trialCommand('run', 'produce-consume', '--defect', 'KAFKA-7128', '--until-failure'),
-        trialCommand('run', '--feed', 'orders', '--writes', 'shipments', '--', 'java', '-jar', 'app.jar'),
+        trialCommand('run', '--isolate', '--feed', 'orders', '--writes', 'shipments', '--', 'java', '-jar', 'app.jar'),
         trialCommand('run', '--profile', 'ci', '--reporter', 'junit=results.xml'),
       ]
         .map(line => `  ${line}\n`)
@@ -230,6 +230,8 @@ async function runCommands(
     shrinks: flags.shrink,
     failsOnClusterBug: flags.failOnClusterBug === true,
     words: flags.ownService?.words,
+    isolate: flags.isolate,
+    allowRealServers: flags.allowRealServers,
   }
   output.note(`base seed ${seed}; real processes of ${real.map(({ name }) => name).join(', ')}, in rounds`)
   for (const [at, workload] of real.entries())

@@ -16,8 +16,7 @@ import {
 } from '../../service/init/command/learn-command.ts'
 import { configText, definitionText } from '../../service/init/config-text.ts'
 import { offerLines } from '../../service/init/offers.ts'
-import type { ConfigPlace } from '../../service/init/try-draft.ts'
-import { surveyCommand } from '../../service/rounds/survey-command.ts'
+import { networkAbilities, surveyCommand } from '../../service/rounds/survey-command.ts'
 import { STORES } from '../../service/stores.ts'
 import { evaluateConfig } from '../../trial/input/load-config.ts'
 import { lastLinesOf } from '../../trial/service-log.ts'
@@ -45,22 +44,22 @@ export async function initCommand(
     request.tellOthers(main)
     return ExitCode.Unknown
   }
+  const network = await networkAbilities()
   let best: LearnedCommand | undefined
   for (const found of candidates.filter((one, at) => at === 0 || one.isConsumer).slice(0, MAX_PROGRAMS)) {
-    const learner = new CommandLearner(found)
-    // Unlike the name of a container, such a host may exist.
-    const mayRun = isTried && learner.foreignAddress?.host.includes('.') !== true
-    if (best !== undefined && !(found.isBuilt && mayRun)) break
+    const learner = new CommandLearner(found, network)
+    if (best !== undefined && !(found.isBuilt && isTried)) break
     if (!found.isBuilt) return refuse(found, `it is not built. Run ${found.build}, ${AGAIN}`)
-    const learned = mayRun ? await learner.learn(tries(found, place, output)) : learner.surmise()
+    const learned = isTried ? await learner.learn(tries(found, request, output)) : learner.surmise()
     if (best === undefined || regularPlaces(learned.survey!).length > 0) best = learned
-    if (!mayRun || progressOf(learned.survey!) > 2) break
+    if (!isTried || progressOf(learned.survey!) > 2) break
   }
   const { found, draft, survey } = best!
   const missing = survey?.reads.length === 0 ? lackOf(found, wordsOf(survey)) : undefined
   if (missing !== undefined) return refuse(found, missing)
   request.write(configText(draft, place.root, place.here), { needsPackage: false })
-  tell(output, [survey ? 'it has learned:' : 'it assumes, without a try:', ...factsOf(best!).map(line => `  ${line}`)])
+  const hasRun = survey !== undefined && survey.isRejected !== true
+  tell(output, [hasRun ? 'it has learned:' : 'it assumes, without a try:', ...factsOf(best!).map(line => `  ${line}`)])
   request.tellOthers(found.main)
   const works = survey !== undefined && regularPlaces(survey).length > 0
   const isReady =
@@ -69,11 +68,13 @@ export async function initCommand(
       : works && survey.verdict === 'valid'
   if (survey !== undefined && isReady)
     tell(output, [`tried it once, without faults: each record reached ${survey.places.join(', ')}`])
+  else if (survey?.isRejected === true) tell(output, [`could not try it: ${survey.reason}`])
   else if (survey !== undefined)
     tell(output, [
       `tried it without faults, and it does not work yet: ${survey.reason ?? 'records only reach a place for failures'}`,
       ...logLines(lastLinesOf(masked([...survey.output]))),
     ])
+  for (const sentence of survey?.warnings ?? []) output.warn(`warning: ${found.name}: ${sentence}`)
   if (isReady) tell(output, offerLines(draft, file))
   else tellLacks(output, lacksOf(best!))
   output.line(
@@ -93,7 +94,13 @@ function lackOf({ build }: FoundCommand, words: string): string | undefined {
   return / needs the (?:program|package) /.test(words) ? `${words}, ${AGAIN}` : undefined
 }
 
-function tries({ name }: FoundCommand, { file, root, here }: ConfigPlace, output: Output): TryCommand {
+function tries({ name }: FoundCommand, { place, allowRealServers }: PlacedRequest, output: Output): TryCommand {
+  const { file, root, here } = place
+  const told = new Set<string>()
+  const warn = (sentence: string): void => {
+    if (!told.has(sentence)) output.warn(`warning: ${name}: ${masked(sentence)}`)
+    told.add(sentence)
+  }
   let count = 0
   return async (draft, because) => {
     output.progress(`${name}, try ${++count}: ${masked(because)}`, true)
@@ -101,7 +108,7 @@ function tries({ name }: FoundCommand, { file, root, here }: ConfigPlace, output
     prepareOut(dirname(file))
     try {
       const options = (await evaluateConfig(definitionText(draft, root, here), file)) as ServiceOptions
-      return await surveyCommand(options, resolve(dirname(file)))
+      return await surveyCommand(options, resolve(dirname(file)), { allowRealServers, warn })
     } catch (error) {
       // By its name: the config may have loaded this package a second time.
       if (!(error instanceof Error) || error.name !== 'TrialError') throw error
@@ -117,12 +124,13 @@ function tries({ name }: FoundCommand, { file, root, here }: ConfigPlace, output
         moments: [],
         instances: 2,
         output: [],
+        isRejected: true,
       }
     }
   }
 }
 
-function factsOf({ draft, survey, records, tables, unfed }: LearnedCommand): readonly string[] {
+function factsOf({ draft, survey, records, tables, unfed, untriedMigration }: LearnedCommand): readonly string[] {
   const databases = [
     ...(draft.postgres ? ['PostgreSQL'] : []),
     ...Object.keys(draft.stores ?? {}).map(store => STORES[store as keyof typeof STORES].title),
@@ -133,12 +141,18 @@ function factsOf({ draft, survey, records, tables, unfed }: LearnedCommand): rea
     ...factLine('writes', survey?.writes ?? []),
     ...factLine('database', [...databases, ...(tables ? [`tables from ${tables.from}`] : [])]),
     ...factLine(
+      'not run',
+      untriedMigration ? [`\`${untriedMigration.join(' ')}\`: without isolation it could change a real database`] : [],
+    ),
+    ...factLine(
       'ports',
       Object.entries(draft.ports).map(([port, system]) => `${port} for ${system}`),
     ),
     ...factLine(
       'instances',
-      'instances' in draft.fields ? ['1: a second one does not start, or gets the same records'] : [],
+      'instances' in draft.fields
+        ? ['1: a second one does not start, gets the same records, or cannot share `ports` on this system']
+        : [],
     ),
     ...factLine(
       'unchecked',
@@ -159,7 +173,7 @@ function lacksOf({ draft, survey, foreignAddress }: LearnedCommand): readonly st
   if (foreignAddress !== undefined && (survey === undefined || progressOf(survey) < 3)) {
     const { file, host, port, system } = foreignAddress
     return [
-      `${file} has the address ${host}:${port}, and a trial can only stand in for localhost.`,
+      `${file} has the address ${host}:${port}, and without isolation a trial can only stand in for localhost.`,
       `Write localhost:${port} there, or read a variable that \`env\` sets to '{${system}.host}:{${system}.port}'.`,
     ]
   }
@@ -168,6 +182,7 @@ function lacksOf({ draft, survey, foreignAddress }: LearnedCommand): readonly st
       'No topic is known. A run learns it, or write:',
       "  feeds: [{ name: 'YOUR_TOPIC', value: id => ({ id }) }],",
     ]
+  if (survey.isRejected === true) return []
   if (survey.reads.length === 0)
     return ['It read no topic. Correct `command`, or give it the variables that it needs in `env`.']
   if (progressOf(survey) === 1)

@@ -6,6 +6,7 @@ export interface ServiceRequest {
   /** Of `--service`. */
   readonly wanted: string | undefined
   readonly isTried: boolean
+  readonly allowRealServers?: boolean | undefined
   /** The project has this package, as one for Node should. */
   readonly isInstalled: boolean
   /** The command that runs the config. */

@@ -20,7 +20,7 @@ import { type Failure, unshrunk } from '../../trial/shrink-failure.ts'
 import { addPlaceCounts } from '../../trial/users/place-counts.ts'
 import type { Output } from '../output.ts'
 
-export interface CommandRun extends Omit<PassOptions, 'note' | 'onRound'> {
+export interface CommandRun extends Omit<PassOptions, 'note' | 'warn' | 'onRound'> {
   readonly out: string
   readonly writesReports: boolean
   readonly keepsTraces: boolean
@@ -40,13 +40,16 @@ export async function runCommand(
 ): Promise<Omit<TrialSummary, 'index'>> {
   const began = performance.now()
   const { name } = workload
+  const warn = (sentence: string): void => output.warn(`warning: ${name}: ${masked(sentence)}`)
   const passed = await runPass(workload, {
     ...run,
+    warn,
     note: sentence => output.note(`${name}: ${masked(sentence)}`),
     onRound: text => output.progress(`${name}: ${text}`, true),
   })
   const { verdict, reason, pass, sessions, failure } = passed
   if (verdict === 'unknown' && run.signal?.aborted !== true) explainUnknown(workload, passed, output)
+  passed.warnings.forEach(warn)
   const bug = failure === undefined ? clusterBugOf(sessions, workload) : undefined
   const failed = failure && (await report(failure, workload, run, output))
   return {
@@ -129,7 +132,12 @@ async function report(
     trace: run.keepsTraces,
     home: homeOf(workload, configFile),
     repeated: {
-      command: trialCommand('replay', token, ...(masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)]))),
+      command: trialCommand(
+        'replay',
+        token,
+        ...(run.isolate === true ? ['--isolate'] : []),
+        ...(masked(words) ?? (isFound ? [] : ['--config', pathHere(configFile)])),
+      ),
       faults:
         repetition.faults === 0
           ? 'None: it happens without any fault.'

@@ -7,8 +7,12 @@ import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { LOOPBACK } from '../../backend/served/broker-port.ts'
 import { masked } from '../../base/secrets.ts'
-import type { OutsideAnswer } from '../runtime.ts'
+import { parseAddress } from '../isolation.ts'
+import { portOf } from '../registry/addresses.ts'
+import type { Address, OutsideAnswer } from '../runtime.ts'
 import type { Authority } from './certificates.ts'
+import { SECOND_LOOPBACK } from './network/bare-hosts.ts'
+import { joinSockets } from './network/sockets.ts'
 import { type Caller, reset } from './relay.ts'
 
 /** They describe one connection, or would differ between instances. */
@@ -19,8 +23,9 @@ export interface Hosts {
   /** They are replaced by their names before a call is recorded. */
   readonly secrets: ReadonlyMap<string, string>
   isRegistry(url: URL): boolean
-  /** The port of an instance, if a program of the trial has this name. */
-  portOfProgram(name: string): number | undefined
+  isPassedThrough(address: Address): boolean
+  /** Connects to a program of the trial, or to a real server of `passThrough`. Undefined for other addresses. */
+  connectToServer(address: Address): Promise<Socket> | undefined
 }
 
 export class Calls {
@@ -63,13 +68,17 @@ export class Calls {
   private tunnel(address: string, socket: Socket, head: Buffer): void {
     socket.write('HTTP/1.1 200 OK\r\n\r\n')
     socket.unshift(head)
+    const target = parseAddress(address)
+    if (target !== undefined && this.hosts.isPassedThrough(target))
+      return joinSockets(socket, this.hosts.connectToServer(target)!)
     this.hosts.authority.unwrap(socket, address.replace(/:\d+$/, ''), plain => this.accept(plain, `http://${address}`))
     socket.resume()
   }
 
   private urlOf({ socket, url = '/', headers: { host = LOOPBACK } }: IncomingMessage): string {
     if (!url.startsWith('/')) return url
-    const isForPort = host === LOOPBACK || host === `${LOOPBACK}:${socket.localPort}`
+    const isForPort =
+      host === LOOPBACK || [LOOPBACK, SECOND_LOOPBACK].some(one => host === `${one}:${socket.localPort}`)
     return isForPort
       ? this.origins.get(socket) + url
       : `${socket instanceof TLSSocket ? 'https' : 'http'}://${host}${url}`
@@ -87,8 +96,13 @@ export class Calls {
     const { socket, method = 'GET' } = request
     const target = this.urlOf(request)
     if (!URL.canParse(target)) return void response.writeHead(400).end()
-    const port = this.hosts.portOfProgram(new URL(target).hostname)
-    if (port !== undefined) return forward(request, response, sent, new URL(target), port)
+    const parsed = new URL(target)
+    const server = this.hosts.connectToServer({ host: parsed.hostname, port: portOf(parsed) })
+    if (server !== undefined)
+      return server.then(
+        connected => forward(request, response, sent, parsed, connected),
+        () => reset(socket),
+      )
     const url = target.replace(/(?<=\/\/[^/]+)\/.*/, path => this.withoutSecrets(path))
     const bytes = Buffer.from(this.withoutSecrets(sent.toString('latin1')), 'latin1')
     const kept = Object.entries(request.headers).filter(([name]) => !HOP_HEADERS.test(name))
@@ -115,12 +129,12 @@ export class Calls {
   }
 }
 
-function forward(request: IncomingMessage, response: ServerResponse, body: Buffer, url: URL, port: number): void {
+function forward(request: IncomingMessage, response: ServerResponse, body: Buffer, url: URL, server: Socket): void {
   const { method, headers, socket } = request
-  const options = { host: LOOPBACK, port, method, headers, path: url.pathname + url.search, agent: false }
+  const options = { method, headers, path: url.pathname + url.search, createConnection: () => server }
   const forwarded = send(options, got =>
     got.on('error', () => reset(socket)).pipe(response.writeHead(got.statusCode!, got.headers)),
   )
   forwarded.on('error', () => reset(socket)).end(body)
-  response.on('close', () => forwarded.destroy())
+  response.on('close', () => server.destroy())
 }

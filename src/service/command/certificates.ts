@@ -6,7 +6,7 @@ import { createHash, generateKeyPairSync, randomBytes, sign, X509Certificate } f
 import { writeFileSync } from 'node:fs'
 import { isIPv4, type Socket } from 'node:net'
 import { join } from 'node:path'
-import { createSecureContext, type SecureContext, TLSSocket } from 'node:tls'
+import { createSecureContext, rootCertificates, type SecureContext, TLSSocket } from 'node:tls'
 
 const AUTHORITY = 'Kafka Trial'
 const DAY_MS = 86_400_000
@@ -45,14 +45,16 @@ export class Authority {
   private readonly keyId = randomBytes(20)
   private readonly contexts = new Map<string, SecureContext>()
 
-  constructor(folder: string) {
+  /** @param trustsPublicRoots the processes may also call real servers */
+  constructor(folder: string, trustsPublicRoots = false) {
     const certificate = this.issue(AUTHORITY, this.own, [
       extension('constraints', sequence(TRUE), TRUE),
       extension('keyUsage', der(0x03, hex('0106')), TRUE),
       extension('keyId', der(0x04, this.keyId)),
     ])
-    writeFileSync((this.file = join(folder, 'authority.pem')), certificate.toString())
-    writeFileSync((this.trustStore = join(folder, 'authority.jks')), trustStoreOf(certificate.raw))
+    const trusted = [certificate, ...(trustsPublicRoots ? rootCertificates.map(pem => new X509Certificate(pem)) : [])]
+    writeFileSync((this.file = join(folder, 'authority.pem')), trusted.join(''))
+    writeFileSync((this.trustStore = join(folder, 'authority.jks')), trustStoreOf(trusted))
   }
 
   /**
@@ -108,13 +110,19 @@ export class Authority {
   }
 }
 
-/** A key store in the format JKS with one trusted certificate. */
-function trustStoreOf(certificate: Buffer): Buffer {
+/** A key store in the format JKS with these trusted certificates. */
+function trustStoreOf(certificates: readonly X509Certificate[]): Buffer {
   const sized = (bytes: Buffer, width: number): Buffer =>
     Buffer.concat([hex(bytes.length.toString(16).padStart(2 * width, '0')), bytes])
-  const head = hex('feedfeed000000020000000100000002')
-  const entry = [sized(Buffer.from('trial'), 2), Buffer.alloc(8), sized(Buffer.from('X.509'), 2), sized(certificate, 4)]
-  const content = Buffer.concat([head, ...entry])
+  const head = hex(`feedfeed00000002${certificates.length.toString(16).padStart(8, '0')}`)
+  const entries = certificates.flatMap(({ raw }, index) => [
+    hex('00000002'),
+    sized(Buffer.from(`trial-${index}`), 2),
+    Buffer.alloc(8),
+    sized(Buffer.from('X.509'), 2),
+    sized(raw, 4),
+  ])
+  const content = Buffer.concat([head, ...entries])
   const password = Buffer.from(TRUST_STORE_PASSWORD, 'utf16le').swap16()
   return Buffer.concat([
     content,

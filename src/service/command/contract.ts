@@ -5,6 +5,7 @@
  * real process does enters the simulation as a recorded input, so a replay gives the same events without it.
  */
 import type { Outside } from '../../../workloads/outside.ts'
+import type { RefusedConnection } from '../../base/pass.ts'
 import type { Observer } from '../../env/observation.ts'
 import type { Json } from '../../history/operation.ts'
 import type { PortProtocol } from '../definition.ts'
@@ -71,5 +72,11 @@ export interface RealProcesses {
   /** The last lines that the processes of this machine have written. */
   output(host: string): readonly string[]
   /** Kills what still runs, waits for its end, closes the ports and removes the folders. */
-  close(): Promise<void>
+  close(): Promise<Connections>
+}
+
+/** What the processes of one session have connected to. */
+export interface Connections {
+  readonly used: ReadonlySet<Wire['protocol']>
+  readonly refused: readonly RefusedConnection[]
 }

@@ -7,12 +7,22 @@ import { isHarmless, isSecretName } from '../../base/env-file.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
 import type { ProgramDefinition, ServiceDefinition } from '../definition.ts'
 import { variablesOfFolder } from '../env-files.ts'
+import { addressText, passThroughOf } from '../isolation.ts'
 import type { Authority } from './certificates.ts'
 import { DATABASE_NAMES, type DatabaseName, DATABASES, URL_OPTIONS } from './databases.ts'
+import { type BareHosts, NO_HOST, SECOND_LOOPBACK } from './network/bare-hosts.ts'
+import { usualPorts } from './network/usual-addresses.ts'
 import type { Routes } from './node-preload.ts'
 import type { CommandOptions } from '../../processes/process-group.ts'
 import { redirected, type Target, targetAt } from './redirect.ts'
-import { datasource, inheritedVariables, jvmOptions, usualVariables, type Variables } from './usual-variables.ts'
+import {
+  datasource,
+  inheritedVariables,
+  jvmOptions,
+  noProxy,
+  usualVariables,
+  type Variables,
+} from './usual-variables.ts'
 
 /** What one instance has for itself. Its ports follow each other, from `brokers` to `registry`. */
 export interface InstanceAddresses {
@@ -38,30 +48,43 @@ export const HTTP_ORIGIN = 'http://outside'
 const PRELOAD = pathToFileURL(join(PACKAGE, 'dist/src/service/command/node-preload.js'))
 /** A shorter one may be a word that calls have for other reasons. */
 const MIN_SECRET_LENGTH = 8
-const MAX_PORT = 65_535
+
+export interface LaunchOptions {
+  readonly isIsolated?: boolean
+  readonly bareHosts?: BareHosts | undefined
+  readonly shell?: NodeJS.ProcessEnv
+}
 
 export class Launch {
   /** Hosts that variables name by an HTTP URL. Each gets a port, which also serves clients that know no proxy. */
   readonly origins: string[] = []
   /** Passwords, keys and tokens among its variables, by name. */
   readonly secrets: ReadonlyMap<string, string>
+  /** With placeholders. */
+  readonly variables: Variables
+  /** The words of the command, and `env` as `NAME=VALUE` with the addresses replaced that the trial knows. */
+  readonly givenSettings: readonly string[]
   private readonly cwd: string
   private readonly command: readonly string[]
-  private readonly variables: Variables
+  private readonly passThrough: readonly string[]
   /** What the usual ports stand for. */
   private readonly targets = new Map<number, Target>()
 
   /** @param folder that of the file with the definition */
-  constructor(definition: ServiceDefinition, program: ProgramDefinition, folder: string, shell = process.env) {
+  constructor(definition: ServiceDefinition, program: ProgramDefinition, folder: string, given: LaunchOptions = {}) {
+    const { isIsolated = false, bareHosts, shell = process.env } = given
     const { command = [], env = {}, cwd = '.', ports = {} } = program
     const origin = (named: string): string => {
       if (!this.origins.includes(named)) this.origins.push(named)
       return `{origin.${this.origins.indexOf(named)}}`
     }
-    const options = { ports, origin, database: DATABASE_NAMES.find(name => definition[name] !== undefined) }
+    const passThrough = passThroughOf(definition)
+    const database = DATABASE_NAMES.find(name => definition[name] !== undefined)
+    const options = { ports, origin, database, passThrough, isIsolated }
+    this.passThrough = passThrough.map(addressText)
     this.cwd = resolve(folder, cwd)
-    this.command = command
-    for (let port = 1; port <= MAX_PORT; port++) {
+    this.command = bareHosts?.inCommand(command) ?? command
+    for (const port of [...usualPorts().keys(), ...Object.keys(ports).map(Number)]) {
       const target = targetAt(port, options)
       if (target !== undefined) this.targets.set(port, target)
     }
@@ -69,22 +92,36 @@ export class Launch {
     const isSecret = ([name, value]: readonly [string, string]): boolean =>
       isSecretName(name) && value.length >= MIN_SECRET_LENGTH && !isHarmless(name, value)
     this.secrets = new Map(Object.entries(ofFiles).filter(isSecret))
-    this.variables = {
+    const direct = bareHosts?.usesSecondLoopback === true ? [LOOPBACK, SECOND_LOOPBACK] : [LOOPBACK]
+    const variables: Variables = {
+      ...noProxy(direct),
       ...inheritedVariables(shell),
       ...datasourceOfResources(this.cwd),
       ...withOneMongoAddress(usual, env, this.cwd),
       ...redirected(ofFiles, options),
       ...env,
       ...redirected(env, options),
-      NODE_OPTIONS: `--import=${PRELOAD.href} ${env['NODE_OPTIONS'] ?? ''}`.trim(),
-      JAVA_TOOL_OPTIONS: jvmOptions(env['JAVA_TOOL_OPTIONS'] ?? shell['JAVA_TOOL_OPTIONS']),
+      ...(!isIsolated && {
+        NODE_OPTIONS: `--import=${PRELOAD.href} ${env['NODE_OPTIONS'] ?? ''}`.trim(),
+        KAFKA_TRIAL_ROUTES: '{routes}',
+      }),
+      JAVA_TOOL_OPTIONS: jvmOptions(env['JAVA_TOOL_OPTIONS'] ?? shell['JAVA_TOOL_OPTIONS'], direct),
     }
+    this.variables = bareHosts?.inVariables(variables) ?? variables
+    const ofEnv = Object.entries({ ...env, ...redirected(env, options) })
+    this.givenSettings = [...command, ...ofEnv.map(([name, value]) => `${name}=${value}`)]
   }
 
   optionsFor(addresses: InstanceAddresses): CommandOptions {
     const { brokers, databases, http, registry } = addresses
     const known = [...this.targets].map(([port, to]) => [port, to === 'kafka' ? brokers[0]! : databases[to]] as const)
-    const routes: Routes = { known: Object.fromEntries(known), http, own: [brokers[0]!, registry] }
+    const routes: Routes = {
+      known: Object.fromEntries(known),
+      http,
+      own: [brokers[0]!, registry],
+      hosts: [SECOND_LOOPBACK, NO_HOST],
+      passThrough: this.passThrough,
+    }
     const values = placeholders(addresses).set('routes', JSON.stringify(routes))
     const fill = (text: string): string => text.replace(/\{([\w.]+)\}/g, (all, name: string) => values.get(name) ?? all)
     const env = Object.entries(this.variables).map(([name, value]) => [name, fill(value)] as const)

@@ -1,6 +1,7 @@
 /**
- * Runs first in each Node process of a command, and leads its connections to the ports of its instance. Node's `fetch`
- * knows no proxy, and addresses in the code then mean what they mean inside the simulation. Add-ons are not reached.
+ * Runs first in each Node process that is not isolated, and leads its connections to the ports of its instance. Node's
+ * `fetch` knows no proxy, and addresses in the code then mean what they mean inside the simulation. Add-ons are not
+ * reached.
  */
 import { Socket } from 'node:net'
 
@@ -11,10 +12,14 @@ export interface Routes {
   readonly http: number
   /** The first and the last port of the instance. */
   readonly own: readonly [number, number]
+  /** The hosts that the trial puts into variables. */
+  readonly hosts: readonly string[]
+  /** Real servers that may be reached, as `HOST:PORT`. */
+  readonly passThrough: readonly string[]
 }
 
 const LOOPBACK = '127.0.0.1'
-const { known, http, own } = JSON.parse(process.env['KAFKA_TRIAL_ROUTES'] ?? '{}') as Routes
+const { known, http, own, hosts, passThrough } = JSON.parse(process.env['KAFKA_TRIAL_ROUTES'] ?? '{}') as Routes
 const connect = Socket.prototype.connect as (this: Socket, ...args: unknown[]) => Socket
 
 function redirected(this: Socket, ...given: unknown[]): Socket {
@@ -23,10 +28,11 @@ function redirected(this: Socket, ...given: unknown[]): Socket {
   const [first, second] = args
   const options = (typeof first === 'object' ? first : { port: first, host: second }) as Record<string, unknown> | null
   const port = Number(options?.['port'])
-  const isLocal = typeof options?.['host'] !== 'string' || [LOOPBACK, 'localhost'].includes(options['host'])
-  if (!(port > 0) || options?.['path'] || (isLocal && port >= own[0] && port <= own[1]))
-    return connect.apply(this, given)
-  const target = { ...options, host: LOOPBACK, port: known[port] ?? http, localAddress: undefined }
+  const host = typeof options?.['host'] === 'string' && options['host'] !== LOOPBACK ? options['host'] : 'localhost'
+  if (!(port > 0) || options?.['path'] || passThrough.includes(`${host}:${port}`)) return connect.apply(this, given)
+  const isOwn = (host === 'localhost' || hosts.includes(host)) && port >= own[0] && port <= own[1]
+  if (isOwn && host === 'localhost') return connect.apply(this, given)
+  const target = { ...options, host: LOOPBACK, port: isOwn ? port : (known[port] ?? http), localAddress: undefined }
   return connect.call(this, target, ...args.filter(one => typeof one === 'function'))
 }
 

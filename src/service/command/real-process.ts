@@ -9,6 +9,7 @@ import { Calls, type Hosts } from './calls.ts'
 import type { ClassArchive } from './class-archive.ts'
 import type { LiveSession, Wire } from './contract.ts'
 import type { ProcessEvent, RealHalf, RecordedEvent } from './events.ts'
+import type { InstanceNetwork } from './network/network.ts'
 import type { CommandOptions, Processes, ProcessGroup } from '../../processes/process-group.ts'
 import { type Caller, Relay, reset } from './relay.ts'
 
@@ -22,7 +23,10 @@ export interface Machine extends Hosts {
   readonly addressOf: AddressOf
   readonly options: CommandOptions
   readonly archive: ClassArchive | undefined
+  readonly network: InstanceNetwork
   wrote(line: string): void
+  /** A process has spoken to Kafka or to a database. */
+  used(protocol: Wire['protocol']): void
 }
 
 /** The JVM repeats the options of the harness. */
@@ -123,6 +127,7 @@ export class RealProcess implements RealHalf, Caller {
 
   private serve(socket: Socket, destination: Destination): void {
     if ('origin' in destination) return this.calls.accept(socket, destination.origin)
+    this.machine.used(destination.protocol)
     const id = ++this.ids
     const relay = new Relay(this, id, socket, destination)
     this.relays.set(id, relay)
@@ -136,14 +141,15 @@ export class RealProcess implements RealHalf, Caller {
   }
 
   private async run(predecessor: RealProcess | undefined): Promise<void> {
+    const { processes, options, archive, network } = this.machine
     await predecessor?.ended
+    const wrapper = await network.wrapper(options.cwd)
     // Connections that the predecessor has left in the backlog of a port are refused first.
     await sleep(1)
     if (this.isKilled) return
     if (this.stopSignal !== undefined) return this.enter({ kind: 'exit', reason: this.stopSignal })
-    const { processes, options, archive } = this.machine
     const archiving = archive?.use(options)
-    this.group = processes.start({ ...(archiving?.options ?? options), onLine: line => this.wrote(line) })
+    this.group = processes.start({ ...(archiving?.options ?? options), wrapper, onLine: line => this.wrote(line) })
     this.follow()
     const { reason, error } = await this.group.ended
     archiving?.ended(reason, this.stopSignal !== undefined)

@@ -2,24 +2,27 @@
 import { mkdirSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Outside } from '../../../workloads/outside.ts'
-import { BrokerPort, LOOPBACK } from '../../backend/served/broker-port.ts'
-import { portsFrom } from '../../backend/served/free-ports.ts'
+import { LOOPBACK } from '../../backend/served/broker-port.ts'
 import { observeUnsupported } from '../../backend/served/unsupported-protocols.ts'
-import { TrialError } from '../../base/trial-error.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
 import type { Observer } from '../../env/observation.ts'
-import type { ServiceDefinition } from '../definition.ts'
+import type { PortProtocol, ServiceDefinition } from '../definition.ts'
+import { addressText, includesAddress, passThroughOf } from '../isolation.ts'
 import type { Program } from '../programs.ts'
 import { portOf, REGISTRY_URL, registryAddresses } from '../registry/addresses.ts'
+import type { Address } from '../runtime.ts'
 import { Authority } from './certificates.ts'
 import { ClassArchive } from './class-archive.ts'
-import type { LiveSession, RealProcesses } from './contract.ts'
+import type { Connections, LiveSession, RealProcesses, Wire } from './contract.ts'
 import { DATABASE_NAMES, type DatabaseName, DATABASES } from './databases.ts'
 import { START_REAL } from './events.ts'
-import { FixedPorts } from './fixed-ports.ts'
 import { HTTP_ORIGIN, type InstanceAddresses, Launch } from './launch.ts'
+import type { NetworkChoice } from './network/choose-network.ts'
+import { HostNetwork } from './network/host-network.ts'
+import { IsolatedNetwork } from './network/isolated-network.ts'
+import type { Network, NetworkContext } from './network/network.ts'
+import { connectTo } from './network/sockets.ts'
 import { Processes } from '../../processes/process-group.ts'
 import { type Destination, type Machine, RealProcess } from './real-process.ts'
 
@@ -29,17 +32,13 @@ export interface RealProcessesOptions {
   /** That of the file with the definition. */
   readonly folder: string
   readonly brokers: readonly { readonly nodeId: number; readonly host: string }[]
+  readonly network: NetworkChoice
 }
 
 const MAX_KEPT_LINES = 200
-/** Another harness may take a port between the search and its use. */
-const MAX_PORT_ATTEMPTS = 5
 
 interface Instance {
   readonly machine: Machine
-  readonly ports: ReadonlyMap<BrokerPort, Destination>
-  /** The port of its own server. */
-  readonly own: number
   readonly output: string[]
   process: RealProcess | undefined
 }
@@ -51,9 +50,8 @@ class Instances implements RealProcesses {
   private readonly options: RealProcessesOptions
   private readonly session: LiveSession
   private readonly instances = new Map<string, Instance>()
-  private readonly fixedPorts = new FixedPorts()
-  /** Also those on which the harness does not listen. */
-  private readonly taken: number[] = []
+  private readonly used = new Set<Wire['protocol']>()
+  private network: Network | undefined = undefined
   private processes: Processes | undefined = undefined
   private authority: Authority | undefined = undefined
   private turns = 0
@@ -75,13 +73,25 @@ class Instances implements RealProcesses {
   }
 
   async open(outside: Outside): Promise<void> {
+    const { definition, programs, folder, network } = this.options
+    const isIsolated = network.kind === 'isolated'
     try {
       this.processes = await Processes.open()
-      this.authority = new Authority(this.processes.folder)
-      await this.openFixedPorts()
-      const { definition, programs, folder } = this.options
+      this.authority = new Authority(this.processes.folder, passThroughOf(definition).length > 0)
+      const context: NetworkContext = {
+        definition,
+        programs,
+        authority: this.authority,
+        processOn: host => this.instances.get(host)?.process,
+        destinationOf: (protocol, address) => this.destinationOf(protocol, address),
+        connectToProgram: address => this.connectToProgram(address),
+        fail: error => this.session.fail(error),
+      }
+      this.network = isIsolated ? new IsolatedNetwork(context) : new HostNetwork(context, network)
+      await this.network.open()
       for (const program of programs) {
-        const launch = new Launch(definition, program.definition, folder)
+        const bareHosts = network.bareHosts.get(program.name)
+        const launch = new Launch(definition, program.definition, folder, { isIsolated, bareHosts })
         for (const host of program.hosts) await this.addInstance(program, launch, host)
       }
     } catch (error) {
@@ -98,9 +108,9 @@ class Instances implements RealProcesses {
 
   turned(): void {
     if (this.isClosed) return
-    for (const { ports, process } of this.instances.values()) {
+    for (const { machine, process } of this.instances.values()) {
       process?.follow()
-      for (const [port, destination] of ports) port.set(this.isReachable(destination))
+      machine.network.follow(destination => this.isReachable(destination))
     }
   }
 
@@ -108,14 +118,19 @@ class Instances implements RealProcesses {
     return this.instances.get(host)?.output ?? []
   }
 
-  async close(): Promise<void> {
+  async close(): Promise<Connections> {
     this.isClosed = true
-    this.fixedPorts.close()
-    for (const { ports, process } of this.instances.values()) {
-      process?.kill()
-      for (const port of ports.keys()) port.set(false)
-    }
+    for (const { process } of this.instances.values()) process?.kill()
     await this.processes?.close()
+    return { used: this.used, refused: (await this.network?.close()) ?? [] }
+  }
+
+  private destinationOf(protocol: PortProtocol, address: Address): Destination {
+    if (protocol === 'http') return { origin: `http://${addressText(address)}` }
+    if (protocol !== 'kafka') return { protocol, peer: protocol }
+    // Such an address only serves the bootstrap, so any broker that is up will do.
+    const { brokers } = this.options
+    return { protocol, peer: (brokers.find(({ host }) => this.session.accepts(host, BROKER_PORT)) ?? brokers[0]!).host }
   }
 
   private isReachable(destination: Destination): boolean {
@@ -127,11 +142,12 @@ class Instances implements RealProcesses {
   }
 
   /** Instances take turns, as behind a load balancer. */
-  private portOfProgram(name: string): number | undefined {
+  private connectToProgram({ host: name, port }: Address): Promise<Socket> | undefined {
     const { hosts = [] } = this.options.programs.find(program => program.name === name) ?? {}
     const all = hosts.map(host => this.instances.get(host)!)
     const running = all.filter(({ process }) => (process?.groups.size ?? 0) > 0)
-    return (running[this.turns++ % running.length] ?? all[0])?.own
+    if (all.length === 0) return undefined
+    return (running[this.turns++ % running.length] ?? all[0]!).machine.network.connect(port)
   }
 
   private async addInstance(program: Program, launch: Launch, host: string): Promise<void> {
@@ -141,7 +157,8 @@ class Instances implements RealProcesses {
       ...DATABASE_NAMES.map(name => ({ protocol: name, peer: name })),
       ...[HTTP_ORIGIN, ...launch.origins, REGISTRY_URL].map(origin => ({ origin })),
     ]
-    const { ports, numbers } = await this.listen(host, destinations)
+    const network = await this.network!.addInstance(program, host, destinations)
+    const numbers = [...network.ports]
     const take = (count: number): number[] => numbers.splice(0, count)
     const addresses: InstanceAddresses = {
       authority: this.authority!,
@@ -151,15 +168,18 @@ class Instances implements RealProcesses {
       databases: Object.fromEntries(DATABASE_NAMES.map(name => [name, take(1)[0]])) as Record<DatabaseName, number>,
       http: take(1)[0]!,
       origins: take(launch.origins.length),
-      own: take(1)[0]!,
-      nowhere: take(1)[0]!,
+      own: network.own,
+      nowhere: network.nowhere,
       registry: take(1)[0]!,
     }
     mkdirSync(addresses.disk)
     const options = launch.optionsFor(addresses)
     const output: string[] = []
     const isRegistry = registryAddresses(definition)
+    const passThrough = passThroughOf(definition)
+    const isPassedThrough = (address: Address): boolean => includesAddress(passThrough, address.host, address.port)
     const machine: Machine = {
+      network,
       session: this.session,
       processes: this.processes!,
       options,
@@ -170,52 +190,12 @@ class Instances implements RealProcesses {
         return port === undefined ? undefined : { host: LOOPBACK, port }
       },
       authority: this.authority!,
-      portOfProgram: name => this.portOfProgram(name),
+      isPassedThrough,
+      connectToServer: address => (isPassedThrough(address) ? connectTo(address) : this.connectToProgram(address)),
+      used: protocol => void this.used.add(protocol),
       isRegistry: url => isRegistry(url.hostname, portOf(url)),
       wrote: line => void (output.push(line) > MAX_KEPT_LINES && output.shift()),
     }
-    this.instances.set(host, { machine, ports, own: addresses.own, output, process: undefined })
+    this.instances.set(host, { machine, output, process: undefined })
   }
-
-  /** @returns in `numbers` two more, on which it does not listen: before the last, so no other harness takes them */
-  private async listen(host: string, destinations: readonly Destination[]) {
-    for (let attempt = 0; attempt < MAX_PORT_ATTEMPTS; attempt++) {
-      const numbers = [...(await portsFrom(0, destinations.length + 2, this.taken))]
-      this.taken.push(...numbers)
-      const listening = numbers.toSpliced(-3, 2)
-      const ports = new Map(
-        destinations.map((destination, index) => [
-          new BrokerPort(listening[index]!, socket => accept(this.instances.get(host)?.process, socket, destination)),
-          destination,
-        ]),
-      )
-      for (const port of ports.keys()) port.set(true)
-      await sleep(1)
-      if ([...ports.keys()].every(({ isOpen }) => isOpen)) return { ports, numbers }
-      for (const port of ports.keys()) port.set(false)
-    }
-    throw new TrialError('usage', 'other programs have taken the free ports again and again', 'run the trial again')
-  }
-
-  private async openFixedPorts(): Promise<void> {
-    const { programs, brokers } = this.options
-    const named = programs.flatMap(({ definition }) => Object.entries(definition.ports ?? {}))
-    const instances = programs.flatMap(({ hosts }) => hosts).length
-    for (const [port, protocol] of new Map(named)) {
-      this.taken.push(Number(port))
-      await this.fixedPorts.open(Number(port), instances, socket => {
-        const running = [...this.instances.values()].flatMap(({ process }) => process ?? [])
-        const process = FixedPorts.ownerOf(socket, running)
-        if (protocol === 'http') return accept(process, socket, { origin: `http://localhost:${port}` })
-        // This port only serves the bootstrap, so any broker that is up will do.
-        const broker = brokers.find(({ host }) => this.session.accepts(host, BROKER_PORT)) ?? brokers[0]!
-        accept(process, socket, { protocol, peer: protocol === 'kafka' ? broker.host : protocol })
-      })
-    }
-  }
-}
-
-function accept(process: RealProcess | undefined, socket: Socket, destination: Destination): void {
-  if (process === undefined) socket.destroy()
-  else process.accept(socket, destination)
 }

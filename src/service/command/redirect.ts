@@ -2,10 +2,14 @@
  * Replaces the addresses in a service's variables by placeholders for those of the trial. Libraries that read `.env`
  * leave a variable alone that is set already, so the service does not reach the systems that its files name.
  */
+import { BROKER_PORT } from '../../config/cluster.ts'
+import { includesAddress } from '../isolation.ts'
+import { portOf } from '../registry/addresses.ts'
 import { isKafkaPort, isPostgresPort } from '../routes.ts'
+import type { Address } from '../runtime.ts'
 import { storeAt } from '../stores.ts'
 import type { PortProtocol } from '../definition.ts'
-import { type DatabaseName, DATABASES, URL_OPTIONS } from './databases.ts'
+import { DATABASE_NAMES, type DatabaseName, DATABASES, URL_OPTIONS } from './databases.ts'
 import type { Variables } from './usual-variables.ts'
 
 export type Target = 'kafka' | DatabaseName
@@ -44,6 +48,10 @@ export interface RedirectOptions {
   readonly ports: Readonly<Record<number, PortProtocol>>
   /** @returns the placeholder for a host that speaks HTTP */
   readonly origin: (origin: string) => string
+  /** Their addresses stay as they are. */
+  readonly passThrough?: readonly Address[]
+  /** A namespace refuses the servers that a trial does not have, and reports their addresses. */
+  readonly isIsolated?: boolean
 }
 
 /** @returns only the variables that change */
@@ -52,10 +60,23 @@ export function redirected(variables: Variables, options: RedirectOptions): Vari
   for (const [name, value] of Object.entries(variables)) {
     if (/^\{[\w.]+\}/.test(value) || /_proxy$/i.test(name)) continue
     const address = redirectedAddress(name, value, options)
-    if (address !== undefined) changed[name] = address
-    else Object.assign(changed, redirectedHost(name, variables, options))
+    const replacements = address === undefined ? redirectedHost(name, variables, options) : { [name]: address }
+    if (!isPassedThrough(value, replacements, variables, options)) Object.assign(changed, replacements)
   }
   return changed
+}
+
+function isPassedThrough(value: string, replaced: Variables, variables: Variables, options: RedirectOptions): boolean {
+  const { passThrough = [] } = options
+  const url = `any://${URL_PARTS.exec(value)?.[4] ?? value}`
+  if (passThrough.length === 0 || !URL.canParse(url)) return false
+  const { hostname, port: inValue } = new URL(url)
+  if (/^https?:/i.test(value) && URL.canParse(value))
+    return includesAddress(passThrough, hostname, portOf(new URL(value)))
+  const [[, placeholders = ''] = [], [portName = ''] = []] = Object.entries(replaced)
+  const database = DATABASE_NAMES.find(name => placeholders.includes(`{${name}.host}`))
+  const byDefault = placeholders.includes('{kafka') ? BROKER_PORT : database && DATABASES[database].port
+  return includesAddress(passThrough, hostname, Number(inValue || variables[portName]) || byDefault)
 }
 
 export function targetAt(port: number, { ports }: Pick<RedirectOptions, 'ports'>): Target | undefined {
@@ -88,7 +109,10 @@ function redirectedUrl(value: string, options: RedirectOptions): string | undefi
     return URL.canParse(base) ? options.origin(new URL(base).origin) + value.slice(base.length) : undefined
   }
   const target = firstOf(SCHEMES, scheme)
-  if (target === undefined) return OTHER_SCHEME.test(scheme) ? `${prefix}${scheme}://{nowhere}${path}` : undefined
+  if (target === undefined)
+    return OTHER_SCHEME.test(scheme) && options.isIsolated !== true
+      ? `${prefix}${scheme}://{nowhere}${path}`
+      : undefined
   if (target === 'kafka') return `${scheme}://${addressOf(target)}`
   const plain = scheme.replace(/\+srv$/i, '').replace(/^(redis|valkey)s$/i, '$1')
   const login = DATABASES[target].user === '' || prefix === 'jdbc:' ? '' : `{${target}.user}:{${target}.password}@`

@@ -47,9 +47,7 @@ const OWN = {
 
 const PROXY = {
   ...all('HTTP_PROXY http_proxy HTTPS_PROXY https_proxy', '{proxy}'),
-  ...all('NO_PROXY no_proxy', '127.0.0.1'),
   ...all('SSL_CERT_FILE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE AWS_CA_BUNDLE NODE_EXTRA_CA_CERTS', '{trust.pem}'),
-  KAFKA_TRIAL_ROUTES: '{routes}',
 }
 
 const JVM_OPTIONS = [
@@ -61,7 +59,6 @@ const JVM_OPTIONS = [
   // Kafka Streams keeps its state there by default.
   '-Djava.io.tmpdir="{disk}"',
   ...['http', 'https'].flatMap(scheme => [`-D${scheme}.proxyHost={proxy.host}`, `-D${scheme}.proxyPort={proxy.port}`]),
-  '-Dhttp.nonProxyHosts=127.0.0.1',
   '-Djavax.net.ssl.trustStore="{trust.jks}"',
   `-Djavax.net.ssl.trustStorePassword=${TRUST_STORE_PASSWORD}`,
 ]
@@ -111,6 +108,12 @@ const REGISTRY = all(
   '{registry}',
 )
 
+/** The libraries that read these hosts also read the port beside each. */
+export const LIBRARY_HOSTS = ['PGHOST', 'SPRING_DATA_REDIS_HOST', 'SPRING_REDIS_HOST', 'SPRING_DATA_MONGODB_HOST']
+
+/** @param direct hosts that clients connect to without the proxy */
+export const noProxy = (direct: readonly string[]): Variables => all('NO_PROXY no_proxy', direct.join())
+
 export const usualVariables = (definition: ServiceDefinition): Variables => ({
   ...KAFKA,
   ...OWN,
@@ -128,4 +131,5 @@ export const usualVariables = (definition: ServiceDefinition): Variables => ({
 })
 
 /** The user's options come last, and win. So do those of the command. */
-export const jvmOptions = (own: string | undefined): string => [...JVM_OPTIONS, own ?? []].flat().join(' ')
+export const jvmOptions = (own: string | undefined, direct: readonly string[]): string =>
+  [...JVM_OPTIONS, `-Dhttp.nonProxyHosts=${direct.join('|')}`, own ?? []].flat().join(' ')

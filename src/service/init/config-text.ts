@@ -66,6 +66,7 @@ function fieldsText(draft: Draft, root: string, here: string): string {
   const fields = [
     `name: ${quoted(name)}`,
     command ? block('command: ', command.map(quoted), '[]') : `entry: ${entry === '' ? "''" : path(entry)}`,
+    ...(command ? ['isolate: true'] : []),
     ...field('args', args.map(quoted), '[]'),
     ...field('preload', preload.map(quoted), '[]'),
     ...(path(cwd) === "'./'" || path(cwd) === "'.'" ? [] : [`cwd: ${path(cwd)}`]),

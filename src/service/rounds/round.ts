@@ -1,4 +1,5 @@
 /** Rounds, as reports and tokens name them. A round feeds a few records, and injects faults at moments of one. */
+import type { RefusedConnection } from '../../base/pass.ts'
 
 /** `cut`: the connection of the message. `crash`: the broker that it goes to or comes from. */
 export const ROUND_FAULTS = ['kill', 'pause', 'deploy', 'cut', 'crash'] as const
@@ -18,6 +19,13 @@ export const roundText = (round: Round): string =>
   round.length === 0 ? 'no fault' : round.map(({ fault, moment }) => `${fault} ${moment}`).join(', then ')
 
 export type { Pass, Repetition, TriedRound } from '../../base/pass.ts'
+
+/** What this machine can do for real processes. */
+export interface NetworkAbilities {
+  readonly canIsolate: boolean
+  /** Several instances can connect to one port of `ports`. */
+  readonly canSharePorts: boolean
+}
 
 /** What a run without faults shows of a service with a `command`. */
 export interface CommandSurvey {
@@ -39,4 +47,9 @@ export interface CommandSurvey {
   readonly instances: number
   /** The last lines of its output, and the statements that have failed. */
   readonly output: readonly string[]
+  readonly refused?: readonly RefusedConnection[]
+  /** About refused connections and unused databases. */
+  readonly warnings?: readonly string[]
+  /** No process was started: the reason says what is wrong with the definition or the machine. */
+  readonly isRejected?: boolean
 }

@@ -7,6 +7,9 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { count } from '../../base/words.ts'
 import { besideClusterBugs } from '../../trial/attribution/cluster-bugs.ts'
 import { whyUnknown } from '../../trial/trial-result.ts'
+import type { Connections } from '../command/contract.ts'
+import { chooseNetwork, type IsolationFlags, type NetworkChoice } from '../command/network/choose-network.ts'
+import { networkReport, networkWarnings } from '../command/network/network-report.ts'
 import type { FedTopicDefinition } from '../definition.ts'
 import { FOR_FAILURES } from '../traffic/parked-records.ts'
 import type { RequestedTopics } from '../traffic/requested-topics.ts'
@@ -18,7 +21,7 @@ import { drawPair, singleRounds } from './plan-rounds.ts'
 import { type Pass, type Round, type RoundFault, roundText, type TriedRound } from './round.ts'
 import { INTERRUPTED, runSession, type Session, type SessionOptions } from './run-session.ts'
 
-export interface PassOptions {
+export interface PassOptions extends IsolationFlags {
   readonly seed: string
   readonly faults: readonly RoundFault[]
   /** Absent: each single fault at each of its moments, and a few pairs. */
@@ -30,6 +33,8 @@ export interface PassOptions {
   readonly only?: Candidate | undefined
   readonly signal?: AbortSignal | undefined
   readonly note?: (sentence: string) => void
+  /** Gets what the user must see also in a quiet run, before any process starts. */
+  readonly warn?: (sentence: string) => void
   readonly onRound?: (text: string) => void
 }
 
@@ -38,6 +43,8 @@ export interface PassResult {
   /** Why it is unknown. */
   readonly reason: string | undefined
   readonly pass: Pass
+  /** About refused connections and unused databases. */
+  readonly warnings: readonly string[]
   /** Without those that confirm a failure. */
   readonly sessions: readonly Session[]
   readonly feeds: readonly string[]
@@ -53,8 +60,10 @@ const MAX_VAIN = { lacking: 3, repeated: 1 }
 /** A pass gives up after so many sessions without a verdict. */
 const MAX_UNKNOWN = 2
 
-export function runPass(workload: Workload, options: PassOptions): Promise<PassResult> {
-  return new RunningPass(workload, options).run()
+/** @throws TrialError('config') also if the processes could reach real servers, and are not allowed to */
+export async function runPass(workload: Workload, options: PassOptions): Promise<PassResult> {
+  const network = await chooseNetwork(commandOf(workload)!, options, sentence => options.warn?.(sentence))
+  return new RunningPass(workload, options, network).run()
 }
 
 /** The topics that a service would be fed by. */
@@ -68,6 +77,8 @@ export function readTopics({ reads, lookedUp, writes }: RequestedTopics): readon
 class RunningPass {
   private readonly workload: Workload
   private readonly options: PassOptions
+  private readonly network: NetworkChoice
+  private readonly connections: Connections[] = []
   private readonly began = Date.now()
   private readonly sessions: Session[] = []
   private readonly tried: TriedRound[] = []
@@ -80,10 +91,11 @@ class RunningPass {
   private readonly waiting: Round[] = []
   private failure: Confirmed | undefined = undefined
 
-  constructor(workload: Workload, options: PassOptions) {
+  constructor(workload: Workload, options: PassOptions, network: NetworkChoice) {
     const { definition, programs } = commandOf(workload)!
     this.workload = workload
     this.options = options
+    this.network = network
     this.feeds = definition.feeds
     this.instances = options.only?.instances ?? Math.max(...programs.map(({ hosts }) => hosts.length))
   }
@@ -113,10 +125,13 @@ class RunningPass {
     const reason = failure === undefined ? this.doubts[0] : undefined
     const moments = (this.habits?.moments ?? []).map(({ name }) => name)
     const isComplete = planned !== undefined && this.waiting.length === 0 && tried.length >= planned.length
+    const { definition } = commandOf(this.workload)!
+    const network = networkReport(this.network.kind, this.connections, definition)
     return {
       verdict: failure !== undefined ? 'invalid' : reason === undefined ? 'valid' : 'unknown',
       reason,
-      pass: { moments, planned: planned?.length ?? 0, tried, isComplete },
+      pass: { moments, planned: planned?.length ?? 0, tried, isComplete, network },
+      warnings: networkWarnings(network, definition),
       sessions,
       feeds: this.feeds.map(({ name }) => name),
       instances,
@@ -124,10 +139,12 @@ class RunningPass {
     }
   }
 
-  private session(own: Pick<SessionOptions, 'maxRounds' | 'next'> & Partial<SessionOptions>): Promise<Session> {
+  private async session(own: Pick<SessionOptions, 'maxRounds' | 'next'> & Partial<SessionOptions>): Promise<Session> {
     const { seed, signal, note } = this.options
-    const { feeds, instances, habits } = this
-    return runSession(this.workload, { seed, signal, note, feeds, instances, habits, ...own })
+    const { feeds, instances, habits, network } = this
+    const session = await runSession(this.workload, { seed, signal, note, feeds, instances, habits, network, ...own })
+    this.connections.push(session.connections)
+    return session
   }
 
   private async learnFeeds(): Promise<void> {

@@ -8,6 +8,8 @@ import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
 import { runServed } from '../../trial/run-plan.ts'
 import type { TrialResult } from '../../trial/trial-result.ts'
 import { runMasked } from '../../trial/users/masked-run.ts'
+import type { Connections } from '../command/contract.ts'
+import type { NetworkChoice } from '../command/network/choose-network.ts'
 import { realProcesses } from '../command/real-processes.ts'
 import type { FedTopicDefinition } from '../definition.ts'
 import type { RequestedTopics } from '../traffic/requested-topics.ts'
@@ -26,6 +28,7 @@ export interface SessionOptions {
   /** Empty: the session only learns which topics the service asks for. */
   readonly feeds: readonly FedTopicDefinition[]
   readonly instances: number
+  readonly network: NetworkChoice
   /** From an earlier session; undefined: this one learns them. */
   readonly habits: Habits | undefined
   readonly maxRounds: number
@@ -48,6 +51,7 @@ export interface Session {
   /** The last lines of the process that has written most, and the statements that have failed. */
   readonly output: readonly string[]
   readonly outside: Outside
+  readonly connections: Connections
   /** Those of which a record has led to a write. */
   readonly busyFeeds: ReadonlySet<string>
   /** The feeds whose records take the failure path without any fault. */
@@ -67,13 +71,17 @@ export async function runSession(workload: Workload, options: SessionOptions): P
   const stage = new Stage(hosts)
   const conductor = new Conductor(stage, service.definition, options.note)
   const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
-  const real = realProcesses({ ...service, programs, brokers: brokersOf(empty.cluster) }, stage)
+  const real = realProcesses(
+    { ...service, programs, brokers: brokersOf(empty.cluster), network: options.network },
+    stage,
+  )
   const plan = { ...empty, served: { ...empty.served!, inputs: stage.inputs } }
   const mechanisms = new MechanismRecorder()
   const lastOutput = () =>
     masked(hosts.map(host => [...real.output(host)]).sort((a, b) => b.length - a.length)[0] ?? [])
   const state: Progress = { habits: options.habits, played: [] }
   let output: readonly string[] = []
+  let connections: Connections = { used: new Set(), refused: [] }
   const serve: Parameters<typeof runServed>[2] = async trial => {
     stage.attach(trial)
     const interrupt = (): void => stage.fail(INTERRUPTED)
@@ -92,7 +100,7 @@ export async function runSession(workload: Workload, options: SessionOptions): P
       options.signal?.removeEventListener('abort', interrupt)
       stage.end()
       output = [...lastOutput(), ...masked([...stage.failedStatements])]
-      await real.close()
+      connections = await real.close()
     }
   }
   const result = await runMasked(plan, workload, {}, async () => {
@@ -112,6 +120,7 @@ export async function runSession(workload: Workload, options: SessionOptions): P
     whyAlone: conductor.whyAlone,
     output,
     outside,
+    connections,
     busyFeeds: new Set(
       ways.ids.filter(id => ways.passed(id).some(({ kind }) => kind === 'write')).map(id => ways.feedOf(id)),
     ),

@@ -1,25 +1,31 @@
 /** Runs a service with a `command` without faults, and tells what it did. `trial init` writes a definition from that. */
-import type { Workload } from '../../../workloads/contract.ts'
 import { placeCountsOf } from '../../trial/users/place-counts.ts'
+import { canIsolate } from '../command/network/choose-network.ts'
+import { knowsCallers } from '../command/network/fixed-ports.ts'
 import type { ServiceOptions } from '../definition.ts'
 import { isOwnTopic } from '../workload/command-workload.ts'
 import { serviceIn } from '../workload/define-service.ts'
 import { failureOf } from './confirm.ts'
-import type { CommandSurvey } from './round.ts'
-import { readTopics, runPass } from './run-pass.ts'
+import type { CommandSurvey, NetworkAbilities } from './round.ts'
+import { type PassOptions, readTopics, runPass } from './run-pass.ts'
+
+export const networkAbilities = async (): Promise<NetworkAbilities> => ({
+  canIsolate: await canIsolate(),
+  canSharePorts: knowsCallers(),
+})
 
 /** @throws TrialError('config') for a definition that cannot be used, or a program that does not exist */
-export function surveyCommand(options: ServiceOptions, folder: string, signal?: AbortSignal): Promise<CommandSurvey> {
-  return surveyOf(serviceIn(folder, options), options.instances ?? 2, signal)
-}
-
-async function surveyOf(workload: Workload, wanted: number, signal: AbortSignal | undefined): Promise<CommandSurvey> {
-  const only = { rounds: [], instances: wanted }
-  const { verdict, reason, pass, sessions, instances, feeds } = await runPass(workload, {
+export async function surveyCommand(
+  options: ServiceOptions,
+  folder: string,
+  more: Pick<PassOptions, 'allowRealServers' | 'warn'> = {},
+): Promise<CommandSurvey> {
+  const { verdict, reason, pass, sessions, instances, feeds, warnings } = await runPass(serviceIn(folder, options), {
+    ...more,
+    isolate: true,
     seed: 'init',
     faults: [],
-    only,
-    signal,
+    only: { rounds: [], instances: options.instances ?? 2 },
   })
   const session = sessions.at(-1)
   const { places = [] } = (session && placeCountsOf(session.result.results)) ?? {}
@@ -38,5 +44,7 @@ async function surveyOf(workload: Workload, wanted: number, signal: AbortSignal 
     moments: pass.moments,
     instances,
     output: session?.output ?? [],
+    refused: pass.network!.refused,
+    warnings,
   }
 }

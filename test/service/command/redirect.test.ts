@@ -58,7 +58,7 @@ it('gives Spring either the URI of MongoDB or its host', () => {
   const databases = { postgres: 6, mysql: 7, redis: 8, mongodb: 9 }
   const addresses = { ...ports, databases, disk: '', authority: { file: '', trustStore: '' } }
   const namesWith = (env: Record<string, string>): readonly string[] => {
-    const launch = new Launch({ name: 'a', feeds: [] }, { command: ['java'], env }, import.meta.dirname, {})
+    const launch = new Launch({ name: 'a', feeds: [] }, { command: ['java'], env }, import.meta.dirname, { shell: {} })
     return Object.keys(launch.optionsFor(addresses).env).filter(name => name.startsWith('SPRING_DATA_MONGODB'))
   }
   expect(namesWith({})).toEqual(['SPRING_DATA_MONGODB_URI'])

@@ -7,7 +7,8 @@ import { servedPlan } from '../../../src/backend/served/served-plan.ts'
 import { brokersOf } from '../../../src/config/cluster.ts'
 import type { Observation } from '../../../src/env/observation.ts'
 import { commandRuntime } from '../../../src/service/command/command-runtime.ts'
-import type { LiveSession } from '../../../src/service/command/contract.ts'
+import type { Connections, LiveSession } from '../../../src/service/command/contract.ts'
+import { chooseNetwork } from '../../../src/service/command/network/choose-network.ts'
 import { realProcesses } from '../../../src/service/command/real-processes.ts'
 import { COMMAND_SERVER } from '../../../src/service/command/server-settings.ts'
 import type { ServiceDefinition } from '../../../src/service/definition.ts'
@@ -32,6 +33,7 @@ export interface Session {
 
 interface Options extends Partial<Pick<LiveSession, 'gate' | 'callGate'>> {
   readonly folder?: string
+  readonly closed?: (connections: Connections) => void
   readonly followBytes?: (env: Surroundings['env'], address: Address) => ByteTap | undefined
 }
 
@@ -40,7 +42,7 @@ const OPEN = () => ({ request: () => undefined, response: () => undefined })
 export async function withSession(
   given: Omit<ServiceDefinition, 'name' | 'feeds'>,
   use: (session: Session) => Promise<void>,
-  { folder = import.meta.dirname, gate = OPEN, callGate = OPEN, followBytes }: Options = {},
+  { folder = import.meta.dirname, gate = OPEN, callGate = OPEN, followBytes, closed = () => {} }: Options = {},
 ): Promise<void> {
   const definition = { name: 'app', feeds: [], ...given }
   const programs = programsOf(definition, 0)
@@ -51,8 +53,9 @@ export async function withSession(
   const outside: Outside = new Map()
   const runtime = commandRuntime(definition)
   let [clock, running]: [LiveClock?, RunningTrial?] = []
+  const network = await chooseNetwork({ definition, programs, folder }, {}, () => {})
   const real = realProcesses(
-    { definition, programs, folder, brokers: brokersOf(plan.cluster) },
+    { definition, programs, folder, network, brokers: brokersOf(plan.cluster) },
     {
       input: (host, event) => clock!.enter(() => runtime.receive(outside, host, event)),
       accepts: (host, port) => running!.simulation.machines.get(host)?.process?.network.acceptor(port) !== undefined,
@@ -89,7 +92,7 @@ export async function withSession(
       await use({ trial, hosts, lines, calls, observed, errors, act, start, expire })
     } finally {
       clock.stop()
-      await real.close()
+      closed(await real.close())
     }
   }
   const kinds = ['member-left', 'transaction-timed-out', 'mark']

@@ -26,7 +26,9 @@ function foundIn(files: Files) {
   return findCommands({ root, project: openProject(root) })[0]!
 }
 
-const draftOf = (files: Files): Draft => new CommandLearner(foundIn(files)).surmise().draft
+const learnerOf = (files: Files, canIsolate = true, canSharePorts = true): CommandLearner =>
+  new CommandLearner(foundIn(files), { canIsolate, canSharePorts })
+const draftOf = (files: Files): Draft => learnerOf(files).surmise().draft
 
 const recordOf = ({ feeds: [feed] }: Draft): unknown =>
   new Function('uuidOf', `return (${feed!.fields['value']})(7)`)((id: number) => `uuid-${id}`)
@@ -99,7 +101,7 @@ it.each<[string, Files, Partial<Draft>]>([
 it('listens at the addresses in the code, and knows one that is not local', () => {
   expect(draftOf(SCRIPT).ports).toEqual({ 9092: 'kafka', 5433: 'postgres' })
   const remote = { ...SCRIPT, 'consumer.py': SCRIPT['consumer.py']!.replace('localhost:9092', 'kafka.example:9092') }
-  expect([SCRIPT, remote].map(files => new CommandLearner(foundIn(files)).foreignAddress?.host)).toEqual([
+  expect([SCRIPT, remote].map(files => learnerOf(files, false).foreignAddress?.host)).toEqual([
     undefined,
     'kafka.example',
   ])
@@ -149,7 +151,7 @@ it('corrects topic, tables and records by what its tries show', async () => {
     'consumer.py': `${SCRIPT['consumer.py']}\ncursor.execute("CREATE TABLE log (line text)")`,
     'init.sql': 'CREATE TABLE lines (sku TEXT)',
   }
-  const { draft, survey } = await new CommandLearner(foundIn(files)).learn(async tried => {
+  const { draft, survey } = await learnerOf(files).learn(async tried => {
     if (tried.feeds[0]!.topic !== 'sales') return idle
     if (tried.postgres!.migrations.length === 0) return { ...idle, output: ['relation "lines" does not exist'] }
     if (!JSON.stringify(recordOf(tried)).includes('uuid-7')) return idle
@@ -183,7 +185,7 @@ it('keeps a text within the width of its column', () => {
 it('starts the subcommand that the source or the usage text names', async () => {
   const declared = { ...SCRIPT, 'consumer.py': `${SCRIPT['consumer.py']}\nparsers.add_parser("consumer")` }
   expect(draftOf(declared).command!.at(-1)).toBe('consumer')
-  const { draft } = await new CommandLearner(foundIn(SCRIPT)).learn(async ({ command }) =>
+  const { draft } = await learnerOf(SCRIPT).learn(async ({ command }) =>
     command!.includes('worker')
       ? { ...idle, reads: ['orders'], verdict: 'valid', places: ['table lines'] }
       : { ...idle, reads: [], output: ['usage: shop [-h] {serve,worker} ...'] },
@@ -198,7 +200,7 @@ it('corrects a record by the errors that a validator prints', async () => {
       return [{ code: 'invalid_type', expected: "'yes' | 'no'", path: ['event', 'verdict'] }]
     return event.verdict === 'yes' ? [{ code: 'custom', path: ['event'] }] : []
   }
-  const { draft } = await new CommandLearner(foundIn(SCRIPT)).learn(async tried => {
+  const { draft } = await learnerOf(SCRIPT).learn(async tried => {
     const issues = issuesOf(recordOf(tried) as object)
     const output = inspect({ message: `invalid: ${JSON.stringify(issues, null, 2)}` }).split('\n')
     const outcome =
@@ -206,4 +208,24 @@ it('corrects a record by the errors that a validator prints', async () => {
     return { ...idle, reads: ['orders'], ...outcome }
   })
   expect(recordOf(draft)).toMatchObject({ event: { verdict: 'no' } })
+})
+
+it('keeps one instance where instances cannot share a port', () => {
+  const fields = [true, false].map(canShare => learnerOf(SCRIPT, false, canShare).surmise().draft.fields)
+  expect(fields).toEqual([{}, { instances: '1' }])
+})
+
+it('guesses a migration command only with isolation', () => {
+  const migrates = (canIsolate: boolean): boolean =>
+    learnerOf({ ...SCRIPT, 'alembic.ini': '' }, canIsolate)
+      .surmise()
+      .draft.command!.join()
+      .includes('alembic')
+  expect([true, false].map(migrates)).toEqual([true, false])
+})
+
+it('offers HTTP at a refused port of localhost, unless that port has another protocol', async () => {
+  const refused = [4000, 5672].map(port => ({ host: 'localhost', port }))
+  const { draft } = await learnerOf(SCRIPT).learn(async () => ({ ...idle, reads: ['orders'], refused }))
+  expect(draft.ports).toEqual({ 9092: 'kafka', 5433: 'postgres', 4000: 'http' })
 })

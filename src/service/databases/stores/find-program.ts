@@ -1,8 +1,8 @@
 /** Finds the program of a store's server, which the user has installed, and asks it for its version. */
 import { spawnSync } from 'node:child_process'
-import { accessSync, constants, statSync } from 'node:fs'
-import { delimiter, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { TrialError } from '../../../base/trial-error.ts'
+import { isProgram, onPath } from '../../../processes/on-path.ts'
 import { type StoreName, STORES } from '../../stores.ts'
 
 export interface ServerProgram {
@@ -19,24 +19,7 @@ export interface FoundProgram {
   readonly version: string
 }
 
-/** Debian has servers there, but only root has them on the PATH. */
-const SYSTEM_FOLDERS = ['/usr/local/sbin', '/usr/sbin']
 const VERSION_WITHIN_MS = 60_000
-
-function isProgram(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK)
-    return statSync(path).isFile()
-  } catch {
-    return false
-  }
-}
-
-/** The first of these programs on the PATH. */
-export function onPath(names: readonly string[]): string | undefined {
-  const folders = [...(process.env['PATH'] ?? '').split(delimiter).filter(Boolean), ...SYSTEM_FOLDERS]
-  return folders.flatMap(folder => names.map(name => resolve(folder, name))).find(isProgram)
-}
 
 /**
  * @param given `server` of the definition: a name on the PATH, or a path that begins at `folder`

@@ -1,5 +1,7 @@
 /** Learns the definition of a service that runs as a real process: a first draft from its files, then tries. */
-import type { CommandSurvey } from '../../rounds/round.ts'
+import type { PortProtocol } from '../../definition.ts'
+import type { CommandSurvey, NetworkAbilities } from '../../rounds/round.ts'
+import { OTHER_PROTOCOLS } from '../../routes.ts'
 import type { Draft } from '../draft.ts'
 import { guessedValue } from '../learners/variable-values.ts'
 import { isForFailures } from '../records/outcome.ts'
@@ -36,6 +38,8 @@ interface Choices {
   readonly corrected?: ReadonlyMap<string, RecordGuess> | undefined
   readonly tables: number
   readonly addresses: readonly FixedAddress[]
+  /** Ports of `localhost` at which a try was refused, and what the trial offers there. */
+  readonly ports?: Draft['ports']
   readonly env: Readonly<Record<string, string>>
   readonly fields: Draft['fields']
   readonly subcommand: string | undefined
@@ -50,6 +54,8 @@ export interface LearnedCommand {
   readonly tables: TableSource | undefined
   readonly unfed: readonly string[]
   readonly foreignAddress: FixedAddress | undefined
+  /** A command that seems to create its tables, and that must not be tried without isolation. */
+  readonly untriedMigration: readonly string[] | undefined
 }
 
 export const regularPlaces = ({ places }: CommandSurvey): readonly string[] =>
@@ -60,21 +66,28 @@ export const wordsOf = ({ reason = '', output }: CommandSurvey): string => [reas
 export class CommandLearner {
   private readonly found: FoundCommand
   private readonly surroundings: Surroundings
+  private readonly network: NetworkAbilities
+  private readonly untriedMigration: readonly string[] | undefined
   private readonly shapes: RecordShapes
   private readonly tables: readonly TableSource[]
   private readonly guesses = new Map<string, readonly RecordGuess[]>()
 
-  constructor(found: FoundCommand) {
+  constructor(found: FoundCommand, network: NetworkAbilities) {
     this.found = found
+    this.network = network
     this.surroundings = surroundingsOf(found)
     const { properties, databases } = this.surroundings
     const sql = databases.find(one => one === 'postgres' || one === 'mysql')
     this.shapes = new RecordShapes(found, properties)
-    this.tables = sql === undefined ? [] : tableSourcesOf(found, properties, sql)
+    const tables = sql === undefined ? [] : tableSourcesOf(found, properties, sql)
+    // A migration tool has settings of its own, which may name the user's database.
+    this.tables = tables.filter(({ before }) => network.canIsolate || before === undefined)
+    this.untriedMigration = tables.find(one => !this.tables.includes(one))?.before
   }
 
   /** An address in its code for which a trial cannot stand in. */
   get foreignAddress(): FixedAddress | undefined {
+    if (this.network.canIsolate) return undefined
     const { fixed } = this.surroundings
     return fixed.find(
       ({ host, system }) => !isLoopback(host) && !fixed.some(one => one.system === system && isLoopback(one.host)),
@@ -120,6 +133,10 @@ export class CommandLearner {
       return [{ ...choices, ...split(reads), record: 0 }, `with topic ${reads.join(', ')}`]
     if (MISSING_TABLE.test(words) && tables + 1 < this.tables.length)
       return [{ ...choices, tables: tables + 1 }, `with tables from ${this.tables[tables + 1]!.from}`]
+    if (survey.isRejected === true) return undefined
+    const opened = this.portsFor(choices, survey)
+    if (Object.keys(opened).length > 0)
+      return [{ ...choices, ports: { ...choices.ports, ...opened } }, `with port ${Object.keys(opened).join(', ')}`]
     if (regularPlaces(survey).length > 0) {
       if (verdict === 'valid') return undefined
       if (survey.anomaly === 'handled-twice' && !('allowed' in fields))
@@ -157,6 +174,17 @@ export class CommandLearner {
     return other && [{ ...choices, record: record + 1, corrected: undefined }, `with other records, from ${other.from}`]
   }
 
+  /** Nothing shows what a process expects at a closed port of `localhost`. Most often it is another service. */
+  private portsFor(choices: Choices, { refused = [] }: CommandSurvey): Draft['ports'] {
+    const offered: readonly string[] = ['http', 'kafka', ...this.surroundings.databases]
+    const entries = refused.flatMap(({ host, port, protocol }) => {
+      if (host !== 'localhost' || port === undefined || choices.ports?.[port] !== undefined) return []
+      const expected = protocol ?? OTHER_PROTOCOLS.get(port) ?? 'http'
+      return offered.includes(expected) ? [[port, expected as PortProtocol] as const] : []
+    })
+    return Object.fromEntries(entries)
+  }
+
   private guessesFor(topic: string): readonly RecordGuess[] {
     if (!this.guesses.has(topic)) this.guesses.set(topic, this.shapes.guessesFor(topic))
     return this.guesses.get(topic)!
@@ -182,6 +210,7 @@ export class CommandLearner {
       tables: tables[choices.tables],
       unfed,
       foreignAddress: this.foreignAddress,
+      untriedMigration: this.untriedMigration,
     }
   }
 
@@ -192,6 +221,11 @@ export class CommandLearner {
     const stores = databases.filter(one => one !== 'postgres')
     // After `;` the service starts also if another instance has migrated at the same time.
     const first = before === undefined ? [] : ['sh', '-c', `${before.join(' ')}; exec "$@"`, 'sh']
+    const ports = {
+      ...Object.fromEntries(choices.addresses.map(({ port, system }) => [port, system])),
+      ...choices.ports,
+    }
+    const isAlone = Object.keys(ports).length > 0 && !this.network.canSharePorts
     return {
       name,
       entry: '',
@@ -200,14 +234,14 @@ export class CommandLearner {
       preload: [],
       cwd: folder,
       env: { ...env, ...ofTables, ...choices.env },
-      ports: Object.fromEntries(choices.addresses.map(({ port, system }) => [port, system])),
+      ports,
       feeds: [...this.recordsOf(choices)].map(([topic, { fields }]) => ({ topic, fields })),
       writes: [...new Set([...choices.writes, ...choices.unfed])],
       ...(databases.includes('postgres') && { postgres: { migrations, extensions: [] } }),
       stores: Object.fromEntries(
         stores.map(store => [store, { migrations: store === 'mysql' ? migrations : [], fields: {} }]),
       ),
-      fields: choices.fields,
+      fields: { ...choices.fields, ...(isAlone && { instances: '1' }) },
       prelude: [],
     }
   }

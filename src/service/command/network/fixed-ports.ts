@@ -1,33 +1,32 @@
 /** Ports that stand in the code of a service, such as 9092 of `localhost`. All instances share them. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { createServer, type Server, type Socket } from 'node:net'
-import { LOOPBACK } from '../../backend/served/broker-port.ts'
-import { TrialError } from '../../base/trial-error.ts'
-import { processesOf } from '../../processes/process-table.ts'
+import { processesOf } from '../../../processes/process-table.ts'
 
 /** The machine has no IPv6. */
 const NO_ADDRESS = ['EADDRNOTAVAIL', 'EAFNOSUPPORT']
 
+/** Only Linux tells which process has the other end of a connection. */
+export const knowsCallers = (): boolean => process.platform === 'linux'
+
 export class FixedPorts {
   private readonly servers: Server[] = []
 
-  /** @throws TrialError('config') if it is in use: the service would reach what listens there */
-  async open(port: number, instances: number, accept: (socket: Socket) => void): Promise<void> {
-    if (instances > 1 && process.platform !== 'linux')
-      throw new TrialError('config', `only Linux tells which instance connects to port ${port}`, 'set `instances: 1`')
-    for (const address of [LOOPBACK, '::1']) {
+  /** Listens at these addresses and at that of IPv6. @returns the code of the error if it cannot */
+  async open(
+    port: number,
+    addresses: readonly string[],
+    accept: (socket: Socket) => void,
+  ): Promise<string | undefined> {
+    for (const address of [...addresses, '::1']) {
       const server = createServer({ noDelay: true }, accept)
       const error = await new Promise<NodeJS.ErrnoException | void>(resolve =>
         server.on('error', resolve).listen(port, address, resolve),
       )
       if (error === undefined) this.servers.push(server)
-      else if (address === LOOPBACK || !NO_ADDRESS.includes(error.code ?? ''))
-        throw new TrialError(
-          'config',
-          `port ${port} of \`ports\` ${error.code === 'EADDRINUSE' ? 'is in use' : `cannot be opened: ${error.code}`}`,
-          'the service would reach what listens there: stop that, or let the service take the address from a variable',
-        )
+      else if (address !== '::1' || !NO_ADDRESS.includes(error.code ?? '')) return error.code ?? error.message
     }
+    return undefined
   }
 
   close(): void {
@@ -39,7 +38,6 @@ export class FixedPorts {
     socket: Socket,
     candidates: readonly T[],
   ): T | undefined {
-    if (candidates.length === 1) return candidates[0]
     const hex = (port = 0): string => port.toString(16).toUpperCase().padStart(4, '0')
     const row = new RegExp(
       `^ *\\d+: \\w+:${hex(socket.remotePort)} \\w+:${hex(socket.localPort)}(?: +\\S+){6} +([1-9]\\d*)`,

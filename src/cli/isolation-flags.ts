@@ -1,0 +1,17 @@
+/** The flags that decide what the real processes of a service can reach. */
+import { type Command, Option } from 'commander'
+
+export interface IsolationFlags {
+  readonly isolate?: boolean
+  readonly allowRealServers?: boolean
+}
+
+export const ISOLATION_FLAGS = ['--isolate', '--allow-real-servers']
+
+export const realServersOption = (): Option =>
+  new Option('--allow-real-servers', 'where isolation is unavailable, start a command that could reach your servers')
+
+export const withIsolationFlags = (command: Command): Command =>
+  command
+    .option('--isolate', 'run each instance of a command in a network namespace, as `isolate: true` does')
+    .addOption(realServersOption())

@@ -1,0 +1,98 @@
+/**
+ * The first process of a network namespace. It configures the namespace, accepts the connections of the processes
+ * inside, and sends each socket to the harness, so no traffic passes through it. It ends when the harness does.
+ */
+import { once } from 'node:events'
+import { connect, createServer, type Server, Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type AgentMessage, type AgentMethods, type AgentRequest, ownNamespaces, type Setup } from './messages.ts'
+import { hideSockets, mountFiles } from './mounts.ts'
+import { NameServer } from './name-server.ts'
+import {
+  addRoutes,
+  addRules,
+  AGENT_ADDRESS,
+  CATCH_ALL_PORT,
+  originalDestination,
+  OWN_ADDRESS,
+  takeRefusedPorts,
+} from './routing.ts'
+
+const names = new NameServer()
+const connectedNames = new Set<string>()
+const servers = new Map<number, Server>()
+let setup: Setup
+/** Set once its rules are in place. */
+let nft: string | undefined
+
+const send = (message: AgentMessage, socket?: Socket): void => void process.send!(message, socket, {}, () => {})
+
+function accept(socket: Socket): void {
+  const destination = originalDestination(socket.on('error', () => {}))
+  // A connection into the namespace that arrives here again would go round for ever.
+  if (destination === undefined || socket.remoteAddress!.endsWith(AGENT_ADDRESS)) return void socket.destroy()
+  const { address, port } = destination
+  const isOwn = ['127.0.0.1', '::1', OWN_ADDRESS].includes(address)
+  const host = isOwn ? 'localhost' : (names.nameOf(address) ?? address)
+  connectedNames.add(host)
+  send({ connection: { host, port } }, socket)
+}
+
+/** It listens for every address, and all of them are on the loopback link of the namespace. */
+const listenOn = (port: number): Server => createServer({ pauseOnConnect: true, noDelay: true }, accept).listen(port)
+
+const methods: AgentMethods = {
+  async setUp(given) {
+    if (ownNamespaces().some(one => given.outerNamespaces.includes(one))) throw new Error('unshare made no namespace')
+    setup = given
+    addRoutes(setup.tools.ip)
+    mountFiles(setup)
+    await names.listen()
+    if (setup.tools.nft === undefined) return false
+    try {
+      addRules(setup.tools.nft, setup.redirectedPorts)
+    } catch {
+      // The kernel lacks a module of nftables, or nft is too old for the rules.
+      return false
+    }
+    nft = setup.tools.nft
+    await once(listenOn(CATCH_ALL_PORT), 'listening')
+    return true
+  },
+
+  async listen(ports) {
+    for (const [port, server] of servers) if (!ports.includes(port) && servers.delete(port)) server.close()
+    const added = [...new Set(ports)].filter(port => !servers.has(port))
+    for (const port of added) servers.set(port, listenOn(port))
+    await Promise.all(added.map(port => once(servers.get(port)!, 'listening')))
+  },
+
+  async hideSockets(paths) {
+    hideSockets(paths, setup)
+    // This precedes each start. Connections that an earlier process has left in a backlog reach the harness first.
+    await sleep(1)
+  },
+
+  async connect(port) {
+    // Bytes that the agent read would be lost.
+    const socket = connect({ host: '127.0.0.1', port, localAddress: AGENT_ADDRESS, noDelay: true }).pause()
+    await once(socket, 'connect')
+    return socket
+  },
+
+  async reset() {
+    await methods.listen([])
+    const unusedNames = [...names.asked].filter(name => !connectedNames.has(name))
+    names.asked.clear()
+    connectedNames.clear()
+    return { unusedNames, refusedPorts: nft === undefined ? [] : takeRefusedPorts(nft) }
+  },
+}
+
+process.on('disconnect', () => process.exit())
+process.on('message', ({ id, method, argument }: AgentRequest) => {
+  methods[method](argument as never).then(
+    result => (result instanceof Socket ? send({ id }, result) : send({ id, result })),
+    (error: Error) => send({ id, error: error.message }),
+  )
+})

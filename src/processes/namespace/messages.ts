@@ -1,0 +1,57 @@
+/** The messages between the harness and the agent inside a network namespace. Sockets are sent along with them. */
+import { readlinkSync } from 'node:fs'
+
+/** The address that a process has connected to, with the host name that it has looked up. */
+export interface RequestedAddress {
+  readonly host: string
+  readonly port: number
+}
+
+export interface NamespaceOptions {
+  /** Ports of `localhost` that lead to the harness, even if a process inside listens there. This needs nft. */
+  readonly redirectedPorts: readonly number[]
+  /** Folders that appear empty, so that a socket stays hidden when its server creates it later. */
+  readonly hiddenFolders: readonly string[]
+}
+
+export interface Setup extends NamespaceOptions {
+  /** Those of the harness, which the agent must never change. */
+  readonly outerNamespaces: readonly string[]
+  /** For the files that replace those in /etc. */
+  readonly folder: string
+  /** The user's line for /etc/passwd. */
+  readonly user: string | undefined
+  readonly tools: { readonly ip: string; readonly mount: string; readonly nft: string | undefined }
+}
+
+/** What the processes of a namespace have tried, as far as the harness has not seen it. */
+export interface MissedConnections {
+  /** Ports of `localhost` on which nothing ever listened. They are known only with nft. */
+  readonly refusedPorts: readonly number[]
+  /** Names that were looked up, and for which no connection arrived. */
+  readonly unusedNames: readonly string[]
+}
+
+export interface AgentMethods {
+  /** @returns whether connections to any port arrive; otherwise only those to the ports of `listen` do */
+  setUp(setup: Setup): Promise<boolean>
+  /** Listens on exactly these ports, for all addresses of the namespace. */
+  listen(ports: readonly number[]): Promise<void>
+  hideSockets(paths: readonly string[]): Promise<void>
+  /** The socket is sent with the response. */
+  connect(port: number): Promise<unknown>
+  /** Prepares the namespace for its next user. */
+  reset(nothing: null): Promise<MissedConnections>
+}
+
+export interface AgentRequest {
+  readonly id: number
+  readonly method: keyof AgentMethods
+  readonly argument: unknown
+}
+
+export type AgentMessage =
+  | { readonly id: number; readonly result?: unknown; readonly error?: string }
+  | { readonly connection: RequestedAddress }
+
+export const ownNamespaces = (): readonly string[] => ['net', 'mnt'].map(kind => readlinkSync(`/proc/self/ns/${kind}`))

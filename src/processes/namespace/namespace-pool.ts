@@ -1,0 +1,81 @@
+/** Keeps namespaces for reuse, since each costs the start of a Node process, and tells whether the system has any. */
+import { existsSync, mkdtempSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Processes } from '../process-group.ts'
+import type { MissedConnections, NamespaceOptions } from './messages.ts'
+import { missingTools, Namespace } from './namespace.ts'
+
+export type NamespaceSupport =
+  | { readonly isAvailable: true; readonly acceptsAnyPort: boolean }
+  | { readonly isAvailable: false; readonly reason: string; readonly remedy: string }
+
+/** Kernel settings that forbid namespaces to ordinary users. */
+const RESTRICTIONS = [
+  { name: 'kernel.apparmor_restrict_unprivileged_userns', forbids: '1', allows: '0' },
+  { name: 'kernel.unprivileged_userns_clone', forbids: '0', allows: '1' },
+  { name: 'user.max_user_namespaces', forbids: '0', allows: '1000' },
+  { name: 'user.max_net_namespaces', forbids: '0', allows: '1000' },
+]
+
+export class NamespacePool {
+  private readonly options: NamespaceOptions
+  private idle: Namespace[] = []
+  /** Its folder lasts as long as the harness. */
+  private keeper: Promise<Processes> | undefined = undefined
+  private probed: Promise<NamespaceSupport> | undefined = undefined
+
+  constructor(options: NamespaceOptions) {
+    this.options = options
+  }
+
+  /** The first call makes a namespace, which is kept for the first `take`. */
+  support(): Promise<NamespaceSupport> {
+    return (this.probed ??= this.probe())
+  }
+
+  async take(): Promise<Namespace> {
+    this.idle = this.idle.filter(({ isAlive }) => isAlive)
+    return this.idle.pop() ?? Namespace.create(this.options, await this.newFolder())
+  }
+
+  /** Its processes must have ended. */
+  async release(namespace: Namespace): Promise<MissedConnections> {
+    if (!namespace.isAlive) return { refusedPorts: [], unusedNames: [] }
+    const missed = await namespace.reset()
+    this.idle.push(namespace)
+    return missed
+  }
+
+  private async newFolder(): Promise<string> {
+    const { folder } = await (this.keeper ??= Processes.open().then(opened => opened.unref()))
+    return mkdtempSync(join(folder, 'namespace-'))
+  }
+
+  private async probe(): Promise<NamespaceSupport> {
+    const unavailable = (reason: string, remedy: string): NamespaceSupport => ({ isAvailable: false, reason, remedy })
+    if (process.platform !== 'linux')
+      return unavailable('only Linux has network namespaces', 'run the trial in a Linux virtual machine')
+    const [missing] = missingTools()
+    if (missing !== undefined)
+      return unavailable(`\`${missing}\` is not installed`, 'install util-linux, iproute2 and nftables')
+    const folder = await this.newFolder()
+    try {
+      const namespace = await Namespace.create(this.options, folder)
+      this.idle.push(namespace)
+      return { isAvailable: true, acceptsAnyPort: namespace.acceptsAnyPort }
+    } catch (error) {
+      return unavailable(`the system refuses a network namespace (${(error as Error).message})`, remedy())
+    }
+  }
+}
+
+function remedy(): string {
+  const restriction = RESTRICTIONS.find(({ name, forbids }) => {
+    const path = join('/proc/sys', ...name.split('.'))
+    return existsSync(path) && readFileSync(path, 'utf8').trim() === forbids
+  })
+  if (restriction !== undefined) return `run \`sudo sysctl ${restriction.name}=${restriction.allows}\``
+  if (['/.dockerenv', '/run/.containerenv'].some(path => existsSync(path)))
+    return 'start the container with `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`'
+  return 'allow user namespaces, and install util-linux 2.36 or newer'
+}

@@ -1,0 +1,27 @@
+/** Opens and joins real TCP connections. */
+import { once } from 'node:events'
+import { connect, type Socket } from 'node:net'
+import type { Address } from '../../runtime.ts'
+import { reset } from '../relay.ts'
+
+export async function connectTo(address: Address): Promise<Socket> {
+  const socket = connect({ ...address, noDelay: true }).on('error', () => {})
+  await once(socket, 'connect')
+  return socket
+}
+
+/** Copies bytes in both directions. The client is reset if the server cannot be reached. */
+export function joinSockets(client: Socket, connecting: Promise<Socket>): void {
+  // A client may end its request and still wait for the response.
+  client.allowHalfOpen = true
+  connecting.then(
+    server => {
+      if (client.destroyed) return void server.destroy()
+      server.allowHalfOpen = true
+      server.on('error', () => reset(client))
+      client.on('close', () => server.destroySoon())
+      client.pipe(server).pipe(client)
+    },
+    () => reset(client),
+  )
+}

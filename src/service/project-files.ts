@@ -1,0 +1,73 @@
+/** Lists and reads the files that a user's project consists of, without dependencies and build results. */
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { dirname, join, resolve } from 'node:path'
+import { decodeLeniently } from '../base/file-text.ts'
+
+/** Folders that hold what others wrote, or what was built. */
+const SKIPPED = new Set(['node_modules', 'dist', 'build', 'out', 'coverage', 'reports', 'vendor', 'tmp'])
+/** Below these, such a name is that of a module. */
+const OF_SOURCES = /(?:^|\/)src(?:\/|$)/
+const MAX_FILES = 20_000
+const MAX_BYTES = 1_000_000
+
+const MAX_LEVELS = 4
+const ROOT_FILES = /^(?:\.git|pnpm-workspace\.yaml|nx\.json|lerna\.json|turbo\.json|(?:docker-)?compose[\w.-]*\.ya?ml)$/
+
+/** The repository or workspace of a package: it may hold its libraries, variables and tables. */
+export function repositoryOf(start: string): string {
+  let found = resolve(start)
+  let folder = found
+  for (let level = 0; level < MAX_LEVELS && !existsSync(join(folder, '.git')); level++) {
+    folder = dirname(folder)
+    if (folder === homedir() || dirname(folder) === dirname(dirname(folder))) break
+    const hasWorkspaces = /"workspaces"\s*:/.test(readText(join(folder, 'package.json')) ?? '')
+    if (hasWorkspaces || entriesOf(folder).some(({ name }) => ROOT_FILES.test(name))) found = folder
+  }
+  return found
+}
+
+/** Relative paths, in order. @param first a folder in it whose files a limit cuts off last */
+export function listFiles(folder: string, first = ''): readonly string[] {
+  const files: string[] = []
+  const list = (start: string): void => {
+    // Breadth first, so that a limit cuts off the deepest folders.
+    const folders = [start]
+    for (const inner of folders) {
+      if (files.length >= MAX_FILES) break
+      const entries = entriesOf(join(folder, inner))
+      const has = (file: string): boolean => entries.some(({ name }) => name === file)
+      // A virtual environment of Python may have any name.
+      for (const entry of has('pyvenv.cfg') && inner !== start ? [] : entries) {
+        const { name } = entry
+        const path = inner === '' ? name : `${inner}/${name}`
+        const isSkipped =
+          name.startsWith('.') ||
+          (name === 'target' && has('pom.xml')) ||
+          (SKIPPED.has(name) && (name === 'node_modules' || !OF_SOURCES.test(inner)))
+        if (entry.isDirectory() && path !== first && (!isSkipped || name === '.docker')) folders.push(path)
+        if ((entry.isFile() || entry.isSymbolicLink()) && files.length < MAX_FILES) files.push(path)
+      }
+    }
+  }
+  for (const start of new Set([first, ''])) list(start)
+  return files.sort()
+}
+
+export function entriesOf(folder: string) {
+  try {
+    return readdirSync(folder, { withFileTypes: true })
+  } catch {
+    return []
+  }
+}
+
+export function readText(path: string): string | undefined {
+  try {
+    const stats = statSync(path)
+    // Password managers offer `.env` as a pipe, which would block.
+    return stats.isFile() && stats.size <= MAX_BYTES ? decodeLeniently(readFileSync(path)) : undefined
+  } catch {
+    return undefined
+  }
+}

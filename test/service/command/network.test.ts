@@ -1,0 +1,72 @@
+/** The decisions about a process's network that need no process. */
+import { expect, it } from 'vitest'
+import { defineService } from '../../../src/index.ts'
+import { portsOfNetstat } from '../../../src/processes/listening-sockets.ts'
+import { BareHosts, NO_HOST, SECOND_LOOPBACK } from '../../../src/service/command/network/bare-hosts.ts'
+import { protocolOf } from '../../../src/service/command/network/detect-protocol.ts'
+import { namedServers } from '../../../src/service/command/network/named-servers.ts'
+import type { ProjectText } from '../../../src/service/command/network/project-texts.ts'
+import { redirected } from '../../../src/service/command/redirect.ts'
+
+it.each([
+  ['http', 'OPTIONS /a HTTP/1.1\r\n'],
+  ['redis', '*1\r\n$4\r\nPING\r\n'],
+  ['postgres', '\0\0\0\x08\x04\xd2\x16\x2f'],
+  ['postgres', '\0\0\0\x12\0\x03\0\0user\0app\0\0'],
+  ['kafka', '\0\0\0\x0f\0\x03\0\0\0\0\0\x01\0\x01a\0\0\0\0'],
+  ['mongodb', '\x3a\x01\0\0\x01\0\0\0\0\0\0\0\xd4\x07\0\0'],
+  ['unknown', 'AMQP\0\0\x09\x01'],
+  ['unknown', 'PING\r\n'],
+])('a client is detected as %s, however its first bytes are split', (protocol, text) => {
+  const bytes = Buffer.from(text, 'latin1')
+  expect(Array.from(bytes, (_, at) => protocolOf(bytes.subarray(0, at + 1))).find(Boolean)).toBe(protocol)
+})
+
+it.each<[ProjectText['kind'], string, string[]]>([
+  ['settings', 'url=jdbc\\:postgresql\\://db.test\\:5433/shop', ['db.test:5433']],
+  ['settings', 'brokers: ${BROKERS:a.test:9092,b.test:9092}', ['a.test:9092', 'b.test:9092']],
+  ['settings', 'delay: ${retry.delay:500}', []],
+  ['settings', 'cache:\n  host: cache.test\n  port: 7000', ['cache.test', 'localhost:7000']],
+  ['env', 'URL=mongodb+srv://me:p@ss@docs.test/app', ['docs.test']],
+  ['source', 'Redis(host=os.getenv("REDIS_HOST", "cache.test"))', ['cache.test']],
+  ['source', 'connect("dbname=shop host=db.test")', ['db.test']],
+  ['source', 'get("http://127.0.0.1/a")', ['localhost:80']],
+  ['source', 'Redis(host=settings.host), rows[self.start:10]', []],
+])('the %s %j names %j', (kind, text, servers) => {
+  const found = namedServers({ file: 'a', kind, text })
+  expect(found.map(({ host, port }) => (port === undefined ? host : `${host}:${port}`))).toEqual(servers)
+})
+
+it.each([
+  [6379, true, 'Redis(getenv("REDIS_HOST"), 6379)', SECOND_LOOPBACK],
+  [6379, false, 'REDIS_PORT = 6379; Redis(getenv("REDIS_HOST"), REDIS_PORT)', NO_HOST],
+  [6379, false, 'Redis(getenv("REDIS_HOST"), getenv("REDIS_PORT"))', '{redis.host}'],
+  [6379, false, 'redis_host: str\nredis_port: int', '{redis.host}'],
+  [6379, false, '', NO_HOST],
+  [5432, false, '', '{redis.host}'],
+])('beside port %i (avoidable: %s), the source %j gets the host %s', (port, isAvoidable, text, host) => {
+  const hosts = new BareHosts([{ port, place: undefined, isAvoidable }], {}, [{ file: 'a', kind: 'source', text }])
+  const whole = { REDIS_PORT: '{redis.port}', REDIS_ADDR: '{redis.host}:{redis.port}' }
+  expect(hosts.inVariables({ ...whole, REDIS_HOST: '{redis.host}' })).toEqual({ ...whole, REDIS_HOST: host })
+})
+
+it('only the addresses of `passThrough` stay in variables', () => {
+  const options = { database: undefined, ports: {}, origin: () => '', passThrough: [{ host: 'localhost', port: 6379 }] }
+  const kept = { A: 'redis://:pw@127.0.0.1/1', REDIS_HOST: 'localhost' }
+  const replaced = { B: 'postgres://localhost/app', C: 'redis://localhost:6380', D: 'http://localhost' }
+  expect(Object.keys(redirected({ ...kept, ...replaced }, options))).toEqual(Object.keys(replaced))
+})
+
+it.each(['yes', { passThrough: ['db'] }, { passThrough: ['db:70000'] }, { passThrough: 'db:1' }, { allow: [] }])(
+  'isolate: %j is refused',
+  isolate => {
+    const define = (value: unknown) => defineService({ name: 'a', command: ['a'], isolate: value as true })
+    expect(define({ passThrough: ['db:1'] }).name).toBe('a')
+    expect(() => define(isolate)).toThrow(expect.objectContaining({ code: 'config' }))
+  },
+)
+
+it("the listening ports are read from netstat's output", () => {
+  const rows = ['127.0.0.1.5432  *.*  LISTEN', '*.6379  *.*  LISTEN', '127.0.0.1.50000  127.0.0.1.80  ESTABLISHED']
+  expect([...portsOfNetstat(rows.map(row => `tcp4  0  0  ${row}`).join('\n'))]).toEqual([5432, 6379])
+})
