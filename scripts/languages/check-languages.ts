@@ -33,6 +33,7 @@ const options = new Command('check-languages')
   .option('--repeats <N>', 'how often the token of each failure is replayed', whole, 10)
   .option('--rounds <N>', 'rounds of each right program (default: one full pass)', whole)
   .option('--busy', 'run beside two busy loops, without limits of time')
+  .option('--no-isolate', 'run the examples without network namespaces')
   .option('--no-limits', 'only print the times')
   .option('--seed <BASE>', 'seed of the clusters and of the pairs of faults', 'languages')
   .option('--folder <DIR>', 'build the examples here, and keep them')
@@ -45,6 +46,7 @@ const options = new Command('check-languages')
     rounds?: number
     busy?: boolean
     limits: boolean
+    isolate: boolean
     seed: string
     folder?: string
   }>()
@@ -58,6 +60,8 @@ interface OutcomeOfRounds extends Outcome {
 async function run(cwd: string, flags: readonly string[]) {
   const start = performance.now()
   const outcome = (await campaign(cwd, ['--seed', options.seed, ...flags])) as OutcomeOfRounds
+  if (options.isolate && outcome.passes.some(({ network }) => network?.kind !== 'isolated'))
+    throw new Error('the processes were not isolated: enable network namespaces, or use --no-isolate')
   return { ...outcome, seconds: Math.round((performance.now() - start) / 1000) }
 }
 
@@ -128,6 +132,11 @@ const folder = resolve(options.folder ?? mkdtempSync(join(tmpdir(), 'kafka-trial
 mkdirSync(folder, { recursive: true })
 const built: Example[] = []
 for (const example of chosen) if (await check(example.folder, () => build(example, folder))) built.push(example)
+
+if (!options.isolate) {
+  const config = join(folder, 'trial.config.ts')
+  writeFileSync(config, readFileSync(config, 'utf8').replaceAll('isolate: true', 'isolate: false'))
+}
 
 // Each ends by itself when this process is gone.
 const BUSY = 'for (;;) { for (let count = 0; count < 1e8; count++); process.kill(Number(process.argv[1]), 0) }'
