@@ -12,6 +12,7 @@ import type { Micros } from '../src/base/time.ts'
 import type { MetadataMode } from '../src/config/cluster.ts'
 import type { InModes } from '../src/config/metadata-modes.ts'
 import type { ClientSpec, PlanOperation, TopicSpec, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
+import type { GivenSettings } from '../src/config/given-settings.ts'
 import type { Env } from '../src/env/env.ts'
 import type { History, Json } from '../src/history/operation.ts'
 import type { WorkloadDefinition } from './user/define-workload.ts'
@@ -176,6 +177,8 @@ export interface UserCode {
 export interface Workload extends InModes {
   readonly name: string
   readonly describes: string
+  /** Settings of a user's definition, which every plan keeps. */
+  readonly given?: GivenSettings
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
   client(context: ClientContext): Task<void>
   drain(context: DrainContext): Task<DrainResult>

@@ -4,6 +4,7 @@
  */
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Finding } from '../../checkers/contract.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { served } from '../../workloads/served.ts'
 import { PLAN_FILE } from './failure-report.ts'
@@ -24,6 +25,8 @@ export interface Reproduction {
   readonly token?: string
   /** Set if the token was made to show an anomaly that the configuration allows: returns true for that anomaly. */
   isWitness?(anomaly: string): boolean
+  /** Set if the token or file names the violation that was reported: returns true for that anomaly. */
+  isReported?(anomaly: string): boolean
   /** True when this build made the token or the plan file. Absent for a plan file without digests to compare. */
   readonly sameBuild?: boolean
   /** The release that made the token or the plan file, if any did. */
@@ -39,6 +42,10 @@ export interface Reproduction {
   /** The expected event digest; a token holds only its last bits. */
   readonly expectedEvents?: string
 }
+
+/** The violation that the token or file was reported with, if the run still has it. */
+export const reportedViolation = ({ isReported }: Reproduction, findings: readonly Finding[]): Finding | undefined =>
+  findings.find(({ anomaly, status }) => status === 'bad' && isReported?.(anomaly) === true)
 
 /** The name of a run folder: the beginning of a token. */
 const RUN_ID = /^t\d[\da-zA-Z]{10}(?:-[\w-]+)?$/
@@ -81,13 +88,14 @@ export async function findReproduction(input: string, workloads: readonly Worklo
       `'${input}' is neither a token nor a file`,
       'a token is one long word that begins with t5 or t3-; a plan file ends with .trial.json',
     )
-  const { plan, digests, checkpoints, build, expect, realKafka } = readPlanFile(path)
+  const { plan, digests, checkpoints, build, expect, realKafka, anomaly } = readPlanFile(path)
   const release = releaseOfBuild(build)
   return {
     name: input,
     plan,
     release,
     realKafka,
+    ...(anomaly === undefined ? {} : { isReported: other => other === anomaly }),
     recordedAnomalies: release === undefined ? undefined : recordedAnomalies(path, expect),
     workload: named(plan.workload),
     ...(digests === undefined ? {} : { sameBuild: build === buildId(), expectedEvents: digests.events }),

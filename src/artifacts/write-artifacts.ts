@@ -35,9 +35,23 @@ const GZIP_PART = 1 << 24
 /** Valid content of our file `latest`: the name of a run. A file with other content belongs to the user. */
 const LATEST = /^(?:t\d|seed-)[^\n]{1,250}\n$/
 
-export function planFileOf({ plan, result }: Pick<TracedRun, 'plan' | 'result'>): PlanFile {
+const reportedOf = (finding: TracedRun['finding']): Partial<PlanFile> =>
+  finding?.status === 'bad' ? { anomaly: finding.anomaly } : {}
+
+export function planFileOf({
+  plan,
+  result,
+  finding,
+}: Pick<TracedRun, 'plan' | 'result'> & Partial<Pick<TracedRun, 'finding'>>): PlanFile {
   const { digests, checkpoints } = result
-  return { format: PLAN_FORMAT, build: buildId(), plan: withWholeSession(plan), digests, checkpoints }
+  return {
+    format: PLAN_FORMAT,
+    build: buildId(),
+    plan: withWholeSession(plan),
+    digests,
+    checkpoints,
+    ...reportedOf(finding),
+  }
 }
 
 /** The inputs of a served session as a list, for a file that stands alone. */
@@ -231,7 +245,7 @@ function filesOf(run: TracedRun, { report, withTrace, whatIf }: Written): Readon
 
 /** What a later run of the plan is compared with. */
 function expectedOf({ result: { digests, checkpoints }, finding, realKafka }: TracedRun): Partial<PlanFile> {
-  if (realKafka === undefined) return { digests, checkpoints }
+  if (realKafka === undefined) return { digests, checkpoints, ...reportedOf(finding) }
   if (finding === undefined) return { realKafka: { version: realKafka.version } }
   const { anomaly, guarantee, key, status, isUsers } = finding
   const named = { anomaly, guarantee, status, ...(key !== undefined && { key }), ...(isUsers && { isUsers }) }

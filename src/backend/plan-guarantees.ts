@@ -4,6 +4,7 @@ import type { GuaranteeConfig } from '../../checkers/guarantees.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../config/client.ts'
 import { partitionName } from '../base/partition-name.ts'
 import { brokersOf, controllersOf } from '../config/cluster.ts'
+import { resolveTopicConfig } from '../config/topic.ts'
 import { losesData, uncleanStops } from '../nemesis/fault.ts'
 import type { Plan } from '../plan/plan.ts'
 
@@ -29,9 +30,8 @@ export function guaranteeConfigOf(plan: Plan): GuaranteeConfig {
     replicationFactor: Math.min(...plan.topics.map(topic => topic.replicationFactor)),
     minInsyncReplicas,
     uncleanLeaderElection: plan.topics.some(
-      topic =>
-        (topic.configs['unclean.leader.election.enable'] ?? String(plan.cluster.server.uncleanLeaderElectionEnable)) ===
-        'true',
+      ({ configs }) =>
+        resolveTopicConfig(plan.cluster.server, new Map(Object.entries(configs))).uncleanLeaderElectionEnable,
     ),
     idempotence: producers.every(producer => producer.enableIdempotence),
     retries: producers.some(producer => producer.retries > 0),
@@ -86,6 +86,8 @@ function smallestMinIsr(plan: Plan, { name, configs }: Plan['topics'][number]): 
 
 /** Longer than any trial, clock steps included. */
 const NEVER_MS = 24 * 3_600_000
+/** A retention of -1 is unlimited. */
+const canExpire = (retentionMs: number): boolean => retentionMs >= 0 && retentionMs < NEVER_MS
 
 export function expiryOf({ cluster: { server } }: Plan): Expiry {
   const settings = {
@@ -106,7 +108,7 @@ export function permittedLogStart(
   logStart: { readonly [key: string]: number },
 ): { readonly [key: string]: number } {
   const expires = ({ name, configs }: Plan['topics'][number]): boolean =>
-    Number(configs['retention.ms'] ?? plan.cluster.server.logRetentionMs) < NEVER_MS ||
+    canExpire(Number(configs['retention.ms'] ?? plan.cluster.server.logRetentionMs)) ||
     Number(configs['retention.bytes'] ?? plan.cluster.server.logRetentionBytes) >= 0 ||
     plan.operations.some(
       operation =>

@@ -2,6 +2,8 @@
 import type { Command } from 'commander'
 import { DEFECTS, type DefectId } from '../config/defects.ts'
 import { KNOWN_ISSUES, type KnownIssueId } from '../config/known-issues/known-issues.ts'
+import { MAX_BROKERS } from '../config/given-settings.ts'
+import { ROUND_FAULTS } from '../service/rounds/round.ts'
 import { CLUSTER_FAMILIES, FAULT_FAMILIES, type FaultFamily } from '../nemesis/fault.ts'
 import {
   ALL_FAMILIES,
@@ -38,8 +40,9 @@ export function withGenerateFlags(command: Command): Command {
     .option('--nodes <N>', 'number of brokers; default: random, 3 to 5, and 3 for a service')
     .option(
       '--faults <LIST>',
-      `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none; default: all, and the ` +
-        `typical ones for a service`,
+      `families of faults: ${Object.keys(FAULT_FAMILIES).join(', ')}; all or none. A service with a command ` +
+        `takes ${ROUND_FAULTS.join(', ')} instead, where crash hits a broker and kill the service; ` +
+        'default: all, and the typical ones for a service with an entry',
     )
     .option('--fault-rate <RATE>', FAULT_RATES.join(', '), 'normal')
     .option('--sim-time <TIME>', 'length of the fault phase in virtual time, such as 10s; default: random, 3 to 9 s')
@@ -124,7 +127,7 @@ export function generateOptionsOf(flags: GenerateFlags, workload: string, hasSer
     mends: knownIssueIds(flags.mend ?? []),
     wire: oneOf('wire form', flags.wire ?? 'objects', ['objects', 'bytes'] as const),
     beyondBudget: flags.beyondBudget === true,
-    brokers: flags.nodes === undefined ? 0 : wholeNumber('--nodes', flags.nodes, 1, 9),
+    brokers: flags.nodes === undefined ? 0 : wholeNumber('--nodes', flags.nodes, 1, MAX_BROKERS),
     ...(hasServices && (flags.exotic === true || asksForAll) ? { exotic: true } : {}),
     ...(flags.metadata === undefined ? {} : { metadata: metadataMode(String(flags.metadata)) }),
   }

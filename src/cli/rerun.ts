@@ -1,7 +1,7 @@
 /** Runs the plan of a token, file or stored run once more, with its trace. */
 import { type TracedRun, traceRun } from '../artifacts/failure-report.ts'
 import { homeOf } from '../artifacts/reproduce-lines.ts'
-import { findReproduction, type Reproduction } from '../artifacts/reproduction.ts'
+import { findReproduction, reportedViolation, type Reproduction } from '../artifacts/reproduction.ts'
 import type { KnownIssueId } from '../config/known-issues/known-issues.ts'
 import { describeElement } from '../plan/shrink/describe-element.ts'
 import { elementsOf, isByItself } from '../plan/shrink/elements.ts'
@@ -57,7 +57,8 @@ export async function rerun(
       // `--fix` corrects behaviours of Kafka. The plan is then a different one, which neither token nor file names.
       ...(fixes.length > 0 ? { token: undefined } : { token, file: input }),
       // Some tokens were made to show an allowed anomaly (a witness). The report is then about this anomaly.
-      choose: findings => findings.find(({ anomaly }) => isWitness?.(anomaly) === true),
+      choose: findings =>
+        findings.find(({ anomaly }) => isWitness?.(anomaly) === true) ?? reportedViolation(reproduction, findings),
     },
     workload,
   )

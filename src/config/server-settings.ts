@@ -139,6 +139,8 @@ function dotted(field: string): string {
   return field.replace(/[A-Z]/g, letter => `.${letter.toLowerCase()}`)
 }
 
+export const fieldOfSetting = (name: string): Field | undefined => SETTINGS.get(name)?.field
+
 export const SERVER_SETTINGS: readonly string[] = [...SETTINGS.keys(), ...IN_OTHER_UNITS.map(([name]) => name)].sort()
 
 /** Of the quorum, of heartbeats, and of what came with Kafka 4. */

@@ -35,7 +35,7 @@ const FOLLOWS: Readonly<Record<string, string>> = {
 }
 
 /** Shrinking keeps or restores a setting for all servers and clients at once, by this name. */
-export const groupOfSetting = ({ name }: UnusualSetting): string => FOLLOWS[name] ?? name
+export const groupOfSetting = ({ name }: Pick<UnusualSetting, 'name'>): string => FOLLOWS[name] ?? name
 
 /** The numbers in which `varied` differs from `usual`. */
 export function differences(usual: object, varied: object, of = SERVER, part?: string): UnusualSetting[] {
@@ -49,9 +49,14 @@ export function differences(usual: object, varied: object, of = SERVER, part?: s
 
 /** Gives all unusual settings their former values, but those of these groups. */
 export function keepUnusual<P extends Configured>(plan: P, groups: ReadonlySet<string>): P {
+  return withUsual(plan, setting => !groups.has(groupOfSetting(setting)))
+}
+
+/** Gives the chosen unusual settings their former values. */
+export function withUsual<P extends Configured>(plan: P, isChosen: (setting: UnusualSetting) => boolean): P {
   if (plan.unusual === undefined) return plan
   const { unusual: all, ...rest } = plan
-  const unusual = all.filter(setting => groups.has(groupOfSetting(setting)))
+  const unusual = all.filter(setting => !isChosen(setting))
   const restore = <C extends object>(config: C, of: string): C =>
     all.filter(setting => setting.of === of && !unusual.includes(setting)).reduce(restored, config as Fields) as C
   return {

@@ -10,6 +10,7 @@ import { US_PER_MS } from '../base/time.ts'
 import { BUGGIFY_SITES, type BuggifySite } from '../config/buggify.ts'
 import type { ServerConfig } from '../config/cluster.ts'
 import { zookeeperSettings } from '../config/zookeeper.ts'
+import { keepGiven } from './keep-given.ts'
 import { faultFor } from '../nemesis/in-zookeeper-mode.ts'
 import { type AllScenarios, generateScenarios, NO_SCENARIOS } from './scenarios/generate-scenarios.ts'
 import { compression } from './scenarios/cluster/compression.ts'
@@ -83,7 +84,7 @@ export function drawPlan(seed: string, options: GenerateOptions, workload: Workl
     ],
   }
   const deployed = workload.isService === true ? withDeployment(withFeeding(plan, basis), basis) : plan
-  const drawn = scenarios.preludes.reduce(withPrelude, { plan: deployed, schedule })
+  const drawn = scenarios.preludes.reduce(withPrelude, { plan: keepGiven(deployed, workload.given), schedule })
   return withFaultsChanged(drawn, fault => faultFor(cluster, fault))
 }
 

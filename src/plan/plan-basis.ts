@@ -5,6 +5,7 @@ import { TrialError } from '../base/trial-error.ts'
 import { brokersOf, type ClusterConfig } from '../config/cluster.ts'
 import type { InModes } from '../config/metadata-modes.ts'
 import type { WorkloadDraft, WorkloadShape } from '../config/workload.ts'
+import { brokersNeeded, checkBrokersFor, type GivenSettings } from '../config/given-settings.ts'
 import type { Coordinators } from '../nemesis/draw-action.ts'
 import { clusterOf, type Replication, scaledMs } from './cluster-of.ts'
 import { coordinatorsOf } from './coordinators-of.ts'
@@ -19,6 +20,7 @@ import { type Swarm, swarm, withZooKeeper } from './swarm.ts'
 export interface WorkloadGenerator extends InModes {
   readonly name: string
   readonly isService?: boolean
+  readonly given?: GivenSettings
   draw(shape: WorkloadShape): Arbitrary<WorkloadDraft>
 }
 
@@ -27,6 +29,8 @@ export interface PlanBasis {
   readonly options: GenerateOptions
   /** Settings that the requested profile fixes. */
   readonly pinned: PinnedConfig
+  /** Settings of the user's definition. They win over those of the profile. */
+  readonly given: GivenSettings
   /** What is drawn first: the size of the plan, and which features it has. */
   readonly features: Swarm
   /** The plan of a service on a typical cluster (service/typical-cluster.ts). */
@@ -53,11 +57,15 @@ export function drawBasis(
   const pinned = pinnedIn(mode, PROFILES[options.profile])
   checkMetadata({ ...options, mends: [] }, [workload])
   checkBrokerCount(options, pinned)
+  const { given = {} } = workload
+  checkBrokersFor(workload.name, given, options.brokers)
   checkFamilies(options, workload)
   const isTypical = workload.isService === true && allowsTypical(options)
   const drawn = drawOne(isTypical ? typicalFeatures(options) : swarm(workload.name, options, pinned), random)
-  const features = mode === 'kraft' ? drawn : withZooKeeper(drawn, seed, isTypical || options.small !== undefined)
-  const replication = replicationOf(features, pinned)
+  const { uncleanLeaderElectionEnable: unclean = drawn.unclean } = given.server ?? {}
+  const fitted = { ...drawn, unclean, brokers: Math.max(drawn.brokers, brokersNeeded(given)) }
+  const features = mode === 'kraft' ? fitted : withZooKeeper(fitted, seed, isTypical || options.small !== undefined)
+  const replication = replicationOf(features, pinned, given)
   // The settings of share groups have a random stream of their own, so that the rest of a plan does not depend on them.
   const share = drawShares(rootOf(`${seed}/shares`).random, {
     brokers: features.brokers,
@@ -80,7 +88,19 @@ export function drawBasis(
   const draft = drawOne(workload.draw(shape), random)
   checkDraft(workload.name, draft, shape.brokers.length)
   const coordinators = coordinatorsOf(draft, cluster.server)
-  return { seed, workload: workload.name, options, pinned, features, isTypical, cluster, shape, draft, coordinators }
+  return {
+    seed,
+    workload: workload.name,
+    options,
+    pinned,
+    given,
+    features,
+    isTypical,
+    cluster,
+    shape,
+    draft,
+    coordinators,
+  }
 }
 
 function checkBrokerCount({ brokers }: GenerateOptions, { replicationFactor = 1 }: PinnedConfig): void {
@@ -92,12 +112,13 @@ function checkBrokerCount({ brokers }: GenerateOptions, { replicationFactor = 1 
     )
 }
 
-function replicationOf(features: Swarm, pinned: PinnedConfig): Replication {
-  const factor = Math.min(features.brokers, pinned.replicationFactor ?? features.factor)
+function replicationOf(features: Swarm, pinned: PinnedConfig, { server = {} }: GivenSettings): Replication {
+  const generated = Math.min(features.brokers, pinned.replicationFactor ?? features.factor)
+  const factor = server.defaultReplicationFactor ?? Math.max(generated, server.minInsyncReplicas ?? 1)
   return {
     factor,
-    minIsr: Math.min(factor, pinned.minInsyncReplicas ?? features.minIsr),
-    uncleanElections: pinned.uncleanLeaderElection ?? features.unclean,
+    minIsr: server.minInsyncReplicas ?? Math.min(factor, pinned.minInsyncReplicas ?? features.minIsr),
+    uncleanElections: server.uncleanLeaderElectionEnable ?? pinned.uncleanLeaderElection ?? features.unclean,
     followerReads: pinned.followerReads ?? features.racks,
   }
 }

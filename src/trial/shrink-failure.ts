@@ -14,6 +14,8 @@ import { tokenOf } from './input/resolve-token.ts'
 import { type RunOptions, runTrial } from './run-plan.ts'
 import { SameFailure, sameReason } from './same-failure.ts'
 import type { TrialResult } from './trial-result.ts'
+import { brokersOf } from '../config/cluster.ts'
+import { brokersNeeded } from '../config/given-settings.ts'
 
 export interface FailedTrial {
   readonly plan: Plan
@@ -194,6 +196,8 @@ class ShrinkAttempt {
 
   private removeElements(plan: Plan, budget: number): Promise<Shrunk> {
     const { onProgress, isInterrupted } = this.options
+    // With fewer brokers, topics would have fewer replicas than the user has given.
+    const needed = brokersOf(plan.cluster).slice(0, brokersNeeded(this.failed.workload.given))
     let counted = this.executions
     return shrink(plan, {
       // One execution is left for the final run.
@@ -204,7 +208,8 @@ class ShrinkAttempt {
       ...(this.failed.workload.isService === true ? { fewFaults: FEW_FAULTS_OF_SERVICE } : {}),
       keeps: element =>
         (this.sameFailure !== undefined && isNeededByScripts(element)) ||
-        (this.options.keepsServers === true && element.kind === 'server'),
+        (element.kind === 'server' &&
+          (this.options.keepsServers === true || needed.some(({ host }) => host === element.host))),
       // `shrink` counts one execution for each `fails`; SameFailure may have added runs without faults.
       extraExecutions: () => {
         const extra = this.executions - counted - 1

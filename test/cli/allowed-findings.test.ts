@@ -1,6 +1,6 @@
 /** The summary of a campaign says who has allowed a finding. */
 import { expect, it } from 'vitest'
-import { allowedLines } from '../../src/cli/run/campaign-summary.ts'
+import { allowedLines, lossLines } from '../../src/cli/run/campaign-summary.ts'
 import { emptyTotals } from '../../src/campaign/campaign.ts'
 
 it("counts what the configuration permits, what the user accepts, and Kafka's losses on a line each", () => {
@@ -14,4 +14,11 @@ it("counts what the configuration permits, what the user accepts, and Kafka's lo
     expect.stringMatching(/`allowed`: 3 handled-twice$/),
     expect.stringMatching(/Kafka.*: 2 never-handled$/),
   ])
+})
+
+it('gives permitted losses of acknowledged writes a line of their own', () => {
+  const others = { 'nonmonotonic-send:allowed': 9, 'lost-write:bad': 1 }
+  const anomalies = { ...others, 'lost-write:allowed': 4, 'unseen:allowed': 2 }
+  expect(lossLines({ ...emptyTotals(), anomalies })).toEqual([expect.stringContaining('(4 lost-write, 2 unseen)')])
+  expect(lossLines({ ...emptyTotals(), anomalies: others })).toEqual([])
 })

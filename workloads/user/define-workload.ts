@@ -12,6 +12,7 @@ import { shownValue } from '../../src/base/shown-value.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../src/config/workload.ts'
+import { givenOnly } from '../../src/config/client-problems.ts'
 import type { History } from '../../src/history/operation.ts'
 import { runClient } from '../clients/client-script.ts'
 import { SqlDatabase } from '../clients/sql-database.ts'
@@ -139,6 +140,11 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     name,
     definition,
     describes: definition.describes ?? 'a workload of your own',
+    given: {
+      server: serverConfigOf(definition.brokerConfig),
+      topics: topicsOf(definition),
+      clients: Object.fromEntries(surroundings.feeders.map(host => [host, givenOnly(definition.producerConfig ?? {})])),
+    },
     draw: shape => draw(definition, shape),
     client: context =>
       context.operations.some(({ f }) => f === 'run')
@@ -191,9 +197,17 @@ function hostLabelsOf(definition: WorkloadDefinition): UserCode['hosts'] {
   return { ...feederLabels(feeders), ...Object.fromEntries(scripts) }
 }
 
+const DEFAULT_TOPICS: readonly UserTopic[] = [{ name: 'events' }]
+
+/** As in Kafka, a topic that gives no number of partitions or replicas gets the default of the brokers. */
+function topicsOf({ topics = DEFAULT_TOPICS, writes = [], brokerConfig }: WorkloadDefinition): readonly UserTopic[] {
+  const { numPartitions: partitions, defaultReplicationFactor: replicationFactor } = serverConfigOf(brokerConfig)
+  const defaults = { ...(partitions && { partitions }), ...(replicationFactor && { replicationFactor }) }
+  return [...topics, ...writes].map(topic => ({ ...defaults, ...givenOnly(topic) }))
+}
+
 function draw(definition: WorkloadDefinition, shape: WorkloadShape): Arbitrary<WorkloadDraft> {
-  const fed = definition.topics ?? [{ name: 'events' }]
-  const { writes = [], brokerConfig } = definition
+  const { topics: fed = DEFAULT_TOPICS, brokerConfig } = definition
   const feeders = feedersOf(definition)
   const scripts = Object.keys(definition.clients).map((script, index) => ({
     script,
@@ -201,7 +215,7 @@ function draw(definition: WorkloadDefinition, shape: WorkloadShape): Arbitrary<W
   }))
   const starts = scripts.map(({ script, spec }): OperationDraft => ({ at: 0, client: spec.host, f: 'run', script }))
   return drawSends(shape, feeders, fed, definition.records ?? [20, 120]).map(sends => ({
-    topics: [...fed, ...writes].map(topic => userTopicSpec(shape, topic)),
+    topics: topicsOf(definition).map(topic => userTopicSpec(shape, topic)),
     clients: [
       ...feeders.map(host => feederSpec(shape, host, definition.producerConfig)),
       ...scripts.map(({ spec }) => spec),

@@ -22,6 +22,11 @@ export interface UserTopic {
   readonly name: string
   /** @default 3 */
   readonly partitions?: number
+  /**
+   * The number of replicas, from 1 to 9.
+   * @default `default.replication.factor` of `brokerConfig`, or else what the trial generates
+   */
+  readonly replicationFactor?: number
   /** Settings of the topic under Kafka's names: `{ 'cleanup.policy': 'compact' }`. */
   readonly configs?: Readonly<Record<string, string>>
 }
@@ -34,16 +39,13 @@ export const feederHosts = (count: number): string[] => Array.from({ length: cou
 export const feederLabels = (count: number): UserCode['hosts'] =>
   Object.fromEntries(feederHosts(count).map((host, index) => [host, { label: `feeder-${index + 1}` }]))
 
-export function userTopicSpec(shape: WorkloadShape, { name, partitions = 3, configs }: UserTopic): TopicSpec {
-  // With more required in-sync replicas than replicas, every write to the topic would fail.
-  const minInsyncReplicas = Math.min(
-    shape.brokers.length,
-    Number(configs?.['min.insync.replicas'] ?? shape.minInsyncReplicas),
-  )
+export function userTopicSpec(shape: WorkloadShape, topic: UserTopic): TopicSpec {
+  const { name, partitions = 3, replicationFactor, configs } = topic
+  const minInsyncReplicas = Number(configs?.['min.insync.replicas'] ?? shape.minInsyncReplicas)
   return {
     name,
     partitions,
-    replicationFactor: Math.max(shape.replicationFactor, minInsyncReplicas),
+    replicationFactor: replicationFactor ?? Math.max(shape.replicationFactor, minInsyncReplicas),
     configs: {
       'unclean.leader.election.enable': String(shape.uncleanLeaderElection),
       // By default no record expires before a script has read it.

@@ -22,7 +22,7 @@ import { loadWorkloads } from '../load-workloads.ts'
 import { runNamed } from '../named-run.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import type { Output } from '../output.ts'
-import { findReproduction } from '../../artifacts/reproduction.ts'
+import { findReproduction, reportedViolation } from '../../artifacts/reproduction.ts'
 import { wholeNumber } from '../suggest.ts'
 import { count } from '../../base/words.ts'
 import { printVerdict } from '../print-failure.ts'
@@ -38,7 +38,7 @@ interface ShrinkFlags extends CommonFlags {
 export function defineShrink(command: Command): void {
   takesRuns(command)
     .option('--shrink-budget <N>', 'executions at most', '1000')
-    .option('--anomaly <ID>', 'the anomaly to keep; default: the first that fails')
+    .option('--anomaly <ID>', 'the anomaly to keep; default: the one that was reported, or the first that fails')
     .option('--follow', 'if only monitors fail: look for a plan that fails for clients, and shrink that')
     .option('--out <DIR>', 'where the report goes', DEFAULT_OUT)
     .option('--write <FILE>', 'write the shrunk plan as a .trial.json file')
@@ -63,7 +63,8 @@ async function followed(trial: FailedTrial, output: Output): Promise<FailedTrial
 async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Promise<ExitCode> {
   const shrinkBudget = wholeNumber('--shrink-budget', flags.shrinkBudget, 1, 1_000_000)
   const { workloads, file: configFile, config } = await loadWorkloads(flags)
-  const { plan, workload } = await findReproduction(runNamed(input, flags.out, config), workloads)
+  const reproduction = await findReproduction(runNamed(input, flags.out, config), workloads)
+  const { plan, workload } = reproduction
   if (backendOf(plan).hasRealClients)
     throw new TrialError(
       'usage',
@@ -74,7 +75,9 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Pr
   if (file !== undefined) checkWritable(file)
   const first = await runAttributed(plan, workload, {})
   const finding =
-    flags.anomaly === undefined ? firstBad(first) : first.findings.find(({ anomaly }) => anomaly === flags.anomaly)
+    flags.anomaly === undefined
+      ? (reportedViolation(reproduction, first.findings) ?? firstBad(first))
+      : first.findings.find(({ anomaly }) => anomaly === flags.anomaly)
   if (finding === undefined) {
     output.line(
       flags.anomaly === undefined

@@ -7,7 +7,7 @@ import {
   clusterBugLines,
   failureText,
 } from '../../campaign/campaign-outcome.ts'
-import { noteLines, sideEffectLines } from '../run/campaign-summary.ts'
+import { lossLines, noteLines, sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 
 /** `false`: the text is no data format, so other text may appear beside it on standard output. */
@@ -19,6 +19,7 @@ function agentOf(outcome: CampaignOutcome): string {
   const lines = [
     `trials=${trials} valid=${valid} invalid=${invalid} unknown=${unknown} known=${known} baseSeed=${campaign.baseSeed}` +
       (ended === 'complete' ? '' : ` ended=${ended} planned=${planned ?? 'unlimited'}`),
+    ...lossLines(totals),
     ...sideEffectLines(outcome),
     ...noteLines(outcome),
     ...allProblems(outcome),

@@ -12,7 +12,7 @@ import {
   failureText,
   othersOf,
 } from '../../campaign/campaign-outcome.ts'
-import { sideEffectLines } from '../run/campaign-summary.ts'
+import { lossLines, sideEffectLines } from '../run/campaign-summary.ts'
 import { textReporter } from './reporter.ts'
 import { count, timeSpan } from '../../base/words.ts'
 
@@ -97,7 +97,7 @@ export function markdownOf(outcome: CampaignOutcome): string {
       `${line.startsWith(' ') ? '- ' : ''}${markdownText(line.trim())}`,
       '',
     ]),
-    ...allProblems(outcome).flatMap(problem => [`**${markdownText(problem)}**`, '']),
+    ...[...lossLines(totals), ...allProblems(outcome)].flatMap(problem => [`**${markdownText(problem)}**`, '']),
     ...markdownTable(failures),
     ...clusterBugLines(outcome).flatMap(line => [markdownText(line), '']),
     ...markdownTable(outcome.clusterBugs),

@@ -11,7 +11,7 @@ import {
   failureText,
   othersOf,
 } from '../../campaign/campaign-outcome.ts'
-import { sideEffectLines, totalsOf } from '../run/campaign-summary.ts'
+import { lossLines, sideEffectLines, totalsOf } from '../run/campaign-summary.ts'
 import { fileReporter, type Reporter, type ReporterDefinition } from './reporter.ts'
 import { printFailure } from '../print-failure.ts'
 import { wrapped } from '../wrap.ts'
@@ -124,6 +124,7 @@ function fileText(outcome: CampaignOutcome, failures: readonly string[], dots?: 
   const lines = [
     ...(dots === undefined ? [] : [dots]),
     ...sideEffectLines(outcome),
+    ...lossLines(outcome.totals),
     totalsOf(outcome),
     ...clusterBugLines(outcome),
     ...allProblems(outcome),

@@ -33,6 +33,7 @@ export function summarise(outcome: CampaignOutcome, showsMarks: boolean, output:
   for (const line of clusterBugLines(outcome)) output.line(line)
   for (const line of sideEffectLines(outcome)) output.line(line)
   for (const line of noteLines(outcome)) output.line(line)
+  for (const line of lossLines(totals)) output.line(line)
   output.line(totalsOf(outcome))
   for (const problem of problems) output.line(problem)
 }
@@ -50,6 +51,21 @@ export function allowedLines({ anomalies, allowedOfUsers = {} }: CampaignOutcome
     ...line('permitted by this configuration', name => anomalies[`${name}:allowed`]! - accepted(name) - byKafka(name)),
     ...line('accepted by your `allowed`', accepted),
     ...line('caused by Kafka, in trials whose settings let it lose or repeat these records', byKafka),
+  ]
+}
+
+/** The anomalies in which an acknowledged record is missing from the log. */
+const LOST_WRITES = ['lost-write', 'unseen', 'lost-latest']
+
+/** A trial is valid if Kafka has kept its guarantees, which a reader must not take for "no data was lost". */
+export function lossLines({ anomalies }: CampaignOutcome['totals']): readonly string[] {
+  const lost = LOST_WRITES.flatMap(id => {
+    const times = anomalies[`${id}:allowed`] ?? 0
+    return times > 0 ? [`${times} ${id}`] : []
+  })
+  if (lost.length === 0) return []
+  return [
+    `acknowledged writes were lost (${lost.join(', ')}): the settings of those trials permit it, so it fails no trial`,
   ]
 }
 

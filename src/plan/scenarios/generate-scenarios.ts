@@ -85,6 +85,7 @@ function surroundingsOf(basis: PlanBasis, clocksFail: boolean): Surroundings {
     cluster,
     servers: cluster.servers,
     server: cluster.server,
+    given: basis.given,
     spare: spareReplicas(basis),
     topics: draft.topics,
     clients: draft.clients,

@@ -10,6 +10,7 @@ import type { ClusterConfig, ServerConfig, ServerSpec } from '../../config/clust
 import type { InModes } from '../../config/metadata-modes.ts'
 import type { UnusualSetting } from '../../config/unusual-settings.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, TopicSpec } from '../../config/workload.ts'
+import type { GivenSettings } from '../../config/given-settings.ts'
 import type { Coordinators, Focus } from '../../nemesis/draw-action.ts'
 import type { Fault, FaultFamily } from '../../nemesis/fault.ts'
 import type { PlanBasis } from '../plan-basis.ts'
@@ -81,6 +82,8 @@ export interface Surroundings {
   readonly server: ServerConfig
   /** Replicas that a partition can do without. */
   readonly spare: number
+  /** Settings of the user's definition, which no fault may change. */
+  readonly given?: GivenSettings
   readonly topics: readonly TopicSpec[]
   /** The workload's clients and all operations, as earlier scenarios have left them. */
   readonly clients: readonly ClientSpec[]

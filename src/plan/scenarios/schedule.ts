@@ -64,8 +64,14 @@ export function maxOutageUs({ brokerSessionTimeoutMs }: ServerConfig): Micros {
 }
 
 /** Replicas that a partition can do without. */
-export function spareReplicas({ shape }: PlanBasis): number {
-  return shape.replicationFactor - shape.minInsyncReplicas
+export function spareReplicas({ shape, draft, given }: PlanBasis): number {
+  const server = { ...shape.server, ...given.server }
+  const ofUser = draft.topics.filter(topic => given.topics?.some(({ name }) => name === topic.name))
+  const spare = Math.min(
+    Math.min(shape.replicationFactor, server.offsetsTopicReplicationFactor) - shape.minInsyncReplicas,
+    ...ofUser.map(({ replicationFactor, configs }) => replicationFactor - Number(configs['min.insync.replicas'])),
+  )
+  return Math.max(0, spare)
 }
 
 function kindsOf({ pinned, features }: PlanBasis): readonly FaultKind[] {

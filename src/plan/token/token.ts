@@ -22,9 +22,11 @@ export interface TokenContent {
   readonly eventBits: number
   readonly historyBits: number
   readonly buildBits: number
-  /** 12 bits that name an allowed anomaly, for a plan that was shrunk to show it; 0: none. */
+  /** 12 bits that name the reported anomaly, with `VIOLATION_BIT` if it was a violation; 0: any violation. */
   readonly witnessBits: number
 }
+
+export const VIOLATION_BIT = 0x1000
 
 /** Names an anomaly by 12 bits, the same as in tokens of format t3. Never 0, which stands for none. */
 export function witnessBitsOf(anomaly: string): number {

@@ -4,6 +4,7 @@ import { feederHosts, feederSpec, userTopicSpec } from '../../../workloads/user/
 import { servedPlan } from '../../backend/served/served-plan.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import type { OperationDraft, WorkloadShape } from '../../config/workload.ts'
+import { brokersNeeded, checkBrokersFor } from '../../config/given-settings.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { COMMAND_SERVER } from '../command/server-settings.ts'
 import type { FedTopicDefinition } from '../definition.ts'
@@ -46,10 +47,11 @@ export interface SessionPlan {
 export function sessionPlan(service: CommandService, wanted: SessionShape): SessionPlan {
   const { definition, programs } = service
   const { seed, feeds, instances } = wanted
-  const base = servedPlan(
-    { brokers: BROKERS, topics: [], server: COMMAND_SERVER, seed, beyondBudget: false },
-    Date.now(),
-  )
+  const written = (definition.writes ?? []).filter(({ name }) => !feeds.some(feed => feed.name === name))
+  const topics = [...feeds, ...written]
+  checkBrokersFor(definition.name, { topics })
+  const brokers = Math.max(BROKERS, brokersNeeded({ topics }))
+  const base = servedPlan({ brokers, topics: [], server: COMMAND_SERVER, seed, beyondBudget: false }, Date.now())
   const shape = shapeOf(base)
   const [feeder = ''] = feederHosts(1)
   const starts = programs.flatMap(({ name, hosts }) =>
@@ -59,11 +61,10 @@ export function sessionPlan(service: CommandService, wanted: SessionShape): Sess
   )
   const databases = service.databases(shape)
   const { sends, batches } = recordsOf(wanted, feeder)
-  const written = (definition.writes ?? []).filter(({ name }) => !feeds.some(feed => feed.name === name))
   const plan: Plan = {
     ...base,
     workload: definition.name,
-    topics: [...feeds, ...written].map(topic => userTopicSpec(shape, topic)),
+    topics: topics.map(topic => userTopicSpec(shape, topic)),
     clients: [
       feederSpec(shape, feeder),
       ...databases.map(({ client }) => client),

@@ -124,6 +124,7 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
   return {
     name,
     describes: definition.describes ?? 'a service of your own',
+    given: { topics: [...feeds, ...writtenTopics(definition)] },
     draw: shape =>
       withRequests(draw(definition, programs, databases, shape), definition, shape).map(drawn => ({
         ...drawn,

@@ -20,6 +20,8 @@ export interface PlanFile {
   readonly plan: Plan
   /** Absent: the plan runs without a comparison. */
   readonly digests?: Digests
+  /** The violation that was reported. A run may have several. */
+  readonly anomaly?: string
   /** Digest after every 1 024 events, to find where a run begins to differ. */
   readonly checkpoints?: readonly string[]
   /** The plan has run on real brokers of this version, and has shown this. Such a run has no digests to compare. */

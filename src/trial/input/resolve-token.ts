@@ -3,7 +3,7 @@ import type { Finding } from '../../../checkers/contract.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { decodeToken, encodeToken, witnessBitsOf } from '../../plan/token/token.ts'
+import { decodeToken, encodeToken, VIOLATION_BIT, witnessBitsOf } from '../../plan/token/token.ts'
 import { buildId } from '../build-id.ts'
 import { planProblem } from './plan-problems.ts'
 import { withFittingTiming } from '../released/fitting-timing.ts'
@@ -21,7 +21,7 @@ const historyBitsOf = ({ history }: Digests): number => Number.parseInt(history.
 export function tokenOf(plan: Plan, digests: Digests, finding: Finding): string | undefined {
   const token = encodeToken({
     plan,
-    witnessBits: finding.status === 'bad' ? 0 : witnessBitsOf(finding.anomaly),
+    witnessBits: witnessBitsOf(finding.anomaly) | (finding.status === 'bad' ? VIOLATION_BIT : 0),
     eventBits: eventBitsOf(digests),
     historyBits: historyBitsOf(digests),
     buildBits: buildBitsOf(buildId()),
@@ -38,6 +38,8 @@ export interface ResolvedToken {
   readonly release: Release | undefined
   /** Set for tokens that show an allowed anomaly: returns true for that anomaly. */
   readonly isWitness?: (anomaly: string) => boolean
+  /** Set for tokens that name their violation: returns true for that anomaly. */
+  readonly isReported?: (anomaly: string) => boolean
   /** True if the event digest of a run ends with the digits that the token holds. */
   readonly matchesEvents: (digests: Digests) => boolean
   /** True if the history digest of a run ends with the digits that the token holds. */
@@ -62,12 +64,13 @@ export async function resolveToken(text: string, workloads: readonly Workload[])
       'tokens have the limits of plan files',
     )
   const { witnessBits, eventBits, historyBits } = content
+  const isNamed = (anomaly: string): boolean => witnessBitsOf(anomaly) === (witnessBits & ~VIOLATION_BIT)
   return {
     plan: isReleased ? await withFittingTiming(content.plan, workloads) : content.plan,
     token: content.token,
     isOfThisBuild: content.buildBits === buildBitsOf(buildId()),
     release: content.buildBits === undefined ? '8fd9719' : releaseOfBuildBits(content.buildBits),
-    ...(witnessBits === 0 ? {} : { isWitness: (anomaly: string) => witnessBitsOf(anomaly) === witnessBits }),
+    ...(witnessBits === 0 ? {} : witnessBits & VIOLATION_BIT ? { isReported: isNamed } : { isWitness: isNamed }),
     matchesEvents: digests => eventBitsOf(digests) === eventBits,
     matchesHistory: digests => historyBitsOf(digests) === historyBits,
     expectedEvents: `…${eventBits.toString(16).padStart(5, '0')}`,

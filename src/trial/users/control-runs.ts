@@ -1,6 +1,7 @@
 /** The plans of control runs: runs without a verdict, with which a workload compares a trial (`Workload.compare`). */
 import type { ControlRuns, FinishedRun, Workload } from '../../../workloads/contract.ts'
 import { DEFAULT_SERVER_CONFIG, type ServerConfig } from '../../config/cluster.ts'
+import { brokersNeeded } from '../../config/given-settings.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../plan/generate-options.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -31,7 +32,8 @@ export function controlRuns(
 
 /** Depends on the workload alone, so every worker and every replay gets the same run. */
 export function baselinePlan(workload: Workload, operations: number): Plan {
-  const fixed = { workload: workload.name, profile: 'safe', brokers: 3, chaosMs: BASELINE_MS, operations } as const
+  const brokers = Math.max(3, brokersNeeded(workload.given))
+  const fixed = { workload: workload.name, profile: 'safe', brokers, chaosMs: BASELINE_MS, operations } as const
   // It is to show what good records do, so it has no broken ones, no backlog and no late topic.
   const plain: Workload = { ...workload, draw: shape => workload.draw(shape).map(({ feeding: _, ...draft }) => draft) }
   return withoutFaults(generatePlan('baseline', { ...DEFAULT_GENERATE_OPTIONS, ...fixed, families: [] }, plain))

@@ -8,7 +8,7 @@ import { runPlan } from '../../../src/trial/run-plan.ts'
 import { produceConsume } from '../../../workloads/produce-consume.ts'
 import { drawn } from '../../plan/fixture.ts'
 
-const BAD = { status: 'bad' } as never
+const BAD = { status: 'bad', anomaly: 'unseen' } as never
 
 it('a token gives back the plan, which runs with the same digests', async () => {
   const plan = drawn(0, { operations: 20, faultRate: 'high', profile: 'safe' })
@@ -22,6 +22,8 @@ it('a token gives back the plan, which runs with the same digests', async () => 
   const token = tokenOf(smaller, digests, BAD)!
   const resolved = await resolveToken(`${token.slice(0, 100)}\n  ${token.slice(100)}`, [produceConsume])
   expect(resolved.token).toBe(token)
+  expect([resolved.isReported?.('unseen'), resolved.isReported?.('duplicate')]).toEqual([true, false])
+  expect(resolved.isWitness).toBeUndefined()
   expect(resolved.isOfThisBuild).toBe(true)
   const again = runPlan(resolved.plan, produceConsume).digests
   expect(again).toEqual(digests)

@@ -7,6 +7,7 @@ import { HISTORY_CHECKERS } from '../../../checkers/index.ts'
 import { shownValue as shown } from '../../../src/base/shown-value.ts'
 import { clientConfigProblem } from '../../../src/config/client-problems.ts'
 import { topicConfigProblem, topicNameProblem, topicNamesCollide } from '../../../src/config/topic.ts'
+import { MAX_BROKERS } from '../../../src/config/given-settings.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { brokerConfigProblem } from './broker-config.ts'
 import type { WorkloadDefinition } from '../define-workload.ts'
@@ -110,7 +111,7 @@ function checkNames({ requires = [], checkers = [] }: WorkloadDefinition, refuse
 }
 
 /**
- * Replication factors belong to the plan and are checked with it.
+ * Whether the cluster has enough brokers for the replicas is checked with the plan.
  * @param placeOf where the definition lists a topic, such as `topics[0]`
  */
 export function checkTopics(
@@ -119,7 +120,7 @@ export function checkTopics(
   placeOf = (index: number): string => `topics[${index}]`,
 ): void {
   topics.forEach((topic, index) => {
-    const { name, partitions = 1, configs = {} } = topic ?? {}
+    const { name, partitions = 1, replicationFactor = 1, configs = {} } = topic ?? {}
     const place = placeOf(index)
     const problem = typeof name === 'string' ? topicNameProblem(name) : 'is no text'
     if (problem !== undefined)
@@ -140,6 +141,11 @@ export function checkTopics(
       refuse(
         `has partitions: ${shown(partitions)} in ${place}, '${name}'`,
         `a whole number from 1 to ${MAX_PARTITIONS}`,
+      )
+    if (!isCount(replicationFactor, 1, MAX_BROKERS))
+      refuse(
+        `has replicationFactor: ${shown(replicationFactor)} in ${place}, '${name}'`,
+        `a whole number from 1 to ${MAX_BROKERS}`,
       )
     for (const [config, value] of Object.entries(configs)) {
       const wrong =

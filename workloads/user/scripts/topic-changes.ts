@@ -24,12 +24,21 @@ export class TopicChanges {
   }
 
   /** A topic with the replicas and the durability that the plan gives to its own topics. */
-  specOf({ name, partitions, configs = {} }: UserTopic): TopicSpec {
+  specOf({ name, partitions, replicationFactor, configs = {} }: UserTopic): TopicSpec {
     const { topics } = this.context
     checkConfigs('createTopics', configs)
     const known = topics.find(topic => topic.name === name)
     const like = known ?? topics[0]!
-    const own = known?.configs ?? KEEPS_RECORDS
+    if (replicationFactor !== undefined && replicationFactor !== like.replicationFactor)
+      throw new TrialError(
+        'config',
+        `createTopics was given replicationFactor ${shownValue(replicationFactor)} for '${name}', but the guarantees ` +
+          `of this trial rest on ${like.replicationFactor}`,
+        'leave it out, or give the same number as `default.replication.factor` in `brokerConfig`',
+      )
+    // The topics of the plan lack these settings if `brokerConfig` gives the retention.
+    const retention = Object.entries(KEEPS_RECORDS).filter(([key]) => key in like.configs)
+    const own = known?.configs ?? Object.fromEntries(retention)
     const fixed = Object.fromEntries(
       FIXED.flatMap(key => (like.configs[key] === undefined ? [] : [[key, like.configs[key]]])),
     )

@@ -6,6 +6,7 @@
 import fc, { type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { ServerConfig } from '../../../config/cluster.ts'
+import type { GivenSettings } from '../../../config/given-settings.ts'
 import type { Fault, FaultFamily } from '../../../nemesis/fault.ts'
 import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
@@ -20,6 +21,7 @@ export function drawRolling(
     readonly families: readonly FaultFamily[]
     readonly chaosUs: number
     readonly server: ServerConfig
+    readonly given?: GivenSettings
   },
   random: Random,
 ): ScenarioParts {
@@ -49,8 +51,10 @@ export function drawRolling(
   const { bornWith } = drawn
   // Only KRaft has a metadata.version that an administrator raises.
   const isKraft = bounds.server.zookeeper === undefined
-  const isUpgrade = drawn.isUpgrade && isKraft
+  const given = bounds.given?.server ?? {}
+  const isUpgrade = drawn.isUpgrade && isKraft && given.metadataVersion === undefined
   const { metadataLogMaxRecordBytesBetweenSnapshots: _, ...ofBrokers } = drawn.settings
+  const changes = Object.entries(isKraft ? drawn.settings : ofBrokers).filter(([name]) => !(name in given))
   const fault: Fault = {
     id: bounds.firstId,
     when: { at: drawn.atMs * US_PER_MS },
@@ -58,7 +62,7 @@ export function drawRolling(
       kind: 'rolling-restart',
       target: { role: 'any-server', pick: drawn.pick },
       durationUs: drawn.pauseMs * US_PER_MS,
-      server: { ...(isKraft ? drawn.settings : ofBrokers), ...(isUpgrade ? { metadataVersionSupported: NEWEST } : {}) },
+      server: { ...Object.fromEntries(changes), ...(isUpgrade ? { metadataVersionSupported: NEWEST } : {}) },
       // 0: the version is not raised.
       metadataVersion: isUpgrade ? NEWEST : 0,
     },

@@ -6,6 +6,7 @@
 import fc, { type Arbitrary, type Random } from 'fast-check'
 import { US_PER_MS } from '../../../base/time.ts'
 import type { PlanOperation, TopicSpec } from '../../../config/workload.ts'
+import { type GivenSettings, isGivenFor } from '../../../config/given-settings.ts'
 import type { Fault, FaultFamily, Trigger } from '../../../nemesis/fault.ts'
 import type { Place, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
@@ -14,6 +15,7 @@ export interface ConfigBounds extends Place {
   readonly topics: readonly TopicSpec[]
   readonly operations: readonly PlanOperation[]
   readonly families: readonly FaultFamily[]
+  readonly given?: GivenSettings
   readonly chaosUs: number
 }
 
@@ -47,12 +49,13 @@ function isFree({ name }: TopicSpec, operations: readonly PlanOperation[]): bool
 }
 
 export function drawConfig(
-  { topics, operations, families, chaosUs, firstId, room }: ConfigBounds,
+  { topics, operations, families, chaosUs, firstId, room, given = {} }: ConfigBounds,
   random: Random,
 ): ScenarioParts {
   const possible: readonly { readonly topic: string; readonly change: Change }[] = topics
     .filter(topic => isFree(topic, operations))
     .flatMap(topic => changesOf(topic).map(change => ({ topic: topic.name, change })))
+    .filter(({ topic, change: [name] }) => !isGivenFor(given, topic, name))
   const at = fc.integer({ min: 0, max: Math.floor(chaosUs / US_PER_MS) }).map((ms): Trigger => ({ at: ms * US_PER_MS }))
   const drawn = drawOne(
     fc.record({
