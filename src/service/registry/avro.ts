@@ -1,35 +1,36 @@
-/** Avro, through avsc. */
+/** Avro: schemas follow the rules of Apache Avro for Java, and avsc encodes the records. */
 import type avsc from 'avsc'
 import { shownValue } from '../../base/shown-value.ts'
-import { type Codec, type Dependency, type Libraries, messageOf } from './codec.ts'
+import { incompatibilities } from './avro-compatibility.ts'
+import { avroIdentity, AvroParser, type AvroSchema } from './avro-schema.ts'
+import { avscType } from './avsc-types.ts'
+import type { Codec, Dependency, Libraries } from './codec.ts'
+import { compactJson, withoutComments } from './schema-text.ts'
 
-const types = new WeakMap<Codec, avsc.Type>()
+const schemas = new WeakMap<Codec, AvroSchema>()
 
 export function avroCodec(text: string, dependencies: readonly Dependency[], libraries: Libraries): Codec {
-  const { Type } = libraries<typeof avsc>('avsc')
-  const registry = {}
-  for (const dependency of dependencies) Type.forSchema(JSON.parse(dependency.text), { registry })
-  const type = Type.forSchema(JSON.parse(text), { registry })
+  const library = libraries<typeof avsc>('avsc')
+  const parser = new AvroParser()
+  for (const dependency of dependencies) parser.parse(dependency.text)
+  const schema = parser.parse(text)
+  const wire = avscType(library, schema, 'wire')
+  let withDefaults: avsc.Type | undefined
   const codec: Codec = {
-    canonical: JSON.stringify(type.schema({ exportAttrs: true })),
-    text: () => JSON.stringify(JSON.parse(text)),
+    identity: { structure: avroIdentity(schema) },
+    whyRefused: parser.hasUnnamedType ? 'a record, enum or fixed has no name' : undefined,
+    text: () => compactJson(withoutComments(text)),
     encode(data) {
+      const type = (withDefaults ??= avscType(library, schema, 'defaults'))
       // Cloning fills in defaults, and wraps the values of unions.
       const whole: unknown = attempt(() => type.clone(data, { wrapUnions: true })) ?? attempt(() => type.clone(data))
       if (whole === undefined) type.isValid(data, { errorHook: refuseField })
-      return type.toBuffer(whole ?? data)
+      return wire.toBuffer(whole ?? data)
     },
-    decode: bytes => type.fromBuffer(Buffer.from(bytes)),
-    whyUnreadable(writer) {
-      try {
-        type.createResolver(types.get(writer)!)
-        return undefined
-      } catch (error) {
-        return messageOf(error)
-      }
-    },
+    decode: bytes => wire.fromBuffer(Buffer.from(bytes)),
+    whyUnreadable: writer => incompatibilities(schema, schemas.get(writer)!)[0],
   }
-  types.set(codec, type)
+  schemas.set(codec, schema)
   return codec
 }
 

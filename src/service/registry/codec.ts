@@ -12,10 +12,21 @@ export interface Dependency {
   readonly text: string
 }
 
+/** Two schemas are the same if each of these texts that both have is equal. */
+export interface Identity {
+  readonly structure: string
+  /** Of JSON Schema. A request with `normalize` ignores it. */
+  readonly keyOrder?: string
+  /** Protobuf has one of these two, by the form in which it was given. */
+  readonly textDetails?: string
+  readonly descriptorDetails?: string
+}
+
 /** A parsed schema. Its methods throw the errors of its library. */
 export interface Codec {
-  /** Equal for schemas that differ only in their layout. */
-  readonly canonical: string
+  readonly identity: Identity
+  /** Why a registry refuses this schema, although a definition may use it. */
+  readonly whyRefused?: string | undefined
   /** As the registry returns it. @param isSerialized the client has asked for a descriptor of protobuf */
   text(isSerialized: boolean): string
   /** @param isFramed with what follows the schema id in the wire format of the registry */

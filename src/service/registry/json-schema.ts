@@ -2,12 +2,13 @@
 import type { Ajv, ValidateFunction } from 'ajv'
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts'
 import type { Codec, Dependency, Libraries } from './codec.ts'
+import { compactJson, identityOf, parseSchemaJson } from './schema-text.ts'
 
 /** For versions 6 to 8, and schemas of any draft. Formats need a further package, so they are not checked. */
 const OPTIONS = { strict: false, validateSchema: false, validateFormats: false, format: false, logger: false } as const
 
 export function jsonCodec(text: string, dependencies: readonly Dependency[], libraries: Libraries): Codec {
-  const canonical = JSON.stringify(JSON.parse(text))
+  const [compact, schema] = [compactJson(text), parseSchemaJson(text)]
   let validate: ValidateFunction | undefined
   const compile = (): ValidateFunction => {
     const loaded = libraries<typeof Ajv & { readonly default?: typeof Ajv }>('ajv')
@@ -16,8 +17,8 @@ export function jsonCodec(text: string, dependencies: readonly Dependency[], lib
     return ajv.compile(JSON.parse(text))
   }
   return {
-    canonical,
-    text: () => canonical,
+    identity: { structure: identityOf(schema, true), keyOrder: identityOf(schema, false) },
+    text: () => compact,
     encode(data) {
       const json = JSON.stringify(data)
       validate ??= compile()

@@ -11,6 +11,8 @@ interface FieldDescriptor {
   readonly type?: number
   readonly typeName?: string
   readonly jsonName?: string
+  readonly defaultValue?: string
+  readonly options?: { readonly packed?: boolean }
   readonly oneofIndex?: number
   readonly proto3Optional?: boolean
 }
@@ -47,7 +49,7 @@ const [OPTIONAL, REQUIRED, REPEATED] = [1, 2, 3]
 
 export const isMessage = (one: protobuf.ReflectionObject): one is protobuf.Type => 'fieldsArray' in one
 const isEnum = (one: protobuf.ReflectionObject): one is protobuf.Enum => 'valuesById' in one
-export const camelCase = (name: string): string => name.replace(/_+(.)/g, (_, next: string) => next.toUpperCase())
+export const camelCase = (name: string): string => name.replace(/_+(.?)/g, (_, next: string) => next.toUpperCase())
 
 /** @param declared what the file declares at its top level, with types that can be resolved */
 export function declarationsOf(declared: readonly protobuf.ReflectionObject[]) {
@@ -71,7 +73,7 @@ function messageDescriptor(message: protobuf.Type): MessageDescriptor {
     const type = resolvedType
       ? { type: TYPES.indexOf(isEnum(resolvedType) ? 'enum' : 'message'), typeName: resolvedType.fullName }
       : { type: TYPES.indexOf(one.type) }
-    const named = { name, number, jsonName: camelCase(name) }
+    const named = { name, number, ...fieldOptions(one) }
     if (!one.map)
       return {
         ...named,
@@ -91,7 +93,30 @@ function messageDescriptor(message: protobuf.Type): MessageDescriptor {
   return { name: message.name, field, nestedType: [...messageType, ...entries], enumType, oneofDecl }
 }
 
-/** Without options, services and comments. */
+/** The options that change what a reader gets. */
+function fieldOptions({ name, type, options = {} }: protobuf.Field): Partial<FieldDescriptor> {
+  const { json_name: jsonName = camelCase(name), packed, default: value } = options
+  // protobufjs rounds large integers and drops the escapes of bytes.
+  const isExact = type !== 'bytes' && !(type.endsWith('64') && Math.abs(value) > Number.MAX_SAFE_INTEGER)
+  const defaultValue = typeof value === 'number' ? String(value).toLowerCase().replace('infinity', 'inf') : `${value}`
+  return {
+    jsonName,
+    ...(packed !== undefined && { options: { packed } }),
+    ...(value !== undefined && isExact && { defaultValue }),
+  }
+}
+
+function optionsText({ name, type = 0, jsonName, defaultValue, options }: FieldDescriptor, isProto3: boolean): string {
+  const isQuoted = TYPES[type] === 'string' || TYPES[type] === 'bytes'
+  const all = [
+    ...(defaultValue ? [`default = ${isQuoted ? JSON.stringify(defaultValue) : defaultValue}`] : []),
+    ...(options?.packed === !isProto3 ? [`packed = ${options.packed}`] : []),
+    ...(jsonName && jsonName !== camelCase(name) ? [`json_name = ${JSON.stringify(jsonName)}`] : []),
+  ]
+  return all.length === 0 ? '' : ` [${all.join(', ')}]`
+}
+
+/** Without services and comments, and with only those options that change what a reader gets. */
 export function protoText(file: FileDescriptor): string {
   const isProto3 = file.syntax === 'proto3'
   return [
@@ -115,7 +140,8 @@ const enumLines = ({ name, value = [] }: EnumDescriptor): string[] =>
 function messageLines(message: MessageDescriptor, isProto3: boolean): string[] {
   const { field = [], nestedType = [], enumType = [], oneofDecl = [] } = message
   const typeOf = ({ type = 0, typeName }: FieldDescriptor): string => typeName || TYPES[type]!
-  const line = (one: FieldDescriptor, type = typeOf(one)): string => `${type} ${one.name} = ${one.number};`
+  const line = (one: FieldDescriptor, type = typeOf(one)): string =>
+    `${type} ${one.name} = ${one.number}${optionsText(one, isProto3)};`
   const oneofOf = (one: FieldDescriptor): number | undefined => (one.proto3Optional ? undefined : one.oneofIndex)
   const plain = (one: FieldDescriptor): string => {
     const entry = nestedType.find(({ name, options }) => options?.mapEntry && one.typeName?.endsWith(`.${name}`))

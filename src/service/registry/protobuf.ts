@@ -3,6 +3,8 @@ import type protobuf from 'protobufjs'
 import { shownValue } from '../../base/shown-value.ts'
 import type { Codec, Dependency, Libraries } from './codec.ts'
 import { camelCase, declarationsOf, type FileDescriptor, isMessage, protoText } from './protobuf-descriptor.ts'
+import { detailsOfDescriptor, detailsOfText } from './protobuf-details.ts'
+import { withoutComments } from './schema-text.ts'
 
 const BASE64 = /^[\w+/-]+={0,2}$/
 const KEEP_CASE = { keepCase: true }
@@ -12,8 +14,24 @@ const FIRST_TAG = 8
 /** Files that registries and clients have themselves. */
 export const isBuiltIn = (name: string): boolean => /^(?:google\/(?:protobuf|type)|confluent)\//.test(name)
 
+/**
+ * protobufjs cannot parse a list of messages in an option, which Confluent's decimals have. It gets `[{ a: 1 }]` as
+ * `{ item { a: 1 } }`.
+ */
+function parsable(text: string): string {
+  /** For each open bracket or brace, whether it is such a list. */
+  const open: boolean[] = []
+  return withoutComments(text).replace(/(["'])(?:\\.|[^\\])*?\1|\[(?=(\s*\{))|[[\]{}]/g, (token, quote, message) => {
+    if (quote !== undefined) return token
+    if (token === ']' || token === '}') return open.pop() === true ? '}' : token
+    const isItem = open.at(-1) === true
+    open.push(message !== undefined)
+    return message !== undefined ? '{' : isItem ? ' item {' : token
+  })
+}
+
 export function importsOf(text: string, libraries: Libraries): readonly string[] {
-  return libraries<typeof protobuf>('protobufjs').parse(text, KEEP_CASE).imports ?? []
+  return libraries<typeof protobuf>('protobufjs').parse(parsable(text), KEEP_CASE).imports ?? []
 }
 
 const descriptorType = (libraries: Libraries): protobuf.Type =>
@@ -30,7 +48,7 @@ function parse(given: string, dependencies: readonly Dependency[], libraries: Li
   }
   const root = new library.Root()
   const add = (source: string): protobuf.IParserResult => {
-    const parsed = library.parse(source, root, KEEP_CASE)
+    const parsed = library.parse(parsable(source), root, KEEP_CASE)
     for (const name of parsed.imports ?? []) {
       const nested = library.common.get(name)?.nested
       if (nested !== undefined && !root.files.includes(name)) root.addJSON(nested)
@@ -44,11 +62,13 @@ function parse(given: string, dependencies: readonly Dependency[], libraries: Li
     name === undefined ? all : all.define(name)
   const parsed = add(text)
   // Dependencies may have the same package.
-  const declared = scopeOf(library.parse(text, KEEP_CASE)).nestedArray.map(({ name }) => scopeOf(parsed).get(name)!)
+  const declared = scopeOf(library.parse(parsable(text), KEEP_CASE)).nestedArray.map(({ name }) =>
+    scopeOf(parsed).get(name)!,
+  )
   const file: FileDescriptor = {
     name: 'default',
     package: parsed.package ?? '',
-    syntax: /^\s*syntax\s*=\s*["']proto3/m.test(text) ? 'proto3' : 'proto2',
+    syntax: /^\s*syntax\s*=\s*["']proto3/m.test(withoutComments(text)) ? 'proto3' : 'proto2',
     dependency: parsed.imports ?? [],
     ...declarationsOf(declared),
   }
@@ -73,7 +93,12 @@ export function protobufCodec(given: string, dependencies: readonly Dependency[]
     return [...(parent === undefined ? [] : indexesOf(parent)), messagesIn(parent).indexOf(type)]
   }
   return {
-    canonical: protoText(file),
+    identity: {
+      structure: protoText(file),
+      ...(BASE64.test(given)
+        ? { descriptorDetails: detailsOfDescriptor(Buffer.from(given, 'base64'), library) }
+        : { textDetails: detailsOfText(library.parse(parsable(text), KEEP_CASE).root) }),
+    },
     text(isSerialized) {
       if (!isSerialized) return text
       return BASE64.test(given)

@@ -36,7 +36,10 @@ const ROUTES: Readonly<Record<string, Handler>> = {
   'GET /subjects/*/versions': ({ store, flag }, subject) =>
     store.versionsOf(subject, flag('deleted')).map(({ version }) => version),
   'POST /subjects/*/versions': (request, subject) => {
-    const registered = request.store.register(subject, schemaIn(request))
+    const given = schemaIn(request)
+    const { whyRefused } = request.store.parse(given)
+    if (whyRefused !== undefined) throw new RegistryError(42_201, `Invalid schema: ${whyRefused}`)
+    const registered = request.store.register(subject, given)
     return { id: registered.stored.id, version: registered.version, ...schemaBody(registered.stored, request) }
   },
   'GET /subjects/*/versions/*': (request, subject, version) =>
@@ -54,7 +57,7 @@ const ROUTES: Readonly<Record<string, Handler>> = {
     remove(request, [request.store.version(subject, version, version !== 'latest')], 40_406, 40_407)[0],
   'POST /compatibility/subjects/*/versions': (request, subject) => compatibility(request, subject, undefined),
   'POST /compatibility/subjects/*/versions/*': (request, subject, version) =>
-    compatibility(request, subject, request.store.version(subject, version)),
+    compatibility(request, subject, versionToCompare(request, subject, version)),
   'GET /config': request => ({ compatibilityLevel: levelOf(request, undefined) }),
   'GET /config/*': (request, subject) => ({ compatibilityLevel: levelOf(request, subject) }),
   'PUT /config': request => setLevel(request, undefined),
@@ -81,7 +84,11 @@ export function registryResponse(store: SchemaStore, method: string, url: URL, b
   const { searchParams: query } = url
   try {
     const [handler, first = '', second = ''] = routeOf(method, url.pathname)
-    const result = handler({ store, body, query, flag: name => query.get(name) === 'true' }, first, second)
+    const result = handler(
+      { store, body, query, flag: name => query.get(name)?.toLowerCase() === 'true' },
+      first,
+      second,
+    )
     return { headers, body: result instanceof Raw ? result.text : JSON.stringify(result) }
   } catch (error) {
     if (!(error instanceof RegistryError)) throw error
@@ -122,7 +129,7 @@ function schemaIn(request: Request): GivenSchema {
   const given = { schema, schemaType: schemaType ?? 'AVRO', references: references ?? [] } as GivenSchema
   if (typeof schema !== 'string' || !TYPES.includes(given.schemaType) || !Array.isArray(given.references))
     throw new RegistryError(42_201, 'Invalid schema')
-  return given
+  return { ...given, normalize: request.flag('normalize') }
 }
 
 function schemaBody({ schemaType, references, codec }: StoredSchema, { query }: Request) {
@@ -163,6 +170,17 @@ function remove({ store, flag }: Request, versions: readonly Version[], again: n
   const removed = flag('permanent') ? versions : live
   store.delete(removed, flag('permanent'))
   return removed.map(({ version }) => version)
+}
+
+/** Any schema is compatible with the latest version of a subject that has none. */
+function versionToCompare({ store }: Request, subject: string, version: string): Version | undefined {
+  try {
+    return store.version(subject, version)
+  } catch (error) {
+    if (!(error instanceof RegistryError) || error.code !== 40_401) throw error
+    if (Number(version) > 0) throw new RegistryError(40_402, `Version ${version} not found.`)
+    return undefined
+  }
 }
 
 function compatibility(request: Request, subject: string, only: Version | undefined) {

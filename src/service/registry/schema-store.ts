@@ -1,7 +1,7 @@
 /** The state of a schema registry: schemas by id, the versions of subjects, and their compatibility levels. */
 import { TrialError } from '../../base/trial-error.ts'
 import { avroCodec } from './avro.ts'
-import { type Codec, type Dependency, type Libraries, messageOf, type SchemaType } from './codec.ts'
+import { type Codec, type Dependency, type Identity, type Libraries, messageOf, type SchemaType } from './codec.ts'
 import { jsonCodec } from './json-schema.ts'
 import { protobufCodec } from './protobuf.ts'
 
@@ -16,6 +16,8 @@ export interface GivenSchema {
   readonly schemaType: SchemaType
   readonly schema: string
   readonly references: readonly Reference[]
+  /** The request has `normalize=true`. */
+  readonly normalize?: boolean
 }
 
 export interface StoredSchema extends GivenSchema {
@@ -98,25 +100,28 @@ export class SchemaStore {
 
   /** @throws RegistryError */
   lookUp(subject: string, given: GivenSchema, withDeleted = false): Version {
-    const versions = this.versionsOf(subject, withDeleted)
-    const known = this.sameAs(given)
-    const found = versions.findLast(({ stored }) => stored === known)
+    const found = this.findAmong(this.versionsOf(subject, withDeleted), given)
     if (found === undefined) throw new RegistryError(40_403, 'Schema not found')
     return found
   }
 
   /** The same schema has the same id in all subjects. @throws RegistryError */
   register(subject: string, given: GivenSchema): Version {
-    const known = this.sameAs(given)
     const earlier = this.versions().filter(one => one.subject === subject)
-    const same = earlier.find(({ stored }) => stored === known)
+    const same = this.findAmong(earlier, given)
     if (same !== undefined) return same
     const [conflict] = this.conflicts(subject, given)
     if (conflict !== undefined) {
       const text = `Schema being registered is incompatible with an earlier schema for subject "${subject}"`
       throw new RegistryError(409, `${text}, details: [${conflict}]`)
     }
-    const stored = known ?? { ...given, id: this.schemas.length + 1, codec: this.parse(given) }
+    const known = this.schemas.find(this.isSameAs(given, false))
+    const stored = known ?? {
+      ...given,
+      references: this.pinned(given),
+      id: this.schemas.length + 1,
+      codec: this.parse(given),
+    }
     if (known === undefined) this.schemas = [...this.schemas, stored]
     const version = (this.all.findLast(one => one.subject === subject)?.version ?? 0) + 1
     this.all = [...this.all, { subject, version, stored, isDeleted: false }]
@@ -155,14 +160,33 @@ export class SchemaStore {
     }
   }
 
-  private sameAs(given: GivenSchema): StoredSchema | undefined {
-    const { canonical } = this.parse(given)
-    const referred = ({ references }: GivenSchema): string =>
-      references.map(({ subject, version }) => `${subject} ${version}`).join()
-    return this.schemas.find(
-      one =>
-        one.schemaType === given.schemaType && one.codec.canonical === canonical && referred(one) === referred(given),
-    )
+  /** Within a subject, a client may also send a schema with the types of its references written out. */
+  private findAmong(versions: readonly Version[], given: GivenSchema): Version | undefined {
+    const isSame = this.isSameAs(given, given.references.length === 0)
+    return versions.findLast(({ stored }) => isSame(stored))
+  }
+
+  private isSameAs(given: GivenSchema, ignoresReferences: boolean): (stored: StoredSchema) => boolean {
+    const { identity } = this.parse(given)
+    const parts = (Object.keys(identity) as (keyof Identity)[]).filter(part => !given.normalize || part !== 'keyOrder')
+    const textOf = (references: readonly Reference[]): string => {
+      const texts = references.map(reference => JSON.stringify(reference))
+      return (given.normalize ? texts.sort() : texts).join()
+    }
+    const wanted = textOf(this.pinned(given))
+    return ({ schemaType, codec, references }) =>
+      schemaType === given.schemaType &&
+      parts.every(part => (codec.identity[part] ?? identity[part]) === identity[part]) &&
+      (ignoresReferences || textOf(references) === wanted)
+  }
+
+  /** Its references, with the number of the latest version in place of -1. */
+  private pinned({ references }: GivenSchema): Reference[] {
+    return references.map(({ name, subject, version }) => ({
+      name,
+      subject,
+      version: this.version(subject, String(version), true).version,
+    }))
   }
 
   /** Each after those that it needs. */

@@ -1,5 +1,5 @@
 /** The schemas of a definition: reads their files, registers them, and encodes and decodes the records of topics. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { basename, dirname, extname, join, resolve } from 'node:path'
 import { TrialError } from '../../base/trial-error.ts'
 import type { ServiceDefinition } from '../definition.ts'
@@ -7,6 +7,7 @@ import type { SchemaDefinition, SchemaOptions } from '../feeds/definition.ts'
 import { type Codec, type Libraries, librariesOf, messageOf, type SchemaType } from './codec.ts'
 import { importsOf, isBuiltIn } from './protobuf.ts'
 import { type GivenSchema, parserOf, type Reference, SchemaStore } from './schema-store.ts'
+import { quotedIfName, readSchemaFile } from './schema-text.ts'
 
 export type Part = 'key' | 'value'
 
@@ -45,8 +46,9 @@ export class TopicSchemas {
       try {
         return this.load(options.subject ?? subject, options)
       } catch (error) {
-        if (error instanceof TrialError) throw error
+        if (error instanceof TrialError && error.code === 'config') throw error
         const what = `service '${name}' cannot use the schema ${options.file ?? `of ${subject}`}: ${messageOf(error)}`
+        if (error instanceof TrialError) throw new TrialError('config', what, 'correct the syntax of that file')
         throw new TrialError('config', what, 'name the files of types that it refers to in `references`, in order')
       }
     }
@@ -94,18 +96,17 @@ export class TopicSchemas {
     const path = file === undefined ? undefined : resolve(this.folder, file)
     const inPlace = avro ?? protobuf ?? json
     const written = typeof inPlace === 'string' ? inPlace : JSON.stringify(inPlace)
-    const text = path === undefined ? written : readFileSync(path, 'utf8')
+    const text = path === undefined ? written : readSchemaFile(path)
     const schemaType = path === undefined ? (avro ? 'AVRO' : json ? 'JSON' : 'PROTOBUF') : typeOfFile(path, text)
     if (schemaType === 'PROTOBUF') return this.withImports(text, path === undefined ? this.folder : dirname(path), [])
     const references: Reference[] = []
     for (const one of files) {
-      const schema = readFileSync(resolve(this.folder, one), 'utf8')
+      const schema = readSchemaFile(resolve(this.folder, one))
       const { $id = basename(one), namespace, name: type } = JSON.parse(schema) as Record<string, string | undefined>
       const name = schemaType === 'JSON' ? $id : [namespace, type].filter(Boolean).join('.')
       references.push(this.referTo(name, { schemaType, schema, references: [...references] }))
     }
-    // A primitive type of Avro may be given by its bare name.
-    return { schemaType, schema: /^\w+$/.test(text) ? `"${text}"` : text, references }
+    return { schemaType, schema: quotedIfName(text), references }
   }
 
   /** @param importers the files that led to this one */
@@ -115,7 +116,7 @@ export class TopicSchemas {
       if (path === undefined && isBuiltIn(name)) return []
       if (path === undefined) throw new Error(`its import ${name} is not in its folder or above`)
       if (importers.includes(path)) throw new Error(`${name} imports itself`)
-      return this.referTo(name, this.withImports(readFileSync(path, 'utf8'), dirname(path), [...importers, path]))
+      return this.referTo(name, this.withImports(readSchemaFile(path), dirname(path), [...importers, path]))
     })
     return { schemaType: 'PROTOBUF', schema, references }
   }

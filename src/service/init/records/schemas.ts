@@ -1,8 +1,9 @@
 /** The Avro and protobuf schemas of a project, as candidates for a topic whose records are no JSON. */
+import { parseSchemaJson, withoutComments } from '../../registry/schema-text.ts'
 import { quoted } from '../config-text.ts'
 import type { Learner } from '../draft.ts'
 import { wordsOf as outputOf } from '../progress.ts'
-import { type Project, readJson } from '../project.ts'
+import type { Project } from '../project.ts'
 import type { Foreign } from './complaints.ts'
 import { ofType } from './demands.ts'
 import {
@@ -88,10 +89,19 @@ function scalar(type: string, path: Path): Field {
   return field !== undefined && isLeaf(field) ? field : constant('x')
 }
 
+/** Undefined for a broken file, which may belong to another service. */
+function schemaIn(project: Project, file: string): Foreign {
+  try {
+    return parseSchemaJson(project.text(file) ?? '')
+  } catch {
+    return undefined
+  }
+}
+
 function avroIn(project: Project): readonly Declared[] {
   const files = project.files.filter(file => /\.avsc$|(?:avro|schema).*\.json$/i.test(file))
   const records = files.flatMap(file => {
-    const schema: Foreign = readJson(project, file)
+    const schema = schemaIn(project, file)
     return schema?.type === 'record' ? { file, schema } : []
   })
   return records.map(({ file, schema }) => {
@@ -123,7 +133,7 @@ function avroIn(project: Project): readonly Declared[] {
 function blocksOf(source: string): readonly { kind: string; name: string; body: string; isOuter: boolean }[] {
   const blocks: { kind: string; name: string; body: string; isOuter: boolean }[] = []
   const open: { body: string }[] = []
-  const plain = source.replace(/\/\/.*|\/\*[^]*?\*\//g, '')
+  const plain = withoutComments(source)
   for (const [token, kind, name] of plain.matchAll(/\b(message|enum|oneof)\s+(\w+)\s*\{|[{}]|[^{};]*?;/g)) {
     if (token === '}') open.pop()
     else if (token === '{') open.push({ body: '' })
