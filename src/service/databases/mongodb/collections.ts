@@ -9,6 +9,7 @@ import { bson, type Document, fromUser, isDocument, mapFields, objectIdOf, plain
 import { errorOf, nameOf } from './messages.ts'
 import { ALL, AT_ONCE, isSystemDatabase, type Mongod } from './mongod.ts'
 import { makeRepeatable } from './repeatable-commands.ts'
+import { askWithUpsertIds } from './replacing-upserts.ts'
 
 /** Takes what names no database. The first database that a service uses is this one, if it has anything. */
 const DEFAULT_DATABASE = 'app'
@@ -180,8 +181,10 @@ export class Collections {
     const refuse = (what: string): never => {
       throw new StatementRefused(`a trial cannot repeat ${what}`, step)
     }
-    makeRepeatable(command, { now: new Date(START_MS), newId: () => this.newId(START_MS), refuse })
-    const error = errorOf(this.mongod.ask({ ...command, writeConcern: AT_ONCE, $db: this.own(database) }))
+    const pins = { now: new Date(START_MS), newId: () => this.newId(START_MS), refuse }
+    makeRepeatable(command, pins)
+    const whole = { ...command, writeConcern: AT_ONCE, $db: this.own(database) }
+    const error = errorOf(askWithUpsertIds(this.mongod, whole, pins))
     if (error !== undefined) throw new StatementRefused(String(error['errmsg']), step)
     this.schemaChanged()
   }

@@ -4,6 +4,7 @@ import { bson, type Document, hex } from './documents.ts'
 import { failure } from './messages.ts'
 import type { Mongod } from './mongod.ts'
 import type { Pins } from './repeatable-commands.ts'
+import { askWithUpsertIds } from './replacing-upserts.ts'
 
 interface Cursor {
   readonly real: unknown
@@ -45,7 +46,7 @@ export class Cursors {
       delete command['readConcern']
       this.mongod.waitForMajority()
     }
-    const response = this.mongod.ask(command)
+    const response = askWithUpsertIds(this.mongod, command, pins)
     const { cursor } = response
     if (cursor === undefined) return response
     const isStream = stream !== undefined

@@ -46,6 +46,8 @@ export class Mongod {
     const members = [{ _id: 0, host: socket }]
     this.call('admin', { replSetInitiate: { _id: 'trial', writeConcernMajorityJournalDefault: false, members } })
     real.poll(() => this.call('admin', { hello: 1 })['isWritablePrimary'] === true, 10)
+    // By default an index build fails with less than 500 MB of free space. Older servers lack the parameter.
+    this.ask({ setParameter: 1, indexBuildMinAvailableDiskSpaceMB: 0, $db: 'admin' })
     this.hello = this.call('admin', { hello: 1 })
   }
 

@@ -84,7 +84,7 @@ function ordered(stages: readonly Document[]): Document[] {
 }
 
 /** An upsert takes its `_id` from such a filter. */
-function fixesId(filter: Document): boolean {
+export function fixesId(filter: Document): boolean {
   const { _id: id, $and: parts = [] } = filter
   const isOperator = isDocument(id) && nameOf(id).startsWith('$')
   if (id !== undefined && (!isOperator || '$eq' in id || id['$in']?.length === 1)) return true
@@ -96,11 +96,8 @@ function update(change: Document | Document[], filter: Document, isUpsert: boole
   const idField = () => ({ _id: { $ifNull: ['$_id', pins.newId()] } })
   if (Array.isArray(change))
     return [...(expression(change, pins) as Document[]), ...(needsId ? [{ $set: idField() }] : [])]
-  // A replacement may not name an id unless nothing matches, and only a pipeline can ask that.
-  if (!nameOf(change).startsWith('$'))
-    return needsId && !('_id' in change)
-      ? [{ $replaceWith: { $mergeObjects: [idField(), { $literal: change }] } }]
-      : change
+  // A replacement gets its id when it runs (replacing-upserts.ts).
+  if (!nameOf(change).startsWith('$')) return change
   const { $currentDate: dates, ...rest } = change
   for (const [field, type] of Object.entries<Document>(dates ?? {})) {
     const seconds = Math.floor(pins.now.getTime() / 1_000)

@@ -1,10 +1,11 @@
 /** The real MariaDB or MySQL on a Unix socket, and connections to it. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { FoundProgram } from '../stores/find-program.ts'
 import { RealServer, type Wire } from '../stores/real-server.ts'
 import { COMMAND, command, type Login, loginPayload, OWN_LOGIN, packets, payloadOf, Reader, sizeOf } from './packets.ts'
 import { Response } from './response.ts'
+import { TIME_ZONE_TABLES, timeZoneInserts } from './time-zones.ts'
 import type { Row } from './values.ts'
 
 const SOCKET = 'mysqld.sock'
@@ -15,12 +16,13 @@ const OPTIONS = `--skip-networking --socket=${SOCKET} --innodb-flush-log-at-trx-
   --innodb-buffer-pool-size=64M --innodb-file-per-table=0 --innodb-stats-persistent=0 --innodb-use-native-aio=0
   --innodb-flush-method=fsync --innodb-autoinc-lock-mode=2 --innodb-lock-wait-timeout=${NO_TIMEOUT} --sysdate-is-now
   --default-time-zone=+00:00 --character-set-server=utf8mb4 --max-connections=1000 --event-scheduler=OFF
-  --wait-timeout=2000000 --max-allowed-packet=16776192`
+  --wait-timeout=2000000 --max-allowed-packet=16776192 --innodb-autoextend-increment=1`
 const OF_MARIADB = `--skip-grant-tables --debug-no-sync --innodb-log-file-size=16M --lock-wait-timeout=0
   --loose-innodb-snapshot-isolation=0`
 const OF_MYSQL = `--lock-wait-timeout=1 --skip-log-bin --loose-mysqlx=OFF --loose-innodb-redo-log-capacity=16M
   --auto-generate-certs=0 --tls-version= --loose-innodb-log-writer-threads=0
   --loose-innodb-log-spin-cpu-abs-lwm=1000000`
+const BOOTSTRAP = ['--bootstrap', '--skip-innodb', '--default-storage-engine=MyISAM']
 
 export class Connection {
   /** The server's own number for it. */
@@ -124,12 +126,15 @@ export class Mysqld {
       ...(process.getuid?.() === 0 ? ['--user=root'] : []),
       ...`${OPTIONS} ${this.isMariadb ? OF_MARIADB : OF_MYSQL}`.split(/\s+/),
     ]
-    if (this.isMariadb) real.run('/bin/mkdir', [data])
-    else real.run(path, [...options, '--initialize-insecure'])
+    if (this.isMariadb) {
+      mkdirSync(join(data, 'mysql'), { recursive: true })
+      writeFileSync(join(real.folder, 'tables.sql'), TIME_ZONE_TABLES.map(sql => `${sql};\n`).join(''))
+      real.run('/bin/sh', ['-c', '"$0" "$@" < tables.sql', path, ...options, ...BOOTSTRAP])
+    } else real.run(path, [...options, '--initialize-insecure'])
     real.start(path, options)
     this.control = this.connect()
     this.oldestReader = this.connect()
-    this.control.call(['set lock_wait_timeout = 10, innodb_lock_wait_timeout = 1'])
+    this.control.call(['set lock_wait_timeout = 10, innodb_lock_wait_timeout = 1', ...timeZoneInserts()])
     if (this.isMariadb) this.createTableOfRoutines()
   }
 
@@ -167,11 +172,11 @@ export class Mysqld {
     return edges.length === 0 ? count : -1
   }
 
-  /** MariaDB needs no other system table, and creating all takes seconds. Without its scripts it has no routines. */
+  /** Creating all system tables would take seconds. Without its scripts MariaDB has no routines. */
   private createTableOfRoutines(): void {
     const folder = dirname(String(this.control.rows('select @@character_sets_dir as folder')[0]!['folder']))
     const file = ['mariadb', 'mysql'].map(name => join(folder, `${name}_system_tables.sql`)).find(existsSync)
     const table = file && /^CREATE TABLE IF NOT EXISTS proc .*/m.exec(readFileSync(file, 'utf8'))?.[0]
-    if (table) this.control.run(['create database if not exists mysql', 'use mysql', table])
+    if (table) this.control.run(['use mysql', table])
   }
 }
