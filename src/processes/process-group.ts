@@ -11,6 +11,7 @@ import type { Writable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { masked } from '../base/secrets.ts'
 import { TrialError } from '../base/trial-error.ts'
+import { fullFolderError } from './full-folder.ts'
 import { spawnKeeper } from './keeper.ts'
 import { isProgram } from './on-path.ts'
 import { readLines } from './output-lines.ts'
@@ -60,6 +61,8 @@ export class Processes {
         'a trial cannot have real processes on Windows, which has no process groups, SIGSTOP or SIGTERM',
         'run the trial in WSL or in a Linux container',
       )
+    const full = fullFolderError(tmpdir())
+    if (full !== undefined) throw full
     const processes = new Processes()
     const { keeper, keeperEnded, folder } = processes
     keeper.stdin.on('error', () => {})
@@ -86,12 +89,14 @@ export class Processes {
     return this
   }
 
-  /** Kills all that still runs, and removes the folder. */
+  /** Kills all that still runs, and removes the folder. @throws TrialError('output') if the folder was full */
   async close(): Promise<void> {
+    const full = fullFolderError(tmpdir())
     for (const one of this.running) one.signal('SIGKILL')
     await Promise.all([...this.running].map(({ ended }) => ended))
     this.keeper.stdin.end()
     await this.keeperEnded
+    if (full !== undefined) throw full
   }
 
   /** Also when a group is gone: the system may give its number to a process that is not ours. */

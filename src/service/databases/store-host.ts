@@ -2,6 +2,7 @@
 import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
 import type { Env } from '../../env/env.ts'
+import { fullFolderError } from '../../processes/full-folder.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { consumerSpec } from '../../../workloads/draft-parts.ts'
 import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
@@ -19,6 +20,7 @@ import { ENGINES } from './store-engines.ts'
 import { StatementRefused, type StoreEngine, type StoreServer } from './stores/engine.ts'
 import { findProgram, type FoundProgram } from './stores/find-program.ts'
 import { observeStore, type StatementObserver } from './stores/observed-store.ts'
+import { serversFolder } from './stores/real-server.ts'
 import { StoreMachine } from './stores/store-machine.ts'
 
 /** The stores of the trial that have started, by their hosts. */
@@ -106,6 +108,8 @@ export class StoreHost {
 
   /** After each run, so that none whose store has failed gets a verdict. The next one gets a new server. */
   static throwFailures(hosts: readonly StoreHost[]): void {
+    for (const host of hosts)
+      host.failure = fullFolderError(serversFolder(), host.failure?.code === 'internal') ?? host.failure
     const failed = hosts.filter(({ failure }) => failure !== undefined)
     const first = failed[0]?.failure
     for (const host of failed) {

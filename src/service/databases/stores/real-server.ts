@@ -17,6 +17,12 @@ const RETRY_MS = 5
 const LAST_WORDS_MS = 200
 const SHOWN_LINES = 6
 
+/** The temporary folder in which each server gets its own. */
+export function serversFolder(): string {
+  const temporary = resolve(tmpdir())
+  return Buffer.byteLength(temporary) > MAX_TEMPORARY_PATH ? '/tmp' : temporary
+}
+
 export class RealServer {
   /** Only this user can enter it. It is the working directory of the programs. */
   readonly folder: string
@@ -30,8 +36,7 @@ export class RealServer {
   constructor(title: string, watchdogMs = WATCHDOG_MS) {
     this.title = title
     this.watchdogMs = watchdogMs
-    const temporary = resolve(tmpdir())
-    const parent = Buffer.byteLength(temporary) > MAX_TEMPORARY_PATH ? '/tmp' : temporary
+    const parent = serversFolder()
     const path = (this.folder = join(parent, `trial-store-${randomBytes(6).toString('hex')}`))
     const keeper = (this.keeper = this.bridge.open(id => ({ kind: 'folder', id, path })))
     this.bridge.until(() => keeper.isOpened || keeper.end !== undefined, WATCHDOG_MS)
