@@ -71,7 +71,16 @@ const CORRECTIONS: Corrections = {
       rule: 'a group coordinator commits a record before each request to initialize the state of a share group',
     },
   ],
-  f946f5e9: [],
+  f946f5e9: [
+    {
+      concerns: ({ operations }) => operations.some(({ client }) => client === 'mongodb'),
+      rule: 'in MongoDB, a replacement with upsert has the change event `replace`, with the whole document',
+    },
+    {
+      concerns: ({ operations }) => operations.some(({ client }) => client === 'mysql'),
+      rule: 'MySQL and MariaDB know time zones by their names',
+    },
+  ],
 }
 
 /**
