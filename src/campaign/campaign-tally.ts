@@ -120,7 +120,8 @@ export class CampaignTally {
    */
   exitCode(isIncomplete: boolean): ExitCode {
     const { trials, invalid, unknown, nondeterminism } = this.counts
-    if (this.mistake !== undefined && this.harnessError === ExitCode.Valid && invalid === 0) return ExitCode.Usage
+    if (this.mistake !== undefined && this.harnessError === ExitCode.Valid && invalid === 0)
+      return this.mistake.code === 'output' ? ExitCode.Unwritten : ExitCode.Usage
     // A failure that did not occur again in a second run counts as nondeterminism, not as a violation.
     const unsteady = this.found.filter(({ error }) => error === ExitCode.Determinism).length
     return strongest(

@@ -213,9 +213,11 @@ function reasonOf(error: unknown): Pick<TrialSummary, 'reason' | 'mistake' | 'cr
     return { reason: 'the harness failed', crash: sourceStack(error, readFileSync) }
   }
   const { code, message, hint } = error
+  const mistake = { message, ...(hint === undefined ? {} : { hint }) }
   return {
     reason: hint === undefined ? message : `${message} (${hint})`,
-    ...(code === 'config' ? { mistake: { message, ...(hint === undefined ? {} : { hint }) } } : {}),
+    ...(code === 'config' ? { mistake } : {}),
+    ...(code === 'output' ? { mistake: { ...mistake, code } } : {}),
   }
 }
 

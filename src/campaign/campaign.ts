@@ -114,7 +114,12 @@ export interface TrialSummary extends CampaignJob {
   /** Stack of an error in Kafka Trial itself, which left the trial without a result. */
   readonly crash?: string
   /** An error in the user's own workload prevented the judgement. All further trials would have the same error. */
-  readonly mistake?: { readonly message: string; readonly hint?: string }
+  readonly mistake?: {
+    readonly message: string
+    readonly hint?: string
+    /** Present if the cause is a folder that cannot be written, and not the workload. */
+    readonly code?: 'output'
+  }
 }
 
 export interface CampaignOptions extends WorkerOptions {

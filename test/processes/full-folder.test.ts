@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { PACKAGE } from '../../src/base/package-folder.ts'
-import { onPath } from '../../src/service/databases/stores/find-program.ts'
+import { onPath } from '../../src/processes/on-path.ts'
 import { LONG } from '../long.ts'
 
 const IN_SMALL_FOLDER = 'mount -t tmpfs -o "size=$0" tmpfs "$TMPDIR" && exec "$@"'

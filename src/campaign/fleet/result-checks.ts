@@ -64,7 +64,7 @@ const TRIAL = {
   guided: isOptional(isTexts),
   nondeterminism: isOptional(isShaped({ first: isString, second: isString, checkpoint: isCount })),
   crash: isOptional(isString),
-  mistake: isOptional(isShaped({ message: isString, hint: isOptional(isString) })),
+  mistake: isOptional(isShaped({ message: isString, hint: isOptional(isString), code: isOptional(isString) })),
   reported: isAbsent,
 }
 

@@ -112,6 +112,8 @@ function tries({ name }: FoundCommand, { place, allowRealServers }: PlacedReques
     } catch (error) {
       // By its name: the config may have loaded this package a second time.
       if (!(error instanceof Error) || error.name !== 'TrialError') throw error
+      // No other definition would help against a full folder.
+      if ((error as TrialError).code === 'output') throw error
       const reason = `${error.message}: ${(error as TrialError).hint}`
       return {
         verdict: 'unknown',

@@ -62,6 +62,8 @@ export async function tryDraft(
   } catch (error) {
     // By its name: the config may have loaded this package a second time.
     if (!(error instanceof Error) || error.name !== 'TrialError') throw error
+    // No other definition would help against a full folder.
+    if ((error as TrialError).code === 'output') throw error
     const { message, hint } = error as TrialError
     return { ...seen, refusal: { message, hint }, isStuck: true, records: [], sideEffects: [], outside }
   }

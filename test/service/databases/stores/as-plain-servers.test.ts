@@ -1,12 +1,13 @@
 /** MongoDB and MySQL respond in a trial as plain servers do. Each part is skipped without its server. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { onPath } from '../../../../src/processes/on-path.ts'
 import { Cursors } from '../../../../src/service/databases/mongodb/cursors.ts'
 import { bson, type Document, plain } from '../../../../src/service/databases/mongodb/documents.ts'
 import { Mongod } from '../../../../src/service/databases/mongodb/mongod.ts'
 import { makeRepeatable } from '../../../../src/service/databases/mongodb/repeatable-commands.ts'
 import { MYSQL } from '../../../../src/service/databases/mysql/engine.ts'
 import { Mysqld } from '../../../../src/service/databases/mysql/mysqld.ts'
-import { findProgram, onPath } from '../../../../src/service/databases/stores/find-program.ts'
+import { findProgram } from '../../../../src/service/databases/stores/find-program.ts'
 import { LONG } from '../../../long.ts'
 
 const replace = (k: number, u: Document) => ({ q: { k }, u, upsert: true })
