@@ -1,5 +1,5 @@
 /**
- * Fills the server's time zone tables from the system's zone files (RFC 8536), as the Docker images of MariaDB and MySQL
+ * Fills the server's time zone tables from the system's zone files (RFC 8536), as the servers' Docker images
  * do. Their `mysql_tzinfo_to_sql` is missing from minimal packages, and writes each zone several times.
  */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
