@@ -5,6 +5,9 @@ export const MIN_LENGTH = 4
 /** Encoded texts match within words, so they must be too long to stand there by coincidence. */
 const MIN_ENCODED_LENGTH = 6
 
+export const AUTHORIZATION = /^(Bearer|Basic|Token|Bot|ApiKey)\s+(\S+)$/i
+export const URLS = /[a-z][a-z\d+.-]*:\/\/[^\s"',]+/gi
+
 export interface SecretForm {
   readonly text: string
   /** It also counts within a word. */
@@ -22,13 +25,13 @@ export function formsOf(value: string): readonly SecretForm[] {
 }
 
 /** Unlike a word, such as `services` in a path or `Server` in a connection string. */
-const isRandom = (text: string): boolean =>
+export const isRandom = (text: string): boolean =>
   text.length >= 16 || (text.length >= 6 && /\d\D|\D\d|[a-z][A-Z]|[A-Z]{6}/.test(text))
 
 function partsOf(value: string): readonly string[] {
-  const [, scheme = '', credentials = ''] = /^(Bearer|Basic|Token|Bot|ApiKey)\s+(\S+)$/i.exec(value) ?? []
+  const [, scheme = '', credentials = ''] = AUTHORIZATION.exec(value) ?? []
   const login = /^basic$/i.test(scheme) ? Buffer.from(credentials, 'base64').toString() : value
-  const urls = value.match(/[a-z][a-z\d+.-]*:\/\/[^\s"',]+/gi) ?? []
+  const urls = value.match(URLS) ?? []
   return [
     credentials,
     ...(/^[^\s:/]+:(?!\/\/)(\S*[^\s\d]\S*)$/.exec(login) ?? []),

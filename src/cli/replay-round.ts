@@ -76,7 +76,7 @@ export async function replayRound(token: string, flags: Flags, output: Output): 
     output.line(`unknown: ${missed === undefined ? reason : never}`)
     return ExitCode.Unknown
   }
-  const rounds = only.rounds.map(roundText).join('; ') || roundText([])
+  const rounds = pass!.tried.map(({ round }) => round).join('; ') || roundText([])
   output.line(`valid: '${rounds}' did not lead to ${anomaly} in this run`)
   return ExitCode.Valid
 }

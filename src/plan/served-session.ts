@@ -27,8 +27,11 @@ export type SessionInput =
   /** The last input, at the end of the session. */
   | readonly [at: Micros, what: 'end']
 
-/** Raise it when an older version would misread or refuse new recordings, and keep reading the older formats. */
-export const RECORDING_FORMAT = 1
+/**
+ * Raise it when an older version would misread or refuse new recordings, and keep reading the older formats.
+ * From format 2, the HTTP calls of real processes are masked and have the status of their response.
+ */
+export const RECORDING_FORMAT = 2
 
 export interface ServedSession {
   /** The format of `inputs`, whether they are in the plan or in a file beside it. Absent: 1. */

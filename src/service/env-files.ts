@@ -14,7 +14,7 @@ const MAX_BYTES = 262_144
 /** What the files that services have read would set if they were `.env` files, by their paths. */
 const read = new Map<string, Variables>()
 
-function variablesIn(bytes: Uint8Array): Variables {
+export function variablesIn(bytes: Uint8Array): Variables {
   const text = decodeLeniently(bytes).replace(/\r\n?/g, '\n')
   // dotenv also takes `NAME: value`, and the parser of Node gives up at some lines.
   const lines = [...text.matchAll(/^[ \t]*(?:export[ \t]+)?([A-Za-z_][\w.-]*)[ \t]*(?:=|: )(.*)$/gm)]

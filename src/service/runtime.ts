@@ -62,10 +62,14 @@ export interface HttpRequest {
   readonly body: string
   /** The body as it was sent. */
   readonly bytes?: Uint8Array
+  /** Only if secrets are masked in this request: the request with them, which only the user's `check` may get. */
+  readonly original?: HttpRequest
 }
 
 /** An HTTP request to a host for which no program of the trial stands. */
 export interface OutsideCall extends HttpRequest {
+  /** The status of its response, if a recording has it. */
+  readonly status?: number | undefined
   /** When the request had arrived whole, on the monotonic clock of the calling machine. */
   readonly time: Micros
   /** The process that called: its host, and how often it had been started before. */

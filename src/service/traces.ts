@@ -21,6 +21,8 @@ export const DEAD_LETTERS = /dlq|dlt|dead[-_. ]?letter/i
 /** The ids that a text carries, each once. */
 export const idsIn = (text: string): ReadonlySet<number> => new Set((text.match(IDS) ?? []).map(Number))
 
+export const withoutIds = (text: string): string => text.replaceAll(IDS, '{id}')
+
 export interface Trace {
   /** Where it is: `topic copies`, `table bills` or `POST https://example.com/bills`. */
   readonly place: string
@@ -71,15 +73,18 @@ export function traceOf(record: ConsumerRecord, decoded: readonly (string | unde
 }
 
 /** In `%221000001%22` or `%201000001` the digits of the escape would hide the id. */
-const withIdsUnescaped = (text: string): string => text.replace(/%[\da-f]\d(?=1\d{6}(?!\d))/gi, code => unescape(code))
+export const withIdsUnescaped = (text: string): string =>
+  text.replace(/%[\da-f]\d(?=1\d{6}(?!\d))/gi, code => unescape(code))
 
 /** Reports of Sentry and OpenTelemetry. They may name a record whose processing has failed. */
 export const isTelemetry = ({ url, headers }: HttpRequest): boolean =>
   /[?&]sentry_key=/.test(url) || 'x-sentry-auth' in headers || String(headers['user-agent']).includes('OTel-OTLP')
 
+export const IDEMPOTENCY_HEADER = /idempoten(?:cy|ce)[-_]?(?:key|token)$/
+
 /** PUT and DELETE are idempotent by themselves (RFC 9110), so the same request again changes nothing. */
 function idempotencyOf({ method, url, headers, body }: HttpRequest): Pick<Trace, 'idempotencyKey'> {
-  const name = Object.keys(headers).find(one => /idempoten(?:cy|ce)[-_]?(?:key|token)$/.test(one))
+  const name = Object.keys(headers).find(one => IDEMPOTENCY_HEADER.test(one))
   if (name !== undefined) return { idempotencyKey: String(headers[name]) }
   return method === 'PUT' || method === 'DELETE' ? { idempotencyKey: `${url} ${body}` } : {}
 }
@@ -87,7 +92,7 @@ function idempotencyOf({ method, url, headers, body }: HttpRequest): Pick<Trace,
 /** The path without its ids and the query, so that calls for several records have the same place. */
 export function traceOfCall(call: HttpRequest): Trace {
   const { method, url, headers, body, bytes } = call
-  const path = withIdsUnescaped(url.replace(/\?.*/s, '')).replaceAll(IDS, '{id}')
+  const path = withoutIds(withIdsUnescaped(url.replace(/\?.*/s, '')))
   return {
     place: `${method} ${path}`,
     text: withIdsUnescaped(`${url} ${JSON.stringify(headers)} ${body}`),

@@ -133,12 +133,17 @@ function tries({ name }: FoundCommand, { place, allowRealServers }: PlacedReques
 }
 
 function factsOf({ draft, survey, records, tables, unfed, untriedMigration }: LearnedCommand): readonly string[] {
+  const replaced = draft.written.replacedIn(draft.env)
   const databases = [
     ...(draft.postgres ? ['PostgreSQL'] : []),
     ...Object.keys(draft.stores ?? {}).map(store => STORES[store as keyof typeof STORES].title),
   ]
   return [
-    ...factLine('command', [draft.command!.join(' ')]),
+    ...factLine('command', [draft.written.words(draft.command!).join(' ')]),
+    ...factLine(
+      'replaced',
+      replaced.length === 0 ? [] : [`${replaced.join(', ')}: the values may be secret. Put back what is not`],
+    ),
     ...[...records].flatMap(([topic, { from }]) => factLine('reads', [topic, `records from ${from}`])),
     ...factLine('writes', survey?.writes ?? []),
     ...factLine('database', [...databases, ...(tables ? [`tables from ${tables.from}`] : [])]),

@@ -9,6 +9,7 @@ import { count } from '../../base/words.ts'
 import type { TrialSummary } from '../../campaign/campaign.ts'
 import { summaryOf } from '../../campaign/campaign-trial.ts'
 import { type Confirmed, RUNS } from '../../service/rounds/confirm.ts'
+import { limitsMet, secretsInData } from '../../service/rounds/recording-warnings.ts'
 import { roundText } from '../../service/rounds/round.ts'
 import { roundToken } from '../../service/rounds/round-token.ts'
 import { type PassOptions, type PassResult, runPass } from '../../service/rounds/run-pass.ts'
@@ -52,6 +53,9 @@ export async function runCommand(
   passed.warnings.forEach(warn)
   const bug = failure === undefined ? clusterBugOf(sessions, workload) : undefined
   const failed = failure && (await report(failure, workload, run, output))
+  const stored = run.writesReports ? (failure?.session ?? bug)?.plan : undefined
+  new Set(sessions.flatMap(({ plan }) => limitsMet(plan))).forEach(warn)
+  if (stored !== undefined) secretsInData(stored, commandOf(workload)!).forEach(warn)
   return {
     ...sumOf(passed),
     seed: run.seed,

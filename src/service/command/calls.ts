@@ -6,22 +6,26 @@ import { createServer, type IncomingMessage, request as send, type Server, type 
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { LOOPBACK } from '../../backend/served/broker-port.ts'
-import { masked } from '../../base/secrets.ts'
+import type { Responses } from '../feeds/responses.ts'
 import { parseAddress } from '../isolation.ts'
-import { portOf } from '../registry/addresses.ts'
+import { portOf, REGISTRY_URL } from '../registry/addresses.ts'
 import type { Address, OutsideAnswer } from '../runtime.ts'
-import type { Authority } from './certificates.ts'
+import { type Authority, NEEDS_HTTP2 } from './certificates.ts'
 import { SECOND_LOOPBACK } from './network/bare-hosts.ts'
 import { joinSockets } from './network/sockets.ts'
 import { type Caller, reset } from './relay.ts'
+import { type Call, maskedCall } from './secrets/masked-call.ts'
 
 /** They describe one connection, or would differ between instances. */
 const HOP_HEADERS = /^(?:host|connection|keep-alive|proxy-.*|upgrade|http2-settings|transfer-encoding)$/
 
+export const NO_HTTP2 =
+  'the service has tried a call with HTTP/2, as gRPC does. ' +
+  'A trial only responds to HTTP/1.1, so that call fails and is not checked'
+
 export interface Hosts {
   readonly authority: Authority
-  /** They are replaced by their names before a call is recorded. */
-  readonly secrets: ReadonlyMap<string, string>
+  readonly responses: Responses
   isRegistry(url: URL): boolean
   isPassedThrough(address: Address): boolean
   /** Connects to a program of the trial, or to a real server of `passThrough`. Undefined for other addresses. */
@@ -49,6 +53,11 @@ export class Calls {
         this.call(request, response, Buffer.concat(pieces)).catch((error: unknown) => caller.session.fail(error))
       })
     })
+    this.server.on('clientError', ({ code }: NodeJS.ErrnoException, socket: Socket) => {
+      if (code === 'HPE_PAUSED_H2_UPGRADE') caller.tell(NO_HTTP2)
+      if (socket.writable) socket.write('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n')
+      socket.destroy()
+    })
     this.server.on('connect', (request: IncomingMessage, socket: Socket, head: Buffer) =>
       this.tunnel(request.url!, socket, head),
     )
@@ -57,6 +66,7 @@ export class Calls {
   /** @param origin stands for this port in the URLs of calls */
   accept(socket: Socket, origin: string): void {
     this.origins.set(socket, origin)
+    socket.once(NEEDS_HTTP2, () => this.caller.tell(NO_HTTP2))
     this.server.emit('connection', socket)
   }
 
@@ -84,11 +94,17 @@ export class Calls {
       : `${socket instanceof TLSSocket ? 'https' : 'http'}://${host}${url}`
   }
 
-  private withoutSecrets(text: string): string {
-    return [...this.hosts.secrets].reduce(
-      (rest, [name, value]) => rest.replaceAll(value, name).replaceAll(encodeURIComponent(value), name),
-      text,
-    )
+  /**
+   * `responses` gets the call as it was sent, and all else gets it masked.
+   * @returns no `answer` if the schema registry responds, whose state is in the simulation
+   */
+  private admit(sent: Call): { readonly call: Call; readonly answer?: OutsideAnswer } {
+    const url = new URL(sent.url)
+    const answer = this.hosts.responses.to(sent, url)
+    const call = maskedCall(sent, this.caller.secrets.masks)
+    if (answer !== undefined || !this.hosts.isRegistry(url)) return { call, answer: answer ?? {} }
+    // The service reads its schemas and subjects back, so they stay as they are.
+    return { call: { ...sent, url: REGISTRY_URL + url.pathname + url.search, headers: call.headers } }
   }
 
   private async call(request: IncomingMessage, response: ServerResponse, sent: Buffer): Promise<void> {
@@ -103,13 +119,11 @@ export class Calls {
         connected => forward(request, response, sent, parsed, connected),
         () => reset(socket),
       )
-    const url = target.replace(/(?<=\/\/[^/]+)\/.*/, path => this.withoutSecrets(path))
-    const bytes = Buffer.from(this.withoutSecrets(sent.toString('latin1')), 'latin1')
     const kept = Object.entries(request.headers).filter(([name]) => !HOP_HEADERS.test(name))
-    const headers = masked(Object.fromEntries(kept.map(([name, value]) => [name, String(value)])))
-    const call = { method, url, headers, bytes, body: bytes.toString() }
+    const headers = Object.fromEntries(kept.map(([name, value]) => [name, String(value)]))
+    const { call, answer } = this.admit({ method, url: target, headers, bytes: sent, body: sent.toString() })
     const cut = (): void => reset(socket)
-    const gate = this.hosts.isRegistry(new URL(url)) ? undefined : caller.session.callGate(caller.host, call, cut)
+    const gate = this.hosts.isRegistry(parsed) ? undefined : caller.session.callGate(caller.host, call, cut)
     await gate?.request()
     if (socket.destroyed) return
     const id = this.nextId()
@@ -117,10 +131,20 @@ export class Calls {
     response.on('close', () => {
       if (this.waiting.delete(id)) caller.enter({ kind: 'close', id })
     })
-    caller.enter({ kind: 'call', id, method, url, headers, bytes: bytes.toString('base64') })
-    const given = await responded
+    caller.enter({
+      kind: 'call',
+      id,
+      method,
+      url: call.url,
+      headers: call.headers,
+      bytes: call.bytes.toString('base64'),
+      ...(answer && { status: answer.status ?? 200 }),
+    })
+    const simulated = await responded
     this.waiting.delete(id)
-    if (given === undefined) return cut()
+    if (simulated === undefined) return cut()
+    // A fault may have replaced the response by an error.
+    const given = answer !== undefined && simulated.status === (answer.status ?? 200) ? answer : simulated
     await gate?.response()
     const { status = 200, body = '{}' } = given
     const length = Buffer.byteLength(body)

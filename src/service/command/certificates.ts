@@ -35,6 +35,9 @@ const EXTENSIONS = { keyId: '0e', keyUsage: '0f', names: '11', constraints: '13'
 const extension = (name: keyof typeof EXTENSIONS, value: Buffer, ...critical: readonly Buffer[]): Buffer =>
   sequence(oid(`551d${EXTENSIONS[name]}`), ...critical, der(0x04, value))
 
+/** An event of an unwrapped socket: its client has offered HTTP/2, but not HTTP/1.1. */
+export const NEEDS_HTTP2 = 'needs-http2'
+
 export class Authority {
   /** Its certificate, in PEM. */
   readonly file: string
@@ -69,10 +72,16 @@ export class Authority {
         use(socket)
         return void socket.resume()
       }
-      const plain = new TLSSocket(socket, {
+      const plain: TLSSocket = new TLSSocket(socket, {
         isServer: true,
         secureContext: this.contextFor(host),
         SNICallback: (name, done) => done(null, this.contextFor(name)),
+        ALPNCallback({ protocols }) {
+          if (protocols.includes('http/1.1')) return 'http/1.1'
+          // A gRPC client may give up before it sends a request, for example because it has its own trusted roots.
+          if (protocols.includes('h2')) plain.emit(NEEDS_HTTP2)
+          return protocols[0]
+        },
       })
       use(plain.on('error', () => plain.destroy()))
     })

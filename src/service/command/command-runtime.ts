@@ -10,12 +10,14 @@ import { type Chunk, chunkFrame } from '../../env/network.ts'
 import { GatewayConnection } from '../../wire/gateway-connection.ts'
 import type { Subscriber } from '../../wire/tap/tap.ts'
 import type { ServiceDefinition } from '../definition.ts'
-import { noteGiven, variablesOfFolder } from '../env-files.ts'
-import type { Program } from '../programs.ts'
+import { noteGiven } from '../env-files.ts'
 import type { ServiceProcess, Surroundings } from '../runtime.ts'
 import type { CommandRuntime } from './contract.ts'
 import { DATABASES, type DatabaseName } from './databases.ts'
 import { type ProcessEvent, type RealHalf, type RecordedEvent, START_REAL } from './events.ts'
+import { originalCall } from './secrets/masked-call.ts'
+import type { Masks } from './secrets/masks.ts'
+import { projectSecrets } from './secrets/project-secrets.ts'
 import { MAX_FETCH_WAIT_MS } from './server-settings.ts'
 
 type EventOf<Kind> = Extract<ProcessEvent, { readonly kind: Kind }>
@@ -34,13 +36,14 @@ const SHORT_FETCHES: Subscriber = {
   },
 }
 
-export function commandRuntime(definition: ServiceDefinition, _programs?: readonly Program[]): CommandRuntime {
+/** @param home the folder of the file with the definition */
+export function commandRuntime(definition: ServiceDefinition, home: string): CommandRuntime {
   return {
     start(surroundings, { folder, environment }) {
       // Also for a replay, whose report may show what the process has sent.
-      variablesOfFolder(folder)
+      const { masks } = projectSecrets(definition, home)
       noteGiven(Object.values(environment), folder)
-      const process = new CommandProcess(surroundings, definition)
+      const process = new CommandProcess(surroundings, definition, masks)
       PROCESSES.of(surroundings.trial as Outside).set(surroundings.env.node, process)
       return process
     },
@@ -57,15 +60,17 @@ export function commandRuntime(definition: ServiceDefinition, _programs?: readon
 class CommandProcess implements ServiceProcess {
   private readonly surroundings: Surroundings
   private readonly definition: ServiceDefinition
+  private readonly masks: Masks
   private readonly real: RealHalf | undefined
   private readonly clientIds: Subscriber
   private readonly pipes = new Map<number, Pipe>()
   private isStopping = false
 
-  constructor(surroundings: Surroundings, definition: ServiceDefinition) {
+  constructor(surroundings: Surroundings, definition: ServiceDefinition, masks: Masks) {
     const outside = surroundings.trial as Outside
     this.surroundings = surroundings
     this.definition = definition
+    this.masks = masks
     this.clientIds = followClientIds(outside, surroundings.env)
     this.real = START_REAL.in(outside)?.(surroundings.env)
   }
@@ -157,11 +162,12 @@ class CommandProcess implements ServiceProcess {
     return { push, close: () => connection.close() }
   }
 
-  private call({ id, method, url, headers, bytes: encoded }: EventOf<'call'>): void {
+  private call({ id, method, url, headers, bytes: encoded, status }: EventOf<'call'>): void {
     const { surroundings, real } = this
     const { env } = surroundings
     const bytes = Buffer.from(encoded, 'base64')
-    const request = { method, url, headers, bytes, body: bytes.toString() }
+    const recorded = { method, url, headers, bytes, body: bytes.toString() }
+    const request = status === undefined ? recorded : { ...recorded, original: originalCall(recorded, this.masks) }
     const fate = surroundings.calls?.(request)
     const error = fate?.error
     if (error === '503' || error === '429')
@@ -170,6 +176,7 @@ class CommandProcess implements ServiceProcess {
     if (error === 'no-response') return void this.pipes.set(id, { push() {}, close: fate!.ended })
     const response = surroundings.called?.({
       ...request,
+      status,
       time: env.now(),
       host: env.node,
       incarnation: env.incarnation,

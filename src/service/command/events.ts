@@ -17,6 +17,8 @@ export type ProcessEvent =
       readonly url: string
       readonly headers: Readonly<Record<string, string>>
       readonly bytes: string
+      /** Of the response. Absent for the schema registry and in format 1, where the simulation decides it. */
+      readonly status?: number
     }
   | { readonly kind: 'line'; readonly text: string }
   | { readonly kind: 'exit'; readonly reason: string }

@@ -3,7 +3,6 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { LOOPBACK } from '../../backend/served/broker-port.ts'
-import { isHarmless, isSecretName } from '../../base/env-file.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
 import type { ProgramDefinition, ServiceDefinition } from '../definition.ts'
 import { variablesOfFolder } from '../env-files.ts'
@@ -46,8 +45,6 @@ export interface InstanceAddresses {
 export const HTTP_ORIGIN = 'http://outside'
 
 const PRELOAD = pathToFileURL(join(PACKAGE, 'dist/src/service/command/node-preload.js'))
-/** A shorter one may be a word that calls have for other reasons. */
-const MIN_SECRET_LENGTH = 8
 
 export interface LaunchOptions {
   readonly isIsolated?: boolean
@@ -58,8 +55,6 @@ export interface LaunchOptions {
 export class Launch {
   /** Hosts that variables name by an HTTP URL. Each gets a port, which also serves clients that know no proxy. */
   readonly origins: string[] = []
-  /** Passwords, keys and tokens among its variables, by name. */
-  readonly secrets: ReadonlyMap<string, string>
   /** With placeholders. */
   readonly variables: Variables
   /** The words of the command, and `env` as `NAME=VALUE` with the addresses replaced that the trial knows. */
@@ -89,9 +84,6 @@ export class Launch {
       if (target !== undefined) this.targets.set(port, target)
     }
     const [usual, ofFiles] = [usualVariables(definition), variablesOfFolder(this.cwd)]
-    const isSecret = ([name, value]: readonly [string, string]): boolean =>
-      isSecretName(name) && value.length >= MIN_SECRET_LENGTH && !isHarmless(name, value)
-    this.secrets = new Map(Object.entries(ofFiles).filter(isSecret))
     const direct = bareHosts?.usesSecondLoopback === true ? [LOOPBACK, SECOND_LOOPBACK] : [LOOPBACK]
     const variables: Variables = {
       ...noProxy(direct),

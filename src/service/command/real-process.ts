@@ -12,6 +12,7 @@ import type { ProcessEvent, RealHalf, RecordedEvent } from './events.ts'
 import type { InstanceNetwork } from './network/network.ts'
 import type { CommandOptions, Processes, ProcessGroup } from '../../processes/process-group.ts'
 import { type Caller, Relay, reset } from './relay.ts'
+import type { ProjectSecrets } from './secrets/project-secrets.ts'
 
 /** Where a port leads. `origin`: to that host outside. */
 export type Destination = Omit<Wire, 'host'> | { readonly origin: string }
@@ -19,6 +20,7 @@ export type Destination = Omit<Wire, 'host'> | { readonly origin: string }
 /** What the processes of one machine share. */
 export interface Machine extends Hosts {
   readonly session: LiveSession
+  readonly secrets: ProjectSecrets
   readonly processes: Processes
   readonly addressOf: AddressOf
   readonly options: CommandOptions
@@ -40,6 +42,7 @@ export class RealProcess implements RealHalf, Caller {
   readonly host: string
   readonly session: LiveSession
   readonly addressOf: AddressOf
+  readonly secrets: ProjectSecrets
   /** Resolves when nothing is left of it. */
   readonly ended: Promise<void>
   private readonly env: Env
@@ -63,6 +66,7 @@ export class RealProcess implements RealHalf, Caller {
     this.machine = machine
     this.session = machine.session
     this.addressOf = machine.addressOf
+    this.secrets = machine.secrets
     this.calls = new Calls(this, () => ++this.ids, machine)
     this.ended = this.run(predecessor).catch((error: unknown) => this.session.fail(error))
   }

@@ -8,6 +8,7 @@ import { observeUnsupported } from '../../backend/served/unsupported-protocols.t
 import { BROKER_PORT } from '../../config/cluster.ts'
 import type { Observer } from '../../env/observation.ts'
 import type { PortProtocol, ServiceDefinition } from '../definition.ts'
+import { Responses } from '../feeds/responses.ts'
 import { addressText, includesAddress, passThroughOf } from '../isolation.ts'
 import type { Program } from '../programs.ts'
 import { portOf, REGISTRY_URL, registryAddresses } from '../registry/addresses.ts'
@@ -25,6 +26,7 @@ import type { Network, NetworkContext } from './network/network.ts'
 import { connectTo } from './network/sockets.ts'
 import { Processes } from '../../processes/process-group.ts'
 import { type Destination, type Machine, RealProcess } from './real-process.ts'
+import { projectSecrets } from './secrets/project-secrets.ts'
 
 export interface RealProcessesOptions {
   readonly definition: ServiceDefinition
@@ -184,7 +186,8 @@ class Instances implements RealProcesses {
       processes: this.processes!,
       options,
       archive: await ClassArchive.for(program.definition.command!, options),
-      secrets: launch.secrets,
+      secrets: projectSecrets(definition, this.options.folder),
+      responses: new Responses(definition.responses),
       addressOf(nodeId) {
         const port = addresses.brokers[brokers.findIndex(broker => broker.nodeId === nodeId)]
         return port === undefined ? undefined : { host: LOOPBACK, port }

@@ -1,24 +1,22 @@
 /** Carries one TCP connection of a real process into the simulation and back, past the gate that may hold a message. */
-import { randomBytes } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
-import { isBadRequest } from '../../wire/gateway-connection.ts'
-import { Authentication, SCRAM_PASSWORD } from '../../wire/sasl/authentication.ts'
 import { withoutTls } from '../databases/mysql/packets.ts'
 import type { Hold, LiveSession, Wire } from './contract.ts'
 import type { ProcessEvent } from './events.ts'
+import { WITHOUT_LOGINS } from './secrets/logins.ts'
+import type { ProjectSecrets } from './secrets/project-secrets.ts'
 
 /** What a connection or call needs of its process. */
 export interface Caller {
   readonly host: string
   readonly session: LiveSession
+  readonly secrets: ProjectSecrets
   /** No-op once the simulated process has ended. */
   enter(event: ProcessEvent): void
   /** Adds a line of the harness to the output of the process. */
   tell(text: string): void
 }
-
-type Splitter = (chunk: Uint8Array) => readonly Uint8Array[]
 
 interface Step {
   readonly gate?: () => Hold
@@ -73,16 +71,26 @@ export class Relay {
     const gate = session.gate({ host, protocol, peer }, () => this.cut())
     this.gateResponse = bytes => gate.response(bytes)
     this.awaitsGreeting = protocol === 'mysql'
-    const split = SPLITTERS[protocol]?.(caller, socket) ?? ((chunk: Uint8Array) => [chunk])
+    const withoutLogins = WITHOUT_LOGINS[protocol]({
+      passwords: caller.secrets.passwords,
+      write: bytes => void socket.write(bytes),
+      tell: text => caller.tell(text),
+      end: () => socket.pause().destroySoon(),
+    })
     // Not at once: the simulation may end the connection before its process knows this relay.
     this.requests.add({ pass: () => caller.enter({ kind: 'open', id, protocol, peer }) })
     socket.on('error', () => {})
     socket.on('data', chunk => {
-      for (const bytes of split(chunk))
-        this.requests.add({
-          gate: () => gate.request(bytes),
-          pass: () => caller.enter({ kind: 'data', id, bytes: Buffer.from(bytes).toString('base64') }),
-        })
+      try {
+        for (const bytes of withoutLogins(chunk))
+          this.requests.add({
+            gate: () => gate.request(bytes),
+            pass: () => caller.enter({ kind: 'data', id, bytes: Buffer.from(bytes).toString('base64') }),
+          })
+      } catch (error) {
+        session.fail(error)
+        socket.destroy()
+      }
     })
     this.closed = new Promise(resolve =>
       socket.on('close', () => {
@@ -120,44 +128,4 @@ export function reset(socket: Socket): void {
   // The system refuses to reset a socket that is being shut down.
   if (socket.writable && !(socket instanceof TLSSocket)) socket.resetAndDestroy()
   else socket.destroy()
-}
-
-/** SASL ends here, so that no password is recorded. */
-function kafkaRequests(caller: Caller, socket: Socket): Splitter {
-  const authentication = new Authentication({
-    users: undefined,
-    scramPassword: SCRAM_PASSWORD,
-    randomBytes,
-    write: bytes => void socket.write(bytes),
-    end(reason) {
-      caller.tell(`the broker refused to log the service in: ${reason}`)
-      socket.destroySoon()
-    },
-  })
-  return chunk => {
-    try {
-      return authentication.push(chunk)
-    } catch (error) {
-      if (!isBadRequest(error)) caller.session.fail(error)
-      socket.destroy()
-      return []
-    }
-  }
-}
-
-/** SSLRequest and GSSENCRequest. The client waits for the response, so they come alone. */
-const ASKS_TO_ENCRYPT = /^0000000804d216(?:2f|30)$/
-
-/** The simulated server would agree to TLS, and then expect plain bytes. */
-const postgresRequests =
-  (_caller: Caller, socket: Socket): Splitter =>
-  chunk => {
-    if (chunk.length !== 8 || !ASKS_TO_ENCRYPT.test(Buffer.from(chunk).toString('hex'))) return [chunk]
-    socket.write('N')
-    return []
-  }
-
-const SPLITTERS: Partial<Record<Wire['protocol'], typeof kafkaRequests>> = {
-  kafka: kafkaRequests,
-  postgres: postgresRequests,
 }

@@ -3,7 +3,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { shownValue } from '../../base/shown-value.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import { plainName, portOf } from '../registry/addresses.ts'
-import type { OutsideAnswer, OutsideCall } from '../runtime.ts'
+import type { HttpRequest, OutsideAnswer } from '../runtime.ts'
 import type { HttpCall, HttpResponse, ResponseDefinition } from './definition.ts'
 import { bytesOf } from './fed-records.ts'
 
@@ -35,7 +35,7 @@ export class Responses {
   }
 
   /** @returns undefined if no pattern matches @throws TrialError('config') when the user's function fails */
-  to({ method, headers, body }: OutsideCall, url: URL): OutsideAnswer | undefined {
+  to({ method, headers, body }: HttpRequest, url: URL): OutsideAnswer | undefined {
     const rule = this.rules.find(
       one =>
         (one.method ?? method) === method &&

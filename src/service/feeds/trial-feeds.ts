@@ -55,6 +55,7 @@ export class TrialFeeds {
 
   /** @returns `isOfRegistry`: the call is no side effect */
   respond(call: OutsideCall): { readonly response: OutsideAnswer | undefined; readonly isOfRegistry: boolean } {
+    if (call.status !== undefined) return { response: { status: call.status }, isOfRegistry: false }
     let [response, isOfRegistry]: [OutsideAnswer | undefined, boolean] = [undefined, false]
     if (URL.canParse(call.url))
       this.guarded(() => {

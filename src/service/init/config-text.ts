@@ -22,7 +22,7 @@ export function configText(draft: Draft, root: string, here = ''): string {
   const body = fieldsText(draft, root, here)
   return `/** Tests ${draft.name} against crashes and other faults: \`npx trial run\`. */
 import { defineConfig, defineService${body.includes('uuidOf(') ? ', uuidOf' : ''} } from 'kafka-trial'
-${draft.prelude.map(text => `${text.replaceAll('{root}', root)}\n`).join('')}
+${draft.prelude.map(text => `${draft.written.text(text).replaceAll('{root}', root)}\n`).join('')}
 export default defineConfig({
   run: { maxFailures: 1 },
   workloads: [
@@ -39,22 +39,25 @@ export const definitionText = (draft: Draft, root: string, here = ''): string =>
   `import { uuidOf } from 'kafka-trial'\nexport default {\n${fieldsText(draft, root, here)}\n}`
 
 function fieldsText(draft: Draft, root: string, here: string): string {
-  const { name, entry, command, args, preload, cwd, env, ports, feeds, postgres, sqlite } = draft
+  const { name, entry, preload, cwd, ports, feeds, postgres, sqlite, written } = draft
+  const [command, args] = [draft.command && written.words(draft.command), written.words(draft.args)]
+  const env = Object.fromEntries(Object.entries(draft.env).map(([key, value]) => [key, written.setting(key, value)]))
   const { requests, ...others } = draft.fields
   const path = (file: string): string =>
     quoted(
       file.startsWith('/') ? file : here !== '' && isBelow(here, file) ? `.${file.slice(here.length)}` : root + file,
     )
   const own = (code: Code = {}): readonly string[] =>
-    Object.entries(code).map(([key, text]) => `${key}: ${text.replaceAll('{root}', root)}`)
+    Object.entries(code).map(([key, text]) => `${key}: ${written.text(text).replaceAll('{root}', root)}`)
   const feed = ({ topic, fields }: DraftFeed): string => block('', [`name: ${quoted(topic)}`, ...own(fields)], '{}', 2)
   const migrations = (all: readonly DraftMigration[]): readonly string[] => {
     const texts = all.map(one =>
       typeof one === 'string'
         ? /\s/.test(one) && !one.endsWith('.sql')
-          ? quoted(one)
+          ? quoted(written.text(one))
           : path(one)
-        : `{ entry: ${one.isOfPackage ? quoted(one.entry) : path(one.entry)}, args: ${listed(one.args ?? [])} }`,
+        : `{ entry: ${one.isOfPackage ? quoted(one.entry) : path(one.entry)}, ` +
+          `args: ${listed(written.words(one.args ?? []))} }`,
     )
     return texts.length > 1 ? [block('migrations: ', texts, '[]', 2)] : texts.map(text => `migrations: ${text}`)
   }
@@ -93,7 +96,7 @@ function fieldsText(draft: Draft, root: string, here: string): string {
           '// Each instance would have a file of its own, and would not see what the other has done.',
         ]),
     ...own({ ...(sqlite && { instances: '1' }), ...others }),
-    ...offerComments(draft).map(line => line.replaceAll('{root}', root)),
+    ...offerComments(draft).map(line => written.text(line).replaceAll('{root}', root)),
   ]
   return fields.map(text => (text.startsWith('//') ? text : `${text},`)).join('\n')
 }

@@ -5,6 +5,7 @@ import type { OutsideCall } from '../runtime.ts'
 import type { StoreName } from '../stores.ts'
 import type { Trace } from '../traces.ts'
 import type { FailedStatement, WatchedConnection } from '../watch.ts'
+import type { WrittenValues } from './written-values.ts'
 
 /** Paths are relative to the project. */
 export interface Draft {
@@ -28,6 +29,8 @@ export interface Draft {
   readonly fields: Code
   /** Statements before the definition, such as imports. */
   readonly prelude: readonly string[]
+  /** Keeps the secrets of the project out of the text of this draft. */
+  readonly written: WrittenValues
   /** Those that a learner has found, beside the general ones of offers.ts. */
   readonly offers?: readonly Offer[]
 }

@@ -1,6 +1,4 @@
 /** Learns the definition of one service: makes a first draft from its source, and lets the learners improve it. */
-import { isHarmless } from '../../base/env-file.ts'
-import { addSecret } from '../../base/secrets.ts'
 import type { Draft, Learner, Observed, Run } from './draft.ts'
 import { sqliteFileOf, usesPostgres, usesSqlite } from './find-database.ts'
 import { findMigrations } from './find-migrations.ts'
@@ -20,6 +18,7 @@ import { subjectsLearner } from './records/schemas.ts'
 import { learnRequests } from './requests/learn-requests.ts'
 import { type FoundService, ownFiles } from './survey.ts'
 import { Variables } from './variables.ts'
+import { valuesOfCommand, WrittenValues } from './written-values.ts'
 
 export interface LearnedService {
   readonly service: FoundService
@@ -41,10 +40,11 @@ export interface LearnedService {
 function begin(service: FoundService, isTried: boolean) {
   const { name, entry, folder, home, sources } = service
   const given = new Variables(sources.project, home)
-  for (const variable of given.names)
-    for (const { value, isPrivate } of given.values(variable))
-      if (isPrivate && !isHarmless(variable, value)) addSecret(variable, value)
   const candidates = findMigrations(service)
+  const ofMigrations = candidates
+    .flatMap(({ migrations }) => migrations)
+    .flatMap(one => (typeof one === 'string' ? [] : valuesOfCommand(one.args ?? [])))
+  const written = new WrittenValues([...given.all, ...valuesOfCommand(entry.args, entry.variables), ...ofMigrations])
   const tables = new TablesLearner(service, candidates)
   const variables = new VariablesLearner(
     service,
@@ -68,6 +68,7 @@ function begin(service: FoundService, isTried: boolean) {
     ...(usesSqlite(service) && { sqlite: { file: sqliteFileOf(service, given), migrations } }),
     fields: {},
     prelude: [],
+    written,
   }
   const stores = [...storesIn(service, isTried ? ownFiles(service) : service.files), ...storesNamedIn(draft)]
   const stored = withStores(service, draft, stores)

@@ -1,5 +1,6 @@
 /** Values of environment variables, as the files of a project give them: `.env`, examples of it, and Docker's files. */
 import { posix } from 'node:path'
+import type { SettingValue } from '../../base/credentials.ts'
 import { isEnvFile, isExampleFile } from '../../base/env-file.ts'
 import { isBelow, type Place, type Project } from './project.ts'
 
@@ -45,6 +46,10 @@ export class Variables {
 
   get names(): readonly string[] {
     return [...this.given.keys()]
+  }
+
+  get all(): readonly SettingValue[] {
+    return this.names.flatMap(name => this.values(name).map(({ value, isPrivate }) => ({ name, value, isPrivate })))
   }
 
   /** The first one counts. */

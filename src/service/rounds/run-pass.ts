@@ -10,6 +10,7 @@ import { whyUnknown } from '../../trial/trial-result.ts'
 import type { Connections } from '../command/contract.ts'
 import { chooseNetwork, type IsolationFlags, type NetworkChoice } from '../command/network/choose-network.ts'
 import { networkReport, networkWarnings } from '../command/network/network-report.ts'
+import { projectSecrets } from '../command/secrets/project-secrets.ts'
 import type { FedTopicDefinition } from '../definition.ts'
 import { FOR_FAILURES } from '../traffic/parked-records.ts'
 import type { RequestedTopics } from '../traffic/requested-topics.ts'
@@ -20,6 +21,7 @@ import type { Habits } from './habits.ts'
 import { drawPair, singleRounds } from './plan-rounds.ts'
 import { type Pass, type Round, type RoundFault, roundText, type TriedRound } from './round.ts'
 import { INTERRUPTED, runSession, type Session, type SessionOptions } from './run-session.ts'
+import { withCurrentNames } from './stored-names.ts'
 
 export interface PassOptions extends IsolationFlags {
   readonly seed: string
@@ -209,12 +211,20 @@ class RunningPass {
     this.habits = habits
     const singles = singleRounds(habits.moments, faults)
     const length = singles.length === 0 ? 0 : (rounds ?? singles.length + PAIRS)
-    this.planned = only?.rounds ?? Array.from({ length }, (_, at) => singles[at] ?? drawPair(singles, seed, at))
+    this.planned = only
+      ? this.resolved(only.rounds)
+      : Array.from({ length }, (_, at) => singles[at] ?? drawPair(singles, seed, at))
     this.waiting.push(...this.planned)
     if (only === undefined && length > 0)
       this.options.note?.(
         `${count(length, 'round')} for the moments of a record: ${habits.moments.map(({ name }) => name).join(', ')}`,
       )
+  }
+
+  private resolved(stored: readonly Round[]): readonly Round[] {
+    const { definition, folder } = commandOf(this.workload)!
+    const known = this.habits?.moments.map(({ name }) => name) ?? []
+    return withCurrentNames(stored, known, projectSecrets(definition, folder))
   }
 
   private next(habits: Habits, played: readonly PlayedRound[]): Round | undefined {
@@ -240,7 +250,15 @@ class RunningPass {
 
   private async confirm(session: Session, finding: Finding): Promise<void> {
     const { only, shrinks = true, note, onRound } = this.options
-    if (only !== undefined) return void (this.failure = { ...only, session, finding, failed: 1, sessions: 0 })
+    if (only !== undefined)
+      return void (this.failure = {
+        ...only,
+        rounds: this.resolved(only.rounds),
+        session,
+        finding,
+        failed: 1,
+        sessions: 0,
+      })
     note?.(`${finding.anomaly} was seen; its round runs again to confirm it`)
     const confirmed = await confirm(session, finding, {
       instances: this.instances,

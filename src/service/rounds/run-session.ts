@@ -11,6 +11,7 @@ import { runMasked } from '../../trial/users/masked-run.ts'
 import type { Connections } from '../command/contract.ts'
 import type { NetworkChoice } from '../command/network/choose-network.ts'
 import { realProcesses } from '../command/real-processes.ts'
+import { projectSecrets } from '../command/secrets/project-secrets.ts'
 import type { FedTopicDefinition } from '../definition.ts'
 import type { RequestedTopics } from '../traffic/requested-topics.ts'
 import { failedIds, rejectedIn } from '../verdict/judge-rounds.ts'
@@ -18,6 +19,7 @@ import { commandOf, LEARNED } from '../workload/command-workload.ts'
 import { ROUND_STATE } from '../workload/round-state.ts'
 import { Conductor, type PlayedRound } from './conductor.ts'
 import type { Habits } from './habits.ts'
+import { limitsMet } from './recording-warnings.ts'
 import type { Round } from './round.ts'
 import { type Batch, sessionPlan } from './session-plan.ts'
 import { Stage } from './stage.ts'
@@ -68,7 +70,7 @@ const SLOW_COMMIT_MS = 8_000
 export async function runSession(workload: Workload, options: SessionOptions): Promise<Session> {
   const service = commandOf(workload)!
   const { plan: empty, batches, hosts } = sessionPlan(service, { ...options, rounds: CALM_ROUNDS + options.maxRounds })
-  const stage = new Stage(hosts)
+  const stage = new Stage(hosts, projectSecrets(service.definition, service.folder).masks)
   const conductor = new Conductor(stage, service.definition, options.note)
   const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
   const real = realProcesses(
@@ -118,7 +120,7 @@ export async function runSession(workload: Workload, options: SessionOptions): P
     result,
     topics: stage.topics,
     whyAlone: conductor.whyAlone,
-    output,
+    output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
     outside,
     connections,
     busyFeeds: new Set(

@@ -12,6 +12,7 @@ import type { Json } from '../../history/operation.ts'
 import type { SessionInput } from '../../plan/served-session.ts'
 import type { RunningTrial } from '../../trial/running-trial.ts'
 import type { CallGate, Hold, LiveSession, Wire, WireGate } from '../command/contract.ts'
+import type { Masks } from '../command/secrets/masks.ts'
 import type { HttpRequest } from '../runtime.ts'
 import { isTelemetry } from '../traces.ts'
 import { noRequestedTopics } from '../traffic/requested-topics.ts'
@@ -68,8 +69,10 @@ export class Stage implements LiveSession, Observer {
   private start: Micros = 0
   private failure: { readonly error: unknown } | undefined = undefined
   private readonly topicNames = new Map<string, string>()
+  private readonly masks: Masks
 
-  constructor(hosts: readonly string[]) {
+  constructor(hosts: readonly string[], masks: Masks) {
+    this.masks = masks
     for (const host of hosts) this.instances.set(host, instanceOf(false, 0))
   }
 
@@ -152,12 +155,15 @@ export class Stage implements LiveSession, Observer {
           if (this.failedStatements.size < MAX_FAILED_STATEMENTS) this.failedStatements.add(text)
         })
     const place = { host, peer, isKafka, cut }
+    // Statements are recorded as they are, but a secret in a key of Redis must not get into a token.
+    const named = (steps: readonly Step[]): readonly Step[] =>
+      isKafka ? steps : steps.map(step => ({ ...step, name: this.masks.hideInName(step.name) }))
     return {
       request: bytes => {
         if (!isKafka) this.queriedAt = this.now
-        return this.pass('before', reader.request(bytes), place)
+        return this.pass('before', named(reader.request(bytes)), place)
       },
-      response: bytes => this.pass('after', reader.response(bytes), place),
+      response: bytes => this.pass('after', named(reader.response(bytes)), place),
     }
   }
 

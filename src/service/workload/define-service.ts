@@ -92,7 +92,7 @@ export function serviceIn(folder: string, options: ServiceOptions): Workload {
   const sqlite = SqliteStart.of(definition, folder)
   const parts = { folder, schemas, programs, postgres, stores, databases, sqlite }
   if (definition.command === undefined) return workloadOf(definition, inProcessNode, parts)
-  const runtime = commandRuntime(definition, programs)
+  const runtime = commandRuntime(definition, folder)
   return commandWorkload(
     { definition, folder, programs, databases: shape => databases.map(one => one.draft(shape)) },
     runtime,

@@ -58,7 +58,7 @@ export function followCalls(context: Context, program: string, traffic: ServiceT
 
 function noteCalls({ env, outside }: Context, program: string, traffic: ServiceTraffic): NoteCall {
   return (request, status, isInternal = false) => {
-    const { method, url, headers, body } = request
+    const { method, url, headers, body } = request.original ?? request
     const isAccepted = status !== null && status < 300
     SERVICE_CALLS.of(outside).push({ program, method, url, headers, body, json: jsonIn(body), status, isAccepted })
     if (env.isTraced) observeCall(env, outside, request, status)

@@ -17,8 +17,8 @@ export const SCRAM_PASSWORD = 'secret'
 
 export interface AuthenticationOptions {
   readonly users: Users
-  /** Without `users`: the password that SCRAM accepts for every user name. */
-  readonly scramPassword?: string
+  /** Without `users`: the passwords that SCRAM accepts for every user name. */
+  readonly scramPasswords?: readonly string[]
   readonly randomBytes: (length: number) => Buffer
   readonly write: (bytes: Uint8Array) => void
   /** Closes the connection of a client that was refused. */
@@ -99,22 +99,23 @@ export class Authentication {
       return answer
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
-      const { users, scramPassword } = this.options
-      if (users === undefined && scramPassword !== undefined && error.message.includes('SCRAM'))
-        error.message += `: a trial takes SCRAM with the password '${scramPassword}'`
+      const { users, scramPasswords } = this.options
+      if (users === undefined && scramPasswords !== undefined && error.message.includes('SCRAM'))
+        error.message += `: a trial takes SCRAM with the password '${SCRAM_PASSWORD}'`
       return error
     }
   }
 
   /** SCRAM needs known passwords, and a bearer token proves none. */
   private mechanisms(): ReadonlyMap<string, () => Exchange> {
-    const { users, scramPassword, randomBytes } = this.options
-    const passwordOf = (name: string): string | undefined => (users === undefined ? scramPassword : users.get(name))
+    const { users, scramPasswords, randomBytes } = this.options
+    const passwordsOf = (name: string): readonly string[] =>
+      [(users === undefined ? scramPasswords : users.get(name)) ?? []].flat()
     const known = new Map<string, () => Exchange>([['PLAIN', () => plain(users)]])
     if (users === undefined) known.set('OAUTHBEARER', bearer)
-    if (users !== undefined || scramPassword !== undefined) {
-      known.set('SCRAM-SHA-256', () => scram('sha256', passwordOf, randomBytes))
-      known.set('SCRAM-SHA-512', () => scram('sha512', passwordOf, randomBytes))
+    if (users !== undefined || scramPasswords !== undefined) {
+      known.set('SCRAM-SHA-256', () => scram('sha256', passwordsOf, randomBytes))
+      known.set('SCRAM-SHA-512', () => scram('sha512', passwordsOf, randomBytes))
     }
     return known
   }

@@ -5,7 +5,7 @@
 import { createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto'
 import { AuthenticationError, type Exchange } from './exchange.ts'
 
-export type ScramHash = 'sha256' | 'sha512'
+export type ScramHash = 'sha1' | 'sha256' | 'sha512'
 
 /** ScramMechanism#minIterations */
 const ITERATIONS = 4_096
@@ -20,11 +20,12 @@ interface FirstMessage {
 
 export function scram(
   hash: ScramHash,
-  passwordOf: (name: string) => string | undefined,
+  passwordsOf: (name: string) => readonly string[],
   randomBytes: (length: number) => Buffer,
+  saltLength = 16,
 ): Exchange {
   const refusal = `${REFUSED} SCRAM-${hash.toUpperCase().replace('SHA', 'SHA-')}`
-  const salt = randomBytes(16)
+  const salt = randomBytes(saltLength)
   let first: FirstMessage | undefined
   let serverFirst = ''
   return {
@@ -36,10 +37,11 @@ export function scram(
         serverFirst = `r=${nonce},s=${salt.toString('base64')},i=${ITERATIONS}`
         return { token: Buffer.from(serverFirst), isComplete: false }
       }
-      const password = passwordOf(first.name)
-      const signature = password === undefined ? undefined : verify(text, { hash, salt, password, first, serverFirst })
-      if (signature === undefined) throw new AuthenticationError(refusal)
-      return { token: Buffer.from(`v=${signature}`), isComplete: true }
+      for (const password of passwordsOf(first.name)) {
+        const signature = verify(text, { hash, salt, password, first, serverFirst })
+        if (signature !== undefined) return { token: Buffer.from(`v=${signature}`), isComplete: true }
+      }
+      throw new AuthenticationError(refusal)
     },
   }
 }
@@ -66,7 +68,7 @@ function verify(text: string, { hash, salt, password, first, serverFirst }: Proo
   if (match === null || !serverFirst.startsWith(`r=${match[2]},`)) return undefined
   const [, withoutProof, , proof = ''] = match
   const hmac = (key: Uint8Array, data: string): Buffer => createHmac(hash, key).update(data).digest()
-  const salted = pbkdf2Sync(password.normalize('NFKC'), salt, ITERATIONS, hash === 'sha256' ? 32 : 64, hash)
+  const salted = pbkdf2Sync(password.normalize('NFKC'), salt, ITERATIONS, createHash(hash).digest().length, hash)
   const signed = `${first.bare},${serverFirst},${withoutProof}`
   const storedKey = createHash(hash).update(hmac(salted, 'Client Key')).digest()
   const clientSignature = hmac(storedKey, signed)

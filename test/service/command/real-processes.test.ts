@@ -192,7 +192,7 @@ describe.skipIf(process.platform === 'win32')('real processes', LONG, () => {
       await lineOf(session, /^ended/)
       expect(session.lines).toEqual(expect.arrayContaining(['[API_KEY]', expect.stringMatching(/postgres/)]))
       expect(session.calls).toMatchObject([
-        { url: 'http://outside/?k=API_KEY', body: 'API_KEY', headers: { key: '[API_KEY]' } },
+        { url: 'http://outside/?k=[API_KEY]', body: '[API_KEY]', headers: { key: '[API_KEY]' } },
       ])
       expect(reached).not.toHaveBeenCalled()
     }

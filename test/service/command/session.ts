@@ -51,7 +51,7 @@ export async function withSession(
   const plan = { ...cold, timing: { ...cold.timing, warmsUp: true } }
   const [lines, calls, observed, errors] = [[] as string[], [] as OutsideCall[], [] as Observation[], [] as unknown[]]
   const outside: Outside = new Map()
-  const runtime = commandRuntime(definition)
+  const runtime = commandRuntime(definition, folder)
   let [clock, running]: [LiveClock?, RunningTrial?] = []
   const network = await chooseNetwork({ definition, programs, folder }, {}, () => {})
   const real = realProcesses(

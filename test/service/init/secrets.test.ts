@@ -84,3 +84,19 @@ it('takes the value of an example in place of a confidential one', () => {
   const { env } = initWith({ REGION: 'DUMMY' }, '.env', { '.env.example': 'REGION=eu' })
   expect(env).toEqual({ REGION: 'eu' })
 })
+
+it('writes no credential of a compose file or a start script, and keeps their other values', () => {
+  const { written } = initWith({}, '.env', {
+    'index.js': `require('kafkajs'); consumer.subscribe({ topic: 'orders' })
+      use(process.env.PARTNER, process.env.CHAT, process.env.STORAGE, process.env.LOGIN_URL)`,
+    'package.json': '{ "scripts": { "start": "API_TOKEN=DUMMY node index.js --password DUMMY --region=eu-west-1" } }',
+    'compose.yml': [
+      'PARTNER: Bearer DUMMY',
+      'CHAT: https://chat.test/hooks/DUMMYhook0',
+      'STORAGE: Name=a;AccountKey=DUMMY',
+      'LOGIN_URL: https://id.test/oauth2/v1beta1',
+    ].join('\n'),
+  })
+  expect(written).not.toContain('DUMMY')
+  for (const kept of ['--region=eu-west-1', 'https://id.test/oauth2/v1beta1']) expect(written).toContain(kept)
+})

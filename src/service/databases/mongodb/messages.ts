@@ -71,6 +71,17 @@ export function encode(body: Document, to?: Message): Buffer {
   return bytes
 }
 
+/** The same request with another command. */
+export function withBody(request: Buffer, body: Document): Buffer {
+  const bytes =
+    request.readInt32LE(12) === OP_QUERY
+      ? Buffer.concat([request.subarray(0, request.indexOf(0, HEADER + 4) + 9), bson().serialize(body)])
+      : encode(body)
+  bytes.writeInt32LE(bytes.length, 0)
+  bytes.writeInt32LE(request.readInt32LE(4), 4)
+  return bytes
+}
+
 export const nameOf = (command: Document): string => Object.keys(command)[0] ?? ''
 
 /** That of the command, or of its first write. */

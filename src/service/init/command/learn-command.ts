@@ -243,6 +243,7 @@ export class CommandLearner {
       ),
       fields: { ...choices.fields, ...(isAlone && { instances: '1' }) },
       prelude: [],
+      written: this.surroundings.written,
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Chooses the value of a setting that leads to a broker, a database or another host, or that instances must not share. */
 import type { PortProtocol } from '../../definition.ts'
-import { placeholderOf } from '../placeholder.ts'
+import { withoutUserAndQuery } from '../written-values.ts'
 import type { Setting } from './settings.ts'
 
 export type Database = Exclude<PortProtocol, 'kafka' | 'http'>
@@ -75,7 +75,7 @@ export function serverValue(setting: Setting, known: string, surrounding: Surrou
   if (/SCHEMA_?REGISTRY(?:_(?:URL|URI|HOST|ENDPOINT))?$/.test(name)) return '{registry}'
   if (name.endsWith('SECURITY_PROTOCOL')) return /^plaintext$/i.test(known) ? undefined : 'PLAINTEXT'
   if (name.endsWith('STATE_DIR')) return '{disk}'
-  if (/^https?:\/\//.test(known)) return /ORIGIN/.test(name) ? undefined : httpValue(name, known)
+  if (/^https?:\/\//.test(known)) return /ORIGIN/.test(name) ? undefined : withoutUserAndQuery(known)
   if (/^(?:sqlite|jdbc:h2|jdbc:sqlite|file):?/.test(known) && !databases.includes('postgres')) return undefined
   const system =
     systemAt(known) ?? firstOf(BY_NAME, name) ?? (SQL.test(name) ? databases.find(one => one !== 'redis') : undefined)
@@ -105,12 +105,6 @@ export function serverValue(setting: Setting, known: string, surrounding: Surrou
   if (part === 'host' || part === 'address') return address
   if (system === 'redis' || system === 'mongodb') return part === 'user' || part === 'password' ? '' : undefined
   return part === 'tls' ? 'disable' : `{${system}.${part}}`
-}
-
-/** The runtime responds in place of the host. A path may be a secret, as that of a web hook. */
-function httpValue(name: string, url: string): string {
-  const plain = url.replace(/\/\/[^/@]+@/, '//').replace(/\?.*/, '')
-  return /[\w-]{20,}/.test(plain.replace(/^.*?\/\/[^/]*/, '')) ? placeholderOf(name, url) : plain
 }
 
 /** Of a server that the program itself has. */

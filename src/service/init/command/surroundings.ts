@@ -1,8 +1,7 @@
 /** What a real process needs around it: variables, flags, databases, and ports for the addresses in its code. */
-import { isHarmless } from '../../../base/env-file.ts'
-import { addSecret } from '../../../base/secrets.ts'
 import { fileValue, guessedValue, TLS } from '../learners/variable-values.ts'
 import { Variables } from '../variables.ts'
+import { valuesOfCommand, WrittenValues } from '../written-values.ts'
 import { filesIn, type FoundCommand, wayFrom } from './found-command.ts'
 import { type Database, serverValue, type System, systemAt } from './setting-values.ts'
 import { type Property, propertiesOf, resolved, type Setting, settingsOf } from './settings.ts'
@@ -26,6 +25,7 @@ export interface Surroundings {
   /** Variables without a value anywhere, which the program may or may not need. */
   readonly unset: readonly string[]
   readonly properties: readonly Property[]
+  readonly written: WrittenValues
 }
 
 const DRIVERS: readonly (readonly [Database, RegExp])[] = [
@@ -79,7 +79,7 @@ function databasesOf(found: FoundCommand, source: string, values: string): reado
 
 export function surroundingsOf(found: FoundCommand): Surroundings {
   const { project, files, language, manifest } = found
-  const given = givenVariables(found)
+  const given = new Variables(project, found.folder)
   const { properties, profile } = propertiesOf(found)
   const source = codeIn(project, files)
   const settings = allSettings(found, properties, given, source)
@@ -144,8 +144,22 @@ export function surroundingsOf(found: FoundCommand): Surroundings {
     fallbacks: [...addresses.filter(isSet), ...(['kafka', ...databases] as const).map(usual)],
     unset: [...unset].filter(name => !values.has(name) && !TLS.test(name)),
     properties,
+    written: writtenValues(found, given, settings, properties),
   }
 }
+
+const writtenValues = (
+  found: FoundCommand,
+  given: Variables,
+  settings: readonly Setting[],
+  properties: readonly Property[],
+): WrittenValues =>
+  new WrittenValues([
+    ...given.all,
+    ...valuesOfCommand(found.command, found.env),
+    ...settings.map(({ name, fallback = '' }) => ({ name, value: fallback, isPrivate: false })),
+    ...properties.map(({ key, value }) => ({ name: key, value, isPrivate: false })),
+  ])
 
 const isReadInParts = (name: string, source: string): boolean =>
   /AutomaticEnv|env_nested_delimiter|envconfig\.|koanf|split_words/.test(source) ||
@@ -186,14 +200,6 @@ function addressesIn(
       system !== undefined && systems.includes(system) && !/^port$/i.test(host) ? { system, host, port, file } : [],
     )
   })
-}
-
-function givenVariables({ project, folder }: FoundCommand): Variables {
-  const given = new Variables(project, folder)
-  for (const name of given.names)
-    for (const { value, isPrivate } of given.values(name))
-      if (isPrivate && !isHarmless(name, value)) addSecret(name, value)
-  return given
 }
 
 function allSettings(

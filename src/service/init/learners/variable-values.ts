@@ -1,9 +1,10 @@
 /** Chooses values of environment variables: by what a name stands for, from the project's files, or made up. */
-import { isHarmless, isSecretName } from '../../../base/env-file.ts'
+import { isSecretName } from '../../../base/env-file.ts'
 import type { StoreName } from '../../stores.ts'
 import { storeValue } from '../find-stores.ts'
 import { placeholderOf } from '../placeholder.ts'
 import type { GivenValue } from '../variables.ts'
+import { isConfidential, withoutUser } from '../written-values.ts'
 
 const KAFKA = /KAFKA|REDPANDA|BROKER|BOOTSTRAP/
 const NOT_KAFKA = /REGISTRY|ZOOKEEPER|_UI_|CONNECT_|REST_|MQTT|AMQP|RABBIT|REDIS|TOPIC|GROUP|LISTENER/
@@ -68,9 +69,12 @@ export function serverValue(variable: string, given: GivenValue | undefined, sur
 
 /** People commit the config file, so it gets no value that may be confidential. */
 export function openValue(name: string, given: readonly GivenValue[]): string | undefined {
-  const open = given.find(({ value, isPrivate }) => isHarmless(name, value) || !(isPrivate || isSecretName(name)))
-  // Without name and password in an address.
-  return open?.value.replace(/\/\/[^/@\s]+@/g, '//')
+  const values = given.map(({ value, isPrivate }) => ({
+    name,
+    value: isPrivate ? value : withoutUser(value),
+    isPrivate,
+  }))
+  return values.find(one => !isConfidential(one))?.value
 }
 
 export const fileValue = (name: string, given: readonly GivenValue[]): string | undefined =>

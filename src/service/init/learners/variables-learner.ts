@@ -178,6 +178,7 @@ export class VariablesLearner implements Learner {
     const madeUp = names.filter(name => this.madeUp.has(name))
     const replaced = names.filter(name => {
       const given = this.variables.values(name)
+      if (draft.written.setting(name, draft.env[name]!) !== draft.env[name]) return true
       return given.length > 0 && this.server(name) === undefined && openValue(name, given) === undefined
     })
     return {

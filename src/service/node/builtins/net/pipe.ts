@@ -76,7 +76,7 @@ export function openPipe(incarnation: Incarnation, { host, port }: Address, end:
 const authenticationOf = ({ env, surroundings }: Incarnation, end: PipeEnd, hangUp: () => void): Authentication =>
   new Authentication({
     users: undefined,
-    scramPassword: SCRAM_PASSWORD,
+    scramPasswords: [SCRAM_PASSWORD],
     randomBytes: length => Buffer.alloc(length, 1),
     write: bytes => void env.timer(0, () => end.received(bytes)),
     end(reason) {

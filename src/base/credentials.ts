@@ -1,0 +1,54 @@
+/**
+ * Finds credentials by the name and shape of a setting. Unlike `.env` files, compose files, configuration files and
+ * source code mostly hold open values, so only these parts of them count as secrets.
+ */
+import { unescape } from 'node:querystring'
+import { isHarmless, isSecretName } from './env-file.ts'
+import { AUTHORIZATION, isRandom, URLS } from './secret-forms.ts'
+
+/** As in a query, a connection string, a JAAS configuration or JSON. */
+const ASSIGNMENTS = /(?<![\w.-])([\w.-]+)(?:\s*=|"\s*:)\s*["']?([^\s;,"'&]+)/g
+/** `${PASSWORD}` and `{postgres.password}` only refer to a value. */
+const REFERENCE = /\$\{|^\{[\w.]+\}$/
+
+/** Unlike the words of an API, such as `oauth2`, `v1beta1` or `order-confirmations`. */
+const looksGenerated = (text: string): boolean =>
+  text.split(/[^a-z\d]/i).some(run => run.length >= 20 || (run.length >= 8 && /\d/.test(run)))
+
+const isNoWord = (text: string): boolean => isRandom(text) || (text.length >= 6 && !/^[A-Z]?[a-z\d_ .-]+$/.test(text))
+
+function credentialsInUrl(url: string): readonly string[] {
+  const [, user = '', password = '', rest = ''] = /\/\/(?:([^/:]*)(?::(.*))?@)?[^/?]*(.*)/.exec(url)!
+  // The path of a webhook is its credential, but that of a database is only its name.
+  const tokens = /^(?:http|ws)/i.test(url) ? [user, ...rest.split(/[/?&=#]/)].filter(looksGenerated) : []
+  return [unescape(password), ...tokens]
+}
+
+/** Passwords, keys and tokens in the value of a setting, however weak they are. */
+export function credentialsIn(name: string, value: string): readonly string[] {
+  const urls = value.match(URLS) ?? []
+  const isWhole = AUTHORIZATION.test(value) || (isSecretName(name) && urls[0] !== value)
+  return [
+    ...(isWhole ? [value] : []),
+    ...urls.flatMap(credentialsInUrl),
+    ...[...value.matchAll(ASSIGNMENTS)].flatMap(([, key, text]) => (isSecretName(key!) ? text! : [])),
+  ].filter(text => text !== '' && !REFERENCE.test(text))
+}
+
+/** Those that can be searched for in other texts. A password such as `example` also stands there as a word. */
+export function distinctiveCredentialsIn(name: string, value: string): readonly string[] {
+  // A key may also name a field or a class, as in `key: orderId`.
+  const isDistinctive = /keys?$/i.test(name) ? looksGenerated : isNoWord
+  return credentialsIn(name, value).filter(text => isDistinctive(text) && !isHarmless(name, text))
+}
+
+export interface SettingValue {
+  readonly name: string
+  readonly value: string
+  /** It is from a `.env` file that is no example. */
+  readonly isPrivate: boolean
+}
+
+/** The texts of a setting that are masked wherever they appear. */
+export const secretsIn = ({ name, value, isPrivate }: SettingValue): readonly string[] =>
+  isPrivate ? (isHarmless(name, value) ? [] : [value]) : distinctiveCredentialsIn(name, value)
