@@ -5,6 +5,8 @@
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import type { ObservationKind, ObservationOf } from '../../src/env/observation.ts'
+import type { Harm } from './harms.ts'
+import type { OffsetRange } from './offset-range.ts'
 
 export interface Detection {
   /** The switch (`--fix`) that corrects the behaviour. */
@@ -25,10 +27,18 @@ export interface Detection {
   readonly affectsCoordinator?: true
   /** Absent: the mechanism concerns every producer of the partition. */
   readonly producerId?: number
+  /** The epoch of that producer whose sequence numbers the mechanism breaks. */
+  readonly producerEpoch?: number
+  /** The first sequence number of the batch that a leader accepted without a check. */
+  readonly sequence?: number
+  /** The records that the mechanism harms or puts at risk, if its harm is about records (dependence.ts). */
+  readonly offsets?: OffsetRange
+  /** What ends the wrong state that the mechanism leaves. Absent: the mechanism is a single step. */
+  readonly until?: Until
   /** The internal topic whose coordinator has lost state. The detection then explains only what follows from that. */
   readonly coordinatorTopic?: string
-  /** Anomalies that this instance can cause, besides those of every instance (`CONSEQUENCES`). */
-  readonly alsoCauses?: ReadonlySet<string>
+  /** Harms that this instance can do, besides those of every instance (`CONSEQUENCES`). */
+  readonly alsoCauses?: readonly Harm[]
   /** The node that shows the behaviour; absent: the node that published the observation. */
   readonly node?: string
   /**
@@ -37,6 +47,14 @@ export interface Detection {
    */
   readonly text: string
 }
+
+/** For each kind of observation, whether it ends the state of the subject `key`. */
+export type Until = {
+  readonly [K in ObservationKind]?: (event: ObservationOf<K>, node: string, key: string) => boolean
+}
+
+/** No observation ends the state. */
+export const END_OF_RUN: Until = {}
 
 type Detector<E> = (event: E, node: string, time: number) => Detection | readonly Detection[] | void
 

@@ -5,8 +5,9 @@
  */
 import type { Observation } from '../../src/env/observation.ts'
 import { describeWrite, type Write, WriteHistory } from '../invariants/zookeeper/write-history.ts'
-import { LOSS_OF_ZNODES } from './harms.ts'
-import type { Detection, Detectors } from './detector.ts'
+import { onDamage } from './dependence.ts'
+import { harm, LOSS_OF_ZNODES } from './harms.ts'
+import { type Detection, type Detectors, END_OF_RUN } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 import { ENSEMBLE, znodeKey } from './subjects.ts'
 
@@ -33,6 +34,7 @@ export function ensembleMechanisms(registrations: PartitionRegistrations): Detec
     if (first === undefined || diff === undefined) return undefined
     return {
       issue: 'ZOOKEEPER-4785',
+      until: END_OF_RUN,
       keys: subjectsOf(history.lost, registrations),
       since: diff.time,
       node: diff.node,
@@ -47,7 +49,7 @@ export function ensembleMechanisms(registrations: PartitionRegistrations): Detec
     'zk-damaged-beyond-checksum': ({ host }) => ({
       issue: 'served-beyond-crc',
       keys: [znodeKey(ENSEMBLE), ...registrations.keys()],
-      alsoCauses: new Set(['divergent-znodes', ...LOSS_OF_ZNODES]),
+      alsoCauses: [harm(onDamage, ['divergent-znodes']), ...LOSS_OF_ZNODES],
       node: host,
       text: 'has a log or snapshot with damage that no checksum covers: it may start without some of its writes',
     }),

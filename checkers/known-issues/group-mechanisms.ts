@@ -37,8 +37,12 @@ export function groupMechanisms(registrations: PartitionRegistrations): Detector
       keys: [groupKey(event.groupId), ...event.partitions.map(keyOf)],
       text: `accepts a commit of a former member of group ${event.groupId}, which has no members now,`,
     }),
-    'client-took-withdrawn': event => ({
+    'client-took-withdrawn': (event, client) => ({
       issue: 'withdrawn-partitions-taken',
+      until: {
+        'client-rebalance': ({ change }, node) => node === client && change !== 'assigned',
+        'process-stopped': (_event, node) => node === client,
+      },
       keys: [groupKey(event.groupId), ...event.partitions.map(keyOf)],
       text: `takes over an assignment that group ${event.groupId} has withdrawn meanwhile,`,
     }),
@@ -79,6 +83,7 @@ function offsetsByName(registrations: PartitionRegistrations): NonNullable<Detec
       return undefined
     return {
       issue: 'offsets-by-name',
+      offsets: [0, offset - 1],
       keys: [keyOf(event)],
       since: origin.time,
       text:

@@ -1,4 +1,18 @@
 /** Kinds of harm that several known issues do, each with the anomalies that can follow from it. */
+import { type Dependence, onDamage, onLostRecords, onReplicaState, onTransaction } from './dependence.ts'
+
+export interface Harm {
+  readonly anomalies: readonly string[]
+  /** Whether the run shows this harm, and a finding of one of these anomalies depends on it. */
+  readonly depends: Dependence
+}
+
+export function harm(depends: Dependence, anomalies: readonly string[]): Harm {
+  return { anomalies, depends }
+}
+
+/** Anomalies that can follow when a leader does not recognise a repeated or late batch. */
+export const LOSS_OF_IDEMPOTENCE = ['duplicate', 'reorder', 'nonmonotonic-send', 'int-nonmonotonic-send']
 
 /**
  * Anomalies that can follow when a log with fewer committed records replaces another log. A `duplicate` follows only if
@@ -35,7 +49,7 @@ export const LOSS_OF_COMMITTED = [
   'redelivered-record',
 ]
 
-/** Anomalies that can follow when a replica serves an aborted transaction as committed, or never ends it. */
+/** Anomalies that can follow when a replica serves an aborted transaction as committed. */
 export const LOSS_OF_ABORT = [
   'aborted-read',
   'G1a',
@@ -54,17 +68,16 @@ export const LOSS_OF_ABORT = [
   'duplicate-output',
   'unexpected-output',
   'missing-output',
-  'unseen',
-  'hanging-transaction',
-  'no-progress',
 ]
 
+/** Anomalies that can follow when a replica never ends a transaction. */
+export const STUCK_READERS = ['unseen', 'hanging-transaction', 'no-progress']
+
 /** Anomalies of a partition in which the producer state of a replica does not follow from its log. */
-export const WRONG_PRODUCER_STATE: ReadonlySet<string> = new Set(['producer-state-mismatch', 'forgotten-producer'])
+export const WRONG_PRODUCER_STATE = [harm(onReplicaState, ['producer-state-mismatch', 'forgotten-producer'])]
 
 /** Anomalies that can follow when a transaction coordinator does not know a transaction, or its outcome. */
 export const LOSS_OF_TRANSACTIONS = [
-  'coordinator-state-mismatch',
   'two-outcomes',
   'undecided-marker',
   'unknown-transaction',
@@ -81,7 +94,6 @@ export const LOSS_OF_TRANSACTIONS = [
   'duplicate-output',
   'missing-output',
   'unexpected-output',
-  'fenced-living-producer',
 ]
 
 /** Anomalies that can follow when a group coordinator does not know the latest offsets and members of a group. */
@@ -103,51 +115,55 @@ const LOSS_OF_GROUPS = [
  * Anomalies that can follow when a group coordinator loads a log that lacks the tombstones of a removed member. The
  * member returns with its old partitions, which other members own by now.
  */
-export const RETURN_OF_MEMBERS: ReadonlySet<string> = new Set(['two-owners'])
+export const RETURN_OF_MEMBERS = [harm(onDamage, ['two-owners'])]
 
 /**
  * Anomalies that can follow when a transaction with offsets of a group gets the wrong outcome. The group then has an
  * offset that was aborted, or lacks an offset that was committed.
  */
-export const WRONG_OUTCOME_OF_OFFSETS: ReadonlySet<string> = new Set(['nonlinearizable'])
+export const WRONG_OUTCOME_OF_OFFSETS = [harm(onTransaction, ['nonlinearizable'])]
 
 /**
  * By internal topic: the anomalies that can follow, on any partition, when a coordinator loads a log that lacks
- * committed records (coordinator-logs.ts). A loss in another topic explains none of them in this way.
+ * committed records (record-losses.ts). A loss in another topic explains none of them in this way.
  */
-export const LOSS_OF_COORDINATOR_STATE: ReadonlyMap<string, ReadonlySet<string>> = new Map([
+export const LOSS_OF_COORDINATOR_STATE: ReadonlyMap<string, readonly string[]> = new Map([
   // No coordinator ends a forgotten transaction, so consumers with read_committed never get past it.
-  ['__transaction_state', new Set(['no-progress', ...LOSS_OF_TRANSACTIONS])],
-  ['__consumer_offsets', new Set(LOSS_OF_GROUPS)],
+  [
+    '__transaction_state',
+    ['no-progress', 'coordinator-state-mismatch', 'fenced-living-producer', ...LOSS_OF_TRANSACTIONS],
+  ],
+  ['__consumer_offsets', LOSS_OF_GROUPS],
   [
     '__share_group_state',
-    new Set(['coordinator-state-mismatch', 'redelivered-record', 'decided-record-acquired', 'undelivered-record']),
+    ['coordinator-state-mismatch', 'redelivered-record', 'decided-record-acquired', 'undelivered-record'],
   ],
 ])
 
 /** Anomalies that can follow when a late control request deletes a replica in use, or creates a deleted one again. */
-export const RETURN_OF_REPLICAS: ReadonlySet<string> = new Set([
-  'reign-restarted',
-  'epoch-regression',
-  ...LOSS_OF_COMMITTED,
-])
+export const RETURN_OF_REPLICAS = [
+  harm(onReplicaState, ['reign-restarted', 'epoch-regression']),
+  harm(onLostRecords, LOSS_OF_COMMITTED),
+]
 
 /** Anomalies that can follow when znodes step back: epochs are used twice, and removed members return to an ISR. */
 export const LOSS_OF_ZNODES = [
-  'lost-znode-write',
-  'lost-metadata',
-  'epoch-regression',
-  'two-leaders-one-epoch',
-  'quorum-superset',
-  'unregistered-broker',
-  'no-controller',
-  'leaderless-partition',
-  'leader-out-of-step',
-  'stale-metadata-cache',
-  'outdated-update-metadata',
-  'no-convergence',
-  'no-progress',
-  ...LOSS_OF_COMMITTED,
+  harm(onDamage, [
+    'lost-znode-write',
+    'lost-metadata',
+    'epoch-regression',
+    'two-leaders-one-epoch',
+    'quorum-superset',
+    'unregistered-broker',
+    'no-controller',
+    'leaderless-partition',
+    'leader-out-of-step',
+    'stale-metadata-cache',
+    'outdated-update-metadata',
+    'no-convergence',
+    'no-progress',
+  ]),
+  harm(onLostRecords, LOSS_OF_COMMITTED),
 ]
 
 /** Anomalies that can follow when a leader never learns the state that ZooKeeper holds for its partition. */

@@ -5,14 +5,15 @@
  * - on a subject of the finding (subjects.ts), or in the coordinator of that subject (coordinator-map.ts),
  * - for a producer that the finding concerns, if the mechanism names one,
  *
- * and the anomaly must be among the consequences of the issue. That makes the issue a suspect. The trial runner then
- * proves it by a run with the fix (src/trial/attribution/attribute-findings.ts).
+ * and the anomaly must be among the consequences of the issue. That makes the issue a suspect. It stays one only if the
+ * run also shows its harm, and the finding depends on that harm (`withHarm`). The trial runner then confirms it by a
+ * run with the fix (src/trial/attribution/attribute-findings.ts).
  */
 import type { MetadataMode } from '../../src/config/cluster.ts'
 import { KNOWN_ISSUES, type KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { belongsTo } from '../../src/config/metadata-modes.ts'
-import { canLoseCommitted, CONSEQUENCES } from './consequences.ts'
-import { LOSS_OF_COORDINATOR_STATE } from './harms.ts'
+import { canLoseCommitted, harmsOf, losesCommitted } from './consequences.ts'
+import type { Harm } from './harms.ts'
 import type { Finding } from '../contract.ts'
 import type { Mechanism, Mechanisms } from './mechanisms.ts'
 import { evidenceOf, joinSubjects, keysOf, offsetsOf, type Subjects, subjectsOf, timeOf } from './subjects.ts'
@@ -22,7 +23,7 @@ export interface Suspect {
   readonly issue: KnownIssueId
   readonly link: string
   readonly mechanisms: readonly Mechanism[]
-  /** When the first of these mechanisms began. */
+  /** When the first mechanism on the subject began. It may have prepared a later one, even if it did no harm. */
   readonly since: number
 }
 
@@ -74,21 +75,33 @@ export function suspectsFor(finding: Finding, seen: Mechanisms, known: Circumsta
     const issue = id as KnownIssueId
     if (after !== undefined && PROVOKED[after]?.has(issue) === true) return []
     const mechanisms = seen.list.filter(
-      one => one.issue === issue && one.harmsFrom <= time && canCause(one, finding, seen) && touches(one),
+      one => one.issue === issue && one.harmsFrom <= time && harmsBehind(finding, one, seen).length > 0 && touches(one),
     )
     if (mechanisms.length === 0) return []
     return { issue, link, mechanisms, since: mechanisms.reduce((first, { since }) => Math.min(first, since), time) }
   })
 }
 
-function canCause({ issue, coordinatorTopic, alsoCauses }: Mechanism, finding: Finding, seen: Mechanisms): boolean {
+/**
+ * Keeps the mechanisms of a suspect that did a harm on which the finding depends. Undefined: there is none. A fix
+ * changes the timing of the rest of a run, so it can remove any rare failure, also if its mechanism was harmless.
+ */
+export function withHarm(suspect: Suspect, finding: Finding, seen: Mechanisms): Suspect | undefined {
+  const mechanisms = suspect.mechanisms.filter(
+    one =>
+      one.harmsFrom <= timeOf(finding) &&
+      harmsBehind(finding, one, seen).some(({ depends }) => depends(finding, one, seen)),
+  )
+  return mechanisms.length === 0 ? undefined : { ...suspect, mechanisms }
+}
+
+/** The harms of a mechanism from which the anomaly of the finding can follow. */
+function harmsBehind(finding: Finding, mechanism: Mechanism, seen: Mechanisms): readonly Harm[] {
   const { anomaly, key } = finding
-  if (alsoCauses?.has(anomaly) === true) return true
-  if (coordinatorTopic === undefined)
-    return CONSEQUENCES[issue].has(anomaly) || (canLoseCommitted(issue) && isDuplicateAcrossLogs(finding, seen))
   // Missing progress names a partition if its leader or ISR does not recover, and neither depends on a coordinator.
-  if (anomaly === 'no-progress' && key !== undefined) return false
-  return LOSS_OF_COORDINATOR_STATE.get(coordinatorTopic)?.has(anomaly) === true
+  if (mechanism.coordinatorTopic !== undefined && anomaly === 'no-progress' && key !== undefined) return []
+  const followsLoss = canLoseCommitted(mechanism.issue) && isDuplicateAcrossLogs(finding, seen)
+  return harmsOf(mechanism).filter(harm => harm.anomalies.includes(anomaly) || (followsLoss && losesCommitted(harm)))
 }
 
 /**

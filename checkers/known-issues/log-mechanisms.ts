@@ -4,17 +4,21 @@
  */
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { RETURN_OF_MEMBERS, WRONG_PRODUCER_STATE } from './harms.ts'
-import { type Detection, type Detectors, keyOf } from './detector.ts'
+import { type Detection, type Detectors, END_OF_RUN, keyOf } from './detector.ts'
 import type { LogTimes } from './log-times.ts'
+import { ALL_OFFSETS } from './offset-range.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
+import type { RecordLosses } from './record-losses.ts'
 
 export function logMechanisms(registrations: PartitionRegistrations, times: LogTimes): Detectors {
   /** By server: when it last loaded its metadata log. */
   const loadedAt = new Map<string, number>()
   return {
+    ...movedLogs(registrations),
     'raft-recovered': (_event, node, time) => void loadedAt.set(node, time),
     'kept-below-leader-start': event => ({
       issue: 'diverged-below-log-start',
+      offsets: [0, event.offset],
       keys: [keyOf(event)],
       // The leader forgot the epochs below its log start when that moved.
       since: times.removedAt(keyOf(event), 0),
@@ -22,20 +26,10 @@ export function logMechanisms(registrations: PartitionRegistrations, times: LogT
         `truncates its log to offset ${event.offset}, where the log of its leader starts, but keeps the state of ` +
         'producers that wrote below,',
     }),
-    'shorter-copy-kept': event => ({
-      issue: 'shorter-copy-replaces-log',
-      keys: [keyOf(event)],
-      text:
-        `replaces its log, which ended at offset ${event.previousEnd}, by a copy that ends at offset ` +
-        `${event.endOffset},`,
-    }),
-    'epochs-left-behind': event => ({
-      issue: 'KAFKA-15608',
-      keys: [keyOf(event)],
-      text: `moves its log to another directory and forgets epoch ${event.epoch}`,
-    }),
     'epoch-behind-gap': event => ({
       issue: 'epoch-start-behind-gap',
+      offsets: [event.earliest, event.offset],
+      until: END_OF_RUN,
       keys: [keyOf(event)],
       text:
         `records offset ${event.offset} as the start of epoch ${event.leaderEpoch}, which may have started at any ` +
@@ -43,6 +37,7 @@ export function logMechanisms(registrations: PartitionRegistrations, times: LogT
     }),
     'abort-entry-hides': event => ({
       issue: 'abort-index-hides-next',
+      offsets: [event.firstOffset, Infinity],
       keys: [keyOf(event)],
       text:
         `writes an entry of the abort index that hides the transaction of producer ${event.producerId} ` +
@@ -50,11 +45,13 @@ export function logMechanisms(registrations: PartitionRegistrations, times: LogT
     }),
     'transactions-not-replayed': event => ({
       issue: 'empty-state-skips-replay',
+      offsets: [event.offset, Infinity],
       keys: [keyOf(event)],
       text: `truncates a log whose producers have expired, and forgets the transactions from offset ${event.offset}`,
     }),
     'damaged-beyond-crc': event => ({
       issue: 'served-beyond-crc',
+      until: END_OF_RUN,
       keys: [keyOf(event)],
       affectsCoordinator: true,
       node: event.host,
@@ -62,6 +59,7 @@ export function logMechanisms(registrations: PartitionRegistrations, times: LogT
     }),
     'raft-epochs-lost': (event, node) => ({
       issue: 'metadata-log-start-forgotten',
+      until: END_OF_RUN,
       since: loadedAt.get(node),
       // The server does not come back. If other servers are missing too, no partition makes progress.
       keys: [...registrations.keys()],
@@ -70,10 +68,40 @@ export function logMechanisms(registrations: PartitionRegistrations, times: LogT
   }
 }
 
-export function indexMechanisms(registrations: PartitionRegistrations): Detectors {
+function movedLogs(registrations: PartitionRegistrations): Detectors {
+  return {
+    'shorter-copy-kept': (event, broker) => ({
+      issue: 'shorter-copy-replaces-log',
+      // The copy has replaced the log by the time that the replica gets its role.
+      until: {
+        'became-leader': (next, node, key) => node === broker && keyOf(next) === key,
+        'became-follower': (next, node, key) => node === broker && keyOf(next) === key,
+      },
+      keys: [keyOf(event)],
+      text:
+        `replaces its log, which ended at offset ${event.previousEnd}, by a copy that ends at offset ` +
+        `${event.endOffset},`,
+    }),
+    'epochs-left-behind': event => ({
+      issue: 'KAFKA-15608',
+      offsets: ALL_OFFSETS,
+      // The epoch stays forgotten, but matters only until all replicas have caught up after the move.
+      until: {
+        'high-watermark': (next, _node, key) =>
+          next.asLeader &&
+          keyOf(next) === key &&
+          registrations.replicasOf(next).every(id => next.maximalIsr.includes(id)),
+      },
+      keys: [keyOf(event)],
+      text: `moves its log to another directory and forgets epoch ${event.epoch}`,
+    }),
+  }
+}
+
+export function indexMechanisms(registrations: PartitionRegistrations, logs: RecordLosses): Detectors {
   const seen = new Set<KnownIssueId>()
   return {
-    'index-write-failed': event => {
+    'index-write-failed': (event, node) => {
       const isAbort = event.index === 'transaction'
       const issue = isAbort ? 'failed-index-loses-abort' : 'failed-index-repeats-offsets'
       seen.add(issue)
@@ -81,6 +109,9 @@ export function indexMechanisms(registrations: PartitionRegistrations): Detector
       const failure: Detection = {
         issue,
         keys: [keyOf(event)],
+        // A follower appends several batches at once.
+        offsets: [Math.min(event.offset, logs.logEndOf(event, node)), Infinity],
+        until: END_OF_RUN,
         affectsCoordinator: true,
         text:
           `fails to write the ${event.index} index of ${keyOf(event)} at offset ${event.offset}: it goes on with ` +
@@ -101,6 +132,7 @@ export function indexMechanisms(registrations: PartitionRegistrations): Detector
         ? [...seen].map(issue => ({
             issue,
             keys: [...registrations.keys()],
+            offsets: ALL_OFFSETS,
             text: 'stops sending markers: a leader has answered UNKNOWN_SERVER_ERROR after a failed index write',
           }))
         : undefined,
@@ -129,6 +161,7 @@ export function cleanerMechanisms(times: LogTimes): Detectors {
       const [offset, what] = ofGroup ?? missed[0]!
       return {
         issue: 'cleaned-before-copied',
+        offsets: [event.from, event.to - 1],
         // A cleaner decides when to remove the record in its first pass over it.
         since: times.appendedAt(keyOf(event), Math.min(...missed.map(([at]) => at))),
         keys: [keyOf(event)],
@@ -139,6 +172,8 @@ export function cleanerMechanisms(times: LogTimes): Detectors {
     },
     'cleaner-trusted-crc': event => ({
       issue: 'cleaner-trusts-crc',
+      // The damage may include the offsets of the records.
+      offsets: [event.baseOffset, Infinity],
       keys: [keyOf(event)],
       text: `cleans the batch at offset ${event.baseOffset}, which fails its CRC, as if it were valid,`,
     }),

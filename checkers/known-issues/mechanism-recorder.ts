@@ -1,16 +1,16 @@
 /** Records the mechanisms of known issues (known-issues.ts) that nodes report while a trial runs. */
 import type { Observation, ObservationKind, Observer } from '../../src/env/observation.ts'
 import { brokerEpochMechanisms } from './broker-epoch-mechanisms.ts'
-import { CoordinatorLogs } from './coordinator-logs.ts'
-import type { AnyDetector, Detectors } from './detector.ts'
+import type { AnyDetector, Detection, Detectors } from './detector.ts'
 import { ensembleMechanisms } from './ensemble-mechanisms.ts'
 import { groupMechanisms } from './group-mechanisms.ts'
 import { cleanerMechanisms, indexMechanisms, logMechanisms } from './log-mechanisms.ts'
-import { Mechanisms } from './mechanisms.ts'
+import { type Mechanism, Mechanisms } from './mechanisms.ts'
 import { PartitionRegistrations } from './partition-registrations.ts'
 import { producerMechanisms } from './producer-mechanisms.ts'
 import { quorumMechanisms } from './quorum-mechanisms.ts'
 import { readerMechanisms } from './reader-mechanisms.ts'
+import { RecordLosses } from './record-losses.ts'
 import { replicationMechanisms } from './replication-mechanisms.ts'
 import { transactionMechanisms } from './transaction-mechanisms.ts'
 import {
@@ -25,19 +25,22 @@ export class MechanismRecorder implements Observer {
   readonly seen = new Mechanisms()
   /** By kind of observation. */
   private readonly detectors = new Map<string, readonly AnyDetector[]>()
-  private readonly coordinatorLogs: CoordinatorLogs
+  private readonly losses: RecordLosses
+  /** By kind of observation: the mechanisms that it may end. */
+  private readonly lasting = new Map<string, Set<Mechanism>>()
 
   constructor() {
     const registrations = new PartitionRegistrations()
-    this.coordinatorLogs = new CoordinatorLogs()
+    this.losses = new RecordLosses(registrations, this.seen)
     const tables: readonly Detectors[] = [
       { 'partition-registered': event => registrations.follow(event) },
       this.seen.coordinators.detectors,
       this.seen.logTimes.detectors,
+      this.seen.facts.detectors,
       replicationMechanisms(registrations),
-      quorumMechanisms(registrations, this.seen),
+      quorumMechanisms(registrations),
       logMechanisms(registrations, this.seen.logTimes),
-      indexMechanisms(registrations),
+      indexMechanisms(registrations, this.losses),
       cleanerMechanisms(this.seen.logTimes),
       readerMechanisms(registrations),
       producerMechanisms(this.seen),
@@ -50,7 +53,7 @@ export class MechanismRecorder implements Observer {
       lastReplicaMechanisms(),
       staleConfigMechanisms(),
       // Last, because one observation may show both a mechanism and the loss that it causes.
-      this.coordinatorLogs.detectors,
+      this.losses.detectors,
     ]
     for (const [kind, detect] of tables.flatMap(table => Object.entries(table)))
       this.detectors.set(kind, [...(this.detectors.get(kind) ?? []), detect as AnyDetector])
@@ -62,6 +65,7 @@ export class MechanismRecorder implements Observer {
   }
 
   observe(event: Observation, node: string, _incarnation: number, time: number): void {
+    this.endMechanisms(event, node, time)
     const detectors = this.detectors.get(event.kind)
     if (detectors === undefined) return
     for (const detect of detectors) {
@@ -69,9 +73,24 @@ export class MechanismRecorder implements Observer {
       if (detected === undefined) continue
       const observed = { kind: event.kind, host: node }
       for (const detection of [detected].flat()) {
-        this.seen.add(detection, observed, time)
-        this.coordinatorLogs.noteCause(detection, event, node, time)
+        for (const mechanism of this.seen.add(detection, observed, time)) this.follow(mechanism, detection, event)
       }
+    }
+  }
+
+  private follow(mechanism: Mechanism, detection: Detection, event: Observation): void {
+    this.losses.watch(mechanism, detection, event)
+    for (const kind of Object.keys(mechanism.until ?? {}))
+      this.lasting.set(kind, (this.lasting.get(kind) ?? new Set<Mechanism>()).add(mechanism))
+  }
+
+  private endMechanisms(event: Observation, node: string, time: number): void {
+    const lasting = this.lasting.get(event.kind)
+    if (lasting === undefined) return
+    for (const mechanism of lasting) {
+      const ends = mechanism.until![event.kind] as (event: Observation, node: string, key: string) => boolean
+      if (mechanism.endedAt > time && ends(event, node, mechanism.key)) mechanism.endedAt = time
+      if (mechanism.endedAt <= time) lasting.delete(mechanism)
     }
   }
 }

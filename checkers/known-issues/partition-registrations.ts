@@ -21,6 +21,19 @@ export class PartitionRegistrations {
     return this.latest.get(keyOf(event))?.leaderEpoch ?? 0
   }
 
+  replicasOf(event: InPartition): readonly number[] {
+    return this.latest.get(keyOf(event))?.replicas ?? []
+  }
+
+  isrOf(event: InPartition): readonly number[] {
+    return this.latest.get(keyOf(event))?.isr ?? []
+  }
+
+  /** The brokers that the controller may elect cleanly. */
+  candidatesOf(event: InPartition): readonly number[] {
+    return [...this.isrOf(event), ...(this.latest.get(keyOf(event))?.elr ?? [])]
+  }
+
   /** The id of the latest topic with this name. */
   topicIdOf(topic: string): string | undefined {
     return this.topicIds.get(topic)

@@ -15,6 +15,8 @@ export function producerMechanisms(seen: Mechanisms): Detectors {
 const FORGOTTEN_OR_RENUMBERED: Detectors = {
   'first-sequence-accepted': event => ({
     issue: 'KAFKA-14359',
+    sequence: event.firstSequence,
+    producerEpoch: event.producerEpoch,
     keys: [keyOf(event)],
     producerId: event.producerId,
     text: `accepts sequence ${event.firstSequence} as the first of producer ${event.producerId}`,
@@ -27,6 +29,7 @@ const FORGOTTEN_OR_RENUMBERED: Detectors = {
   }),
   'client-renumbered': event => ({
     issue: 'KAFKA-14034',
+    producerEpoch: event.fromEpoch,
     keys: [keyOf(event)],
     producerId: event.producerId,
     text:
@@ -44,18 +47,21 @@ function batchesOfReplicas(seen: Mechanisms): Detectors {
   const logStarts = new Map<string, number>()
   /** By replica that has just loaded its log: its log start. */
   const loadedFrom = new Map<string, number>()
-  /** Producers that a replica has let expire: it no longer recognises the batches that it holds. */
-  const expired = new Set<string>()
+  /** By replica and expired producer: the offset up to which the replica no longer recognises its batches. */
+  const expired = new Map<string, number>()
   return {
     'producer-expired': (event, node) => {
-      expired.add(`${node} ${keyOf(event)} ${event.producerId}`)
+      const offsets = remembered.of(node, keyOf(event), event.producerId).map(({ lastOffset }) => lastOffset)
+      expired.set(`${node} ${keyOf(event)} ${event.producerId}`, Math.max(-1, ...offsets))
       return expiredProducer(event)
     },
-    'log-append': (event, node) => {
+    'log-append': (event, node, time) => {
       const { batch } = event
       if (batch.producerId < 0) return
       const key = keyOf(event)
-      if (event.asLeader) seen.addBatch(key, batch.baseOffset, batch.lastOffset, batch.producerId)
+      const { baseOffset, lastOffset, producerId, producerEpoch, baseSequence: sequence } = batch
+      if (event.asLeader)
+        seen.addBatch(key, { baseOffset, lastOffset, producerId, producerEpoch, sequence, node, time })
       remembered.append(node, key, batch)
     },
     'log-start': (event, node) => void logStarts.set(`${node} ${keyOf(event)}`, event.offset),
@@ -91,8 +97,8 @@ function batchesOfReplicas(seen: Mechanisms): Detectors {
     },
     'sequence-rejected': (event, node) => {
       const key = keyOf(event)
-      if (expired.has(`${node} ${key} ${event.producerId}`)) return
-      const batches = remembered.of(node, key, event.producerId)
+      const expiredTo = expired.get(`${node} ${key} ${event.producerId}`) ?? -1
+      const batches = remembered.of(node, key, event.producerId).filter(({ lastOffset }) => lastOffset > expiredTo)
       const isHeld = batches.some(
         batch => batch.producerEpoch === event.producerEpoch && batch.baseSequence === event.firstSequence,
       )

@@ -1,13 +1,12 @@
 /** Detects known issues of Kafka in the metadata quorum. `issue`: the switch (`--fix`) that corrects it. */
 import type { Detectors } from './detector.ts'
-import type { Mechanisms } from './mechanisms.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 
 /**
  * In any election, observers may be ahead of the old leader for a moment. The mechanism therefore counts only if that
  * leader still commits, and only until the quorum elects a leader in a later epoch.
  */
-export function quorumMechanisms(registrations: PartitionRegistrations, seen: Mechanisms): Detectors {
+export function quorumMechanisms(registrations: PartitionRegistrations): Detectors {
   const observerEpochs = new Map<string, number>()
   let leaderEpoch = 0
   let isReported = false
@@ -16,7 +15,6 @@ export function quorumMechanisms(registrations: PartitionRegistrations, seen: Me
       if (isVoter) observerEpochs.delete(node)
       else observerEpochs.set(node, epoch)
       if (role !== 'leader' || epoch <= leaderEpoch) return
-      if (isReported) seen.withdraw('observer-ahead-of-leader')
       leaderEpoch = epoch
       isReported = false
     },
@@ -27,6 +25,7 @@ export function quorumMechanisms(registrations: PartitionRegistrations, seen: Me
       isReported = true
       return {
         issue: 'observer-ahead-of-leader',
+        until: { 'raft-role': next => next.role === 'leader' && next.epoch > epoch },
         // A broker without metadata may be a replica of any partition.
         keys: [...registrations.keys()],
         text:

@@ -9,6 +9,7 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
   return {
     'client-epoch-ignored': event => ({
       issue: 'validation-ignores-epoch',
+      offsets: [event.position, event.position],
       keys: [keyOf(event)],
       text:
         `has read up to offset ${event.position - 1} in leader epoch ${event.epoch}, gets from the new leader that ` +
@@ -27,6 +28,7 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
       const what = event.offset < 0 ? `epoch ${event.epoch} is unknown` : `offset ${event.offset} is out of range`
       return {
         issue: 'deposed-leader-resets-readers',
+        offsets: [event.offset, Infinity],
         keys: [keyOf(event)],
         text:
           `responds to a consumer that ${what}, as leader of epoch ${event.leaderEpoch}, although epoch ` +
@@ -39,6 +41,7 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
       if (event.leaderEpoch >= leaderEpoch) return undefined
       return {
         issue: 'deposed-leader-delivers',
+        offsets: [event.firstOffset, event.lastOffset],
         keys: [keyOf(event)],
         text:
           `delivers offsets ${event.firstOffset}-${event.lastOffset} as leader of epoch ${event.leaderEpoch}, ` +
@@ -47,6 +50,7 @@ export function readerMechanisms(registrations: PartitionRegistrations): Detecto
     },
     'share-record-given-up': event => ({
       issue: 'lost-deliveries-count',
+      offsets: [event.offset, event.offset],
       keys: [keyOf(event)],
       text:
         `gives up offset ${event.offset} for share group ${event.groupId}, because it counts deliveries to which no ` +

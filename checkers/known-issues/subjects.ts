@@ -39,7 +39,7 @@ export function keysOf({
 }
 
 /** Histories name a topic that is created again with its id, `orders@ID-0`; brokers report it as `orders-0`. */
-const withoutTopicId = (key: string): string => key.replace(/@.*(?=-\d+$)/, '')
+export const withoutTopicId = (key: string): string => key.replace(/@.*(?=-\d+$)/, '')
 
 export function partitionsOf(topic: string, topics: readonly TopicSpec[]): readonly string[] {
   const count = topics.find(({ name }) => name === topic)?.partitions ?? 0
@@ -82,6 +82,18 @@ function znodeOf(finding: Finding): string | undefined {
 export function timeOf({ steps }: Finding): number {
   const times = steps.flatMap(({ time }) => time ?? [])
   return times.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...times)
+}
+
+/** The time of the first step of a finding. Infinity if no step has a time. */
+export function startOf({ steps }: Finding): number {
+  return Math.min(...steps.flatMap(({ time }) => time ?? []))
+}
+
+/** The offsets that a finding names in this partition: as its own, or as the input of a pipeline. */
+export function offsetsIn(finding: Finding, key: string): readonly number[] {
+  const { input } = evidenceOf(finding)
+  if (Array.isArray(input)) return withoutTopicId(String(input[0])) === key ? [Number(input[1])] : []
+  return finding.key !== undefined && withoutTopicId(finding.key) === key ? offsetsOf(finding) : []
 }
 
 export function offsetsOf(finding: Finding): readonly number[] {

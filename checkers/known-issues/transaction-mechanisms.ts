@@ -88,10 +88,14 @@ function withCommittedOffsets(detection: Detection | undefined): Detection | und
 }
 
 const COORDINATORS: Detectors = {
-  'coordinator-half-loaded': event => withCommittedOffsets(halfLoadedCoordinator(event)),
+  'coordinator-half-loaded': (event, node) => withCommittedOffsets(halfLoadedCoordinator(event, node)),
   'transaction-begins-in-future': event => ({
     issue: 'transaction-timeout-by-wall-clock',
     keys: [...event.partitions, transactionKey(event.transactionalId)],
+    until: {
+      'transaction-state': ({ transactionalId, state }) =>
+        transactionalId === event.transactionalId && state.startsWith('Complete'),
+    },
     text:
       `coordinates a transaction of ${event.transactionalId} that began ${event.aheadMs} ms in the future of its ` +
       'clock',
@@ -120,10 +124,15 @@ const COORDINATORS: Detectors = {
   }),
 }
 
-function halfLoadedCoordinator(event: ObservationOf<'coordinator-half-loaded'>): Detection {
+function halfLoadedCoordinator(event: ObservationOf<'coordinator-half-loaded'>, coordinator: string): Detection {
   const log = `partition ${event.partition} of __transaction_state`
   return {
     issue: 'half-loaded-coordinator',
+    until: {
+      'coordinator-unloaded': ({ topic, partition }, node) =>
+        node === coordinator && topic === '__transaction_state' && partition === event.partition,
+      'process-stopped': (_event, node) => node === coordinator,
+    },
     keys: [...event.partitions, keyOf({ topic: '__transaction_state', partition: event.partition })],
     affectsCoordinator: true,
     text:

@@ -2,16 +2,38 @@
 import type { ObservationOf } from '../../src/env/observation.ts'
 import { brokerPath } from '../invariants/zookeeper/kafka-znodes.ts'
 import { LOSS_OF_COORDINATOR_STATE, RETURN_OF_REPLICAS } from './harms.ts'
-import { type Detection, type Detectors, keyOf } from './detector.ts'
+import { type Detection, type Detectors, keyOf, type Until } from './detector.ts'
 import type { PartitionRegistrations } from './partition-registrations.ts'
 import { znodeKey } from './subjects.ts'
 
 /** The leader epoch of a StopReplica request for a topic that is being deleted. */
 const EPOCH_DURING_DELETE = -2
 
+/** A leader gives up a pending ISR change only when it gets a new leader epoch. */
+const UNTIL_NEXT_EPOCH: Until = { 'became-leader': (event, _node, key) => keyOf(event) === key }
+
+const INCOMPLETE_ISR_MEMBERS: Detectors = {
+  'stale-replica-joined-isr': event => ({
+    issue: 'isr-ignores-broker-epoch',
+    // The controller has yet to write the change, and the leader to learn of it.
+    until: {
+      ...UNTIL_NEXT_EPOCH,
+      'isr-committed': (next, _node, key) => keyOf(next) === key && next.isr.includes(event.brokerId),
+    },
+    keys: [keyOf(event)],
+    text: `accepts broker ${event.brokerId} into the ISR for a fetch of its previous incarnation,`,
+  }),
+  'removed-isr-member-passed': event => ({
+    issue: 'removed-replica-stays-in-isr',
+    keys: [keyOf(event)],
+    text: `commits records without broker ${event.brokerId}, which is no replica any more but still in the ISR,`,
+  }),
+}
+
 export function zookeeperMechanisms(registrations: PartitionRegistrations): Detectors {
   let controllerEpoch = 0
   return {
+    ...INCOMPLETE_ISR_MEMBERS,
     'controller-active': ({ epoch }) => void (controllerEpoch = Math.max(controllerEpoch, epoch)),
     // The current controller is right to refuse: the topic has been deleted.
     'isr-change-of-unknown-partition': ({ id, index, epoch }) => {
@@ -19,22 +41,14 @@ export function zookeeperMechanisms(registrations: PartitionRegistrations): Dete
       if (key === undefined) return undefined
       return {
         issue: 'deposed-controller-refuses-isr',
+        until: UNTIL_NEXT_EPOCH,
         keys: [key],
         text: `refuses an ISR change of ${key}: it has been deposed, and does not know this newer partition`,
       }
     },
-    'stale-replica-joined-isr': event => ({
-      issue: 'isr-ignores-broker-epoch',
-      keys: [keyOf(event)],
-      text: `accepts broker ${event.brokerId} into the ISR for a fetch of its previous incarnation,`,
-    }),
-    'removed-isr-member-passed': event => ({
-      issue: 'removed-replica-stays-in-isr',
-      keys: [keyOf(event)],
-      text: `commits records without broker ${event.brokerId}, which is no replica any more but still in the ISR,`,
-    }),
     'isr-change-met-own-write': event => ({
       issue: 'alter-partition-meets-own-write',
+      until: UNTIL_NEXT_EPOCH,
       keys: [keyOf(event)],
       text:
         `repeats its write of the ISR of ${keyOf(event)} after a lost connection to ZooKeeper: the first attempt has ` +
@@ -42,6 +56,7 @@ export function zookeeperMechanisms(registrations: PartitionRegistrations): Dete
     }),
     'partition-creation-met-own-write': event => ({
       issue: 'new-partition-meets-own-write',
+      until: UNTIL_NEXT_EPOCH,
       keys: [keyOf(event)],
       text:
         `repeats its creation of the state znode of ${keyOf(event)} after a lost connection to ZooKeeper: it takes ` +
@@ -49,6 +64,7 @@ export function zookeeperMechanisms(registrations: PartitionRegistrations): Dete
     }),
     'deletion-mark-inherited': ({ topic }) => ({
       issue: 'deletion-stays-ineligible',
+      until: { 'topic-deleted': next => next.topic === topic },
       keys: registrations.keysOfTopic(topic),
       text: `does not begin to delete ${topic}: an earlier topic of that name was marked as ineligible for deletion`,
     }),
@@ -62,6 +78,7 @@ export function zookeeperMechanisms(registrations: PartitionRegistrations): Dete
         ? undefined
         : {
             issue: 'KAFKA-14845',
+            until: { 'broker-started': next => next.brokerId === brokerId },
             keys: [znodeKey(brokerPath(brokerId)), ...registrations.keysOn(brokerId)],
             text: `gives up its registration: ${brokerPath(brokerId)} belongs to a session of its own that has expired`,
           },
@@ -136,7 +153,26 @@ export function lateRequestMechanisms(registrations: PartitionRegistrations): De
       if (!event.isLate) return undefined
       const text = `handles an old copy of a ${event.api} request after later requests of the controller,`
       const harms = event.api === 'UpdateMetadata' ? {} : { alsoCauses: RETURN_OF_REPLICAS }
-      return { issue: 'late-control-request', keys, text, ...harms }
+      return { issue: 'late-control-request', keys, text, until: untilToldAgain(event, node), ...harms }
+    },
+  }
+}
+
+/**
+ * Until the controller tells the broker about the partition again, in a request that repairs the same state. A role
+ * that arrives while the metadata cache is wrong may be applied wrongly, too, and then only the next role repairs it.
+ */
+function untilToldAgain(late: ObservationOf<'control-request'>, broker: string): Until {
+  const repairedCaches = new Set<string>()
+  const wrongRoles = new Set<string>()
+  return {
+    'control-request': ({ api, isLate, partitions }, node, key) => {
+      if (node !== broker || isLate || !partitions.some(one => keyOf(one) === key)) return false
+      if (late.api !== 'UpdateMetadata') return api !== 'UpdateMetadata'
+      if (api === 'UpdateMetadata') repairedCaches.add(key)
+      else if (repairedCaches.has(key)) wrongRoles.delete(key)
+      else wrongRoles.add(key)
+      return repairedCaches.has(key) && !wrongRoles.has(key)
     },
   }
 }
@@ -169,6 +205,7 @@ export function lastReplicaMechanisms(): Detectors {
       if (log === undefined || log.has >= log.had) return undefined
       return {
         issue: 'last-replica-standing',
+        offsets: [log.has, log.had],
         keys: [keyOf(event)],
         text:
           `keeps ${host} in the ISR of ${keyOf(event)}: as controller it cannot know that this log now ends at ` +

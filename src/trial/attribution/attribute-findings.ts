@@ -1,11 +1,17 @@
 /**
- * Attributes findings to known issues of Kafka. An issue is a suspect if its mechanism touched the subject of a finding
- * in time (checkers/known-issues). It is the cause if the plan runs again with the fix switched on where that
- * mechanism began, equals the original until then, is drained and decided, and no longer has the anomaly. What is left
- * of the anomaly may be attributed to a second issue by the same rule.
+ * Attributes findings to known issues of Kafka. An issue is a suspect if the run shows its harm, and the finding
+ * depends on that harm (checkers/known-issues). It is the cause if the plan runs again with the fix switched on where
+ * its mechanism began, equals the original until then, is drained and decided, and no longer has the anomaly. What is
+ * left of the anomaly may be attributed to a second issue by the same rule.
  */
 import type { Finding } from '../../../checkers/contract.ts'
-import { asKnown, type Suspect, suspectsFor, likeliestFirst } from '../../../checkers/known-issues/known-issues.ts'
+import {
+  asKnown,
+  type Suspect,
+  suspectsFor,
+  likeliestFirst,
+  withHarm,
+} from '../../../checkers/known-issues/known-issues.ts'
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
 import type { Mechanisms } from '../../../checkers/known-issues/mechanisms.ts'
 import { offsetsOf } from '../../../checkers/known-issues/subjects.ts'
@@ -13,7 +19,7 @@ import type { Workload } from '../../../workloads/contract.ts'
 import { backendOf } from '../../backend/backend.ts'
 import type { KnownIssueId } from '../../config/known-issues/known-issues.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { furtherSubjects } from './finding-subjects.ts'
+import { furtherSubjects, withTimes } from './finding-subjects.ts'
 import { type LateFix, LateFixes } from './late-fixes.ts'
 import { runMasked } from '../users/masked-run.ts'
 import { type RunOptions, runUnmasked } from '../run-plan.ts'
@@ -145,7 +151,8 @@ class Attribution {
   }
 
   /** All instances of an anomaly must disappear, so each fix begins at the first mechanism behind any of them. */
-  private suspectsOf(finding: Finding, { plan, result: { findings }, seen, fixes }: FixedRun): readonly Suspect[] {
+  private suspectsOf(finding: Finding, { plan, result, seen, fixes }: FixedRun): readonly Suspect[] {
+    const { findings } = result
     const { workload } = this
     const of = (one: Finding): readonly Suspect[] =>
       suspectsFor(one, seen, {
@@ -153,7 +160,9 @@ class Attribution {
         after: fixes.at(-1)?.id,
         subjects: furtherSubjects(one, { plan, workload, findings, coordinators: seen.coordinators }),
       })
-    const own = of(finding).filter(({ issue }) => !plan.mends.includes(issue))
+    const own = of(finding)
+      .filter(({ issue }) => !plan.mends.includes(issue))
+      .flatMap(suspect => withHarm(suspect, withTimes(finding, result), seen) ?? [])
     const all = own.length === 0 ? [] : findings.filter(other => sameAnomaly(finding, other)).flatMap(of)
     return own
       .map(suspect => {

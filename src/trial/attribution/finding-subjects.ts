@@ -1,10 +1,11 @@
-/** The subjects of a finding that it does not name itself (checkers/known-issues/subjects.ts). */
+/** The subjects and times of a finding that it does not name itself (checkers/known-issues/subjects.ts). */
 import type { Finding } from '../../../checkers/contract.ts'
 import type { CoordinatorMap } from '../../../checkers/known-issues/coordinator-map.ts'
 import { evidenceOf, joinSubjects, type Subjects, subjectsOf } from '../../../checkers/known-issues/subjects.ts'
 import type { Workload } from '../../../workloads/contract.ts'
 import type { ClientSpec } from '../../config/workload.ts'
 import type { Plan } from '../../plan/plan.ts'
+import type { TrialResult } from '../trial-result.ts'
 
 interface Run {
   readonly plan: Plan
@@ -28,6 +29,21 @@ export function furtherSubjects(finding: Finding, { plan, workload, findings, co
     ...plan.clients.filter(({ host }) => host === client).map(configuredFor),
     ...(workload.isAsync === true ? stuck : [everyPartition]),
   ])
+}
+
+/** Checkers of consistency models name only operations. Each such step gets the times of its begin and its end. */
+export function withTimes(finding: Finding, result: Pick<TrialResult, 'history'>): Finding {
+  if (finding.steps.some(({ time }) => time !== undefined)) return finding
+  const { history } = result
+  const steps = finding.steps.flatMap(step => {
+    const begin = history.find(({ index }) => index === step.operation)
+    if (begin === undefined) return step
+    const end = history.find(
+      ({ index, process, type }) => index >= begin.index && process === begin.process && type !== 'invoke',
+    )
+    return [begin.time, end?.time ?? Infinity].map(time => ({ ...step, time }))
+  })
+  return { ...finding, steps }
 }
 
 /** A client that is stuck at its start has used neither its group nor its transactional id yet. */

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { ANOMALIES } from '../../../checkers/anomalies.ts'
 import { ZOOKEEPER_ANOMALIES } from '../../../checkers/catalogue/zookeeper.ts'
 import type { Finding } from '../../../checkers/contract.ts'
-import { suspectsFor } from '../../../checkers/known-issues/known-issues.ts'
+import { suspectsFor, withHarm } from '../../../checkers/known-issues/known-issues.ts'
 import type { MetadataMode } from '../../../src/config/cluster.ts'
 import { ORDERS, STATE, ZooKeeperTrace } from '../zookeeper-trace.ts'
 
@@ -229,7 +229,8 @@ function suspects(events: Events, change: Partial<Finding> = {}, metadata: Metad
   const trace = events(new ZooKeeperTrace())
   const [finding] = trace.findings()
   expect(finding?.status).toBe('bad')
-  return suspectsFor({ ...finding!, ...change }, trace.recorder.seen, { metadata }).map(({ issue }) => issue)
+  const [changed, { seen }] = [{ ...finding!, ...change }, trace.recorder]
+  return suspectsFor(changed, seen, { metadata }).flatMap(suspect => withHarm(suspect, changed, seen)?.issue ?? [])
 }
 
 describe('a known issue of ZooKeeper mode is a suspect only with its whole mechanism', () => {

@@ -19,7 +19,7 @@ const behind = (epoch: number, isVoter: boolean): Recorded =>
     .see(enters('unattached', epoch, isVoter), 'node-1')
 
 function issues(recorded: Recorded, anomaly = 'no-progress'): readonly string[] {
-  return recorded.issuesAbout(anomaly, { unread: ['orders-0'] })
+  return recorded.harmfulIssues({ anomaly })
 }
 
 it('observer-ahead-of-leader explains missing progress until a later leader is elected', () => {

@@ -3,8 +3,9 @@
  * finding.
  */
 import type { Finding } from '../../../checkers/contract.ts'
-import { suspectedIssues } from '../../../checkers/known-issues/known-issues.ts'
+import { suspectedIssues, suspectsFor, withHarm } from '../../../checkers/known-issues/known-issues.ts'
 import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
+import type { MetadataMode } from '../../../src/config/cluster.ts'
 import type { BatchSummary, Observation, ObservationOf } from '../../../src/env/observation.ts'
 import type { Json } from '../../../src/history/operation.ts'
 
@@ -31,6 +32,12 @@ export function batch(baseOffset: number, o: Partial<BatchSummary> = {}): BatchS
 
 export class Recorded extends MechanismRecorder {
   private time = 0
+  private metadata: MetadataMode = 'kraft'
+
+  inMode(metadata: MetadataMode): this {
+    this.metadata = metadata
+    return this
+  }
 
   see(event: Observation, node = 'broker-1'): this {
     this.observe(event, node, 0, ++this.time)
@@ -86,7 +93,15 @@ export class Recorded extends MechanismRecorder {
   }
 
   issues(change: Partial<Finding> = {}): readonly string[] {
-    return suspectedIssues({ ...DUPLICATE, ...change }, this.seen)
+    return suspectsFor({ ...DUPLICATE, ...change }, this.seen, { metadata: this.metadata }).map(({ issue }) => issue)
+  }
+
+  /** Those of `issues` on whose harm the finding depends. */
+  harmfulIssues(change: Partial<Finding>): readonly string[] {
+    const finding = { ...DUPLICATE, ...change }
+    return suspectsFor(finding, this.seen, { metadata: this.metadata }).flatMap(
+      suspect => withHarm(suspect, finding, this.seen)?.issue ?? [],
+    )
   }
 }
 

@@ -62,6 +62,15 @@ it('attributes a stale offset in a served session to the coordinator that read i
   ])
 })
 
+it('does not attribute a defect to a harmless mechanism, although its fix removes the anomaly', async () => {
+  const { plan } = readPlanFile('test/corpus/harmless-first-sequence-hides-nothing.trial.json')
+  const workload = findWorkload(plan.workload)!
+  expect((await runTrial({ ...plan, defects: [] }, workload)).verdict).toBe('valid')
+  expect((await runTrial({ ...plan, mends: ['KAFKA-14359'] }, workload)).verdict).toBe('valid')
+  const result = await runAttributed(plan, workload, {})
+  expect([result.verdict, statuses(result, 'duplicate')]).toEqual(['invalid', ['bad']])
+})
+
 describe('a duplicate by KAFKA-14359', () => {
   const { plan } = readPlanFile('test/corpus/known-first-sequence.trial.json')
   const plain = findWorkload(plan.workload)!

@@ -29,7 +29,10 @@ const registered = (): Recorded =>
 
 const mechanism = (where: Where): Observation => ({ ...forgotten, ...where }) as Observation
 const after = (...events: Observation[]): Recorded =>
-  events.reduce((recorded, event) => recorded.see(event), registered())
+  events.reduce(
+    (recorded, event) => recorded.see(event, event.kind === 'became-leader' ? 'broker-2' : 'broker-1'),
+    registered(),
+  )
 
 function lossIn(topic: string): Recorded {
   const where = { ...WHERE, topic }
@@ -79,15 +82,16 @@ it('explains neither the replication nor the leadership of another partition', (
   expect(recorded.issues({ anomaly: 'leader-completeness' })).toEqual([])
   expect(recorded.issues({ anomaly: 'no-progress' })).toEqual([])
   expect(recorded.seen.list.at(-1)!.text).toBe(
-    'broker-1 leads __transaction_state-0 without the committed offset 7: the coordinator loses state. Before that, ' +
+    'broker-2 leads __transaction_state-0 without the committed offset 7: the coordinator loses state. Before that, ' +
       'broker-1 drops its pending ISR [1 2 3] when it applies metadata that it already knew.',
   )
 })
 
 it.each<[string, Observation[], string[]]>([
   ['a commit by a deposed leader', [elected(TRANSACTIONS, 7), committed(TRANSACTIONS, 8)], [ISSUE]],
-  ['a truncation of committed records', [truncated(7)], [ISSUE]],
-  ['a truncation of other records', [truncated(8)], []],
+  ['a truncation of committed records', [committed(TRANSACTIONS, 8), truncated(7)], [ISSUE]],
+  ['a truncation of records that were committed before', [truncated(7)], []],
+  ['a truncation of other records', [committed(TRANSACTIONS, 8), truncated(8)], []],
   ['a complete leader', [committed(TRANSACTIONS, 8), elected(TRANSACTIONS, 8)], []],
   ['a late commit of records that the new leader has', [elected(TRANSACTIONS, 8), committed(TRANSACTIONS, 8)], []],
   [
@@ -100,9 +104,10 @@ it.each<[string, Observation[], string[]]>([
 })
 
 it('needs the mechanism before the loss, on the same partition', () => {
-  expect(after(truncated(7), mechanism(TRANSACTIONS)).issues(HANGING)).toEqual([])
-  expect(after(mechanism({ ...TRANSACTIONS, partition: 1 }), truncated(7)).issues(HANGING)).toEqual([])
-  expect(after(mechanism(WHERE), truncated(7)).issues(HANGING)).toEqual([])
+  const loss = [committed(TRANSACTIONS, 8), truncated(7)]
+  expect(after(...loss, mechanism(TRANSACTIONS)).issues(HANGING)).toEqual([])
+  expect(after(mechanism({ ...TRANSACTIONS, partition: 1 }), ...loss).issues(HANGING)).toEqual([])
+  expect(after(mechanism(WHERE), ...loss).issues(HANGING)).toEqual([])
 })
 
 it('counts a failed index write at once, but only in an internal topic', () => {

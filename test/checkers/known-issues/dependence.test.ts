@@ -1,0 +1,149 @@
+/**
+ * Tests that a known issue explains a finding only through its harm. In each pair of runs the mechanism touches the
+ * subject of the finding in time, but only in the first does the finding depend on a harm that it did.
+ */
+import { describe, expect, it } from 'vitest'
+import type { Finding } from '../../../checkers/contract.ts'
+import type { Observation } from '../../../src/env/observation.ts'
+import { accepted, committed, elected, forgotten, ledIn, PRODUCER, Recorded, WHERE } from './recorded-mechanisms.ts'
+
+type Case = readonly [Recorded, Partial<Finding>]
+
+function expectOnlyFirst(issue: string, harmful: Case, ...harmless: readonly Case[]): void {
+  expect(harmful[0].harmfulIssues(harmful[1])).toContain(issue)
+  for (const [recorded, finding] of harmless) {
+    expect(recorded.issues(finding)).toContain(issue)
+    expect(recorded.harmfulIssues(finding)).not.toContain(issue)
+  }
+}
+
+const at = (anomaly: string, ...offsets: number[]): Partial<Finding> => ({
+  anomaly,
+  offset: offsets[0]!,
+  evidence: { offsets },
+})
+const commits = (offset: number, maximalIsr: number[]): Observation =>
+  ({ ...committed(WHERE, offset + 1), previous: offset, maximalIsr }) as Observation
+const copy = (recorded: Recorded, offset: number): Recorded =>
+  recorded.wrote(offset, {}, false, 'broker-2').wrote(offset, {}, false, 'broker-3')
+const replicate = (recorded: Recorded, offset: number): Recorded =>
+  copy(recorded.wrote(offset), offset).see(commits(offset, [1, 2, 3]))
+
+/** Three brokers have offset 0, which is committed. */
+function cluster(): Recorded {
+  const recorded = new Recorded().see(ledIn(0))
+  for (const brokerId of [1, 2, 3])
+    recorded.see({ kind: 'broker-started', brokerId, cleanShutdown: true }, `broker-${brokerId}`)
+  return replicate(recorded, 0)
+}
+
+describe('a loss of committed records', () => {
+  const loses = (recorded: Recorded, offset: number): Recorded => recorded.see(elected(WHERE, offset), 'broker-3')
+  const unsafe = (): Recorded =>
+    cluster()
+      .see(forgotten)
+      .wrote(1)
+      .see(commits(1, [1]))
+  const LOST = at('lost-write', 1)
+
+  it.each<[string, Case]>([
+    ['no record was lost', [unsafe(), LOST]],
+    ['another record was lost', [loses(unsafe(), 1), at('lost-write', 0)]],
+    ['the loss began before the records at risk', [loses(unsafe(), 0), LOST]],
+    ['the leader committed nothing without the replica', [loses(replicate(cluster().see(forgotten), 1), 1), LOST]],
+    ['all replicas had got the record', [loses(replicate(replicate(copy(unsafe(), 1), 2), 3), 1), LOST]],
+  ])('is not explained by a dropped ISR change if %s', (_, harmless) => {
+    expectOnlyFirst('pending-isr-overwritten', [loses(unsafe(), 1), LOST], harmless)
+  })
+
+  it.each<[string, Observation]>([
+    [
+      'isr-ignores-broker-epoch',
+      { kind: 'stale-replica-joined-isr', ...WHERE, brokerId: 3, brokerEpoch: 1, registeredEpoch: 2 },
+    ],
+    ['shorter-copy-replaces-log', { kind: 'shorter-copy-kept', ...WHERE, endOffset: 0, previousEnd: 1 }],
+  ])('is not explained by %s once the replica has caught up', (issue, event) => {
+    const trusted = (): Recorded =>
+      cluster()
+        .inMode(issue.startsWith('isr') ? 'zookeeper' : 'kraft')
+        .see(event)
+    const finding = at('lost-write', 0)
+    expectOnlyFirst(
+      issue,
+      [loses(trusted(), 0), finding],
+      [loses(replicate(trusted().see(elected(WHERE, 1, 0)), 1), 0), finding],
+    )
+  })
+})
+
+it('a wrong epoch start needs two records at one offset of the gap', () => {
+  const gap: Observation = { kind: 'epoch-behind-gap', ...WHERE, leaderEpoch: 2, earliest: 1, offset: 2 }
+  const rewritten = (offset: number): Case => [
+    cluster().wrote(offset).wrote(offset, { leaderEpoch: 2 }).see(gap),
+    at('inconsistent-offsets', offset),
+  ]
+  expectOnlyFirst('epoch-start-behind-gap', rewritten(1), rewritten(5))
+})
+
+it('a forgotten producer explains only the repetition of a forgotten batch, by that replica', () => {
+  const expired: Observation = { kind: 'producer-expired', ...WHERE, producerId: PRODUCER }
+  expectOnlyFirst(
+    'expired-producer-repeats',
+    [new Recorded().wrote(4).see(expired).wrote(5), {}],
+    [new Recorded().see(expired).wrote(4).wrote(5), {}],
+    [new Recorded().wrote(4).see(expired, 'broker-2').wrote(5), {}],
+  )
+})
+
+it('an unchecked first sequence does harm only if the batch was out of order', () => {
+  const refusing = (sequence: number): Case => [new Recorded().see(accepted).wrote(4).refused(sequence).wrote(5), {}]
+  expectOnlyFirst('KAFKA-14359', refusing(2), refusing(3))
+})
+
+it('a stall explains missing progress only while it lasts', () => {
+  const stalled = (): Recorded => cluster().see({ kind: 'watermark-left-behind', ...WHERE, offset: 1 })
+  const finding = { anomaly: 'no-progress' }
+  expectOnlyFirst('watermark-waits-for-write', [stalled(), finding], [replicate(stalled(), 1), finding])
+})
+
+it('a late commit explains no regression that began after it', () => {
+  const from = (start: number): Case => [
+    new Recorded().see({ kind: 'late-commit-taken', groupId: 'billing', committer: 'a' }),
+    {
+      anomaly: 'commit-regression',
+      evidence: { group: 'billing' },
+      steps: [start, 9].map(time => ({ text: '', time })),
+    },
+  ]
+  expectOnlyFirst('late-commit-wins', from(0), from(2))
+})
+
+it('a late request has not fenced a producer that committed another transaction', () => {
+  const producer = { transactionalId: 'copier', producerId: PRODUCER, producerEpoch: 0 }
+  const begun = (): Recorded =>
+    new Recorded()
+      .see({ kind: 'late-add-taken', ...producer })
+      .see({ kind: 'client-transaction', ...producer, phase: 'begin' })
+  const finding = { anomaly: 'fenced-living-producer', evidence: producer }
+  const survived = begun().see({ kind: 'client-transaction', ...producer, phase: 'commit' })
+  expectOnlyFirst('late-add-opens-transaction', [begun(), finding], [survived, finding])
+})
+
+it('a late marker explains only the transaction that it ended', () => {
+  const producer = { ...WHERE, producerId: PRODUCER, producerEpoch: 0 }
+  const marker = { coordinatorEpoch: 0, commit: true, offset: 1, firstOffset: 0, transactionVersion: 1 }
+  const recorded = new Recorded()
+    .see({ kind: 'transaction-opened', ...producer, firstOffset: 0, guarded: true })
+    .see({ kind: 'marker-written', ...producer, ...marker })
+    .see({ kind: 'transaction-opened', ...producer, firstOffset: 2, guarded: true })
+  expectOnlyFirst('KAFKA-17754', [recorded, at('aborted-read', 0)], [recorded, at('aborted-read', 2)])
+})
+
+it('a record that a share group gave up explains no other record', () => {
+  const recorded = new Recorded().see({ kind: 'share-record-given-up', ...WHERE, groupId: 'billing', offset: 3 })
+  expectOnlyFirst(
+    'lost-deliveries-count',
+    [recorded, at('undelivered-record', 3)],
+    [recorded, at('undelivered-record', 4)],
+  )
+})
