@@ -70,8 +70,8 @@ describe('the reference', () => {
 })
 
 describe('the README and the manual', () => {
-  it('have every page in the README', () => {
-    const linked = linksOf(PAGES.get('README.md')!)
+  it('have every page in the index', () => {
+    const linked = ['README.md', ...linksOf(PAGES.get('docs/README.md')!)].map(link => `docs/${link}`)
     expect(markdownFiles('docs').filter(page => !linked.includes(page))).toEqual([])
   })
 
