@@ -79,6 +79,11 @@ export class Link implements Arrivals {
     close(stream === this.forward ? this.client : this.server, 'timed-out')
   }
 
+  /** Without probes, a database would keep the locks of a client that ended shortly before a power failure. */
+  closeLost(stream: Stream): void {
+    if (stream === this.forward && this.server?.idleUs !== undefined) this.probe(this.server, true)
+  }
+
   /** The machine of an end lost its power. */
   silenced(end: Endpoint): void {
     if (end === this.client) this.probe(this.server, true)

@@ -37,6 +37,8 @@ export interface Arrivals {
   breakBy(stream: Stream): void
   /** Called when the sender's machine gives up, because nothing that it sends is confirmed. */
   giveUp(stream: Stream): void
+  /** Called when the packet that would have closed `stream` is dropped. */
+  closeLost(stream: Stream): void
 }
 
 const NO_FRAME: Frame = Object.freeze({
@@ -207,6 +209,7 @@ export class Stream {
     // Packets without a scheduled arrival are held at a blocked path.
     const held = this.inFlight.findIndex(packet => !packet.isQueued)
     this.dropFrom(held)
+    if (held >= 0 && this.isFinished) this.connection.closeLost(this)
     if (held >= 0) this.isFinished = false
   }
 

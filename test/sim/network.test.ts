@@ -262,6 +262,17 @@ describe('an operating system that hears nothing from the other end', () => {
     expect(seconds(log.slice(1))).toEqual(['13 s client reset'])
   })
 
+  it('lets a server probe a killed client whose reset was lost in a power failure', () => {
+    const simulation = world(HOSTS, { connectionsTimeOut: true })
+    const log: string[] = []
+    connected(simulation, log).server.keepAlive!(10_000_000)
+    simulation.network.block('client', 'server')
+    simulation.machine('client').crashProcess()
+    simulation.machine('client').crashMachine()
+    simulation.run(HOUR)
+    expect(seconds(log.slice(1))).toEqual(['20 s server timed-out'])
+  })
+
   it('probes an idle connection after two hours', () => {
     const simulation = world(HOSTS, { connectionsTimeOut: true })
     const log: string[] = []
