@@ -43,3 +43,9 @@ export const optionalKey = <T>(name: string): OutsideKey<T | undefined> =>
  * True in a trial that no second run can repeat. What a workload would learn from a longer one, it must wait for now.
  */
 export const IS_ONLY_RUN = new OutsideKey('is-only-run', () => false)
+
+/**
+ * Says which limit of the harness has held up the clients of a run. The delay may have hidden a race or caused a
+ * timeout, so the run proves nothing about them.
+ */
+export const EXCEEDED_LIMIT = optionalKey<string>('exceeded-limit')

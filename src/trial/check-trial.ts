@@ -8,8 +8,10 @@ import { kafkaLogChecker } from '../../checkers/kafka-log/kafka-log-checker.ts'
 import { checkLiveness, type LivePartition, neverCameUp } from '../../checkers/liveness/liveness.ts'
 import type { DrainResult } from '../../workloads/contract.ts'
 import { isShipped } from '../../workloads/index.ts'
+import { EXCEEDED_LIMIT } from '../../workloads/outside.ts'
 import { CLIENT_SETTINGS } from '../../workloads/user/scripts/client-settings.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
+import { rejectDatabaseCrash } from '../base/database-failure.ts'
 import type { Micros } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { markClusterBugs } from './attribution/cluster-bugs.ts'
@@ -51,6 +53,8 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
     expiry: expiryOf(plan),
   }
   const results = [...checkHistory(trial, context), ...invariants.results()]
+  const limit = EXCEEDED_LIMIT.in(outside)
+  if (limit !== undefined) return [unknown(workload.name, limit), ...results]
   const liveness = checkers.liveness ? [recovery.liveness ?? checkRecovery(trial, recovery)] : []
   // When no checker is selected, nothing is judged, not even by the workload's own check.
   if (workload.check !== undefined && checkers.names.size > 0) {
@@ -63,9 +67,12 @@ export function checkTrial(trial: RunningTrial, recovery: Recovery): CheckResult
     results.push(withSteps(own, clientEvents.steps))
   }
   const reason = trial.driver.whyUnchecked
-  if (reason !== undefined)
-    liveness.push({ checker: workload.name, verdict: 'unknown', findings: [], counts: {}, reason })
+  if (reason !== undefined) liveness.push(unknown(workload.name, reason))
   return [...results, ...liveness]
+}
+
+function unknown(checker: string, reason: string): CheckResult {
+  return { checker, verdict: 'unknown', findings: [], counts: {}, reason }
 }
 
 /** The times of delayed messages, broken connections and forced choices are not known. */
@@ -137,6 +144,7 @@ function livePartition(trial: RunningTrial, topic: string, partition: number): L
 export function resultOf(trial: RunningTrial, checked: readonly CheckResult[], drained: boolean): TrialResult {
   const { simulation, guarantees, coverage, nemesis, situations } = trial
   const { history } = trial.recorder
+  rejectDatabaseCrash(simulation.crashes, trial.workload.database)
   rejectMistakes(trial)
   const results = simulation.crashes.length === 0 ? checked : withOwnErrors(trial, checked)
   const { verdict, findings } = composeResults(

@@ -21,6 +21,8 @@ import { partitionForId } from '../base/java-hash.ts'
 import { partitionName } from '../base/partition-name.ts'
 import { Future } from '../base/task.ts'
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
+import { EXCEEDED_LIMIT } from '../../workloads/outside.ts'
+import { rejectDatabaseCrash } from '../base/database-failure.ts'
 import { TrialError } from '../base/trial-error.ts'
 import { brokersOf } from '../config/cluster.ts'
 import type { Env } from '../env/env.ts'
@@ -80,11 +82,24 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
     const hadFaults = (trial.nemesis?.fired.length ?? 0) > 0 || trial.simulation.choicesFired.length > 0
     // A plan with faults may end before late work, also if none of them fires.
     if (workload.compare !== undefined && (hadFaults || plan.faults.length > 0) && trial.checkers.names.size > 0) {
-      await workload.compare(finishedRun(trial, recovery), controlRunsOf(trial, recovery, options))
+      await compare(trial, recovery, options)
     }
     return judge(trial, recovery)
   } finally {
     workload.ended?.()
+  }
+}
+
+/** Ends a comparison before the workload can learn from a control run that has exceeded a limit of the harness. */
+class ExceededLimit extends Error {}
+
+async function compare(trial: RunningTrial, recovery: Recovery | undefined, options: RunOptions): Promise<void> {
+  if (EXCEEDED_LIMIT.in(trial.outside) !== undefined) return
+  try {
+    await trial.workload.compare?.(finishedRun(trial, recovery), controlRunsOf(trial, recovery, options))
+  } catch (error) {
+    if (!(error instanceof ExceededLimit)) throw error
+    EXCEEDED_LIMIT.set(trial.outside, error.message)
   }
 }
 
@@ -95,7 +110,12 @@ async function runWithAsyncClients(plan: Plan, workload: Workload, options: RunO
 function controlRunsOf(trial: RunningTrial, recovery: Recovery | undefined, options: RunOptions): ControlRuns {
   const { plan, workload, backend } = trial
   const controlOptions = { ...options, backend: backend.isDeterministic ? options.backend : undefined, observers: [] }
-  const runs = controlRuns(plan, workload, (other, given) => runControl(other, workload, given, controlOptions))
+  const runs = controlRuns(plan, workload, async (other, given) => {
+    const run = await runControl(other, workload, given, controlOptions)
+    const limit = EXCEEDED_LIMIT.in(run.outside)
+    if (limit !== undefined) throw new ExceededLimit(limit)
+    return run
+  })
   return backend.isDeterministic ? runs : { ...runs, again: async () => finishedRun(trial, recovery) }
 }
 
@@ -119,7 +139,9 @@ export async function runControl(
   }
 }
 
-function finishedRun({ recorder, outside }: RunningTrial, recovery: Recovery | undefined): FinishedRun {
+function finishedRun(trial: RunningTrial, recovery: Recovery | undefined): FinishedRun {
+  const { recorder, outside, simulation, workload } = trial
+  rejectDatabaseCrash(simulation.crashes, workload.database)
   return { history: recorder.history.operations, outside, isDrained: recovery?.drain?.complete === true }
 }
 

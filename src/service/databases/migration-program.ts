@@ -1,8 +1,10 @@
 /** Runs a program that migrates the database, in a small simulation with the two machines that it needs. */
+import { databaseFailure } from '../../base/database-failure.ts'
 import { TrialError } from '../../base/trial-error.ts'
 import { objectFrameCodec } from '../../protocol/frame-codec.ts'
 import type { Env } from '../../env/env.ts'
 import type { PostgresDatabase } from './postgres/database.ts'
+import { TOO_MANY_SESSIONS } from './postgres/process-pool.ts'
 import { PostgresServer } from './postgres/server.ts'
 import { Simulation } from '../../sim/simulation.ts'
 import type { StartOptions } from '../programs.ts'
@@ -23,9 +25,11 @@ export interface MigratedStore {
   route(port: number): Address | undefined
 }
 
-const asStore = (database: PostgresDatabase | undefined): MigratedStore => ({
+const asStore = (database: PostgresDatabase | undefined, onExhausted: () => void): MigratedStore => ({
   host: POSTGRES.host,
-  serve: env => void (database && new PostgresServer(env, database, false)),
+  serve(env) {
+    if (database !== undefined) new PostgresServer(env, database, false).onExhausted = onExhausted
+  },
   route: () => POSTGRES,
 })
 
@@ -42,6 +46,7 @@ export async function runMigrationProgram(
 ): Promise<void> {
   const lines: string[] = []
   let end: string | undefined
+  let wasExhausted = false
   const simulation = new Simulation({
     rootKey: 1,
     codec: objectFrameCodec,
@@ -56,7 +61,8 @@ export async function runMigrationProgram(
     epochMs: START_MS,
     connectionsTimeOut: false,
   })
-  const store = database !== undefined && 'serve' in database ? database : asStore(database)
+  const store =
+    database !== undefined && 'serve' in database ? database : asStore(database, () => void (wasExhausted = true))
   for (const host of [store.host, PROGRAM]) simulation.addMachine(host)
   if (database !== undefined) simulation.machine(store.host).start(store.serve)
   simulation.machine(PROGRAM).start(env => {
@@ -76,7 +82,9 @@ export async function runMigrationProgram(
     starts?.(process)
   })
   await simulation.runAsync(LONGEST_US, () => end !== undefined)
+  for (const { node, error } of simulation.crashes) if (node === POSTGRES.host) throw databaseFailure(error)
   if (end === 'exit code 0') return
+  if (wasExhausted) throw new TrialError('config', `the migration ${name} could not finish`, TOO_MANY_SESSIONS)
   throw new TrialError(
     'config',
     `the migration ${name} failed: ${end ?? `it has not ended after ${LONGEST_US / 60_000_000} minutes`}`,

@@ -31,13 +31,20 @@ const SYNCHRONIZER = join(PACKAGE, 'dist/src/service/databases/synchronize.js')
 /**
  * @param folder paths are relative to it
  * @param cwd from where packages are looked for
+ * @param adapt changes the SQL of each file
  * @throws TrialError('config') for a file that is not there
  */
-export function readMigrations(folder: string, given: PostgresDefinition['migrations'], cwd = folder): Migration[] {
+export function readMigrations(
+  folder: string,
+  given: PostgresDefinition['migrations'],
+  cwd = folder,
+  adapt = withoutServerStatements,
+): Migration[] {
   return [given ?? []].flat().flatMap((one, index) => {
     if (typeof one !== 'string') return commandOf(one, folder, cwd)
     const path = resolve(folder, one)
-    if (!/[\0\n]/.test(one) && existsSync(path)) return migrationsAt(folder, path)
+    if (!/[\0\n]/.test(one) && existsSync(path))
+      return migrationsAt(folder, path).map(found => ('sql' in found ? { ...found, sql: adapt(found.sql) } : found))
     if (/\s/.test(one.trim())) return [{ name: `migration ${index + 1}`, sql: one }]
     throw new TrialError(
       'config',
@@ -90,8 +97,9 @@ const UNDOES = /^--\s*(?:migrate:down|down migration|\+goose down|\+migrate down
 const FOR_SERVER =
   /^[ \t]*(?:\\(?:c|connect|set|echo|restrict|unrestrict)\b.*|(?:(?:create|drop) database|grant [^;]* on database)\s[^;]*;|select\s+'create database[^;\\]*\\gexec;?)/gim
 
-const upwards = (file: string): string =>
-  decodeLeniently(readFileSync(file)).replace(UNDOES, '').replace(FOR_SERVER, '')
+export const withoutServerStatements = (sql: string): string => sql.replace(FOR_SERVER, '')
+
+const upwards = (file: string): string => decodeLeniently(readFileSync(file)).replace(UNDOES, '')
 
 /** A schema in several files. Where there are migrations, too, those count. */
 const prismaFilesIn = (folder: string): readonly string[] =>

@@ -1,23 +1,23 @@
 /** The PostgreSQL database of a service: a machine of the plan, which faults can hit like any client. */
 import type { ClientSpec, OperationDraft, WorkloadShape } from '../../config/workload.ts'
-import { TrialError } from '../../base/trial-error.ts'
 import { PostgresDatabase } from './postgres/database.ts'
 import { loadPglite } from './postgres/pglite-package.ts'
-import { PostgresError } from './postgres/rows.ts'
+import { TOO_MANY_SESSIONS } from './postgres/process-pool.ts'
 import { PostgresServer } from './postgres/server.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { consumerSpec } from '../../../workloads/draft-parts.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
-import { EXTENSIONS, type PostgresDefinition, type ProgramDefinition } from '../definition.ts'
+import type { PostgresDefinition, ProgramDefinition } from '../definition.ts'
 import { extensionsIn, readMigrations } from './migrations.ts'
 import { runMigrationProgram } from './migration-program.ts'
 import { startOptions } from '../programs.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 import { INCREMENTS, withoutSeeds } from '../feeds/seeded-rows.ts'
 import type { Seeds } from '../feeds/seeds.ts'
+import { applyScript, withMissingRoles } from './postgres-scripts.ts'
 import { PostgresSeeds, rowsIn } from './postgres-seeds.ts'
 import { TRACES } from '../traces.ts'
-import { optionalKey, type Outside } from '../../../workloads/outside.ts'
+import { EXCEEDED_LIMIT, optionalKey, type Outside } from '../../../workloads/outside.ts'
 import type { ServiceRuntime } from '../runtime.ts'
 import { notePostgresWrites } from './written-rows.ts'
 
@@ -66,6 +66,15 @@ export class PostgresHost {
     const changed = (): void => TRAFFIC.in(outside)?.works()
     const server = new PostgresServer(env, database, isFirst, changed, DEPENDENCIES.of(outside))
     server.onSettled = notePostgresWrites(env, outside)
+    server.onExhausted = () => void EXCEEDED_LIMIT.set(outside, TOO_MANY_SESSIONS)
+  }
+
+  /** Called after each run, so that none gets a verdict whose database has failed, for example in a check. */
+  throwFailure(): void {
+    const failure = this.loaded?.processes.health.failure
+    if (failure === undefined) return
+    this.loaded!.reset()
+    throw failure
   }
 
   /** Leaves each row as a trace for the default check. @throws TrialError('config') if seeds never had their tables */
@@ -81,29 +90,18 @@ export class PostgresHost {
     const { folder, definition } = this
     // Programs may check all variables of the service, also those that name brokers.
     const options = startOptions(this.service, folder, ['broker-1'], true)
-    const migrations = readMigrations(folder, definition.migrations, options.folder)
+    const migrations = readMigrations(folder, definition.migrations, options.folder, sql => sql)
     const inSql = migrations.flatMap(migration => ('sql' in migration ? extensionsIn(migration.sql) : []))
     const migrate = async (database: PostgresDatabase): Promise<void> => {
       for (const migration of migrations) {
-        if ('sql' in migration) apply(database, migration)
+        if ('sql' in migration) applyScript(database, migration.name, migration.sql)
         else {
           const { name, program, args = [] } = migration
           await runMigrationProgram(runtime, database, name, { ...options, entry: program, args })
         }
       }
     }
-    return PostgresDatabase.create(await loadPglite(folder), migrate, [...(definition.extensions ?? []), ...inSql])
-  }
-}
-
-function apply(database: PostgresDatabase, { name, sql }: { readonly name: string; readonly sql: string }): void {
-  try {
-    database.execute(sql)
-  } catch (error) {
-    if (!(error instanceof PostgresError)) throw error
-    const hint = /^extension .* is not available/.test(error.message)
-      ? `a trial has these extensions: ${EXTENSIONS.join(', ')}`
-      : 'see `migrations` of `postgres`'
-    throw new TrialError('config', `PostgreSQL refused ${name}: ${error.message}`, hint)
+    const extensions = [...(definition.extensions ?? []), ...inSql]
+    return PostgresDatabase.create(await loadPglite(folder), empty => withMissingRoles(empty, migrate), extensions)
   }
 }

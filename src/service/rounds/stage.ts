@@ -6,6 +6,7 @@ import { availableParallelism, loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LiveClock } from '../../backend/served/live-clock.ts'
 import type { ServiceDriver } from '../../backend/served/service-backend.ts'
+import { rejectDatabaseCrash } from '../../base/database-failure.ts'
 import { type Micros, type Millis, msToUs } from '../../base/time.ts'
 import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
 import type { Json } from '../../history/operation.ts'
@@ -182,6 +183,7 @@ export class Stage implements LiveSession, Observer {
     const end = this.now + limitMs * 1_000
     for (;;) {
       if (this.failure !== undefined) throw this.failure.error
+      rejectDatabaseCrash(this.trial.simulation.crashes, this.trial.workload.database)
       if (condition()) return true
       if (this.now >= end) return false
       await sleep(LOOK_EVERY_MS)

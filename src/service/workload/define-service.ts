@@ -138,6 +138,7 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
       // It has run the migrations of any service.
       if (runtime !== inProcessNode) inProcessNode.ended()
       StoreHost.throwFailures(stores)
+      postgres?.throwFailure()
     },
     *client(context) {
       const surroundings = TrialFeeds.of(definition, schemas, context.allOperations, context.outside)

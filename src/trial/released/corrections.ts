@@ -73,6 +73,14 @@ const CORRECTIONS: Corrections = {
   ],
   f946f5e9: [
     {
+      concerns: ({ operations }) => operations.some(({ client }) => client === 'postgres'),
+      rule: 'PostgreSQL serves 32 sessions at once instead of six, and its own failure is no finding',
+    },
+    {
+      concerns: ({ operations }) => operations.some(({ client }) => /^(?:postgres|mysql|mongodb|redis)$/.test(client)),
+      rule: 'a database ends the session of a client whose last packet was lost in a power failure',
+    },
+    {
       concerns: ({ operations }) => operations.some(({ client }) => client === 'mongodb'),
       rule: 'in MongoDB, a replacement with upsert has the change event `replace`, with the whole document',
     },

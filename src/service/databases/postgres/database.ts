@@ -1,16 +1,13 @@
 /** A PostgreSQL with the tables of one workload. Each trial begins with the same content. */
-import { MAX_TRANSACTIONS } from './process-pool.ts'
+import { FIRST_PROCESSES } from './process-pool.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import type { Outside, PostgresProcess } from './process.ts'
 import { Processes, type ProcessesState, standingStill } from './processes.ts'
-import { queryMessage } from './protocol.ts'
+import { message, queryMessage } from './protocol.ts'
 import { type PostgresRow, type PostgresValue, rowsOf, statementMessages } from './rows.ts'
 import { Statements } from './statements.ts'
 import { CREATED_MS } from './data-directory.ts'
 import { EXTENSIONS } from '../../definition.ts'
-
-/** One more for statements outside of transactions, and one for the harness. */
-const PROCESSES = MAX_TRANSACTIONS + 2
 
 type Started = Promise<{ readonly processes: Processes; readonly empty: ProcessesState }>
 
@@ -22,7 +19,7 @@ function startOnce(pglite: PglitePackage, wanted: readonly string[]): Started {
   const extensions = EXTENSIONS.filter(name => wanted.includes(name))
   const known =
     started.get(extensions.join()) ??
-    Processes.start(pglite, PROCESSES, extensions).then(processes => ({
+    Processes.start(pglite, FIRST_PROCESSES + 1, extensions).then(processes => ({
       processes,
       empty: processes.take(),
     }))
@@ -34,11 +31,11 @@ function startOnce(pglite: PglitePackage, wanted: readonly string[]): Started {
 const LATER_MS = CREATED_MS + 10 * 365 * 86_400_000
 const betweenTrials: Outside = { clock: () => CREATED_MS, byte: () => 1, sleep() {}, alarm() {} }
 
-/** The last process belongs to the harness, which must see only what is committed. */
+/** One process belongs to the harness, which must see only what is committed. */
 function run(
   processes: Processes,
   messages: Uint8Array,
-  process = processes.all.at(-1)!,
+  process = processes.all[FIRST_PROCESSES]!,
   outside = betweenTrials,
 ): Uint8Array {
   processes.use(process)
@@ -83,7 +80,7 @@ export class PostgresDatabase {
 
   /** Those that run statements of clients. */
   get forClients(): readonly PostgresProcess[] {
-    return this.processes.all.slice(0, -1)
+    return this.processes.all.toSpliced(FIRST_PROCESSES, 1)
   }
 
   /** `migrate` creates the tables. */
@@ -103,6 +100,17 @@ export class PostgresDatabase {
   /** Runs SQL with any number of statements. @throws PostgresError */
   execute(sql: string, outside = this.whileMigrating): void {
     rowsOf(run(this.processes, queryMessage(sql), undefined, outside))
+  }
+
+  /** Runs a file of SQL. `copied`: the rows of each `COPY ... FROM stdin` in it. @throws PostgresError */
+  executeScript(sql: string, copied: readonly string[]): void {
+    const { processes } = this
+    const rows = copied.flatMap(text => [message('d', Buffer.from(text)), message('c')])
+    rowsOf(run(processes, Buffer.concat([queryMessage(sql), ...rows]), undefined, this.whileMigrating))
+    // A dump expects its session to end with it. Later migrations could not create a table with its settings.
+    // In a standalone process, RESET does not bring the first user back.
+    if (processes.all[FIRST_PROCESSES]!.setting('search_path') === '')
+      this.execute('set session authorization postgres; reset all')
   }
 
   /** Lets every trial begin with the present content. */

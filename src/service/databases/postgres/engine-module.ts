@@ -46,6 +46,8 @@ export interface FileSystem {
 export interface EngineModule {
   readonly FS: FileSystem
   addFunction(code: (at: number, length: number) => number, signature: string): number
+  callMain: (args: string[]) => number
+  _pgl_startPGlite(): void
   stackSave(): number
   stackRestore(pointer: number): void
   stringToUTF8OnStack(text: string): number

@@ -69,6 +69,7 @@ export class MemoryCopy implements Copy {
 }
 
 export function carry(from: Memory, to: Memory, ranges: readonly Range[]): void {
+  if (from === to) return
   for (const [at, length] of ranges) new Uint8Array(to.buffer, at, length).set(new Uint8Array(from.buffer, at, length))
 }
 

@@ -1,43 +1,65 @@
 /**
  * Which session has which process. There are more sessions than processes, so a session lends its process between two
- * transactions, and gets its settings and prepared statements back with the next one.
+ * transactions, and gets its settings and prepared statements back with the next one. When no session can lend its
+ * process, the pool grows.
  */
-import { TrialError } from '../../../base/trial-error.ts'
 import type { Env, Timer } from '../../../env/env.ts'
+import type { PostgresDatabase } from './database.ts'
 import type { PostgresProcess } from './process.ts'
-import type { Processes } from './processes.ts'
 import { message, queryMessage } from './protocol.ts'
 import { rowsOf } from './rows.ts'
 import type { Session } from './session.ts'
 
-/** How many sessions can keep their process at once. */
-export const MAX_TRANSACTIONS = 6
-/** Longer than a pause of a service, and than the end of a session whose client has lost its power. */
-const MAX_WAIT_US = 100_000_000
+/** How many processes for clients a database begins with. */
+export const FIRST_PROCESSES = 7
+/** How many sessions can have a process at once. */
+export const MAX_PROCESSES = 32
+/** A session queues so long for statements that are about to end, as it would for a processor of a real server. */
+const MAX_QUEUE_US = 100_000
+
+export const TOO_MANY_SESSIONS =
+  `more than ${MAX_PROCESSES} PostgreSQL sessions were in use at once, so one had to wait, which it would not on a ` +
+  'real server; use smaller connection pools or fewer instances'
+
+/** What the pool needs from its server. */
+interface PoolServer {
+  run(process: PostgresProcess, messages: Uint8Array): Uint8Array
+  /** Asks for a process again, for all sessions that have work. */
+  work(): void
+  /** A session waits, and the pool cannot grow any further. */
+  exhausted(): void
+}
 
 export class ProcessPool {
   private readonly env: Env
-  private readonly processes: Processes
-  private readonly forClients: readonly PostgresProcess[]
-  private readonly run: (process: PostgresProcess, messages: Uint8Array) => Uint8Array
+  private readonly database: PostgresDatabase
+  private readonly server: PoolServer
   /** The session that has used its process last comes last. */
   private readonly holders = new Set<Session>()
   private readonly waiting = new Map<Session, Timer>()
+  /** Sessions that have queued for `MAX_QUEUE_US`. */
+  private readonly overdue = new Set<Session>()
 
-  constructor(env: Env, processes: Processes, forClients: readonly PostgresProcess[], run: ProcessPool['run']) {
+  constructor(env: Env, database: PostgresDatabase, server: PoolServer) {
     this.env = env
-    this.processes = processes
-    this.forClients = forClients
-    this.run = run
+    this.database = database
+    this.server = server
   }
 
   /** Gives the session a process for its next unit. @returns false: it must wait */
   provide(session: Session): boolean {
-    const isReady = this.mayKeep(session) && (session.process !== undefined || this.lendTo(session))
+    if (!session.keepsProcess && session.wantsToKeepProcess) this.updateKeepers()
+    const isReady = session.process !== undefined || this.lendTo(session)
     if (isReady) {
       this.forget(session)
       this.holders.add(session)
-    } else if (!this.waiting.has(session)) this.waiting.set(session, this.env.timer(MAX_WAIT_US, refuseStandstill))
+    } else if (!this.waiting.has(session)) {
+      const timer = this.env.timer(MAX_QUEUE_US, () => {
+        this.overdue.add(session)
+        this.server.work()
+      })
+      this.waiting.set(session, timer)
+    }
     return isReady
   }
 
@@ -51,54 +73,56 @@ export class ProcessPool {
   /** Ends the transaction, and forgets all that a session has set. */
   clean(process: PostgresProcess): void {
     // After an error, PostgreSQL ignores everything up to a Sync.
-    this.run(process, message('S'))
-    for (const sql of ['rollback', 'discard all']) this.run(process, queryMessage(sql))
-    this.processes.rename(process)
+    this.server.run(process, message('S'))
+    for (const sql of ['rollback', 'discard all']) this.server.run(process, queryMessage(sql))
+    this.database.processes.rename(process)
   }
 
   private forget(session: Session): void {
     this.holders.delete(session)
     this.waiting.get(session)?.cancel()
     this.waiting.delete(session)
+    this.overdue.delete(session)
   }
 
-  /** One process stays free of transactions: their clients may wait for a statement on another connection. */
-  private mayKeep(session: Session): boolean {
-    if (session.keepsProcess || !session.wantsToKeepProcess) return true
-    const keepers = (): number => [...this.holders].filter(one => one.keepsProcess).length
-    if (keepers() >= MAX_TRANSACTIONS) for (const holder of this.holders) this.askState(holder)
-    return keepers() < MAX_TRANSACTIONS
+  /** When processes become scarce, finds the sessions that only seemed to need theirs. */
+  private updateKeepers(): void {
+    const keepers = [...this.holders].filter(one => one.keepsProcess)
+    if (keepers.length >= FIRST_PROCESSES - 1) for (const holder of this.holders) this.askState(holder)
   }
 
   private lendTo(session: Session): boolean {
     const holders = [...this.holders]
-    let process = this.forClients.find(one => !holders.some(holder => holder.process === one))
-    if (process === undefined) {
-      const lender = holders.find(holder => this.askState(holder) && !holder.keepsProcess)
-      if (lender === undefined) return false
-      process = lender.process!
-      lender.hasLent = true
-      this.release(lender)
-    }
+    const free = this.database.forClients.find(one => !holders.some(holder => holder.process === one))
+    const process = free ?? this.borrow(holders) ?? this.growFor(session, holders)
+    if (process === undefined) return false
     session.takes(process)
-    this.processes.rename(process, session.id)
+    this.database.processes.rename(process, session.id)
     return true
+  }
+
+  private borrow(holders: readonly Session[]): PostgresProcess | undefined {
+    const lender = holders.find(holder => this.askState(holder) && !holder.keepsProcess)
+    if (lender === undefined) return undefined
+    const { process } = lender
+    lender.hasLent = true
+    this.release(lender)
+    return process
+  }
+
+  private growFor(session: Session, holders: readonly Session[]): PostgresProcess | undefined {
+    const { statements, processes } = this.database
+    const isOneSoonFree = holders.some(holder => !holder.keepsProcess && !statements.isWaiting(holder.process))
+    if (isOneSoonFree && !this.overdue.has(session)) return undefined
+    if (holders.length < MAX_PROCESSES) return processes.grow()
+    this.server.exhausted()
+    return undefined
   }
 
   /** @returns false: the session cannot be asked now */
   private askState(session: Session): boolean {
     if (session.isBusy || session.isInTransaction) return false
-    session.readState(sql => rowsOf(this.run(session.process!, queryMessage(sql))))
+    session.readState(sql => rowsOf(this.server.run(session.process!, queryMessage(sql))))
     return true
   }
-}
-
-function refuseStandstill(): never {
-  throw new TrialError(
-    'config',
-    `${MAX_TRANSACTIONS} sessions keep PostgreSQL for themselves, and a further one has waited for ` +
-      `${MAX_WAIT_US / 1_000_000} seconds, which it would not on a real server`,
-    `a trial has room for ${MAX_TRANSACTIONS} sessions with an open transaction, LISTEN, advisory locks or temporary ` +
-      'tables; use a smaller pool, or fewer instances',
-  )
 }

@@ -1,111 +1,55 @@
 /**
- * One process of PostgreSQL: an instance of the program with memory of its own. It asks the outside for time, random
+ * One process of PostgreSQL: memory and open files in an instance of the program. It asks the outside for time, random
  * bytes and input, and comes back here when it would have to wait.
  */
 import { invariant } from '../../../base/assert.ts'
-import type { EngineImports, EngineModule, EngineOptions, FileSystem, ImportedFunction } from './engine-module.ts'
-import { archivesOf } from './extensions.ts'
+import type { EngineModule, FileSystem } from './engine-module.ts'
+import type { Engine, Outside } from './engine.ts'
 import type { Range } from './memory-copies.ts'
-import type { Pglite, PglitePackage } from './pglite-package.ts'
-import { type Instance, type Memory, type Program, webAssembly } from './web-assembly.ts'
+import type { Instance, Memory } from './web-assembly.ts'
 
-/** All that the program learns from outside. */
-export interface Outside {
-  /** Wall clock in milliseconds, with a fraction. */
-  clock(): number
-  /** A random byte. */
-  byte(): number
-  /** The process sleeps for so many milliseconds, where it cannot be suspended. */
-  sleep(ms: number): void
-  /** The process asks for a signal after `ms`, which replaces an earlier request; 0: no signal. */
-  alarm(ms: number): void
-}
+export type { Outside }
 
 /** The program leaves the code of a failed statement with this status. */
 const STATEMENT_FAILED = 100
 /** A cancelled statement may look at its latch a few times before it ends. */
 const MAX_WAITS = 100
 
-export interface BootOptions {
-  readonly pglite: PglitePackage
-  readonly program: Program
-  /** The files that PostgreSQL is installed with. All processes read the same bytes. */
-  readonly bundle: ArrayBuffer
-  readonly settings: readonly string[]
-  readonly extensions: readonly string[]
-  /** Address of the table of signal handlers. */
-  readonly signalHandlers: number
-  /** Puts the data directory into the file system of the process. */
-  readonly prepareFiles: (files: FileSystem) => void
-  readonly outside: Outside
-  /** Called before the process reads the clock during its start. */
-  readonly onClock?: (process: PostgresProcess) => void
-}
-
 export class PostgresProcess {
-  outside: Outside
-  /** What happens when the process waits for another one, or sleeps for `ms`. */
-  onWait: (ms?: number) => void = () => {}
-  memory!: Memory
   /** Addresses of its process id: that of `pg_backend_pid()`, and those of `pg_locks` and `pg_stat_activity`. */
   idAddresses: readonly number[] = []
   /** Address of the latch with which other processes wake this one. */
   latch = 0
-  private exports!: Instance['exports']
-  private module!: EngineModule
-  private pglite!: Pglite
-  private onClock: ((process: PostgresProcess) => void) | undefined
-  private readonly signalHandlers: number
-  private input: Uint8Array = new Uint8Array()
-  private readAt = 0
-  private output: Uint8Array[] = []
+  private readonly enter: () => Engine
 
-  private constructor({ outside, onClock, signalHandlers }: BootOptions) {
-    this.outside = outside
-    this.signalHandlers = signalHandlers
-    this.onClock = onClock
+  /** `enter` returns the engine of the process, with the memory of the process in place. */
+  constructor(enter: () => Engine) {
+    this.enter = enter
   }
 
-  static async start(options: BootOptions): Promise<PostgresProcess> {
-    const process = new PostgresProcess(options)
-    const { pglite, program, settings, extensions, prepareFiles } = options
-    process.pglite = await pglite.PGlite.create({
-      pgliteWasmModule: program,
-      fsBundle: { arrayBuffer: async () => options.bundle },
-      extensions: archivesOf(pglite, extensions),
-      startParams: [...pglite.PGlite.defaultStartParams, ...settings.flatMap(setting => ['-c', setting])],
-      fs: {
-        init: async (_pglite: unknown, given: EngineOptions) => ({
-          emscriptenOpts: {
-            ...given,
-            preRun: [
-              ...given.preRun,
-              ({ FS }: EngineModule) => {
-                lookUpInFolders(FS)
-                process.replaceRandomDevices(FS)
-                prepareFiles(FS)
-              },
-            ],
-            instantiateWasm: (imports: EngineImports, done: (instance: Instance, of: unknown) => void) => {
-              process.replaceImports(imports)
-              void webAssembly.instantiate(program, imports).then(instance => {
-                process.exports = instance.exports
-                done(instance, program)
-              })
-              return {}
-            },
-          },
-        }),
-        initialSyncFs: async () => {},
-        syncToFs: async () => {},
-        closeFs: async () => {},
-      },
-    })
-    process.onClock = undefined
-    process.module = process.pglite.Module
-    process.takeSocket()
-    process.latch = process.read(process.addressOf('MyLatch'))
-    return process
+  get outside(): Outside {
+    return this.enter().outside
+  }
+
+  set outside(outside: Outside) {
+    this.enter().outside = outside
+  }
+
+  /** What happens when the process waits for another one, or sleeps for `ms`. */
+  set onWait(onWait: (ms?: number) => void) {
+    this.enter().onWait = onWait
+  }
+
+  get memory(): Memory {
+    return this.enter().memory
+  }
+
+  private get module(): EngineModule {
+    return this.enter().module
+  }
+
+  private get exports(): Instance['exports'] {
+    return this.enter().exports
   }
 
   get files(): FileSystem {
@@ -140,6 +84,12 @@ export class PostgresProcess {
     this.withTexts([name, value], (...at) => this.module._SetConfigOption(at[0]!, at[1]!, PGC_USERSET, PGC_S_SESSION))
   }
 
+  /** Loads a library as `shared_preload_libraries` would, before the process can run statements. */
+  preload(library: string): void {
+    const load = this.exports['load_external_function'] as (...given: number[]) => number
+    this.withTexts([library, '_PG_init'], (...names) => load(...names, 0, 0))
+  }
+
   private withTexts<T>(texts: readonly string[], use: (...addresses: number[]) => T): T {
     const stack = this.module.stackSave()
     const result = use(...texts.map(text => this.module.stringToUTF8OnStack(text)))
@@ -165,7 +115,7 @@ export class PostgresProcess {
   /** Lets the process look for what others have told it. */
   signalMessage(): void {
     const table = this.exports['__indirect_function_table'] as { get(at: number): (...given: number[]) => void }
-    const handler = this.read(this.signalHandlers + SIGUSR1 * HANDLER_SIZE)
+    const handler = this.read(this.enter().signalHandlers + SIGUSR1 * HANDLER_SIZE)
     this.signal(() => table.get(handler)(SIGUSR1, 0, 0))
   }
 
@@ -191,11 +141,13 @@ export class PostgresProcess {
    * @throws what `onWait` throws, which leaves the memory as it was at that point
    */
   handle(messages: Uint8Array): Uint8Array {
-    const { module } = this
-    this.input = messages
-    this.readAt = 0
-    this.output = []
-    while (this.readAt < messages.length || module._pq_buffer_remaining_data() > 0) {
+    const engine = this.enter()
+    return engine.health.guard(() => engine.exchange(messages, () => this.handleInput(engine)))
+  }
+
+  private handleInput(engine: Engine): void {
+    const { module } = engine
+    while (engine.hasInput) {
       const stack = module.stackSave()
       try {
         module._PostgresMainLoopOnce()
@@ -206,8 +158,6 @@ export class PostgresProcess {
       }
     }
     module._PostgresSendReadyForQueryIfNecessary()
-    module._pgl_pq_flush()
-    return Buffer.concat(this.output)
   }
 
   /**
@@ -225,70 +175,7 @@ export class PostgresProcess {
 
   /** What a client gets after it has logged in. */
   greet(): Uint8Array {
-    this.output = []
-    this.module._pgl_sendConnData()
-    this.module._pgl_pq_flush()
-    return Buffer.concat(this.output)
-  }
-
-  private takeSocket(): void {
-    const { module } = this
-    const read = module.addFunction((at, length) => {
-      const bytes = this.input.subarray(this.readAt, this.readAt + length)
-      this.readAt += bytes.length
-      new Uint8Array(this.memory.buffer).set(bytes, at)
-      return bytes.length
-    }, 'ipi')
-    const write = module.addFunction((at, length) => {
-      this.output.push(new Uint8Array(this.memory.buffer).slice(at, at + length))
-      return length
-    }, 'ipi')
-    module._pgl_set_rw_cbs(read, write)
-  }
-
-  private replaceImports({ env, wasi_snapshot_preview1: wasi }: EngineImports): void {
-    this.memory = env.memory
-    const replace = (imports: Record<string, unknown>, name: string, code: (...given: never[]) => unknown): void => {
-      const { sig } = imports[name] as ImportedFunction
-      imports[name] = Object.assign(code, { sig })
-    }
-    replace(env, 'emscripten_date_now', () => {
-      this.onClock?.(this)
-      return this.outside.clock()
-    })
-    replace(env, 'emscripten_get_now', () => this.outside.clock())
-    replace(env, '_setitimer_js', (_timer: number, ms: number) => {
-      this.outside.alarm(ms)
-      return 0
-    })
-    // See `withWaitHook`. Afterwards the process looks at its latch again.
-    replace(env, '__syscall_poll', (_events: number, _count: number, ms: number) => {
-      if (ms !== 0) this.onWait(ms < 0 ? undefined : ms)
-      return 0
-    })
-    replace(wasi, 'clock_time_get', (_clock: number, _precision: bigint, at: number) => {
-      const ns = BigInt(Math.round(this.outside.clock() * 1_000)) * 1_000n
-      new DataView(this.memory.buffer).setBigUint64(at, ns, true)
-      return 0
-    })
-    replace(wasi, 'random_get', (at: number, length: number) => {
-      this.fillRandom(new Uint8Array(this.memory.buffer, at, length))
-      return 0
-    })
-  }
-
-  private replaceRandomDevices(files: FileSystem): void {
-    for (const name of ['random', 'urandom']) {
-      const { rdev } = files.lookupPath(`/dev/${name}`).node as unknown as { readonly rdev: number }
-      files.getDevice(rdev).stream_ops.read = (_stream, buffer, offset, length) => {
-        this.fillRandom(buffer.subarray(offset, offset + length))
-        return length
-      }
-    }
-  }
-
-  private fillRandom(bytes: Uint8Array): void {
-    for (let index = 0; index < bytes.length; index++) bytes[index] = this.outside.byte()
+    return this.enter().exchange(new Uint8Array(), () => this.module._pgl_sendConnData())
   }
 }
 
@@ -298,16 +185,3 @@ const PGC_S_SESSION = 13
 const COMMON_ID = 42
 const SIGUSR1 = 10
 const HANDLER_SIZE = 20
-
-/**
- * Finds entries through their folder, not through a table of all names. A folder can then be exchanged, or belong to
- * the file systems of several processes.
- */
-function lookUpInFolders(files: FileSystem): void {
-  files.lookupNode = (folder, name) => {
-    const entries = folder.contents as Record<string, never> | undefined
-    return entries !== undefined && Object.hasOwn(entries, name) ? entries[name]! : files.lookup(folder, name)
-  }
-  files.hashAddNode = () => {}
-  files.hashRemoveNode = () => {}
-}

@@ -5,12 +5,16 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CREATED_MS, DATA_DIRECTORY, dataDirectory, writeDataFiles } from './data-directory.ts'
-import type { FileNode } from './engine-module.ts'
-import { type FileImage, FileImages, restoreStreams, type StreamImage, takeStreams } from './file-images.ts'
-import { carry, type Copy, LastingCopy, others, type Pages } from './memory-copies.ts'
+import type { FileNode, FileSystem } from './engine-module.ts'
+import { type BootOptions, Engine } from './engine.ts'
+import { type FileImage, FileImages } from './file-images.ts'
+import { FurtherProcesses } from './further-processes.ts'
+import { Health } from './health.ts'
+import { carry, type Copy, LastingCopy, MemoryCopy, type Pages } from './memory-copies.ts'
+import { type OwnState, placeOwn, takeOwn } from './own-state.ts'
 import type { PglitePackage } from './pglite-package.ts'
 import { queryMessage } from './protocol.ts'
-import { type BootOptions, type Outside, PostgresProcess } from './process.ts'
+import { type Outside, PostgresProcess } from './process.ts'
 import { SIGNAL_FUNCTIONS } from './session-signals.ts'
 import { SharedMemory } from './shared-memory.ts'
 import { signalHandlersOf, withWaitHook } from './wait-hook.ts'
@@ -18,7 +22,10 @@ import { webAssembly } from './web-assembly.ts'
 
 const SETTINGS = [
   'shared_buffers=1MB',
-  'max_connections=12',
+  // Shared memory is copied all the time and grows with the sum of these three, so clients get all the slots.
+  'max_connections=37',
+  'autovacuum_worker_slots=1',
+  'max_wal_senders=0',
   'log_startup_progress_interval=0',
   // Shared memory beyond this would be in files.
   'min_dynamic_shared_memory=3MB',
@@ -50,84 +57,113 @@ export interface SharedState<C extends Copy = Copy> {
   readonly files: FileImage
 }
 
-/** What belongs to one process. */
-export interface OwnState<C extends Copy = Copy> {
-  readonly memory: C
-  readonly end: number
-  readonly streams: StreamImage
-}
-
 export interface ProcessesState {
   readonly current: PostgresProcess
   readonly shared: SharedState
-  readonly own: readonly OwnState[]
+  readonly own: ReadonlyMap<PostgresProcess, OwnState>
 }
 
 export class Processes {
-  readonly all: PostgresProcess[] = []
+  all: readonly PostgresProcess[] = []
+  readonly health = new Health()
+  private readonly libraries: readonly string[]
+  private readonly signalHandlers: number
+  /** How often a process reads the clock before it registers in shared memory. */
+  private readings = 0
+  private further!: FurtherProcesses
+  /** The files before any migration. */
+  private firstFiles!: FileImage
   private shared!: SharedMemory
   private files!: FileImages
   private readonly pages: Pages = new Map()
   /** Its memory holds the present shared memory. */
   private current!: PostgresProcess
 
+  private constructor(extensions: readonly string[], signalHandlers: number) {
+    this.libraries = [...LIBRARIES, ...extensions]
+    this.signalHandlers = signalHandlers
+  }
+
   static async start(pglite: PglitePackage, count: number, extensions: readonly string[]): Promise<Processes> {
-    const processes = new Processes()
     const bytes = readFileSync(join(pglite.folder, 'pglite.wasm'))
+    const processes = new Processes(extensions, signalHandlersOf(bytes))
     const program = await webAssembly.compile(withWaitHook(bytes))
     const data = await dataDirectory(pglite, program)
-    const signalHandlers = signalHandlersOf(bytes)
     const bundle = new Uint8Array(readFileSync(join(pglite.folder, 'pglite.data'))).buffer
-    const common = { pglite, program, bundle, settings: SETTINGS, extensions, signalHandlers }
-    let readings = 0
-    const first = await PostgresProcess.start({
-      ...common,
-      outside: standingStill(),
-      prepareFiles: files => writeDataFiles(files, data),
-      onClock: process => {
-        if (!processes.isUnregistered(process)) return
-        readings++
-        processes.giveId(process)
-      },
+    const common = { pglite, program, bundle, settings: SETTINGS, extensions }
+    const first = await processes.boot({ ...common, prepareFiles: files => writeDataFiles(files, data) }, process => {
+      processes.readings++
+      processes.giveId(process)
     })
-    processes.add(first, extensions)
     processes.shared = new SharedMemory(first)
     processes.files = new FileImages(first.files, DATA_DIRECTORY)
     first.handle(queryMessage(SIGNAL_FUNCTIONS))
-    while (processes.all.length < count) await processes.startNext(common, readings)
-    processes.findIds()
+    const options = { ...common, prepareFiles: (own: FileSystem) => processes.shareFiles(own) }
+    while (processes.all.length < count) await processes.startNext(options)
+    for (const process of processes.all) processes.findAddresses(process)
+    const engine = processes.newEngine()
+    processes.further = new FurtherProcesses(engine, await engine.load(options), processes.shared.all)
+    processes.firstFiles = processes.files.take()
     return processes
   }
 
-  /**
-   * Starts a further process. It creates shared memory of its own, which is exchanged for the present one before the
-   * process registers there: between the two it reads the clock for the last time.
-   */
-  private async startNext(common: Omit<BootOptions, 'outside' | 'prepareFiles'>, readings: number): Promise<void> {
-    const { current, shared, files } = this
-    current.handle(queryMessage('checkpoint'))
-    let seen = 0
-    const next = await PostgresProcess.start({
-      ...common,
-      outside: standingStill(),
-      prepareFiles: own => {
-        own.mkdirTree('/pglite')
-        ;(own.lookupPath('/pglite').node.contents as Record<string, FileNode>)['data'] = files.root
-      },
-      onClock: process => {
-        if (!this.isUnregistered(process) || ++seen !== readings) return
-        this.giveId(process)
-        carry(current.memory, process.memory, shared.all)
-      },
-    })
-    this.add(next, common.extensions)
+  /** Adds a process while the others may have open transactions. `restore` removes it again. */
+  grow(): PostgresProcess {
+    const { readings, libraries } = this
+    const present = this.takeShared(new MemoryCopy(), this.shared.all)
+    // Until it joins, the process takes itself for a new server and removes files that the others need.
+    this.files.restore(this.firstFiles)
+    const process = this.health.guard(() =>
+      this.further.start({
+        outside: standingStill(),
+        readings,
+        libraries,
+        join: joining => {
+          this.giveId(joining)
+          this.placeShared(joining, present)
+        },
+      }),
+    )
+    this.all = [...this.all, process]
+    this.findAddresses(process)
+    return process
   }
 
-  private add(process: PostgresProcess, extensions: readonly string[]): void {
+  /**
+   * Starts a process in an engine of its own. It creates shared memory, which is exchanged for the present one before
+   * the process registers there: between the two it reads the clock for the last time.
+   */
+  private async startNext(options: BootOptions): Promise<void> {
+    const { current, shared } = this
+    current.handle(queryMessage('checkpoint'))
+    let seen = 0
+    await this.boot(options, process => {
+      if (++seen !== this.readings) return
+      this.giveId(process)
+      carry(current.memory, process.memory, shared.all)
+    })
+  }
+
+  /** `onClock` is called whenever the process reads the clock before it has registered in shared memory. */
+  private async boot(options: BootOptions, onClock: (process: PostgresProcess) => void): Promise<PostgresProcess> {
+    const engine = this.newEngine()
+    const process = new PostgresProcess(() => engine)
+    engine.onClock = () => void (this.isUnregistered(process) && onClock(process))
+    await engine.start(options)
     // A library that is loaded later would be missing in restored memory.
-    for (const library of [...LIBRARIES, ...extensions]) process.handle(queryMessage(`load '${library}'`))
-    this.all.push(process)
+    for (const library of this.libraries) process.handle(queryMessage(`load '${library}'`))
+    this.all = [...this.all, process]
     this.current = process
+    return process
+  }
+
+  private newEngine(): Engine {
+    return new Engine(standingStill(), this.signalHandlers, this.health)
+  }
+
+  private shareFiles(own: FileSystem): void {
+    own.mkdirTree('/pglite')
+    ;(own.lookupPath('/pglite').node.contents as Record<string, FileNode>)['data'] = this.files.root
   }
 
   /** PostgreSQL knows its processes by their ids, but Emscripten gives the same to all. */
@@ -135,14 +171,14 @@ export class Processes {
     process.write(process.addressOf('MyProcPid'), FIRST_ID + this.all.length)
   }
 
-  private findIds(): void {
+  private findAddresses(process: PostgresProcess): void {
     const [start, length] = this.shared.segment
     const numbers = new Uint32Array(this.current.memory.buffer, start, length >>> 2)
-    for (const [index, process] of this.all.entries()) {
-      const found = [process.addressOf('MyProcPid')]
-      for (let at = -1; (at = numbers.indexOf(FIRST_ID + index, at + 1)) >= 0;) found.push(start + 4 * at)
-      process.idAddresses = found
-    }
+    const id = FIRST_ID + this.all.indexOf(process)
+    const found = [process.addressOf('MyProcPid')]
+    for (let at = -1; (at = numbers.indexOf(id, at + 1)) >= 0;) found.push(start + 4 * at)
+    process.idAddresses = found
+    process.latch = process.read(process.addressOf('MyLatch'))
   }
 
   /** Gives the process the id of the session that it serves, or with `undefined` its own. */
@@ -160,11 +196,13 @@ export class Processes {
     const { all, current } = this
     const copy = (): Copy => new LastingCopy(this.pages)
     const shared = this.takeShared(copy(), this.shared.all)
-    return { current, shared, own: all.map(process => this.takeOwn(process, copy())) }
+    return { current, shared, own: new Map(all.map(process => [process, this.takeOwn(process, copy())])) }
   }
 
   restore({ current, shared, own }: ProcessesState): void {
-    for (const [index, state] of own.entries()) this.placeOwn(this.all[index]!, state)
+    this.health.failure = undefined
+    this.all = [...own.keys()]
+    for (const [process, state] of own) placeOwn(process, state)
     this.placeShared(current, shared)
   }
 
@@ -182,16 +220,7 @@ export class Processes {
   }
 
   takeOwn<C extends Copy>(process: PostgresProcess, copy: C): OwnState<C> {
-    const end = process.memoryEnd
-    const own = others([process.freeStack, ...this.shared.all], end)
-    return { memory: copy.take(process.memory, own), end, streams: takeStreams(process.files) }
-  }
-
-  placeOwn(process: PostgresProcess, { memory, end, streams }: OwnState): void {
-    // New memory is zero, and PostgreSQL depends on it.
-    new Uint8Array(process.memory.buffer).fill(0, end, Math.max(end, process.memoryEnd))
-    memory.restore(process.memory)
-    restoreStreams(process.files, streams)
+    return takeOwn(process, copy, this.shared.all)
   }
 
   /** The next transaction that writes gets it. */

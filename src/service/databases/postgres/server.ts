@@ -9,6 +9,7 @@ import type { Env, Timer } from '../../../env/env.ts'
 import { Dependencies } from '../../dependencies/dependencies.ts'
 import { Catalog } from './catalog.ts'
 import type { PostgresDatabase } from './database.ts'
+import { rejectServerErrors } from './health.ts'
 import type { PostgresProcess } from './process.ts'
 import { ProcessPool } from './process-pool.ts'
 import { commandTags, errorFields, errorMessage, type Message, message, splitMessages, textsOf } from './protocol.ts'
@@ -57,11 +58,13 @@ interface Running {
 
 export class PostgresServer {
   onSettled: OnSettled | undefined = undefined
+  /** Called when a session has to wait because all processes are in use. */
+  onExhausted: (() => void) | undefined = undefined
   private readonly env: Env
   private readonly changed: () => void
   private readonly database: PostgresDatabase
   private readonly sessions = new Map<Session, SessionTimeout>()
-  private readonly outsides: ReadonlyMap<PostgresProcess, ServerOutside>
+  private readonly outsides = new Map<PostgresProcess, ServerOutside>()
   private readonly pool: ProcessPool
   private readonly catalog: Catalog
   private readonly errors: StatementErrors
@@ -86,13 +89,14 @@ export class PostgresServer {
     this.errors = new StatementErrors(env, dependencies)
     this.changed = changed
     this.database = database
-    const { statements, forClients, processes } = database
-    this.outsides = new Map(
-      forClients.map((process, index) => [process, new ServerOutside(env, index, () => this.signal(process, 'alarm'))]),
-    )
-    this.pool = new ProcessPool(env, processes, forClients, (process, messages) => this.run(process, messages))
+    const { statements, forClients } = database
+    this.pool = new ProcessPool(env, database, {
+      run: (process, messages) => this.run(process, messages),
+      work: () => this.work(),
+      exhausted: () => this.onExhausted?.(),
+    })
     if (!isFirst) {
-      statements.endWaiting(process => this.outsides.get(process)!)
+      statements.endWaiting(process => this.outsideOf(process))
       for (const process of forClients) {
         // The alarm for which it had asked has ended with the server, and it would ask for no other.
         statements.alarmLater(process)
@@ -111,6 +115,14 @@ export class PostgresServer {
 
   private get statements(): Statements {
     return this.database.statements
+  }
+
+  private outsideOf(process: PostgresProcess): ServerOutside {
+    const outside =
+      this.outsides.get(process) ??
+      new ServerOutside(this.env, this.database.forClients.indexOf(process), () => this.signal(process, 'alarm'))
+    this.outsides.set(process, outside)
+    return outside
   }
 
   private recover(): void {
@@ -193,6 +205,8 @@ export class PostgresServer {
     log.write(0, new Uint8Array(8))
     yield* log.fsync()
     this.begin(session, unit, true)
+    // Other sessions may have queued for this process, which will not be free soon after all.
+    if (this.statements.isWaiting(session.process)) this.work()
   }
 
   private begin(session: Session, unit: Unit, isCommit = false): void {
@@ -226,8 +240,9 @@ export class PostgresServer {
     const { processes } = this.database
     running.sleep?.cancel()
     const before = processes.nextTransactionId
-    const answers = step(this.outsides.get(process)!)
+    const answers = step(this.outsideOf(process))
     running.hasWritten ||= processes.nextTransactionId !== before
+    if (answers !== undefined) rejectServerErrors(splitMessages(answers).messages)
     if (answers === undefined) this.suspend(process, running)
     else this.settle(process, running, this.errors.responseTo(running.unit, withoutUnits(answers, running.missing)))
     this.wakeNext()
@@ -255,7 +270,7 @@ export class PostgresServer {
       this.env.observe({ kind: 'database-commit', phase: 'durable', client: session.connection.peer })
       if (running.isUnsynced || process.setting('synchronous_commit') === 'off') this.flushLater()
     }
-    const outside = this.outsides.get(process)!
+    const outside = this.outsideOf(process)
     this.database.nowMs = outside.latest
     const delay = outside.takeSleep() + TELL_US.least + (this.env.draw('postgres-tell', ++this.told) % TELL_US.range)
     const hasChanged = (isDurable && !isCommit) || commandTags(messages).some(tag => HAS_CHANGED.test(tag))
@@ -324,7 +339,7 @@ export class PostgresServer {
   }
 
   private run(process: PostgresProcess, messages: Uint8Array): Uint8Array {
-    return this.statements.runOwn(process, messages, this.outsides.get(process)!)
+    return this.statements.runOwn(process, messages, this.outsideOf(process))
   }
 
   private observe({ connection }: Session, { statements }: Unit, messages: readonly Message[]): void {

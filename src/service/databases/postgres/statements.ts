@@ -7,9 +7,11 @@
  * on with it.
  */
 import { defined, invariant } from '../../../base/assert.ts'
+import { Suspended } from './health.ts'
 import { MemoryCopy } from './memory-copies.ts'
+import { type OwnState, placeOwn } from './own-state.ts'
 import type { Outside, PostgresProcess } from './process.ts'
-import type { OwnState, Processes, SharedState } from './processes.ts'
+import type { Processes, SharedState } from './processes.ts'
 
 /** `alarm`: the time has come for which the process asked; `cancel`: the client no longer wants the statement. */
 export type Signal = 'alarm' | 'cancel'
@@ -28,11 +30,6 @@ interface Statement {
   readonly phases: Phase[]
   /** For how long it sleeps now; undefined: it waits for another process. */
   sleepsMs?: number | undefined
-}
-
-/** Ends the code of a statement that must wait. */
-class Suspended extends Error {
-  override readonly name = 'Suspended'
 }
 
 export class Statements {
@@ -102,7 +99,7 @@ export class Statements {
     const statement = defined(this.waiting.get(process), 'the process does not wait')
     this.waiting.delete(process)
     statement.phases.push(this.phase(signal))
-    this.processes.placeOwn(process, statement.own)
+    placeOwn(process, statement.own)
     this.processes.placeShared(process, statement.phases[0]!.shared)
     return this.run(process, statement, outside)
   }

@@ -169,9 +169,3 @@ it('frees the locks of a client whose machine lost its power', async () => {
   expect(lines).toEqual(['starts'])
   expect(database.query('select count(*) from accounts')).toEqual([{ count: 2 }])
 })
-
-it('says so when sessions that listen leave no process for others', async () => {
-  const listen = `for (let left = 6; left > 0; left--) await (await pool.connect()).query('listen jobs')
-    await (await pool.connect()).query('begin')`
-  await expect(runWithDatabase(database, listen, { seconds: 120 })).rejects.toMatchObject({ code: 'config' })
-})

@@ -8,6 +8,8 @@ import { trial } from '../../node/programs.ts'
 export interface Outcome {
   readonly lines: readonly string[]
   readonly digest: string
+  /** A session had to wait for a process beyond the limit. */
+  readonly wasExhausted: boolean
 }
 
 export interface WorldOptions {
@@ -50,9 +52,12 @@ export async function runWithDatabase(
   machine.stop()
   database.reset()
   if (injected !== undefined) machine.injectedErrors.inject(injected)
-  machine.start(env => void new PostgresServer(env, database, true))
+  let wasExhausted = false
+  machine.start(env => {
+    new PostgresServer(env, database, true).onExhausted = () => void (wasExhausted = true)
+  })
   if (losesPowerUs !== undefined) simulation.schedule(losesPowerUs, () => simulation.machine('client').crashMachine())
   await run(seconds)
   for (const { error } of simulation.crashes) throw error
-  return { lines: lines['client']!, digest: simulation.digest.events }
+  return { lines: lines['client']!, digest: simulation.digest.events, wasExhausted }
 }

@@ -1,0 +1,112 @@
+/**
+ * Runs migrations in SQL, also those that were written for psql and a whole server: the output of pg_dump, or the first
+ * script of a container. A trial has one database under every name, and at first only the role `postgres`.
+ */
+import { TrialError } from '../../base/trial-error.ts'
+import { EXTENSIONS } from '../definition.ts'
+import { withoutServerStatements } from './migrations.ts'
+import type { PostgresDatabase } from './postgres/database.ts'
+import { isBlank, type MetaCommand, outlineOf, splitScript } from './postgres/psql-script.ts'
+import { PostgresError } from './postgres/rows.ts'
+import { quotedName } from './sqlite/connection.ts'
+
+/** Meta-commands that change nothing in the one database. */
+const IGNORED: ReadonlySet<string> = new Set(
+  'c connect restrict unrestrict encoding set unset echo qecho warn pset timing'.split(' '),
+)
+const NAME = String.raw`(?:(?:"[^"]*")+|\S+)`
+const SETS_FOR_DATABASE = new RegExp(`^alter (?:(?:role|user) ${NAME} in )?database ${NAME} (?:re)?set `)
+const ON_DATABASE = /^(?:create|drop|alter|comment on|(?:grant|revoke) [a-z, ]* on) database (?!to |from |[.,])/
+const ON_SUPERUSER = /^(?:create|drop) role (?:if exists )?"?postgres"? ;/
+/** The text is sent as UTF-8, whatever its file had. */
+const SETS_ENCODING = /^set client_encoding /
+
+class MissingRole extends TrialError {
+  role = ''
+}
+
+/**
+ * A dump names owners and grantees, but does not create them. When PostgreSQL misses one, the migrations begin again
+ * with that role. It cannot log in, so a service that connects under its name is still the superuser.
+ */
+export async function withMissingRoles(
+  database: PostgresDatabase,
+  migrate: (database: PostgresDatabase) => Promise<void>,
+): Promise<void> {
+  const roles = new Set<string>()
+  for (;;) {
+    try {
+      return await migrate(database)
+    } catch (error) {
+      if (!(error instanceof MissingRole) || roles.has(error.role)) throw error
+      database.reset()
+      for (const role of roles.add(error.role)) createRole(database, quotedName(role))
+    }
+  }
+}
+
+function createRole(database: PostgresDatabase, role: string): void {
+  applyScript(database, `the role ${role}`, `create role ${role}`)
+  // With SET SESSION AUTHORIZATION, a dump lets each owner create its objects itself.
+  database.execute(`grant create on database postgres to ${role}; grant create on schema public to ${role}`)
+}
+
+/** @throws TrialError('config') */
+export function applyScript(database: PostgresDatabase, name: string, text: string): void {
+  const { sql, copied } = readScript(name, text)
+  try {
+    database.executeScript(sql, copied)
+  } catch (error) {
+    if (!(error instanceof PostgresError)) throw error
+    const sentence = `PostgreSQL refused ${name}: ${error.message}`
+    const hint = /^extension .* is not available/.test(error.message)
+      ? `a trial has these extensions: ${EXTENSIONS.join(', ')}`
+      : 'see `migrations` of `postgres`'
+    // The error has no field for the name.
+    const role = /^role "(.*)" does not exist$/s.exec(error.message)?.[1]
+    if (role === undefined) throw new TrialError('config', sentence, hint)
+    throw Object.assign(new MissingRole('config', sentence, hint), { role })
+  }
+}
+
+/** @returns the statements as one query, and the rows of each COPY in it @throws TrialError('config') */
+export function readScript(name: string, text: string): { readonly sql: string; readonly copied: readonly string[] } {
+  const refusal = (what: string, hint: string): TrialError => new TrialError('config', `${name} ${what}`, hint)
+  if (text.includes('\0')) throw refusal('is not a text file', 'make a dump with pg_dump --format=plain')
+  let sql = ''
+  let isOtherEncoding = false
+  const copied: string[] = []
+  for (const part of splitScript(text)) {
+    if ('command' in part) {
+      if (isIgnored(part)) continue
+      throw refusal(
+        `has psql's \\${part.command}, which a trial cannot run`,
+        'use SQL, and list each file in `migrations`',
+      )
+    }
+    if (part.rows === null)
+      throw refusal('ends within the rows of a COPY', 'they must end with a line that has only \\.')
+    if (part.rows !== undefined) copied.push(part.rows)
+    const outline = outlineOf(part.tokens)
+    if (!SETS_ENCODING.test(outline)) sql += forOneDatabase(part.tokens, outline)
+    else if (!/utf-?8/.test(outline)) isOtherEncoding = true
+  }
+  if (isOtherEncoding && copied.some(rows => rows.includes('\ufffd')))
+    throw refusal('has rows that are not UTF-8', 'make the dump with pg_dump --encoding=UTF8')
+  return { sql, copied }
+}
+
+const isIgnored = ({ command, tokens }: MetaCommand): boolean =>
+  IGNORED.has(command) || (command === 'gexec' && outlineOf(tokens).startsWith("select 'create database"))
+
+function forOneDatabase(tokens: readonly string[], outline: string): string {
+  if (SETS_FOR_DATABASE.test(outline)) {
+    const keyword = tokens.findIndex(token => token.toLowerCase() === 'database')
+    const name = tokens.findIndex((token, at) => at > keyword && !isBlank(token))
+    return tokens.with(name, 'postgres').join('')
+  }
+  if (ON_DATABASE.test(outline) || ON_SUPERUSER.test(outline)) return ''
+  // The body of a block or a routine is one token, but it may grant rights on a database, too.
+  const hasBody = /^(?:do|create (?:or replace )?(?:function|procedure)) /.test(outline)
+  return hasBody ? withoutServerStatements(tokens.join('')) : tokens.join('')
+}

@@ -1,0 +1,220 @@
+/** An instance of PostgreSQL's WebAssembly program, whose clock, randomness, waits and socket lead to the harness. */
+import { invariant } from '../../../base/assert.ts'
+import type { EngineImports, EngineModule, EngineOptions, FileSystem, ImportedFunction } from './engine-module.ts'
+import { archivesOf } from './extensions.ts'
+import type { Health } from './health.ts'
+import type { PglitePackage } from './pglite-package.ts'
+import { type Instance, type Memory, type Program, webAssembly } from './web-assembly.ts'
+
+/** All that the program learns from outside. */
+export interface Outside {
+  /** Wall clock in milliseconds, with a fraction. */
+  clock(): number
+  /** A random byte. */
+  byte(): number
+  /** The process sleeps for so many milliseconds, where it cannot be suspended. */
+  sleep(ms: number): void
+  /** The process asks for a signal after `ms`, which replaces an earlier request; 0: no signal. */
+  alarm(ms: number): void
+}
+
+export interface BootOptions {
+  readonly pglite: PglitePackage
+  readonly program: Program
+  /** The files that PostgreSQL is installed with. All processes read the same bytes. */
+  readonly bundle: ArrayBuffer
+  readonly settings: readonly string[]
+  readonly extensions: readonly string[]
+  /** Puts the data directory into the file system of the process. */
+  readonly prepareFiles: (files: FileSystem) => void
+}
+
+/** `main` returns this status when the process is ready for statements. */
+const READY = 99
+/** The clock is frozen during migrations and checks, so a statement that waits for time to pass would never end. */
+const MAX_CLOCK_READS = 10_000_000
+
+export class Engine {
+  outside: Outside
+  onWait: (ms?: number) => void = () => {}
+  /** Called before the program reads the wall clock. It is the only way to act in the middle of its start. */
+  onClock: (() => void) | undefined = undefined
+  memory!: Memory
+  exports!: Instance['exports']
+  module!: EngineModule
+  /** Address of the table of signal handlers. */
+  readonly signalHandlers: number
+  readonly health: Health
+  private input: Uint8Array = new Uint8Array()
+  private readAt = 0
+  private output: Uint8Array[] = []
+  private clockReads = 0
+
+  constructor(outside: Outside, signalHandlers: number, health: Health) {
+    this.outside = outside
+    this.signalHandlers = signalHandlers
+    this.health = health
+  }
+
+  /** Loads the program and starts it. */
+  async start(options: BootOptions): Promise<void> {
+    await this.create(options, () => {})
+    this.onClock = undefined
+    this.takeSocket()
+  }
+
+  /** Only loads the program, which is asynchronous. @returns a function that starts it synchronously */
+  async load(options: BootOptions): Promise<() => void> {
+    let main: (() => number) | undefined
+    await this.create(options, () => {
+      const { callMain } = this.module
+      this.module.callMain = args => {
+        main = () => callMain([...args])
+        throw new Error('PGlite has no option to stop before main')
+      }
+    }).catch((error: unknown) => {
+      if (main === undefined) throw error
+    })
+    this.takeSocket()
+    const stack = this.module.stackSave()
+    return () => {
+      this.clockReads = 0
+      this.module.stackRestore(stack)
+      // Emscripten makes the status of `main` the exit code of Node.
+      const { exitCode } = process
+      const status = main!()
+      process.exitCode = exitCode
+      invariant(status === READY, 'a further process did not start')
+      this.module._pgl_startPGlite()
+    }
+  }
+
+  get hasInput(): boolean {
+    return this.readAt < this.input.length || this.module._pq_buffer_remaining_data() > 0
+  }
+
+  /** Lets the program read `input` from its socket during `work`. @returns what it has written there */
+  exchange(input: Uint8Array, work: () => void): Uint8Array {
+    this.input = input
+    this.readAt = this.clockReads = 0
+    this.output = []
+    work()
+    this.module._pgl_pq_flush()
+    return Buffer.concat(this.output)
+  }
+
+  private clock(): number {
+    invariant(++this.clockReads <= MAX_CLOCK_READS, 'a statement waits for time to pass while the clock is paused')
+    return this.outside.clock()
+  }
+
+  private async create(options: BootOptions, onLoaded: () => void): Promise<void> {
+    const { pglite, program, settings, extensions, prepareFiles } = options
+    await pglite.PGlite.create({
+      pgliteWasmModule: program,
+      fsBundle: { arrayBuffer: async () => options.bundle },
+      extensions: archivesOf(pglite, extensions),
+      startParams: [...pglite.PGlite.defaultStartParams, ...settings.flatMap(setting => ['-c', setting])],
+      fs: {
+        init: async (_pglite: unknown, given: EngineOptions) => ({
+          emscriptenOpts: {
+            ...given,
+            preRun: [
+              ...given.preRun,
+              (module: EngineModule) => {
+                const { FS } = (this.module = module)
+                lookUpInFolders(FS)
+                this.replaceRandomDevices(FS)
+                prepareFiles(FS)
+              },
+            ],
+            instantiateWasm: (imports: EngineImports, done: (instance: Instance, of: unknown) => void) => {
+              this.replaceImports(imports)
+              void webAssembly.instantiate(program, imports).then(instance => {
+                this.exports = instance.exports
+                done(instance, program)
+              })
+              return {}
+            },
+          },
+        }),
+        initialSyncFs: async () => onLoaded(),
+        syncToFs: async () => {},
+        closeFs: async () => {},
+      },
+    })
+  }
+
+  private takeSocket(): void {
+    const { module } = this
+    const read = module.addFunction((at, length) => {
+      const bytes = this.input.subarray(this.readAt, this.readAt + length)
+      this.readAt += bytes.length
+      new Uint8Array(this.memory.buffer).set(bytes, at)
+      return bytes.length
+    }, 'ipi')
+    const write = module.addFunction((at, length) => {
+      this.output.push(new Uint8Array(this.memory.buffer).slice(at, at + length))
+      return length
+    }, 'ipi')
+    module._pgl_set_rw_cbs(read, write)
+  }
+
+  private replaceImports({ env, wasi_snapshot_preview1: wasi }: EngineImports): void {
+    this.memory = env.memory
+    const replace = (imports: Record<string, unknown>, name: string, code: (...given: never[]) => unknown): void => {
+      const { sig } = imports[name] as ImportedFunction
+      imports[name] = Object.assign(code, { sig })
+    }
+    replace(env, 'emscripten_date_now', () => {
+      this.onClock?.()
+      return this.clock()
+    })
+    replace(env, 'emscripten_get_now', () => this.clock())
+    replace(env, '_setitimer_js', (_timer: number, ms: number) => {
+      this.outside.alarm(ms)
+      return 0
+    })
+    // See `withWaitHook`. Afterwards the process looks at its latch again.
+    replace(env, '__syscall_poll', (_events: number, _count: number, ms: number) => {
+      if (ms !== 0) this.onWait(ms < 0 ? undefined : ms)
+      return 0
+    })
+    replace(wasi, 'clock_time_get', (_clock: number, _precision: bigint, at: number) => {
+      const ns = BigInt(Math.round(this.clock() * 1_000)) * 1_000n
+      new DataView(this.memory.buffer).setBigUint64(at, ns, true)
+      return 0
+    })
+    replace(wasi, 'random_get', (at: number, length: number) => {
+      this.fillRandom(new Uint8Array(this.memory.buffer, at, length))
+      return 0
+    })
+  }
+
+  private replaceRandomDevices(files: FileSystem): void {
+    for (const name of ['random', 'urandom']) {
+      const { rdev } = files.lookupPath(`/dev/${name}`).node as unknown as { readonly rdev: number }
+      files.getDevice(rdev).stream_ops.read = (_stream, buffer, offset, length) => {
+        this.fillRandom(buffer.subarray(offset, offset + length))
+        return length
+      }
+    }
+  }
+
+  private fillRandom(bytes: Uint8Array): void {
+    for (let index = 0; index < bytes.length; index++) bytes[index] = this.outside.byte()
+  }
+}
+
+/**
+ * Finds entries through their folder, not through a table of all names. A folder can then be exchanged, or belong to
+ * the file systems of several processes.
+ */
+function lookUpInFolders(files: FileSystem): void {
+  files.lookupNode = (folder, name) => {
+    const entries = folder.contents as Record<string, never> | undefined
+    return entries !== undefined && Object.hasOwn(entries, name) ? entries[name]! : files.lookup(folder, name)
+  }
+  files.hashAddNode = () => {}
+  files.hashRemoveNode = () => {}
+}

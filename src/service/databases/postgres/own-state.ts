@@ -1,0 +1,24 @@
+/** Copies of what a process does not share with the others: its private memory and its open files. */
+import { restoreStreams, type StreamImage, takeStreams } from './file-images.ts'
+import { type Copy, others, type Range } from './memory-copies.ts'
+import type { PostgresProcess } from './process.ts'
+
+/** What belongs to one process. */
+export interface OwnState<C extends Copy = Copy> {
+  readonly memory: C
+  readonly end: number
+  readonly streams: StreamImage
+}
+
+export function takeOwn<C extends Copy>(process: PostgresProcess, copy: C, shared: readonly Range[]): OwnState<C> {
+  const end = process.memoryEnd
+  const own = others([process.freeStack, ...shared], end)
+  return { memory: copy.take(process.memory, own), end, streams: takeStreams(process.files) }
+}
+
+export function placeOwn(process: PostgresProcess, { memory, end, streams }: OwnState): void {
+  // New memory is zero, and PostgreSQL depends on it.
+  new Uint8Array(process.memory.buffer).fill(0, end, Math.max(end, process.memoryEnd))
+  memory.restore(process.memory)
+  restoreStreams(process.files, streams)
+}
