@@ -84,7 +84,11 @@ export class Launch {
       if (target !== undefined) this.targets.set(port, target)
     }
     const [usual, ofFiles] = [usualVariables(definition), variablesOfFolder(this.cwd)]
-    const direct = bareHosts?.usesSecondLoopback === true ? [LOOPBACK, SECOND_LOOPBACK] : [LOOPBACK]
+    // In a namespace, `localhost` is the instance itself. Elsewhere the proxy keeps calls away from the user's servers.
+    const direct = [
+      LOOPBACK,
+      ...(isIsolated ? ['localhost'] : bareHosts?.usesSecondLoopback === true ? [SECOND_LOOPBACK] : []),
+    ]
     const variables: Variables = {
       ...noProxy(direct),
       ...inheritedVariables(shell),

@@ -89,6 +89,13 @@ describe.skipIf(lacksNamespaces)('an isolated process', LONG, () => {
     expect(lines).toEqual(['1', '2'])
   })
 
+  it('reaches its own HTTP server at a usual port of Kafka, and is told to use no proxy for localhost', async () => {
+    const outcome = await run(`http.createServer((_, response) => response.end()).listen(9093)
+      await get('http://localhost:9093')
+      console.log(process.env.NO_PROXY.split(',').includes('localhost'))`)
+    expect(outcome).toEqual({ lines: ['200', 'true'], urls: [], refused: [] })
+  })
+
   it('keeps its user, its folder and its variables', async () => {
     const { lines } = await run(`console.log(process.getuid(), process.cwd(), process.env['a.b'])`, {
       env: { 'a.b': 'c' },

@@ -30,6 +30,11 @@ it.each<[ProjectText['kind'], string, string[]]>([
   ['env', 'URL=mongodb+srv://me:p@ss@docs.test/app', ['docs.test']],
   ['source', 'Redis(host=os.getenv("REDIS_HOST", "cache.test"))', ['cache.test']],
   ['source', 'connect("dbname=shop host=db.test")', ['db.test']],
+  [
+    'source',
+    "Redis('192.0.2.5', 7778), Redis('localhost', 7777), get('retry.ms', 500)",
+    ['192.0.2.5:7778', 'localhost:7777'],
+  ],
   ['source', 'get("http://127.0.0.1/a")', ['localhost:80']],
   ['source', 'Redis(host=settings.host), rows[self.start:10]', []],
 ])('the %s %j names %j', (kind, text, servers) => {

@@ -2,6 +2,7 @@
 import type { NetworkKind } from '../../../base/pass.ts'
 import { masked } from '../../../base/secrets.ts'
 import { TrialError } from '../../../base/trial-error.ts'
+import { boundSocketPaths } from '../../../processes/listening-sockets.ts'
 import type { ServiceDefinition } from '../../definition.ts'
 import { includesAddress, passThroughOf } from '../../isolation.ts'
 import type { Program } from '../../programs.ts'
@@ -65,8 +66,7 @@ export async function chooseNetwork(
       warn('without a working `nft` (package nftables), only the usual ports and those of `ports` lead to the trial')
     return { kind: 'isolated', heldPorts: [], bareHosts: new Map() }
   }
-  const { named, local, bareHosts, withheld, isAllowed, redirectedHosts } = await inspect(service)
-  const sockets = databaseSockets()
+  const { named, local, bareHosts, withheld, isAllowed, redirectedHosts, sockets } = await inspect(service)
   if (support === undefined) {
     const servers = [...local.map(localServerText), ...sockets]
     const reached = servers.length === 0 ? 'any server that this machine can' : `your servers at ${listed(servers)}`
@@ -114,5 +114,8 @@ async function inspect({ definition, programs, folder }: Service) {
     for (const [name, value] of Object.entries(variables)) if (value.includes(NO_HOST)) withheld.add(name)
   }
   const redirectedHosts = projects.flatMap(({ origins }) => origins.map(origin => new URL(origin).hostname))
-  return { named, local, bareHosts, withheld: [...withheld], isAllowed, redirectedHosts }
+  const isNamed = (path: string): boolean =>
+    projects.some(({ texts, given }) => given.includes(path) || texts.some(({ text }) => text.includes(path)))
+  const sockets = [...new Set([...databaseSockets(), ...boundSocketPaths().filter(isNamed)])]
+  return { named, local, sockets, bareHosts, withheld: [...withheld], isAllowed, redirectedHosts }
 }

@@ -37,6 +37,12 @@ const rethrow = (error: Error): never => {
   throw isolationError(error)
 }
 
+interface Sender {
+  readonly program: Program
+  readonly process: RealProcess | undefined
+  readonly namespace: Namespace
+}
+
 export class IsolatedNetwork implements Network {
   private readonly context: NetworkContext
   private readonly passThrough: readonly Address[]
@@ -66,7 +72,7 @@ export class IsolatedNetwork implements Network {
       connection: (socket, address) => {
         this.sockets.add(socket.on('close', () => this.sockets.delete(socket)))
         const [process, destination] = [context.processOn(host), destinations[ports.indexOf(address.port)]]
-        if (destination === undefined) this.route(socket, address, program, process)
+        if (destination === undefined) this.route(socket, address, { program, process, namespace })
         else deliver(process, socket, destination)
       },
     }
@@ -120,7 +126,7 @@ export class IsolatedNetwork implements Network {
     return block
   }
 
-  private route(socket: Socket, address: Address, program: Program, process: RealProcess | undefined): void {
+  private route(socket: Socket, address: Address, { program, process, namespace }: Sender): void {
     const { context, refused } = this
     const { host, port } = address
     if (includesAddress(this.passThrough, host, port)) return joinSockets(socket, connectTo(address))
@@ -143,6 +149,8 @@ export class IsolatedNetwork implements Network {
       detectProtocol(plain, detected => {
         const protocol = detected === 'unknown' ? usual : detected
         if (protocol === undefined) reset(plain)
+        // The service has a server of its own on a usual port, such as one for metrics on 9093.
+        else if (protocol === 'http' && host === 'localhost') joinSockets(plain, namespace.connect(port))
         else serve(plain, protocol)
       }),
     )

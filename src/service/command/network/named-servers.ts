@@ -2,6 +2,7 @@
  * Finds the addresses of servers in a project's text. It reads every format alike, with all profiles and defaults,
  * because nobody knows which of them a process will use. A needless find only makes the trial ask before it starts.
  */
+import { isIP } from 'node:net'
 import { canonicalHost, MAX_PORT } from '../../isolation.ts'
 import { OTHER_PROTOCOLS } from '../../routes.ts'
 import type { ProjectText } from './project-texts.ts'
@@ -24,6 +25,7 @@ const URL_FORM = new RegExp(
   'gi',
 )
 const HOST_AND_PORT = new RegExp(String.raw`(?<![\w.]|\w-)${HOST}:(?<port>\d{2,5})(?![\w.])`, 'gi')
+const ARGUMENTS = new RegExp(String.raw`["']${HOST}["'], *(?<port>\d{2,5})\b`, 'gi')
 const HOST_SETTING = new RegExp(String.raw`host(?:name)?(?<assigns>${ASSIGNS}["']?)${HOST}(?![\w.:/(-])`, 'gi')
 const PORT_SETTING = new RegExp(String.raw`port${ASSIGNS}["']?(?<port>\d{2,5})\b`, 'gi')
 const HTTP_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 }
@@ -52,10 +54,14 @@ function serversIn(line: string, isSource: boolean): readonly Omit<NamedServer, 
     .filter(
       ({ host, port }) => !isSource || isKnown(port) || [`"${host}:`, `'${host}:`].some(one => rest.includes(one)),
     )
+  // `get("retry.ms", 500)` has the same form as `Redis("cache", 6379)`.
+  const passed = matches(ARGUMENTS, rest)
+    .map(({ host, port }) => ({ host: host!, port: Number(port) }))
+    .filter(({ host, port }) => isKnown(port) || isIP(host) !== 0 || host === 'localhost')
   const hosts = matches(HOST_SETTING, rest)
     // In code, `host=settings.host` names no host, but `"host=db.example.com dbname=shop"` does.
     .filter(({ assigns }) => !isSource || /["']$/.test(assigns!) || /["'`](?:\w+=\S+[ ;])*host=/i.test(rest))
     .map(({ host }) => ({ host: host!, port: undefined }))
   const ports = matches(PORT_SETTING, rest).map(({ port }) => ({ host: 'localhost', port: Number(port) }))
-  return [...urls, ...pairs, ...hosts, ...ports]
+  return [...urls, ...pairs, ...passed, ...hosts, ...ports]
 }

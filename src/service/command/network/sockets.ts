@@ -1,6 +1,7 @@
 /** Opens and joins real TCP connections. */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
+import { PassThrough } from 'node:stream'
 import type { Address } from '../../runtime.ts'
 import { reset } from '../relay.ts'
 
@@ -14,13 +15,17 @@ export async function connectTo(address: Address): Promise<Socket> {
 export function joinSockets(client: Socket, connecting: Promise<Socket>): void {
   // A client may end its request and still wait for the response.
   client.allowHalfOpen = true
+  // Its bytes may be flowing already, and must be kept until the server has accepted.
+  const requests = client.pipe(new PassThrough())
   connecting.then(
     server => {
       if (client.destroyed) return void server.destroy()
       server.allowHalfOpen = true
       server.on('error', () => reset(client))
-      client.on('close', () => server.destroySoon())
-      client.pipe(server).pipe(client)
+      client.on('close', () => {
+        if (!client.readableEnded || !client.writableFinished) server.destroy()
+      })
+      requests.pipe(server).pipe(client)
     },
     () => reset(client),
   )
