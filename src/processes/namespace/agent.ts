@@ -35,6 +35,8 @@ function accept(socket: Socket): void {
   const isOwn = ['127.0.0.1', '::1', OWN_ADDRESS].includes(address)
   const host = isOwn ? 'localhost' : (names.nameOf(address) ?? address)
   connectedNames.add(host)
+  // Otherwise Node tracks the socket for its server in both processes, with listeners that are never removed.
+  Object.assign(socket, { server: null })
   send({ connection: { host, port } }, socket)
 }
 

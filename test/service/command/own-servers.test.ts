@@ -52,6 +52,7 @@ describe.skipIf(lacksNamespaces)("beside the user's servers", LONG, () => {
       reached: [],
       network: { kind: 'isolated', refused: REFUSED },
     })
+    expect(outcome.output).not.toContain('MaxListenersExceededWarning')
     expect(outcome.output).toContain("isolate: { passThrough: ['localhost:6379'] }")
   })
 
