@@ -1,6 +1,6 @@
 /**
- * Runs the command line on a machine that is set up like a developer's. That machine is a network namespace of the test,
- * so its decoy servers have their default ports, and a connection that escapes from a trial arrives at the test.
+ * Runs the command line on a machine that is set up like a developer's. That machine is a network namespace, so its
+ * decoy servers have their default ports, and a connection that escapes from a trial arrives at the test.
  */
 import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'

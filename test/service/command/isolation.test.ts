@@ -70,7 +70,7 @@ describe.skipIf(lacksNamespaces)('an isolated process', LONG, () => {
     ])
   })
 
-  it('reaches a server of `passThrough` directly, by a variable and by the proxy, but under no other name', async () => {
+  it('reaches a server of `passThrough` directly, by variable and by proxy, but under no other name', async () => {
     const { port } = await realServer()
     const url = `http://localhost:${port}/`
     const { lines, urls } = await run(

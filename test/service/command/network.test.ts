@@ -35,6 +35,10 @@ it.each<[ProjectText['kind'], string, string[]]>([
     "Redis('192.0.2.5', 7778), Redis('localhost', 7777), get('retry.ms', 500)",
     ['192.0.2.5:7778', 'localhost:7777'],
   ],
+  ['env', 'POSTGRES_SERVER=192.0.2.3\nA=Server=db.shop.test;Database=shop', ['192.0.2.3', 'db.shop.test']],
+  ['env', 'A=redis://3f.cache.test:6379\nPASSWORD=three.secret.words', ['3f.cache.test:6379']],
+  ['settings', 'shop.orders.db: ${ORDERS_DB:db.shop.test}', ['db.shop.test']],
+  ['settings', '"$schema": "http://json-schema.org/draft-07/schema#"', []],
   ['source', 'get("http://127.0.0.1/a")', ['localhost:80']],
   ['source', 'Redis(host=settings.host), rows[self.start:10]', []],
 ])('the %s %j names %j', (kind, text, servers) => {
@@ -53,6 +57,18 @@ it.each([
   const hosts = new BareHosts([{ port, place: undefined, isAvoidable }], {}, [{ file: 'a', kind: 'source', text }])
   const whole = { REDIS_PORT: '{redis.port}', REDIS_ADDR: '{redis.host}:{redis.port}' }
   expect(hosts.inVariables({ ...whole, REDIS_HOST: '{redis.host}' })).toEqual({ ...whole, REDIS_HOST: host })
+})
+
+it('a shell script that reads only the host counts if the command runs it', () => {
+  const env = { DB_HOST: '{postgres.host}', DB_PORT: '{postgres.port}' }
+  const texts = [{ file: 'bin/dump.sh', kind: 'source', text: 'pg_dump -h "$DB_HOST"' }] as const
+  const hostFor = (program: string) =>
+    new BareHosts(
+      [{ port: 5432, place: undefined, isAvoidable: false }],
+      { command: [program], env },
+      texts,
+    ).inVariables(env)['DB_HOST']
+  expect(['./app', './bin/dump.sh'].map(hostFor)).toEqual([env.DB_HOST, NO_HOST])
 })
 
 it('only the addresses of `passThrough` stay in variables', () => {

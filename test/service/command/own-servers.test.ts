@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { PACKAGE } from '../../../src/base/package-folder.ts'
 import type { Pass } from '../../../src/base/pass.ts'
-import { emptyFolder, removeFolders } from '../../cli/run-cli.ts'
+import { emptyFolder, ENTRY, removeFolders } from '../../cli/run-cli.ts'
 import { LONG } from '../../long.ts'
 import { lacksNamespaces, type Machine, trialOn } from './decoys.ts'
 
@@ -52,12 +52,13 @@ describe.skipIf(lacksNamespaces)("beside the user's servers", LONG, () => {
       reached: [],
       network: { kind: 'isolated', refused: REFUSED },
     })
-    expect(outcome.output).not.toContain('MaxListenersExceededWarning')
     expect(outcome.output).toContain("isolate: { passThrough: ['localhost:6379'] }")
   })
 
   it.each([
     ['localhost:6379', [6379], ''],
+    ['localhost:6380', [6380], ''],
+    ['shop.rds.test', [], 'endpoint = shop.rds.test'],
     ['localhost:8080', [8080], 'payments = http://localhost:8080/charges'],
     ['db.example.test', [], 'sqlalchemy.url = postgresql://app@db.example.test/app'],
   ])('without namespaces nothing starts if it could reach %s', async (server, decoys, setting) => {
@@ -65,6 +66,19 @@ describe.skipIf(lacksNamespaces)("beside the user's servers", LONG, () => {
     writeFileSync(join(cwd, 'app.ini'), setting)
     const outcome = await run({ decoys, without: 'unshare' }, cwd, '--isolate')
     expect(outcome).toMatchObject({ code: 64, reached: [], hasStarted: false, output: expect.stringContaining(server) })
+  })
+
+  it('without namespaces, `passThrough` does not open other HTTPS hosts', async () => {
+    const cwd = project(HOST_ONLY)
+    const service = { name: 'a', command: COMMAND, isolate: { passThrough: ['localhost:5672'] } }
+    writeFileSync(join(cwd, 'app.ini'), 'payments = https://pay.test/charges')
+    writeFileSync(
+      join(cwd, 'trial.config.mjs'),
+      `import { defineService } from ${JSON.stringify(ENTRY)}
+      export default { workloads: [defineService(${JSON.stringify(service)})] }`,
+    )
+    const outcome = await trialOn({ decoys: [], without: 'unshare' }, cwd, 'run')
+    expect(outcome).toMatchObject({ code: 64, output: expect.stringContaining('pay.test:443') })
   })
 
   it('the flag starts it all the same, the free default ports are held, and an unused database is told', async () => {

@@ -2,12 +2,13 @@
  * A variable such as REDIS_HOST has a host without a port, and the service may add a port of its own. Without
  * isolation, 127.0.0.1 would then lead to the user's server. Beside such a server, these variables get another host.
  */
+import { basename } from 'node:path'
 import { problemWith } from '../../../backend/served/free-ports.ts'
 import type { ProgramDefinition } from '../../definition.ts'
 import { LIBRARY_HOSTS, type Variables } from '../usual-variables.ts'
 import type { ProjectText } from './project-texts.ts'
 import type { LocalServer } from './real-servers.ts'
-import { DEFAULT_PORTS, usualPorts } from './usual-addresses.ts'
+import { usualPorts } from './usual-addresses.ts'
 
 /** Linux has all of 127.0.0.0/8. The trial listens there too, and a server that is bound to 127.0.0.1 does not. */
 export const SECOND_LOOPBACK = '127.0.0.2'
@@ -23,7 +24,7 @@ export class BareHosts {
 
   static async beside(all: readonly LocalServer[], program: ProgramDefinition, texts: readonly ProjectText[]) {
     const servers = []
-    for (const server of all.filter(({ port, place }) => DEFAULT_PORTS.has(port) || place !== undefined)) {
+    for (const server of all) {
       // Only Linux refuses to bind an address when another program listens on all addresses.
       const isAvoidable = process.platform === 'linux' && !(await problemWith(server.port, SECOND_LOOPBACK))
       servers.push({ ...server, isAvoidable })
@@ -73,7 +74,9 @@ export class BareHosts {
   private readsBoth(host: string, port: string): boolean {
     const pattern = (before: string, name: string, flags = ''): RegExp =>
       new RegExp(`${before}${name.replace(/\W/g, '\\$&')}\\b`, flags)
-    const code = this.texts.filter(({ kind }) => kind !== 'env').map(({ text }) => text)
+    const command = this.program.command?.join(' ') ?? ''
+    const mayRun = (file: string): boolean => !file.endsWith('.sh') || command.includes(basename(file))
+    const code = this.texts.filter(({ kind, file }) => kind !== 'env' && mayRun(file)).map(({ text }) => text)
     // As a string, as `${NAME}` or as `env.NAME`. A constant of the same name is no variable.
     const reads = (name: string): RegExp => pattern(String.raw`(?:["'$]|\$\{|env\.)`, name)
     const readers = code.filter(text => reads(host).test(text))

@@ -74,8 +74,10 @@ export async function chooseNetwork(
   } else {
     warn(`its processes are not isolated, because ${support.reason}. To enable isolation, ${support.remedy}`)
     const servers = [
-      ...local.filter(({ port, place }) => DEFAULT_PORTS.has(port) || place !== undefined).map(localServerText),
-      ...(await remoteServers(named, redirectedHosts)).map(remoteServerText),
+      ...local.map(localServerText),
+      ...(await remoteServers(named, { redirectedHosts, trustsPublicRoots: passThroughOf(definition).length > 0 })).map(
+        remoteServerText,
+      ),
       ...sockets,
     ]
     if (servers.length > 0 && flags.allowRealServers !== true) throw new RealServersError(definition.name, servers)
@@ -84,7 +86,7 @@ export async function chooseNetwork(
   if (withheld.length > 0)
     warn(
       `a host without its port would lead to a server of yours, so the trial sets ${withheld.join(', ')} to ` +
-        `${NO_HOST}. A service that needs such a variable must also take the port from one, given in \`env\``,
+        `${NO_HOST}. If the service needs one, give the port in \`env\`, and read it in each file that reads the host`,
     )
   if (support === undefined) return { kind: 'open', heldPorts: [], bareHosts }
   const isFree = (port: number): boolean => !isAllowed('localhost', port) && !local.some(one => one.port === port)

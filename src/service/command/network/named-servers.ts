@@ -3,6 +3,7 @@
  * because nobody knows which of them a process will use. A needless find only makes the trial ask before it starts.
  */
 import { isIP } from 'node:net'
+import { isSecretName } from '../../../base/env-file.ts'
 import { canonicalHost, MAX_PORT } from '../../isolation.ts'
 import { OTHER_PROTOCOLS } from '../../routes.ts'
 import type { ProjectText } from './project-texts.ts'
@@ -13,12 +14,14 @@ export interface NamedServer {
   readonly port: number | undefined
   /** Of a URL, in lower case. */
   readonly scheme?: string
+  /** A value has the form of a host name, but may as well name a topic or a package. */
+  readonly isGuess?: boolean
   readonly kind: ProjectText['kind']
   /** `alembic.ini:3` */
   readonly place: string
 }
 
-const HOST = String.raw`(?<host>\[[\da-f:]+\]|[a-z][\w.-]*|\d+(?:\.\d+){3})`
+const HOST = String.raw`(?<host>\[[\da-f:]+\]|(?:\d[\d-]*)?[a-z][\w.-]*|\d+(?:\.\d+){3})`
 const ASSIGNS = String.raw`["']?[ \t]*(?:: ?\w+ =|:=|[=:,])[ \t-]*`
 const URL_FORM = new RegExp(
   String.raw`(?<scheme>\b[a-z][\w+]*):\/\/(?:[^\s"'/]*@)?${HOST}(?::(?<port>\d+))?(?![\w.-])`,
@@ -28,11 +31,19 @@ const HOST_AND_PORT = new RegExp(String.raw`(?<![\w.]|\w-)${HOST}:(?<port>\d{2,5
 const ARGUMENTS = new RegExp(String.raw`["']${HOST}["'], *(?<port>\d{2,5})\b`, 'gi')
 const HOST_SETTING = new RegExp(String.raw`host(?:name)?(?<assigns>${ASSIGNS}["']?)${HOST}(?![\w.:/(-])`, 'gi')
 const PORT_SETTING = new RegExp(String.raw`port${ASSIGNS}["']?(?<port>\d{2,5})\b`, 'gi')
+/** A whole value that is an IPv4 address or a name of at least three parts, whatever its key. */
+const HOST_VALUE =
+  /(?:[=:,[]|^\s*-)[\s"'-]*(?<host>\d+(?:\.\d+){3}|(?:[a-z\d][a-z\d-]*\.){2,}[a-z]+)(?=["']?\s*(?:$|[,;#}\]]))/g
+/** The keywords of JSON Schema identify documents by URLs. */
+const SCHEMA_KEYWORD = /\$(?:schema|id|ref)["']?\s*:\s*["']?[^\s"']+/g
 const HTTP_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 }
 
 export function namedServers({ file, kind, text }: ProjectText): readonly NamedServer[] {
   // Properties escape colons, and JSON may escape slashes.
-  const lines = text.replace(/\\([:=/])/g, '$1').split('\n')
+  const lines = text
+    .replace(/\\([:=/])/g, '$1')
+    .replace(SCHEMA_KEYWORD, '')
+    .split('\n')
   return lines.flatMap((line, index) =>
     serversIn(line, kind === 'source')
       .filter(({ port = 1 }) => port <= MAX_PORT)
@@ -63,5 +74,12 @@ function serversIn(line: string, isSource: boolean): readonly Omit<NamedServer, 
     .filter(({ assigns }) => !isSource || /["']$/.test(assigns!) || /["'`](?:\w+=\S+[ ;])*host=/i.test(rest))
     .map(({ host }) => ({ host: host!, port: undefined }))
   const ports = matches(PORT_SETTING, rest).map(({ port }) => ({ host: 'localhost', port: Number(port) }))
-  return [...urls, ...pairs, ...passed, ...hosts, ...ports]
+  // A guess is looked up in DNS, where no secret may go.
+  const mayGuess = !isSource && hosts.length === 0 && !rest.split(/[^\w.-]+/).some(isSecretName)
+  const guesses = matches(HOST_VALUE, mayGuess ? rest : '').map(({ host }) => ({
+    host: host!,
+    port: undefined,
+    isGuess: true,
+  }))
+  return [...urls, ...pairs, ...passed, ...hosts, ...ports, ...guesses]
 }

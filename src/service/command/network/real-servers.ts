@@ -27,34 +27,44 @@ export async function localServers(named: readonly NamedServer[]): Promise<reado
     .filter(({ port, place }) => place !== undefined || usualPorts().has(port))
 }
 
-/**
- * Some HTTP clients ignore the proxy variables. With HTTPS they still trust only the trial's certificates, and the URLs
- * of `.env` files are replaced. Those in source code are mostly links. That leaves plain HTTP in files of settings.
- */
-const staysInTrial = ({ scheme, kind, host }: NamedServer, redirectedHosts: readonly string[]): boolean =>
-  scheme === 'https' || (scheme === 'http' && (kind !== 'settings' || redirectedHosts.includes(host)))
-
-/**
- * The servers of other machines among these, once each.
- * @param redirectedHosts HTTP hosts for which a variable has the address of the trial
- */
-export async function remoteServers(
-  named: readonly NamedServer[],
-  redirectedHosts: readonly string[],
-): Promise<readonly NamedServer[]> {
-  const candidates = named.filter(one => !isLocal(one.host) && !staysInTrial(one, redirectedHosts))
-  const servers = [...new Map(candidates.toReversed().map(one => [one.host, one])).values()].reverse()
-  const exist = await Promise.all(servers.map(({ host }) => mayExist(host)))
-  return servers.filter((_, index) => exist[index])
+interface HttpGuards {
+  /** HTTP hosts for which a variable has the address of the trial. */
+  readonly redirectedHosts: readonly string[]
+  /** Otherwise the processes trust only the trial's certificates, and so no real HTTPS server. */
+  readonly trustsPublicRoots: boolean
 }
 
-/** The name of a container, such as `db`, leads somewhere only where the trial itself runs beside that container. */
-const mayExist = async (host: string): Promise<boolean> =>
-  /[.:]/.test(host) ||
-  lookup(host).then(
-    () => true,
-    () => false,
+/**
+ * Some HTTP clients ignore the proxy variables. The URLs of `.env` files are replaced, and those in source code are
+ * mostly links. That leaves the URLs in files of settings.
+ */
+function staysInTrial({ scheme, kind, host }: NamedServer, guards: HttpGuards): boolean {
+  if (scheme === 'https' && !guards.trustsPublicRoots) return true
+  return (scheme === 'http' || scheme === 'https') && (kind !== 'settings' || guards.redirectedHosts.includes(host))
+}
+
+/** The servers of other machines among these, once each. */
+export async function remoteServers(
+  named: readonly NamedServer[],
+  guards: HttpGuards,
+): Promise<readonly NamedServer[]> {
+  const candidates = named.filter(one => !isLocal(one.host) && !staysInTrial(one, guards))
+  const found = await Promise.all(
+    [...new Set(candidates.map(({ host }) => host))].map(async host => {
+      const mentions = candidates.filter(one => one.host === host)
+      // The name of a container, such as `db`, leads somewhere only where the trial itself runs beside that container.
+      const certain = mentions.find(({ isGuess }) => isGuess !== true && /[.:]/.test(host))
+      return (
+        certain ??
+        lookup(host).then(
+          () => mentions[0]!,
+          () => [],
+        )
+      )
+    }),
   )
+  return found.flat()
+}
 
 export function localServerText({ port, place }: LocalServer): string {
   const what = place === undefined ? (OTHER_PROTOCOLS.get(port) ?? usualPorts().get(port)) : `named in ${place}`
