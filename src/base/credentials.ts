@@ -4,10 +4,15 @@
  */
 import { unescape } from 'node:querystring'
 import { isHarmless, isSecretName } from './env-file.ts'
+import { generatedPartsOf } from './generated-parts.ts'
 import { AUTHORIZATION, isRandom, URLS } from './secret-forms.ts'
 
 /** As in a query, a connection string, a JAAS configuration or JSON. */
 const ASSIGNMENTS = /(?<![\w.-])([\w.-]+)(?:\s*=|"\s*:)\s*["']?([^\s;,"'&]+)/g
+/** As in a command for a shell. */
+const OPTIONS = /(?<!\S)(--?[\w.-]+)\s+(?:"(?!\$)([^"]+)"|'([^']+)'|([^\s"'$&|<>;-][^\s;]*))/g
+/** Go's driver for MySQL takes `user:password@tcp(host)/database`, which is no URL. */
+const LOGINS = /(?<![^\s="'])[\w.-]+:(?!\/\/|\$)(\S+)@(?:\w*\(|\/)/g
 /** `${PASSWORD}` and `{postgres.password}` only refer to a value. */
 const REFERENCE = /\$\{|^\{[\w.]+\}$/
 
@@ -32,11 +37,20 @@ export function credentialsIn(name: string, value: string): readonly string[] {
     ...(isWhole ? [value] : []),
     ...urls.flatMap(credentialsInUrl),
     ...[...value.matchAll(ASSIGNMENTS)].flatMap(([, key, text]) => (isSecretName(key!) ? text! : [])),
+    ...[...value.matchAll(OPTIONS)].flatMap(([, key, ...texts]) =>
+      isSecretName(key!) && !isHarmless(key!, texts.join('')) ? texts.join('') : [],
+    ),
+    ...[...value.matchAll(LOGINS)].map(([, password]) => password!),
   ].filter(text => text !== '' && !REFERENCE.test(text))
 }
 
 /** Those that can be searched for in other texts. A password such as `example` also stands there as a word. */
-export function distinctiveCredentialsIn(name: string, value: string): readonly string[] {
+export const distinctiveCredentialsIn = (name: string, value: string): readonly string[] => [
+  ...new Set([...declaredCredentialsIn(name, value), ...generatedPartsOf(name, value)]),
+]
+
+/** The distinctive ones that a name or a position shows to be credentials. In traffic, ids look generated too. */
+export function declaredCredentialsIn(name: string, value: string): readonly string[] {
   // A key may also name a field or a class, as in `key: orderId`.
   const isDistinctive = /keys?$/i.test(name) ? looksGenerated : isNoWord
   return credentialsIn(name, value).filter(text => isDistinctive(text) && !isHarmless(name, text))

@@ -3,7 +3,9 @@
  * digests and verdicts do not depend on this. What leaves it is masked: the result of a trial, and the rows of its
  * trace.
  */
+import { unescape } from 'node:querystring'
 import { formsOf, MIN_LENGTH, type SecretForm } from './secret-forms.ts'
+import { followsWord, isInWord, type Spelled, SpellingSearch } from './spellings.ts'
 
 interface Secret extends SecretForm {
   /** Of its variable. */
@@ -49,9 +51,7 @@ export function masked<T>(value: T): T {
 }
 
 class Masker {
-  /** By their first characters, the longest first. */
-  private readonly secrets = new Map<string, Secret[]>()
-  private readonly starts: RegExp
+  private readonly search: SpellingSearch<Secret>
   /** A message stands in several rows of a trace, and readers know it again by its identity. */
   private readonly copies = new WeakMap<object, unknown>()
 
@@ -60,12 +60,7 @@ class Masker {
     const all = [...names]
       .flatMap(([value, name]) => formsOf(value).map(form => ({ ...form, name })))
       .filter(({ text }) => text.length >= MIN_LENGTH && !shown.some(name => name.includes(text)))
-    for (const secret of all.sort((a, b) => b.text.length - a.text.length)) {
-      const start = secret.text.slice(0, MIN_LENGTH)
-      this.secrets.set(start, [...(this.secrets.get(start) ?? []), secret])
-    }
-    const escaped = [...this.secrets.keys()].map(start => start.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'))
-    this.starts = new RegExp(escaped.join('|') || '(?!)', 'g')
+    this.search = new SpellingSearch(all.sort((a, b) => b.text.length - a.text.length))
   }
 
   mask(value: unknown, field: string): unknown {
@@ -106,16 +101,12 @@ class Masker {
   }
 
   private replaced(text: string, maskOf: (secret: Secret, length: number) => string): string {
-    const { starts } = this
     let [shown, end] = ['', 0]
-    starts.lastIndex = 0
-    for (let found = starts.exec(text); found !== null; found = starts.exec(text)) {
-      const { index } = found
-      const secrets = this.secrets.get(found[0])!
+    // Secrets may overlap, so the search goes on within each one.
+    for (let found = this.search.next(text, 0); found !== undefined; found = this.search.next(text, found.at + 1)) {
+      const { at: index, matches: secrets } = found
       const lengths = secrets.map(secret => lengthAt(text, index, secret))
       const length = Math.max(...lengths)
-      // Secrets may overlap, so the search goes on within this one.
-      starts.lastIndex = index + 1
       if (length === 0 || index + length <= end) continue
       shown +=
         text.slice(end, index) + maskOf(secrets[lengths.lastIndexOf(length)]!, index + length - Math.max(end, index))
@@ -125,20 +116,12 @@ class Masker {
   }
 }
 
-const isInWord = (character = ''): boolean => /[a-z\d]/i.test(character)
-
 /** How many characters of the secret stand at this place; 0 if they are something else. */
-function lengthAt(text: string, at: number, { text: secret, isEmbedded }: Secret): number {
-  let length = 0
-  while (length < secret.length && text[at + length] === secret[length]) length++
-  const next = text[at + length]
-  if (length === secret.length) {
-    // `%20` and `\n` end with a letter or digit, but are no part of a word.
-    const followsWord = isInWord(text[at - 1]) && !/(?:%[\dA-F]{2}|\\[nrt])$/.test(text.slice(Math.max(0, at - 3), at))
-    return isEmbedded || !(followsWord || isInWord(next)) ? length : 0
-  }
+function lengthAt(text: string, at: number, { text: secret, isEmbedded, end, covered }: Secret & Spelled): number {
+  const [length, next] = [end - at, text[end]]
+  if (covered === secret.length) return isEmbedded || !(followsWord(text, at) || isInWord(next)) ? length : 0
   if (next === '…') return length
   // The beginning of a URL is also that of others. Its confidential parts are secrets of their own.
-  if (length < MIN_CUT_LENGTH || isInWord(next) || secret.includes('://')) return 0
-  return /^\/[a-z/]*$/.test(secret.slice(0, length)) ? 0 : length
+  if (covered < MIN_CUT_LENGTH || isInWord(next) || unescape(secret).includes('://')) return 0
+  return /^\/[a-z/]*$/.test(secret.slice(0, covered)) ? 0 : length
 }

@@ -1,12 +1,17 @@
 /** The check that values pass before `trial init` writes them. People commit the config, so it must hold no secret. */
 import { credentialsIn, distinctiveCredentialsIn, secretsIn, type SettingValue } from '../../base/credentials.ts'
 import { isHarmless, isSecretName } from '../../base/env-file.ts'
+import { generatedPartsOf } from '../../base/generated-parts.ts'
 import { formsOf, isRandom } from '../../base/secret-forms.ts'
 import { addSecret } from '../../base/secrets.ts'
+import { literalPattern } from '../../base/spellings.ts'
 import { placeholderOf } from './placeholder.ts'
 
+const confidentialParts = (name: string, value: string): readonly string[] =>
+  [...credentialsIn(name, value), ...generatedPartsOf(name, value)].sort((a, b) => b.length - a.length)
+
 export const isConfidential = ({ name, value, isPrivate }: SettingValue): boolean =>
-  !isHarmless(name, value) && (isPrivate || isSecretName(name) || credentialsIn(name, value).length > 0)
+  !isHarmless(name, value) && (isPrivate || isSecretName(name) || confidentialParts(name, value).length > 0)
 
 /** A trial accepts every login, so an address needs none. */
 export const withoutUser = (value: string): string => value.replace(/\/\/[^/@\s]+@/g, '//')
@@ -75,8 +80,20 @@ export class WrittenValues {
   words(words: readonly string[]): readonly string[] {
     return words.map((word, at) => {
       const [name, value] = argumentAt(words, at)
-      return word.slice(0, word.length - value.length) + this.setting(name, value)
+      return word.slice(0, word.length - value.length) + this.#argument(name, value)
     })
+  }
+
+  /** An argument may be a whole command for a shell, which must still run, so only its credentials are replaced. */
+  #argument(name: string, value: string): string {
+    const whole = this.setting(name, value)
+    const parts = confidentialParts(name, value)
+    if (whole === value || parts.includes(value) || /^[\w+.-]+:\/\//.test(value)) return whole
+    const patterns = parts.map(part => new RegExp(`(?<![\\w.-])${literalPattern(part)}(?![\\w.-])`, 'g'))
+    // A password that is escaped in a URL does not stand in the text as it is.
+    if (parts.length === 0 || patterns.some(pattern => value.search(pattern) < 0)) return whole
+    const shown = patterns.reduce((rest, one) => rest.replace(one, part => placeholderOf('secret', part)), value)
+    return this.text(shown) === shown ? shown : whole
   }
 
   /** For code and SQL. `*` takes the place of a credential, because a key of `responses` then still matches. */

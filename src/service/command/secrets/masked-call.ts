@@ -1,7 +1,7 @@
 /** Makes of an HTTP call what may be recorded. Sinks and injection points are named after the result. */
 import { createHmac, randomBytes } from 'node:crypto'
 import zlib from 'node:zlib'
-import { distinctiveCredentialsIn } from '../../../base/credentials.ts'
+import { declaredCredentialsIn } from '../../../base/credentials.ts'
 import { isHarmless } from '../../../base/env-file.ts'
 import { IDEMPOTENCY_HEADER, idsIn, withIdsUnescaped } from '../../traces.ts'
 import type { Masks } from './masks.ts'
@@ -42,7 +42,7 @@ export function maskedCall(call: Call, masks: Masks): Call {
     call.url,
   )!
   const parameters = hide(query).replace(/([^?&=]+)=([^&[]+)(?=&|$)/g, (all, name: string, value: string) =>
-    distinctiveCredentialsIn(name, value).length > 0 ? `${name}=${fingerprint(value)}` : all,
+    declaredCredentialsIn(name, value).length > 0 ? `${name}=${fingerprint(value)}` : all,
   )
   originals.set(headers, call)
   return { ...withBody(call, hide), url: scheme + hide(host) + hide(path) + parameters, headers }

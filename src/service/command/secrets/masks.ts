@@ -4,6 +4,7 @@
  * is named after its setting, so a token also works for a colleague who has other secrets.
  */
 import { formsOf, MIN_LENGTH, type SecretForm } from '../../../base/secret-forms.ts'
+import { followsWord, isInWord, type Spelled, SpellingSearch, withSpelling } from '../../../base/spellings.ts'
 import { idsIn, withoutIds } from '../../traces.ts'
 import { FOR_FAILURES } from '../../traffic/parked-records.ts'
 
@@ -12,44 +13,58 @@ interface Form extends SecretForm {
   readonly part: string
 }
 
+interface Secret extends SecretForm {
+  /** What its mask begins with. */
+  readonly label: string
+}
+
 /** An id, and the character beside it that shows where it ends. */
 const ID_CONTEXT = 8
 const FAILURE_WORDS = new RegExp(FOR_FAILURES, 'gi')
-
-const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
-const anyOf = (patterns: readonly string[]): RegExp => new RegExp(patterns.join('|') || '(?!)', 'g')
 
 /** All texts here have one character for each byte, as Node reads HTTP, so that binary bodies stay intact. */
 export class Masks {
   private readonly masks = new Map<string, string>()
   private readonly texts = new Map<string, string>()
-  private readonly secrets: RegExp
+  private readonly secrets: Secret[] = []
+  private readonly search: SpellingSearch<Secret>
 
   /** @param visible names such as those of topics, which are no secrets even if a setting has them */
   constructor(secrets: readonly (readonly [name: string, value: string])[], visible: readonly string[] = []) {
-    const patterns = new Map<string, string>()
+    const labels = new Set<string>()
     for (const [name, value] of secrets)
       for (const form of namedForms(value)) {
         const text = Buffer.from(form.text).toString('latin1')
         if (text.length < MIN_LENGTH || this.masks.has(text) || visible.includes(text.replace(/^\//, ''))) continue
-        let mask = maskOf(name + form.part, text)
-        for (let count = 2; this.texts.has(mask); count++) mask = maskOf(`${name}${form.part}~${count}`, text)
+        let label = name + form.part
+        for (let count = 2; this.texts.has(maskOf(label, text)); count++) label = `${name}${form.part}~${count}`
+        const mask = maskOf(label, text)
         this.masks.set(text, mask)
         this.texts.set(mask, text)
-        patterns.set(text, form.isEmbedded ? escaped(text) : asWord(text))
+        // Masks that differ only in an id or a leading slash share a label, but those of other spellings cannot.
+        while (labels.has(label)) label += '_'
+        labels.add(label)
+        this.secrets.push({ ...form, label })
       }
-    this.secrets = anyOf([...patterns].sort(([a], [b]) => b.length - a.length).map(([, pattern]) => pattern))
+    this.search = new SpellingSearch(this.secrets)
   }
 
   hide(text: string): string {
-    return text.replace(this.secrets, (secret: string, at: number) => {
-      const mask = this.masks.get(secret)!
+    let [shown, end] = ['', 0]
+    for (let found = this.search.next(text, 0); found; found = this.search.next(text, Math.max(end, found.at + 1))) {
+      const { at, matches } = found
+      const [match] = matches.filter(one => isWhole(text, at, one)).sort((a, b) => b.end - a.end)
+      if (match === undefined) continue
+      const secret = text.slice(at, match.end)
+      const mask = this.masks.get(secret) ?? spelledMask(match, match.spelling)
       const before = text.slice(Math.max(0, at - ID_CONTEXT), at)
-      const after = text.slice(at + secret.length, at + secret.length + ID_CONTEXT)
+      const after = text.slice(match.end, match.end + ID_CONTEXT)
       // A setting `order-1` is not what stands in `order-1000001`.
       const kept = idsIn(before + mask + after)
-      return [...idsIn(before + secret + after)].every(id => kept.has(id)) ? mask : secret
-    })
+      shown += text.slice(end, at) + ([...idsIn(before + secret + after)].every(id => kept.has(id)) ? mask : secret)
+      end = match.end
+    }
+    return shown + text.slice(end)
   }
 
   /** For the name of an injection point, in which `{id}` has replaced all that looks like an id. */
@@ -66,8 +81,15 @@ export class Masks {
   reveal(text: string): string {
     return text.replace(
       /(\/?)(\[[^[\]]+\])/g,
-      (all, slash: string, mask: string) => this.texts.get(all) ?? slash + (this.texts.get(mask) ?? mask),
+      (all, slash: string, mask: string) => this.textOf(all) ?? slash + (this.textOf(mask) ?? mask),
     )
+  }
+
+  private textOf(mask: string): string | undefined {
+    const spelling = /~([a-z-]+)[:\]]/.exec(mask)?.[1]?.replaceAll('-', '')
+    if (spelling === undefined) return this.texts.get(mask)
+    const secret = this.secrets.find(one => spelledMask(one, spelling) === mask)
+    return secret && withSpelling(secret.text, spelling)
   }
 }
 
@@ -84,9 +106,13 @@ function namedForms(value: string): readonly Form[] {
     .map(form => ({ ...form, part: parts.get(form.text) ?? '.part' }))
 }
 
-/** `%20` and `\n` end with a letter or digit, but are no part of a word. */
-const WORD_START = String.raw`(?<=^|[^A-Za-z\d]|%[\dA-F]{2}|\\[nrt])`
-const asWord = (text: string): string => `${text.startsWith('/') ? '' : WORD_START}${escaped(text)}(?![A-Za-z\\d])`
+const isWhole = (text: string, at: number, match: Secret & Spelled): boolean =>
+  match.covered === match.text.length &&
+  (match.isEmbedded || ((match.text.startsWith('/') || !followsWord(text, at)) && !isInWord(text[match.end])))
+
+/** The mask says how the secret was escaped, so that a later process can restore the same bytes. */
+const spelledMask = ({ label, text }: Secret, spelling: string): string =>
+  maskOf(`${label}~${spelling}`, withSpelling(text, spelling))
 
 function maskOf(name: string, text: string): string {
   // The last word of a sink decides whether it is one for dead letters, and the name of a setting must not.

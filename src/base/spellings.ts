@@ -1,0 +1,109 @@
+/** Finds texts however they are escaped. Encoders differ in which characters they escape, so each counts by itself. */
+
+/** A search looks for so many characters of all texts at once. */
+const START_LENGTH = 4
+
+const known = new Map<string, readonly string[]>()
+
+/** Recordings refer to positions in this list, so new spellings belong at its end. */
+function spellingsOf(character: string): readonly string[] {
+  if (!known.has(character)) known.set(character, /[a-z\d]/i.test(character) ? [character] : escapesOf(character))
+  return known.get(character)!
+}
+
+function escapesOf(character: string): readonly string[] {
+  const bytes = Buffer.from(character)
+  const inBothCases = (code: Buffer, unit: RegExp, prefix: string): readonly string[] =>
+    [code.toString('hex'), code.toString('hex').toUpperCase()].map(hex => hex.replace(unit, `${prefix}$&`))
+  const withBackslash = [
+    `\\${character}`,
+    JSON.stringify(character).slice(1, -1),
+    ...inBothCases(Buffer.from(character, 'utf16le').swap16(), /.{4}/g, '\\u'),
+    ...inBothCases(bytes, /../g, '\\x'),
+  ]
+  return [
+    bytes.toString('latin1'),
+    character,
+    character.replace(' ', '+'),
+    ...inBothCases(bytes, /../g, '%'),
+    ...withBackslash,
+    // A log line in JSON may quote a body in JSON.
+    ...withBackslash.map(text => JSON.stringify(text).slice(1, -1)),
+  ]
+}
+
+export interface Spelled {
+  /** Where the match ends in the searched text. */
+  readonly end: number
+  /** How much of the wanted text it covers. */
+  readonly covered: number
+  /** For each character that can be escaped, a letter that says how it is. */
+  readonly spelling: string
+}
+
+const LETTERS = 'abcdefghijklmnopqrstuvwxyz'
+
+/** The longest beginning of `wanted` at this position. */
+function spelledAt(text: string, at: number, wanted: string): Spelled {
+  // `%` and `\` also begin their own escapes, so several readings may be open at once.
+  let readings = new Map([[at, '']])
+  let covered = 0
+  for (const character of wanted) {
+    const next = new Map<number, string>()
+    const spellings = spellingsOf(character)
+    for (const [end, letters] of readings)
+      for (const [index, one] of spellings.entries())
+        if (text.startsWith(one, end) && !next.has(end + one.length))
+          next.set(end + one.length, spellings.length > 1 ? letters + LETTERS[index] : letters)
+    if (next.size === 0) break
+    readings = next
+    covered += character.length
+  }
+  const end = Math.max(...readings.keys())
+  return { end, covered, spelling: readings.get(end)! }
+}
+
+/** The text as it stood where a search has found it with this spelling. */
+export function withSpelling(text: string, spelling: string): string {
+  let at = 0
+  return text.replace(/[^A-Za-z\d]/gu, one => spellingsOf(one)[LETTERS.indexOf(spelling[at++] ?? 'a')] ?? one)
+}
+
+export const isInWord = (character = ''): boolean => /[a-z\d]/i.test(character)
+
+/** Escapes such as `%20` and `\n` end with a letter or digit, but are no part of a word. */
+export const followsWord = (text: string, at: number): boolean =>
+  isInWord(text[at - 1]) &&
+  !/(?:(?:%|\\x)[\da-f]{2}|\\u[\da-f]{4}|\\[nrt])$/i.test(text.slice(Math.max(0, at - '\\u0000'.length), at))
+
+export const literalPattern = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+
+const patternOf = (character: string): string =>
+  isInWord(character) ? character : `(?:${[...new Set(spellingsOf(character))].map(literalPattern).join('|')})`
+
+export class SpellingSearch<T extends { readonly text: string }> {
+  private readonly groups: readonly (readonly [start: RegExp, wanted: readonly T[]])[]
+  private readonly starts: RegExp
+
+  constructor(wanted: readonly T[]) {
+    const groups = new Map<string, T[]>()
+    for (const one of wanted) {
+      const start = Array.from(one.text).slice(0, START_LENGTH).map(patternOf).join('')
+      groups.set(start, [...(groups.get(start) ?? []), one])
+    }
+    this.groups = [...groups].map(([start, group]) => [new RegExp(start, 'y'), group])
+    this.starts = new RegExp([...groups.keys()].join('|') || '(?!)', 'g')
+  }
+
+  /** The next position at which some of the texts begin, and how far each of them matches. */
+  next(text: string, from: number): { at: number; matches: readonly (T & Spelled)[] } | undefined {
+    this.starts.lastIndex = from
+    const at = this.starts.exec(text)?.index
+    if (at === undefined) return undefined
+    const matches = this.groups.flatMap(([start, group]) => {
+      start.lastIndex = at
+      return start.test(text) ? group.map(one => ({ ...one, ...spelledAt(text, at, one.text) })) : []
+    })
+    return { at, matches }
+  }
+}
