@@ -35,6 +35,7 @@ import {
   LOSS_OF_ZNODES,
   STUCK_LEADER,
   STUCK_READERS,
+  WRONG_OUTCOME,
 } from './harms.ts'
 import type { Mechanism } from './mechanisms.ts'
 
@@ -231,22 +232,10 @@ const CONSEQUENCES: Readonly<Record<KnownIssueId, readonly Harm[]>> = {
   ],
   'KAFKA-17754': [
     harm(onTransaction, [
-      'undecided-marker',
+      ...WRONG_OUTCOME,
       'unknown-transaction',
-      'hanging-transaction',
-      'torn-transaction',
       'aborted-read',
-      'lost-write',
-      'unseen',
-      'vanished-read',
-      'G1a',
-      'G1b',
       'precommitted-read',
-      'wrong-total',
-      'negative-balance',
-      'duplicate-output',
-      'missing-output',
-      'unexpected-output',
       // The cleaner removes the last record of a key for a later one that was committed wrongly.
       'lost-latest',
     ]),
@@ -281,23 +270,7 @@ const CONSEQUENCES: Readonly<Record<KnownIssueId, readonly Harm[]>> = {
     harm(onFencing, ['fenced-living-producer']),
   ],
   'markers-before-replication': [
-    harm(onTransaction, [
-      'two-outcomes',
-      'undecided-marker',
-      'hanging-transaction',
-      'torn-transaction',
-      'lost-write',
-      'unseen',
-      'vanished-read',
-      'G1a',
-      'G1b',
-      'precommitted-read',
-      'wrong-total',
-      'negative-balance',
-      'duplicate-output',
-      'missing-output',
-      'unexpected-output',
-    ]),
+    harm(onTransaction, ['two-outcomes', ...WRONG_OUTCOME, 'precommitted-read']),
     harm(onOpenTransaction, ['no-progress']),
   ],
   'ZOOKEEPER-4785': LOSS_OF_ZNODES,

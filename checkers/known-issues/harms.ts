@@ -76,14 +76,11 @@ export const STUCK_READERS = ['unseen', 'hanging-transaction', 'no-progress']
 /** Anomalies of a partition in which the producer state of a replica does not follow from its log. */
 export const WRONG_PRODUCER_STATE = [harm(onReplicaState, ['producer-state-mismatch', 'forgotten-producer'])]
 
-/** Anomalies that can follow when a transaction coordinator does not know a transaction, or its outcome. */
-export const LOSS_OF_TRANSACTIONS = [
-  'two-outcomes',
+/** Anomalies that can follow when a partition gets the wrong marker for a transaction. */
+export const WRONG_OUTCOME = [
   'undecided-marker',
-  'unknown-transaction',
   'hanging-transaction',
   'torn-transaction',
-  'aborted-read',
   'lost-write',
   'unseen',
   'vanished-read',
@@ -95,6 +92,9 @@ export const LOSS_OF_TRANSACTIONS = [
   'missing-output',
   'unexpected-output',
 ]
+
+/** Anomalies that can follow when a transaction coordinator does not know a transaction, or its outcome. */
+export const LOSS_OF_TRANSACTIONS = ['two-outcomes', ...WRONG_OUTCOME, 'unknown-transaction', 'aborted-read']
 
 /** Anomalies that can follow when a group coordinator does not know the latest offsets and members of a group. */
 const LOSS_OF_GROUPS = [
