@@ -141,7 +141,8 @@ export interface CheckResult {
 
 /** What a service has done badly without any fault, or (`call`) when a call got no response. It fails no trial. */
 export interface Note {
-  readonly kind: 'wait' | 'crash' | 'call'
+  /** `setting`: a value that a client gave could not be used. */
+  readonly kind: 'wait' | 'crash' | 'call' | 'setting'
   /** Milliseconds of the longest wait, or the number of crashes. */
   readonly amount: number
   readonly text: string

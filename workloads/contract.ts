@@ -87,6 +87,8 @@ export interface ClientContext {
   /** Absent: KRaft. */
   readonly metadata?: MetadataMode | undefined
   readonly topics: readonly TopicSpec[]
+  /** The replication factors that the brokers and faults of the plan permit for a new topic. */
+  replicaRange?(): { readonly least: number; readonly most: number }
   /** Topics that the plan deletes and creates again: the history names them with their topic id. */
   readonly recreated: ReadonlySet<string>
   readonly recorder: ClientRecorder

@@ -75,6 +75,19 @@ export function lossyBudget(plan: Plan): number {
   return server.eligibleLeaderReplicasEnable || metadata === 'zookeeper' ? Math.max(0, Math.min(...minIsr) - 1) : 0
 }
 
+/**
+ * The replication factors that a topic can have if a client creates it. The faults were chosen for the topics of the
+ * plan, so a topic with fewer replicas than `least` could lose records or stay offline without any bug of Kafka.
+ */
+export function replicaRange(plan: Plan): { readonly least: number; readonly most: number } {
+  const { replicationFactor, lossyCrashes } = guaranteeConfigOf(plan)
+  const losesBroker = plan.faults.some(({ permanent }) => permanent)
+  return {
+    least: losesBroker ? replicationFactor : lossyCrashes > 0 ? lossyBudget(plan) + 1 : 1,
+    most: brokersOf(plan.cluster).length,
+  }
+}
+
 /** The smallest value in force at any time of the trial. */
 function smallestMinIsr(plan: Plan, { name, configs }: Plan['topics'][number]): number {
   const values = [Number(configs['min.insync.replicas'] ?? plan.cluster.server.minInsyncReplicas)]

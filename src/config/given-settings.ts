@@ -1,17 +1,23 @@
 /** The settings that a user's definition gives. No generated value, fault or shrinking step may replace them. */
-import { TrialError } from '../base/trial-error.ts'
 import type { ServerConfig } from './cluster.ts'
 import { fieldOfSetting } from './server-settings.ts'
 import { TOPIC_CONFIGS } from './topic.ts'
 import type { TopicSpec } from './workload.ts'
 
 export const MAX_BROKERS = 9
+const FACTORS = [
+  'defaultReplicationFactor',
+  'offsetsTopicReplicationFactor',
+  'transactionStateLogReplicationFactor',
+] as const
 
 export interface GivenSettings {
   readonly server?: Partial<ServerConfig>
   readonly topics?: readonly (Pick<TopicSpec, 'name'> & Partial<Pick<TopicSpec, 'replicationFactor' | 'configs'>>)[]
   /** The settings of clients, by host. */
   readonly clients?: Readonly<Record<string, object>>
+  /** One sentence for each value of the definition that is not used. */
+  readonly warnings?: readonly string[]
 }
 
 /** Whether a setting of a topic is given, for this topic or as the brokers' default. */
@@ -23,12 +29,10 @@ export function isGivenFor({ server = {}, topics = [] }: GivenSettings, topic: s
 }
 
 /** The smallest number of brokers that can hold the given replicas. It is 0 if none are given. */
-export function brokersNeeded({ server = {}, topics = [] }: GivenSettings = {}): number {
+function mostReplicas({ server = {}, topics = [] }: GivenSettings = {}): number {
   const counts = [
-    server.defaultReplicationFactor,
+    ...FACTORS.map(field => server[field]),
     server.minInsyncReplicas,
-    server.offsetsTopicReplicationFactor,
-    server.transactionStateLogReplicationFactor,
     server.transactionStateLogMinIsr,
     server.share?.shareCoordinatorStateTopicReplicationFactor,
     server.share?.shareCoordinatorStateTopicMinIsr,
@@ -38,16 +42,26 @@ export function brokersNeeded({ server = {}, topics = [] }: GivenSettings = {}):
 }
 
 /**
+ * The brokers that the given replicas need, as far as the cluster can have them.
  * @param requested the number of brokers that the user has asked for, or 0
- * @throws TrialError('config') if the cluster cannot have the brokers that the settings need
  */
-export function checkBrokersFor(workload: string, given: GivenSettings, requested = 0): void {
-  const needed = brokersNeeded(given)
-  if (needed <= (requested || MAX_BROKERS)) return
-  throw new TrialError(
-    'config',
-    `a replication factor or min.insync.replicas of '${workload}' needs ${needed} brokers, and the cluster has ` +
-      (requested || `at most ${MAX_BROKERS}`),
-    needed > MAX_BROKERS ? 'lower that setting' : `leave out --nodes, or give --nodes ${needed}`,
-  )
+export const brokersNeeded = (given: GivenSettings | undefined, requested = 0): number =>
+  Math.min(mostReplicas(given), requested || MAX_BROKERS)
+
+/** Says which given values cannot be used. */
+export function settingWarnings(given: GivenSettings | undefined, requested: number): readonly string[] {
+  const [wanted, brokers] = [mostReplicas(given), brokersNeeded(given, requested)]
+  const tooFew =
+    `a replication factor or min.insync.replicas asks for ${wanted} brokers, but the cluster has ${brokers}, ` +
+    'so topics have fewer replicas, and Kafka requires no more in-sync replicas than a topic has'
+  return [...(given?.warnings ?? []), ...(wanted > brokers ? [tooFew] : [])]
+}
+
+/** Kafka creates no topic with more replicas than there are brokers. */
+export function limitReplicas(server: Partial<ServerConfig>, brokers: number): Partial<ServerConfig> {
+  const limited = { ...server }
+  for (const field of FACTORS) if ((server[field] ?? 0) > brokers) limited[field] = brokers
+  if ((server.share?.shareCoordinatorStateTopicReplicationFactor ?? 0) > brokers)
+    limited.share = { ...server.share, shareCoordinatorStateTopicReplicationFactor: brokers }
+  return limited
 }

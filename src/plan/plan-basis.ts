@@ -5,7 +5,7 @@ import { TrialError } from '../base/trial-error.ts'
 import { brokersOf, type ClusterConfig } from '../config/cluster.ts'
 import type { InModes } from '../config/metadata-modes.ts'
 import type { WorkloadDraft, WorkloadShape } from '../config/workload.ts'
-import { brokersNeeded, checkBrokersFor, type GivenSettings } from '../config/given-settings.ts'
+import { brokersNeeded, type GivenSettings } from '../config/given-settings.ts'
 import type { Coordinators } from '../nemesis/draw-action.ts'
 import { clusterOf, type Replication, scaledMs } from './cluster-of.ts'
 import { coordinatorsOf } from './coordinators-of.ts'
@@ -58,12 +58,11 @@ export function drawBasis(
   checkMetadata({ ...options, mends: [] }, [workload])
   checkBrokerCount(options, pinned)
   const { given = {} } = workload
-  checkBrokersFor(workload.name, given, options.brokers)
   checkFamilies(options, workload)
   const isTypical = workload.isService === true && allowsTypical(options)
   const drawn = drawOne(isTypical ? typicalFeatures(options) : swarm(workload.name, options, pinned), random)
   const { uncleanLeaderElectionEnable: unclean = drawn.unclean } = given.server ?? {}
-  const fitted = { ...drawn, unclean, brokers: Math.max(drawn.brokers, brokersNeeded(given)) }
+  const fitted = { ...drawn, unclean, brokers: Math.max(drawn.brokers, brokersNeeded(given, options.brokers)) }
   const features = mode === 'kraft' ? fitted : withZooKeeper(fitted, seed, isTypical || options.small !== undefined)
   const replication = replicationOf(features, pinned, given)
   // The settings of share groups have a random stream of their own, so that the rest of a plan does not depend on them.
@@ -114,7 +113,8 @@ function checkBrokerCount({ brokers }: GenerateOptions, { replicationFactor = 1 
 
 function replicationOf(features: Swarm, pinned: PinnedConfig, { server = {} }: GivenSettings): Replication {
   const generated = Math.min(features.brokers, pinned.replicationFactor ?? features.factor)
-  const factor = server.defaultReplicationFactor ?? Math.max(generated, server.minInsyncReplicas ?? 1)
+  const wanted = server.defaultReplicationFactor ?? Math.max(generated, server.minInsyncReplicas ?? 1)
+  const factor = Math.min(features.brokers, wanted)
   return {
     factor,
     minIsr: server.minInsyncReplicas ?? Math.min(factor, pinned.minInsyncReplicas ?? features.minIsr),

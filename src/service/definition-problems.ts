@@ -110,7 +110,7 @@ export function checkServiceDefinition(definition: ServiceDefinition, folder: st
   if (!Array.isArray(writes)) refuse(`has writes: ${shown(writes)}`, "give a list such as [{ name: 'bills' }]")
   for (const topic of feeds) checkFields(topic, FEED_FIELDS, ' in `feeds`', refuse)
   for (const topic of writes) checkFields(topic, TOPIC_FIELDS, ' in `writes`', refuse)
-  checkFedAndWritten(definition, refuse)
+  // A topic may be fed and written.
   const topics = [...feeds, ...writes.filter(({ name: one }) => !feeds.some(fed => fed.name === one))]
   if (needsTopics && topics.length === 0)
     refuse('has neither feeds nor writes', "name the topics that it writes: writes: [{ name: 'orders' }]")
@@ -261,23 +261,6 @@ function checkStandIns(standIns: unknown, folder: string, refuse: Refuse): void 
       refuse(
         `has a stub for ${module} that does not exist: ${path}`,
         'the path begins at the folder of the config file',
-      )
-  }
-}
-
-/** A topic may be fed and written. It is then created as `feeds` says. */
-function checkFedAndWritten({ feeds, writes = [] }: ServiceDefinition, refuse: Refuse): void {
-  for (const { name: topic, replicationFactor, configs = {} } of writes) {
-    const fed = feeds.find(one => one.name === topic)
-    if (fed === undefined) continue
-    const ignored =
-      replicationFactor !== undefined && replicationFactor !== fed.replicationFactor
-        ? 'replicationFactor'
-        : Object.keys(configs).find(key => configs[key] !== fed.configs?.[key])
-    if (ignored !== undefined)
-      refuse(
-        `gives '${topic}' another ${ignored} in \`writes\` than in \`feeds\``,
-        'give the settings of a topic that is fed in `feeds`',
       )
   }
 }

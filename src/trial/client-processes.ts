@@ -8,6 +8,7 @@
  * pause that doubles each time, and is short again after a long uptime. When the faults have healed, the cause is no
  * longer outside, so a service that ends again and again is given up.
  */
+import { replicaRange } from '../backend/plan-guarantees.ts'
 import { Future } from '../base/task.ts'
 import { type Micros, US_PER_MS } from '../base/time.ts'
 import type { ClientSpec, PlanOperation } from '../config/workload.ts'
@@ -156,6 +157,7 @@ export class ClientProcesses implements Observer {
         allOperations: plan.operations,
         metadata: plan.cluster.metadata,
         topics: plan.topics,
+        replicaRange: () => replicaRange(plan),
         recreated,
         recorder: history.client(host),
         stop,

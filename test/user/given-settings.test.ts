@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { permittedLogStart } from '../../src/backend/plan-guarantees.ts'
 import { brokersOf } from '../../src/config/cluster.ts'
+import { settingWarnings } from '../../src/config/given-settings.ts'
 import { resolveTopicConfig } from '../../src/config/topic.ts'
 import { keepUnusual } from '../../src/config/unusual-settings.ts'
 import {
@@ -16,6 +17,8 @@ import { generatePlan } from '../../src/plan/generate-plan.ts'
 import type { Plan } from '../../src/plan/plan.ts'
 import { sessionPlan } from '../../src/service/rounds/session-plan.ts'
 import type { CommandService } from '../../src/service/workload/command-workload.ts'
+import { runAttributed } from '../../src/trial/attribution/attribute-findings.ts'
+import { notesOf } from '../../src/trial/users/notes.ts'
 import { judgePlan } from '../../src/trial/judge-trial.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import { itScaled, LONG } from '../long.ts'
@@ -95,13 +98,80 @@ it.each([1, 4])('the topics of services have %i replicas as given, with `entry` 
   }
 })
 
-it('settings that cannot be used are refused', () => {
+it('a replication factor out of range is refused', () => {
   for (const replicationFactor of [0, 1.5, 1_000])
     expect(() => plansOf(workloadWith({ topics: [{ name: 'a', replicationFactor }] }), 1)).toThrow(REFUSED)
-  for (const name of [MIN_ISR, 'default.replication.factor', 'offsets.topic.replication.factor'])
-    expect(() => plansOf(workloadWith({ brokerConfig: { [name]: '3' } }), 1, { brokers: 2 })).toThrow(REFUSED)
-  const writes = [{ name: 'a', configs: { [MIN_ISR]: '1' } }]
-  expect(() => serviceWith({ entry, feeds: [{ name: 'a' }], writes })).toThrow(REFUSED)
+})
+
+it('a generated min.insync.replicas does not exceed the given factor', () => {
+  const [plan] = plansOf(workloadWith({ topics: [{ name: 'a', replicationFactor: 1 }] }), 1, { profile: 'safe' })
+  expect(durabilityOf(plan!)).toEqual([1, 1, false])
+})
+
+it.each<Partial<WorkloadDefinition>>([
+  { topics: [{ name: 'a', configs: { [MIN_ISR]: '2' } }] },
+  { brokerConfig: { [MIN_ISR]: '2', 'default.replication.factor': '3', 'offsets.topic.replication.factor': '3' } },
+])('too few brokers limit the replicas with a warning, and min.insync.replicas stays: %j', fields => {
+  const workload = workloadWith(fields)
+  const [plan] = plansOf(workload, 1, { brokers: 1 })
+  expect(durabilityOf(plan!).slice(0, 2)).toEqual([1, 2])
+  expect([brokersOf(plan!.cluster).length, plan!.cluster.server.offsetsTopicReplicationFactor]).toEqual([1, 1])
+  expect([1, 3, 0].map(brokers => settingWarnings(workload.given, brokers).length)).toEqual([1, 0, 0])
+})
+
+it('a topic has the settings of both `feeds` and `writes`, and `feeds` wins with a warning', () => {
+  const service = serviceWith({
+    entry,
+    feeds: [{ name: 'a', configs: { [UNCLEAN]: 'true' } }],
+    writes: [{ name: 'a', replicationFactor: 2, configs: { [MIN_ISR]: '1', [UNCLEAN]: 'false', 'segment.ms': 'x' } }],
+  })
+  expect(durabilityOf(plansOf(service, 1)[0]!)).toEqual([2, 1, true])
+  expect(settingWarnings(service.given, 0)).toHaveLength(2)
+})
+
+const CALM = { brokers: 4, families: [], chaosMs: 500, profile: 'safe' } as const
+
+it.for([
+  { given: 1, used: 1 },
+  { given: 4, used: 4 },
+  { given: 5, used: 3 },
+])('createTopics with $given replicas gets $used on four brokers', LONG, async ({ given, used }) => {
+  const workload = workloadWith({
+    clients: { shop: context => context.admin().createTopics([{ name: 'new', replicationFactor: given }]) },
+  })
+  const factors = new Set<number>()
+  const { results } = await runAttributed(plansOf(workload, 1, CALM)[0]!, workload, {
+    observers: [
+      {
+        observe(event) {
+          if (event.kind === 'partition-registered' && event.topic === 'new') factors.add(event.replicas.length)
+        },
+      },
+    ],
+  })
+  expect([...factors]).toEqual([used])
+  expect(notesOf(results).map(({ kind }) => kind)).toEqual(given === used ? [] : ['setting'])
+})
+
+it('a known issue is recognized although the clients did nothing, and the verdict is unknown', LONG, async () => {
+  const workload = workloadWith({ topics: [{ name: 'a', replicationFactor: 1, configs: { [MIN_ISR]: '2' } }] })
+  const plan = plansOf(workload, 9, { ...CALM, brokers: 3, chaosMs: 8_000 }).find(
+    ({ cluster }) => cluster.server.eligibleLeaderReplicasEnable,
+  )!
+  const faults: Plan['faults'] = [
+    {
+      id: 1,
+      when: { at: 0 },
+      action: { kind: 'pause', target: { role: 'any-broker', pick: 0 }, durationUs: 7_000_000 },
+    },
+    {
+      id: 2,
+      when: { at: 6_000_000 },
+      action: { kind: 'alter-config', topic: 'a', name: MIN_ISR, value: '1', former: '2', durationUs: 100_000 },
+    },
+  ]
+  const { verdict, findings } = await runAttributed({ ...plan, faults }, workload, {})
+  expect([verdict, findings[0]?.known?.mend]).toEqual(['unknown', 'elr-cleared-without-leader'])
 })
 
 it('shrinking keeps the given replicas', LONG, async () => {

@@ -12,9 +12,11 @@ import { shownValue } from '../../src/base/shown-value.ts'
 import { TrialError } from '../../src/base/trial-error.ts'
 import type { ProducerConfig } from '../../src/config/client.ts'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../src/config/workload.ts'
+import { limitReplicas } from '../../src/config/given-settings.ts'
 import { givenOnly } from '../../src/config/client-problems.ts'
 import type { History } from '../../src/history/operation.ts'
 import { runClient } from '../clients/client-script.ts'
+import { UNUSED_FACTOR } from './scripts/topic-changes.ts'
 import { SqlDatabase } from '../clients/sql-database.ts'
 import type { ClientContext, UserCode, Workload } from '../contract.ts'
 import { type BrokerConfig, serverConfigOf } from './scripts/broker-config.ts'
@@ -155,7 +157,10 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     allowed: definition.allowed ?? [],
     isAsync: true,
     userCode: { folder: surroundings.folder, hosts: hostLabelsOf(definition), firstId: 0 },
-    check: (history, context, outside) => judge(definition, history, context, outside),
+    check(history, context, outside) {
+      const note = UNUSED_FACTOR.in(outside)
+      return { ...judge(definition, history, context, outside), ...(note && { notes: [note] }) }
+    },
   }
 }
 
@@ -221,7 +226,9 @@ function draw(definition: WorkloadDefinition, shape: WorkloadShape): Arbitrary<W
       ...scripts.map(({ spec }) => spec),
     ],
     operations: inTimeOrder([...starts, ...sends]),
-    ...(brokerConfig === undefined ? {} : { server: serverConfigOf(brokerConfig, shape.server) }),
+    ...(brokerConfig === undefined
+      ? {}
+      : { server: limitReplicas(serverConfigOf(brokerConfig, shape.server), shape.brokers.length) }),
   }))
 }
 

@@ -41,11 +41,15 @@ export const feederLabels = (count: number): UserCode['hosts'] =>
 
 export function userTopicSpec(shape: WorkloadShape, topic: UserTopic): TopicSpec {
   const { name, partitions = 3, replicationFactor, configs } = topic
-  const minInsyncReplicas = Number(configs?.['min.insync.replicas'] ?? shape.minInsyncReplicas)
+  const generated = Math.min(shape.minInsyncReplicas, replicationFactor ?? Infinity)
+  const minInsyncReplicas = Number(configs?.['min.insync.replicas'] ?? generated)
   return {
     name,
     partitions,
-    replicationFactor: replicationFactor ?? Math.max(shape.replicationFactor, minInsyncReplicas),
+    replicationFactor: Math.min(
+      shape.brokers.length,
+      replicationFactor ?? Math.max(shape.replicationFactor, minInsyncReplicas),
+    ),
     configs: {
       'unclean.leader.election.enable': String(shape.uncleanLeaderElection),
       // By default no record expires before a script has read it.

@@ -31,7 +31,7 @@ const isPlaceCounts = isShaped({
   places: isListOf(isShaped({ place: isString, reached: isCount, isRequired: isFlag })),
 })
 
-const isNote = isShaped({ kind: isOneOf('wait', 'crash', 'call'), amount: isNumber, text: isString })
+const isNote = isShaped({ kind: isOneOf('wait', 'crash', 'call', 'setting'), amount: isNumber, text: isString })
 const isCause = isShaped({ code: isText, text: isString, source: isOptional(isString), fix: isOptional(isString) })
 
 const COUNTS = {

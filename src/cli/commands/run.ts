@@ -6,6 +6,7 @@ import { pruneRuns } from '../../artifacts/prune-runs.ts'
 import { trialCommand } from '../../artifacts/shell-command.ts'
 import { DEFAULT_OUT, prepareOut } from '../../artifacts/write-artifacts.ts'
 import { checkWritable } from '../../artifacts/write-file.ts'
+import { settingWarnings } from '../../config/given-settings.ts'
 import { generatePlan } from '../../plan/generate-plan.ts'
 import { trialSeed } from '../../plan/seed-random.ts'
 import { type CampaignOptions, runCampaign } from '../../campaign/campaign.ts'
@@ -164,6 +165,9 @@ async function run(command: Command, words: readonly string[], typed: RunFlags, 
   // Generates one plan for each workload, so that rejected options are reported once, and not by every trial.
   for (const workload of workloads.filter(isSimulated))
     generatePlan(trialSeed(baseSeed, 0), { ...generate, workload: workload.name }, workload)
+  for (const workload of workloads)
+    for (const sentence of settingWarnings(workload.given, isSimulated(workload) ? generate.brokers : 0))
+      output.warn(`warning: ${workload.name}: ${sentence}`)
 
   if (flags.printConfig === true) return printConfig(request, output)
   if (flags.list === true) return listTrials(request, output)

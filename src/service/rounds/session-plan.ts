@@ -4,7 +4,7 @@ import { feederHosts, feederSpec, userTopicSpec } from '../../../workloads/user/
 import { servedPlan } from '../../backend/served/served-plan.ts'
 import { brokersOf } from '../../config/cluster.ts'
 import type { OperationDraft, WorkloadShape } from '../../config/workload.ts'
-import { brokersNeeded, checkBrokersFor } from '../../config/given-settings.ts'
+import { brokersNeeded } from '../../config/given-settings.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { COMMAND_SERVER } from '../command/server-settings.ts'
 import type { FedTopicDefinition } from '../definition.ts'
@@ -49,7 +49,6 @@ export function sessionPlan(service: CommandService, wanted: SessionShape): Sess
   const { seed, feeds, instances } = wanted
   const written = (definition.writes ?? []).filter(({ name }) => !feeds.some(feed => feed.name === name))
   const topics = [...feeds, ...written]
-  checkBrokersFor(definition.name, { topics })
   const brokers = Math.max(BROKERS, brokersNeeded({ topics }))
   const base = servedPlan({ brokers, topics: [], server: COMMAND_SERVER, seed, beyondBudget: false }, Date.now())
   const shape = shapeOf(base)

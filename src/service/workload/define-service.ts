@@ -28,6 +28,7 @@ import { withBrokenValues } from '../feeds/broken-records.ts'
 import { feedingOf, withLateFeeds } from '../feeds/options.ts'
 import { RepeatedUpdates } from '../feeds/repeated-updates.ts'
 import { TrialFeeds } from '../feeds/trial-feeds.ts'
+import { mergeWrittenFeeds } from '../feeds/written-feeds.ts'
 import { hasRegistry } from '../registry/addresses.ts'
 import { CALLER_HOST } from '../requests/sent-requests.ts'
 import { commandRuntime } from '../command/command-runtime.ts'
@@ -83,14 +84,15 @@ export function defineService(options: ServiceOptions): Workload {
 
 /** @param folder the paths of the definition begin here */
 export function serviceIn(folder: string, options: ServiceOptions): Workload {
-  const definition: ServiceDefinition = withLateFeeds({ ...options, feeds: options.feeds ?? [] })
-  const schemas = checkServiceDefinition(definition, folder)
+  const given: ServiceDefinition = withLateFeeds({ ...options, feeds: options.feeds ?? [] })
+  const schemas = checkServiceDefinition(given, folder)
+  const { definition, warnings } = mergeWrittenFeeds(given)
   const programs = programsOf(definition, FEEDERS)
   const postgres = definition.postgres && new PostgresHost(definition.postgres, definition, folder)
   const stores = StoreHost.allOf(definition, folder)
   const databases = [...(postgres === undefined ? [] : [postgres]), ...stores]
   const sqlite = SqliteStart.of(definition, folder)
-  const parts = { folder, schemas, programs, postgres, stores, databases, sqlite }
+  const parts = { folder, warnings, schemas, programs, postgres, stores, databases, sqlite }
   if (definition.command === undefined) return workloadOf(definition, inProcessNode, parts)
   const runtime = commandRuntime(definition, folder)
   return commandWorkload(
@@ -102,6 +104,7 @@ export function serviceIn(folder: string, options: ServiceOptions): Workload {
 
 /** What is made once for all trials of a definition. */
 interface Parts {
+  readonly warnings: readonly string[]
   readonly folder: string
   readonly schemas: TopicSchemas
   readonly programs: readonly Program[]
@@ -124,7 +127,7 @@ function workloadOf(definition: ServiceDefinition, runtime: ServiceRuntime, part
   return {
     name,
     describes: definition.describes ?? 'a service of your own',
-    given: { topics: [...feeds, ...writtenTopics(definition)] },
+    given: { topics: [...feeds, ...writtenTopics(definition)], warnings: parts.warnings },
     draw: shape =>
       withRequests(draw(definition, programs, databases, shape), definition, shape).map(drawn => ({
         ...drawn,

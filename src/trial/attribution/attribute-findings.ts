@@ -4,7 +4,7 @@
  * its mechanism began, equals the original until then, is drained and decided, and no longer has the anomaly. What is
  * left of the anomaly may be attributed to a second issue by the same rule.
  */
-import type { Finding } from '../../../checkers/contract.ts'
+import type { CheckResult, Finding } from '../../../checkers/contract.ts'
 import {
   asKnown,
   type Suspect,
@@ -68,8 +68,16 @@ export async function attributeRun(
 ): Promise<TrialResult> {
   const { result } = run
   if (result.verdict !== 'invalid' || !backendOf(run.plan, options).isDeterministic) return result
-  const findings = await new Attribution(workload, options).attribute({ ...run, fixes: [] })
+  const attribution = new Attribution(workload, options)
+  const findings = await attribution.attribute({ ...run, fixes: [] })
   if (findings.some(({ status }) => status === 'bad')) return { ...result, findings }
+  const { undecided } = attribution
+  if (undecided !== undefined) {
+    const results = result.results.map(one =>
+      one.checker === undecided.checker && one.verdict !== 'invalid' ? undecided : one,
+    )
+    return { ...result, results, findings, verdict: 'unknown' }
+  }
   // A known issue that stops the drain also explains why checkers lack the end of the history, but no other doubt.
   const isUnknown = result.drained && result.results.some(({ reason }) => reason !== undefined)
   return { ...result, findings, verdict: isUnknown ? 'unknown' : 'valid' }
@@ -90,6 +98,8 @@ interface Proof {
 }
 
 class Attribution {
+  /** The user's check, if it could not decide even with a fix. The known issue does not explain that. */
+  undecided: CheckResult | undefined
   private readonly workload: Workload
   private readonly options: AttributedRunOptions
   /** By their fixes. Undefined: the run parted from its original before the fix could act. */
@@ -121,7 +131,12 @@ class Attribution {
     for (const suspect of likeliestFirst(suspects)) {
       const fixed = await this.runWith(suspect, run)
       if (fixed === undefined) continue
-      if (isFreeOf(finding, fixed.result)) return { suspect, others: [] }
+      const undecided = this.undecidedUserCheck(finding, fixed.result)
+      const results = fixed.result.results.filter(one => one !== undecided)
+      if (isFreeOf(finding, { ...fixed.result, results })) {
+        this.undecided ??= undecided
+        return { suspect, others: [] }
+      }
       tried.push([suspect, fixed])
     }
     for (const [suspect, fixed] of tried) {
@@ -132,6 +147,14 @@ class Attribution {
       if (others !== undefined) return { suspect, others: others.filter(other => other !== suspect.issue) }
     }
     return undefined
+  }
+
+  /** A checker of Kafka can decide although the user's check cannot, for example because the clients did nothing. */
+  private undecidedUserCheck(finding: Finding, { results }: TrialResult): CheckResult | undefined {
+    const { name, userCode } = this.workload
+    const isCheckedByOther = finding.checker !== name && results.some(({ checker }) => checker === finding.checker)
+    if (userCode === undefined || !isCheckedByOther) return undefined
+    return results.find(({ checker, verdict }) => checker === name && verdict === 'unknown')
   }
 
   /** The known issues by which the run with one fix still has the anomaly, or is stuck. Undefined: there are others. */

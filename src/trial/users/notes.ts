@@ -10,7 +10,7 @@ export interface CampaignNote extends Note {
   readonly seed?: string
 }
 
-const LIMITS: Readonly<Record<Note['kind'], string>> = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
+const LIMITS = { wait: 'waitMs', crash: 'crashes', call: 'waitMs' }
 
 export const notesOf = (results: readonly CheckResult[]): readonly Note[] => results.flatMap(({ notes = [] }) => notes)
 
@@ -34,6 +34,7 @@ export function mergeNotes(all: readonly CampaignNote[]): CampaignNote[] {
 
 export function noteText({ kind, text, isOfBaseline, trials, seed }: Note & Partial<CampaignNote>): string {
   const where = seed === undefined ? '' : ` (seed ${seed}; ${count(trials!, 'trial')} with such a note)`
+  if (kind === 'setting') return `${text}${where}. List the topic in \`writes\`, so that trials are generated for it.`
   const when =
     kind === 'call' ? 'for lack of a timeout' : isOfBaseline ? 'in a run without faults' : 'without any fault'
   return `${when}, ${text}${where}. ` + `Set \`limits.${LIMITS[kind]}\` to fail on this.`

@@ -70,7 +70,7 @@ export class AsyncAdmin {
     )
   }
 
-  /** Like `topics` of a workload: with the replicas and the durability of the plan's topics. */
+  /** Like `topics` of a workload: by default with the replicas and the durability of the plan's topics. */
   async createTopics(topics: readonly UserTopic[]): Promise<void> {
     const specs = topics.map(topic => this.changes.specOf(topic))
     const operations = specs.map(spec => this.changes.begin({ f: 'create-topic', spec }))

@@ -110,8 +110,15 @@ function checkNames({ requires = [], checkers = [] }: WorkloadDefinition, refuse
   }
 }
 
+/** Whether the value is valid for `partitions`, `replicationFactor` or an entry of `configs`. */
+export function isTopicSetting(name: string, value: unknown): boolean {
+  if (typeof value === 'string') return topicConfigProblem(name, value) === undefined
+  if (name === 'partitions') return isCount(value, 1, MAX_PARTITIONS)
+  return name === 'replicationFactor' && isCount(value, 1, MAX_BROKERS)
+}
+
 /**
- * Whether the cluster has enough brokers for the replicas is checked with the plan.
+ * The plan limits the replicas to the brokers of its cluster.
  * @param placeOf where the definition lists a topic, such as `topics[0]`
  */
 export function checkTopics(

@@ -2,6 +2,7 @@
  * Changes of topics by users' `async` code. The history records them, so that the checkers know which topics were
  * deleted, and which changes the cluster must not lose.
  */
+import type { Note } from '../../../checkers/contract.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
 import { TrialError } from '../../../src/base/trial-error.ts'
 import { topicConfigProblem } from '../../../src/config/topic.ts'
@@ -9,6 +10,7 @@ import type { PlanOperation, TopicSpec } from '../../../src/config/workload.ts'
 import { requestChange, type TopicChange } from '../../clients/requested-changes.ts'
 import type { ClientContext, OpenOperation } from '../../contract.ts'
 import { KEEPS_RECORDS } from '../../draft-parts.ts'
+import { optionalKey } from '../../outside.ts'
 import type { UserTopic } from '../fed-topics.ts'
 
 type Change = TopicChange extends infer T ? (T extends PlanOperation ? Omit<T, 'id' | 'at' | 'client'> : never) : never
@@ -16,26 +18,24 @@ type Change = TopicChange extends infer T ? (T extends PlanOperation ? Omit<T, '
 /** What the cluster guarantees depends on these settings, so they must be known before the trial begins. */
 const FIXED = ['min.insync.replicas', 'unclean.leader.election.enable', 'cleanup.policy']
 
-export class TopicChanges {
-  private readonly context: Pick<ClientContext, 'topics' | 'outside' | 'recorder' | 'spec'>
+type Context = Pick<ClientContext, 'topics' | 'outside' | 'recorder' | 'spec' | 'replicaRange'>
 
-  constructor(context: Pick<ClientContext, 'topics' | 'outside' | 'recorder' | 'spec'>) {
+/** Set if a replication factor that a client gave could not be used. */
+export const UNUSED_FACTOR = optionalKey<Note>('unused-replication-factor')
+
+export class TopicChanges {
+  private readonly context: Context
+
+  constructor(context: Context) {
     this.context = context
   }
 
-  /** A topic with the replicas and the durability that the plan gives to its own topics. */
+  /** What the client leaves out is as in the topics of the plan. */
   specOf({ name, partitions, replicationFactor, configs = {} }: UserTopic): TopicSpec {
     const { topics } = this.context
     checkConfigs('createTopics', configs)
     const known = topics.find(topic => topic.name === name)
     const like = known ?? topics[0]!
-    if (replicationFactor !== undefined && replicationFactor !== like.replicationFactor)
-      throw new TrialError(
-        'config',
-        `createTopics was given replicationFactor ${shownValue(replicationFactor)} for '${name}', but the guarantees ` +
-          `of this trial rest on ${like.replicationFactor}`,
-        'leave it out, or give the same number as `default.replication.factor` in `brokerConfig`',
-      )
     // The topics of the plan lack these settings if `brokerConfig` gives the retention.
     const retention = Object.entries(KEEPS_RECORDS).filter(([key]) => key in like.configs)
     const own = known?.configs ?? Object.fromEntries(retention)
@@ -45,9 +45,19 @@ export class TopicChanges {
     return {
       name,
       partitions: partitions ?? known?.partitions ?? 3,
-      replicationFactor: like.replicationFactor,
+      replicationFactor: this.factorOf(name, like.replicationFactor, replicationFactor),
       configs: { ...fixed, ...own, ...configs },
     }
+  }
+
+  private factorOf(topic: string, usual: number, given = usual): number {
+    const { least = usual, most = usual } = this.context.replicaRange?.() ?? {}
+    const fits = Number.isInteger(given) && given >= 1 && given <= most
+    if (fits && given >= least) return given
+    const reason = fits ? 'the topic would not survive the faults of the trial' : `the cluster permits 1 to ${most}`
+    const text = `createTopics gave '${topic}' replicationFactor ${usual} instead of ${shownValue(given)}, because ${reason}`
+    UNUSED_FACTOR.set(this.context.outside, { kind: 'setting', amount: 1, text })
+    return usual
   }
 
   /** Call before the request is sent, because it may have an effect without a response. */
