@@ -15,8 +15,9 @@ import type { ServiceProcess, Surroundings } from '../runtime.ts'
 import type { CommandRuntime } from './contract.ts'
 import { DATABASES, type DatabaseName } from './databases.ts'
 import { type ProcessEvent, type RealHalf, type RecordedEvent, START_REAL } from './events.ts'
-import { originalCall } from './secrets/masked-call.ts'
+import { isFromStoredRecording, originalCall } from './secrets/masked-call.ts'
 import type { Masks } from './secrets/masks.ts'
+import { HAS_STORED_CALLS } from './secrets/missing-values.ts'
 import { projectSecrets } from './secrets/project-secrets.ts'
 import { MAX_FETCH_WAIT_MS } from './server-settings.ts'
 
@@ -168,6 +169,8 @@ class CommandProcess implements ServiceProcess {
     const bytes = Buffer.from(encoded, 'base64')
     const recorded = { method, url, headers, bytes, body: bytes.toString() }
     const request = status === undefined ? recorded : { ...recorded, original: originalCall(recorded, this.masks) }
+    if (status !== undefined && isFromStoredRecording(recorded))
+      HAS_STORED_CALLS.set(surroundings.trial as Outside, true)
     const fate = surroundings.calls?.(request)
     const error = fate?.error
     if (error === '503' || error === '429')

@@ -9,6 +9,7 @@ import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '.
 import type { Env } from '../../env/env.ts'
 import type { Json } from '../../history/operation.ts'
 import type { CommandRuntime } from '../command/contract.ts'
+import { checkWithMissingValues } from '../command/secrets/missing-values.ts'
 import type { ServiceDefinition } from '../definition.ts'
 import type { Program } from '../programs.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
@@ -82,7 +83,7 @@ export function commandWorkload(
     },
     check: (history, context, outside) =>
       judgeRounds(learned(outside), { history, outside, ...ROUND_STATE.in(outside) }, compared =>
-        workloadOf(learned(outside)).check!(history, context, compared),
+        checkWithMissingValues(compared, watched => workloadOf(learned(outside)).check!(history, context, watched)),
       ),
   }
 }

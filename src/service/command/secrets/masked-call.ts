@@ -48,6 +48,8 @@ export function maskedCall(call: Call, masks: Masks): Call {
   return { ...withBody(call, hide), url: scheme + hide(host) + hide(path) + parameters, headers }
 }
 
+export const isFromStoredRecording = (call: Call): boolean => !originals.has(call.headers)
+
 /** The call as it was sent, for the user's own `check`. In a stored recording, fingerprints stay as they are. */
 export function originalCall(call: Call, masks: Masks): Call {
   const reveal = (text: string): string => masks.reveal(text)

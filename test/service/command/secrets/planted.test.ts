@@ -125,6 +125,16 @@ describe.skipIf(process.platform === 'win32')('planted secrets', LONG, () => {
     expect(await trial(cwd, 'replay', token, '--no-report')).toMatchObject({ code: 1 })
     rmSync(join(cwd, '.env'))
     expect(await trial(cwd, 'replay', folder, '--no-report')).toMatchObject({ code: 1 })
+    // A check gets no verdict if it reads what the recording cannot give back.
+    for (const [read, code] of [
+      ['call.headers.accept', 0],
+      ["call.headers['x-own']", 2],
+      ['call.url', 2],
+    ] as const) {
+      const check = `*check({ calls }) { calls.map(call => ${read}) },`
+      writeFileSync(join(cwd, 'trial.config.ts'), BY_HAND.replace('responses:', `${check} responses:`))
+      expect(await trial(cwd, 'replay', folder, '--no-report'), read).toMatchObject({ code })
+    }
   })
 
   it('are not repeated by the replay of a released token that holds one', async () => {
