@@ -12,7 +12,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { firstDifference } from '../../campaign/campaign-trial.ts'
 import { notesOf, noteText } from '../../trial/users/notes.ts'
 import { placeCountsOf, placeLines } from '../../trial/users/place-counts.ts'
-import type { TrialResult } from '../../trial/trial-result.ts'
+import { type TrialResult, whyUnknown } from '../../trial/trial-result.ts'
 import { CHECKPOINT_EVERY } from '../../sim/digest.ts'
 import type { KnownIssueId } from '../../config/known-issues/known-issues.ts'
 import { takesRuns } from '../arrange-words.ts'
@@ -109,6 +109,8 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
       `${result.digests.history}, ${count(result.digests.eventCount, 'event')}, ` +
       `${timeSpan(result.virtualUs / 1000)} of virtual time`,
   )
+  const reason = result.verdict === 'unknown' ? whyUnknown(result) : undefined
+  if (reason !== undefined) output.note(`  ${reason}`)
   const sideEffects = placeCountsOf(result.results)
   if (sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(`  ${line}`)
   // A failure has them in its verdict.
