@@ -5,12 +5,12 @@
 export { COMPRESSION_TYPES } from '../src/base/compression-type.ts'
 export { DEFAULT_GENERATE_OPTIONS } from '../src/plan/generate-options.ts'
 export { generatePlan } from '../src/plan/generate-plan.ts'
-export { ALL_API_KEYS, advertisedVersions, apiDescription, apiName } from '../src/protocol/api-keys.ts'
-export { DecodeError, decodeMessage, encodeMessage, messageTable, messageTables } from '../src/protocol/codec.ts'
-export { compress, expand, MAX_EXPANDED_BYTES } from '../src/protocol/compression/compress.ts'
-export { decodeRequest, decodeResponse, encodeFrame } from '../src/protocol/frame-bytes.ts'
-export { decodeMetadataRecord, encodeMetadataRecord, metadataRecord } from '../src/protocol/metadata-records.ts'
-export { controlTypeOf } from '../src/protocol/records/control-records.ts'
+export { ALL_API_KEYS, advertisedVersions, apiDescription, apiName } from '../src/kafka/protocol/api-keys.ts'
+export { DecodeError, decodeMessage, encodeMessage, messageTable, messageTables } from '../src/kafka/protocol/codec.ts'
+export { compress, expand, MAX_EXPANDED_BYTES } from '../src/kafka/protocol/compression/compress.ts'
+export { decodeRequest, decodeResponse, encodeFrame } from '../src/kafka/protocol/frame-bytes.ts'
+export { decodeMetadataRecord, encodeMetadataRecord, metadataRecord } from '../src/kafka/protocol/metadata-records.ts'
+export { controlTypeOf } from '../src/kafka/protocol/records/control-records.ts'
 export {
   batchPositions,
   buildBatch,
@@ -19,7 +19,7 @@ export {
   readRecords,
   recordCountOf,
   stampOffsets,
-} from '../src/protocol/records/record-batch.ts'
+} from '../src/kafka/protocol/records/record-batch.ts'
 export { runCampaign } from '../src/campaign/campaign.ts'
 export { measureGuarantees } from '../src/campaign/guarantees.ts'
 export { inProcessExecutor } from '../src/campaign/executors/in-process-executor.ts'

@@ -9,13 +9,13 @@
  */
 import type { Task } from '../src/base/task.ts'
 import { US_PER_SECOND, msToUs } from '../src/base/time.ts'
-import { startServer } from '../src/broker/start-server.ts'
-import { Admin } from '../src/client/admin.ts'
-import { Consumer } from '../src/client/consumer.ts'
+import { startServer } from '../src/kafka/broker/start-server.ts'
+import { Admin } from '../src/kafka/client/admin.ts'
+import { Consumer } from '../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG } from '../src/config/client.ts'
 import { DEFAULT_SERVER_CONFIG } from '../src/config/cluster.ts'
 import type { ClusterConfig, ServerSpec } from '../src/config/cluster.ts'
-import { objectFrameCodec } from '../src/protocol/frame-codec.ts'
+import { objectFrameCodec } from '../src/kafka/protocol/frame-codec.ts'
 import { Simulation } from '../src/sim/simulation.ts'
 
 const BROKERS = ['broker-1', 'broker-2', 'broker-3']

@@ -21,7 +21,7 @@ const ENTRIES = [
   'src/service/databases/run-migrations',
   'src/service/databases/synchronize',
   'src/service/command/node-preload',
-  'src/processes/namespace/agent',
+  'src/backend/processes/namespace/agent',
   'src/service/databases/stores/bridge-thread',
   'reports/page/shown-time',
   'bench/main',

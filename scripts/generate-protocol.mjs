@@ -1,7 +1,7 @@
 /**
- * Generates src/protocol/generated from Kafka's message and record schemas (JSON with // comments):
+ * Generates src/kafka/protocol/generated from Kafka's message and record schemas (JSON with // comments):
  *   node scripts/generate-protocol.mjs <folder with messages/ and records/>
- * With `--zookeeper` it generates src/protocol/zookeeper/generated from the message schemas of Kafka 3.9: the four APIs
+ * With `--zookeeper` it generates src/kafka/protocol/zookeeper/generated from the message schemas of Kafka 3.9: the four APIs
  * of ZooKeeper mode that 4.0 removed.
  * Copies only names, types, versions, defaults, nullability and tags, not the descriptions. The fields of a table are
  * built at their first use, because a trial needs only a few of some 270 messages. All tables stay in one file: split
@@ -11,9 +11,8 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'n
 import { join } from 'node:path'
 
 const isZooKeeper = process.argv.includes('--zookeeper')
-const [source, target = isZooKeeper ? 'src/protocol/zookeeper/generated' : 'src/protocol/generated'] = process.argv
-  .slice(2)
-  .filter(argument => argument !== '--zookeeper')
+const [source, target = isZooKeeper ? 'src/kafka/protocol/zookeeper/generated' : 'src/kafka/protocol/generated'] =
+  process.argv.slice(2).filter(argument => argument !== '--zookeeper')
 if (source === undefined) {
   console.error('usage: node scripts/generate-protocol.mjs [--zookeeper] <schema folder> [target folder]')
   process.exit(64)

@@ -1,13 +1,13 @@
 /**
  * `node scripts/record-golden-frames.mjs [client ...]`: records requests of real clients, and the responses that a
- * small broker encodes with our codec, into test/protocol/golden. Each client fetches metadata, produces, reads the
+ * small broker encodes with our codec, into test/kafka/protocol/golden. Each client fetches metadata, produces, reads the
  * records back and commits offsets, with one partition on the loopback interface. A client that succeeds has accepted
  * the responses.
  *
  *   kafkajs, @platformatic/kafka   installed by name from the npm registry into a temporary folder
  *   kcat                           librdkafka's command, Debian's package `kcat`
  *
- * Needs the compiled code (`npm run build`). test/protocol/golden-frames.test.ts compares the recorded frames with our
+ * Needs the compiled code (`npm run build`). test/kafka/protocol/golden-frames.test.ts compares the recorded frames with our
  * codec's output. Keep the version of the client in each recording.
  */
 import { execFileSync, spawn } from 'node:child_process'
@@ -17,7 +17,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { startRecordingBroker } from './recording-broker.mjs'
 
-const TARGET = fileURLToPath(new URL('../test/protocol/golden/', import.meta.url))
+const TARGET = fileURLToPath(new URL('../test/kafka/protocol/golden/', import.meta.url))
 const TOPIC = 'golden'
 const folder = mkdtempSync(join(tmpdir(), 'golden-'))
 

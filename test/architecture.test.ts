@@ -11,10 +11,20 @@ import { describe, expect, it } from 'vitest'
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const ROOMS = ['src', 'checkers', 'workloads', 'reports', 'bench', 'examples']
 
-const GROUND = ['base', 'env', 'config', 'protocol']
-const CLUSTER = [...GROUND, 'rpc', 'storage', 'metadata', 'raft', 'controller', 'coordinator', 'broker', 'client']
-const ZOOKEEPER_MODE = ['zookeeper', 'zk-metadata', 'zk-controller']
-const SERVICE_GROUND = [...GROUND, 'client', 'history', 'checkers', 'wire', 'workloads']
+const GROUND = ['base', 'env', 'config', 'kafka/protocol']
+const CLUSTER = [
+  ...GROUND,
+  'kafka/rpc',
+  'kafka/storage',
+  'kafka/metadata',
+  'kafka/raft',
+  'kafka/controller',
+  'kafka/coordinator',
+  'kafka/broker',
+  'kafka/client',
+]
+const ZOOKEEPER_MODE = ['kafka/zookeeper/ensemble', 'kafka/zookeeper/metadata', 'kafka/zookeeper/controller']
+const SERVICE_GROUND = [...GROUND, 'kafka/client', 'history', 'checkers', 'kafka/wire', 'workloads']
 const SERVICE_PARTS = ['service', 'service/traffic', 'service/databases']
 const RUNTIMES = ['service/node', 'service/command']
 const REAL_KAFKA = ['backend/kafka', 'backend/kafka/jvm']
@@ -24,37 +34,61 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   base: [],
   env: ['base', 'config'],
   config: ['base'],
-  protocol: ['base', 'env'],
+  'kafka/protocol': ['base', 'env'],
   history: ['base'],
-  processes: ['base'],
-  trace: ['base', 'env', 'protocol'],
+  'backend/processes': ['base'],
+  trace: ['base', 'env', 'kafka/protocol'],
   sim: ['base', 'env', 'config', 'trace'],
-  rpc: GROUND,
-  storage: GROUND,
-  metadata: GROUND,
-  quota: [...GROUND, 'rpc', 'metadata'],
-  raft: [...GROUND, 'rpc', 'storage', 'metadata'],
-  controller: [...GROUND, 'rpc', 'storage', 'metadata', 'quota', 'raft'],
-  zookeeper: GROUND,
-  'zk-metadata': [...GROUND, 'metadata', 'zookeeper'],
-  'zk-controller': [...GROUND, 'rpc', 'metadata', 'zookeeper', 'zk-metadata'],
-  coordinator: [...GROUND, 'rpc', 'storage', 'metadata'],
-  broker: [...GROUND, 'rpc', 'storage', 'metadata', 'quota', 'raft', 'controller', 'coordinator', ...ZOOKEEPER_MODE],
-  client: [...GROUND, 'rpc'],
-  nemesis: ['base', 'env', 'config', 'protocol'],
-  plan: ['base', 'config', 'protocol', 'trace', 'nemesis'],
+  'kafka/rpc': GROUND,
+  'kafka/storage': GROUND,
+  'kafka/metadata': GROUND,
+  'kafka/quota': [...GROUND, 'kafka/rpc', 'kafka/metadata'],
+  'kafka/raft': [...GROUND, 'kafka/rpc', 'kafka/storage', 'kafka/metadata'],
+  'kafka/controller': [...GROUND, 'kafka/rpc', 'kafka/storage', 'kafka/metadata', 'kafka/quota', 'kafka/raft'],
+  'kafka/zookeeper/ensemble': GROUND,
+  'kafka/zookeeper/metadata': [...GROUND, 'kafka/metadata', 'kafka/zookeeper/ensemble'],
+  'kafka/zookeeper/controller': [
+    ...GROUND,
+    'kafka/rpc',
+    'kafka/metadata',
+    'kafka/zookeeper/ensemble',
+    'kafka/zookeeper/metadata',
+  ],
+  'kafka/coordinator': [...GROUND, 'kafka/rpc', 'kafka/storage', 'kafka/metadata'],
+  'kafka/broker': [
+    ...GROUND,
+    'kafka/rpc',
+    'kafka/storage',
+    'kafka/metadata',
+    'kafka/quota',
+    'kafka/raft',
+    'kafka/controller',
+    'kafka/coordinator',
+    ...ZOOKEEPER_MODE,
+  ],
+  'kafka/client': [...GROUND, 'kafka/rpc'],
+  nemesis: ['base', 'env', 'config', 'kafka/protocol'],
+  plan: ['base', 'config', 'kafka/protocol', 'trace', 'nemesis'],
   checkers: [...GROUND, 'history'],
-  wire: [...GROUND, 'client', 'history'],
-  workloads: [...GROUND, 'client', 'history', 'checkers'],
+  'kafka/wire': [...GROUND, 'kafka/client', 'history'],
+  workloads: [...GROUND, 'kafka/client', 'history', 'checkers'],
   'service/databases/sqlite': ['base', 'env'],
   // Definition, traffic and verdict import neither a runtime nor PostgreSQL. Only `service/workload` chooses a runtime.
   service: [...SERVICE_GROUND, 'service/databases/sqlite'],
   'service/traffic': [...SERVICE_GROUND, 'service'],
   'service/verdict': [...SERVICE_GROUND, 'service', 'service/traffic'],
-  'service/node': ['base', 'env', 'wire', 'workloads', 'service', 'service/databases/sqlite'],
+  'service/node': ['base', 'env', 'kafka/wire', 'workloads', 'service', 'service/databases/sqlite'],
   'service/databases/postgres': ['base', 'env', 'service'],
-  'service/databases': [...GROUND, 'processes', 'sim', 'workloads', 'service', 'service/traffic', ...DATABASE_ENGINES],
-  'service/command': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'plan', 'backend', 'processes'],
+  'service/databases': [
+    ...GROUND,
+    'backend/processes',
+    'sim',
+    'workloads',
+    'service',
+    'service/traffic',
+    ...DATABASE_ENGINES,
+  ],
+  'service/command': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'plan', 'backend', 'backend/processes'],
   'service/workload': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'service/verdict', ...RUNTIMES],
   'service/rounds': [
     ...SERVICE_GROUND,
@@ -78,13 +112,46 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'service/verdict',
     'service/rounds',
   ],
-  'backend/kafka/jvm': ['base', 'processes'],
-  'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'wire', 'backend', 'backend/kafka/jvm'],
-  backend: [...CLUSTER, 'zookeeper', 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'wire'],
+  'backend/kafka/jvm': ['base', 'backend/processes'],
+  'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka/jvm'],
+  backend: [
+    ...CLUSTER,
+    'kafka/zookeeper/ensemble',
+    'trace',
+    'sim',
+    'nemesis',
+    'plan',
+    'history',
+    'checkers',
+    'workloads',
+    'kafka/wire',
+  ],
   trial: [...CLUSTER, 'trace', 'sim', 'nemesis', 'plan', 'history', 'checkers', 'workloads', 'backend'],
-  confirm: ['base', 'env', 'trace', 'nemesis', 'plan', 'checkers', 'workloads', 'backend', ...REAL_KAFKA, 'trial'],
+  'trial/confirm': [
+    'base',
+    'env',
+    'trace',
+    'nemesis',
+    'plan',
+    'checkers',
+    'workloads',
+    'backend',
+    ...REAL_KAFKA,
+    'trial',
+  ],
   reports: ['base', 'env', 'trace', 'history', 'checkers', 'plan', 'nemesis'],
-  artifacts: ['base', 'trace', 'history', 'checkers', 'plan', 'workloads', 'backend', 'trial', 'confirm', 'reports'],
+  artifacts: [
+    'base',
+    'trace',
+    'history',
+    'checkers',
+    'plan',
+    'workloads',
+    'backend',
+    'trial',
+    'trial/confirm',
+    'reports',
+  ],
   campaign: [
     'base',
     'config',
@@ -95,7 +162,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'trial',
     'artifacts',
     'reports',
-    'confirm',
+    'trial/confirm',
     'backend/kafka/jvm',
   ],
   vitest: ['base', 'checkers', 'workloads', 'reports', 'plan', 'trial', 'artifacts', 'campaign'],
@@ -117,7 +184,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'backend',
     'backend/kafka/jvm',
     'trial',
-    'confirm',
+    'trial/confirm',
     'artifacts',
     'campaign',
   ],
@@ -232,7 +299,7 @@ it('`trial check` loads no simulator, which would take most of its time', () => 
     for (const [, target] of text.matchAll(/(?:^|\n)(?:import|export) (?!type )[^'"]*?from '(\.[^']+)'/g))
       waiting.push(relative(ROOT, resolve(ROOT, dirname(path), target!)))
   }
-  expect([...loaded].filter(path => /^(?:src\/(?:sim|broker|trial)|workloads)\//.test(path))).toEqual([])
+  expect([...loaded].filter(path => /^(?:src\/(?:sim|kafka\/broker|trial)|workloads)\//.test(path))).toEqual([])
 })
 
 it('compiled code is bundled: sources ask `programFile` for a place, and scripts import entries of the bundle', () => {

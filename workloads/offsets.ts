@@ -6,7 +6,7 @@
 import fc, { type Arbitrary } from 'fast-check'
 import type { Task } from '../src/base/task.ts'
 import { partitionName } from '../src/base/partition-name.ts'
-import { Admin } from '../src/client/admin.ts'
+import { Admin } from '../src/kafka/client/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../src/config/client.ts'
 import type { ClientSpec, OperationDraft, WorkloadDraft, WorkloadShape } from '../src/config/workload.ts'
 import { waitUntil } from './clients/client-script.ts'

@@ -2,7 +2,7 @@
  * Decides which conversations may run side by side. In ZooKeeper mode the deletion of any topic also removes every empty
  * group without offsets, so no topic may be deleted while another conversation has a group.
  */
-import { ApiKey } from '../../src/protocol/api-keys.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import type { Conversation } from './conversation.ts'
 
 export interface Batch {

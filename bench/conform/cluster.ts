@@ -1,7 +1,7 @@
 /** What a conversation needs of a cluster, real or simulated, and the settings that both have. */
 import type { MetadataMode, ServerConfig, ServerSpec } from '../../src/config/cluster.ts'
 import { type ClusterRequest, servedPlan } from '../../src/backend/served/served-plan.ts'
-import type { Address } from '../../src/wire/addresses.ts'
+import type { Address } from '../../src/kafka/wire/addresses.ts'
 
 export const BROKERS = [1, 2, 3] as const
 /** Leads the internal topics, so it coordinates all groups and transactions. It is the broker that restarts. */

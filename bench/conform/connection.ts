@@ -1,6 +1,6 @@
 /** One connection of a client to a broker, with one request at a time. */
-import { decodeResponse, encodeFrame } from '../../src/protocol/frame-bytes.ts'
-import { FrameSplitter } from '../../src/wire/frame-splitter.ts'
+import { decodeResponse, encodeFrame } from '../../src/kafka/protocol/frame-bytes.ts'
+import { FrameSplitter } from '../../src/kafka/wire/frame-splitter.ts'
 import type { Cluster, Expected, Socket } from './cluster.ts'
 
 /** A response, or what happened instead. */

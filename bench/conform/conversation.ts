@@ -1,6 +1,6 @@
 /** Draws conversations: requests of three clients, one after another. A seed decides all of it. */
 import type { MetadataMode } from '../../src/config/cluster.ts'
-import { apiDescription } from '../../src/protocol/api-keys.ts'
+import { apiDescription } from '../../src/kafka/protocol/api-keys.ts'
 import { Dice } from './dice.ts'
 import { CLIENTS } from './memory.ts'
 import type { Move, Theme } from './move.ts'

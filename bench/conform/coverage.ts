@@ -1,7 +1,7 @@
 /** Counts in which APIs, versions and error codes the clusters have agreed. */
 import type { MetadataMode } from '../../src/config/cluster.ts'
-import { apiName } from '../../src/protocol/api-keys.ts'
-import { errorName } from '../../src/protocol/errors.ts'
+import { apiName } from '../../src/kafka/protocol/api-keys.ts'
+import { errorName } from '../../src/kafka/protocol/errors.ts'
 import type { Exchange } from './dialogue.ts'
 import { MODES } from './modes.ts'
 

@@ -1,6 +1,6 @@
 /** Holds conversations with one cluster, and writes down what was asked and answered. */
-import { ApiKey, apiName } from '../../src/protocol/api-keys.ts'
-import { frameShape } from '../../src/protocol/frame-bytes.ts'
+import { ApiKey, apiName } from '../../src/kafka/protocol/api-keys.ts'
+import { frameShape } from '../../src/kafka/protocol/frame-bytes.ts'
 import { batchesOf } from './batches.ts'
 import { type Cluster, CONTROLLER, COORDINATOR } from './cluster.ts'
 import { ask, type Call, Connection } from './connection.ts'

@@ -1,7 +1,7 @@
 /** Intended differences. Each stands in "Unlike Kafka" of docs/internals/simulation.md, or in zookeeper.md. */
 import { isDeepStrictEqual } from 'node:util'
 import type { MetadataMode } from '../../src/config/cluster.ts'
-import type { CreateTopicsRequest, ShareGroupHeartbeatResponse } from '../../src/protocol/generated/types.ts'
+import type { CreateTopicsRequest, ShareGroupHeartbeatResponse } from '../../src/kafka/protocol/generated/types.ts'
 import type { Difference } from './compare.ts'
 import type { Exchange, Transcript } from './dialogue.ts'
 

@@ -1,6 +1,6 @@
 /** Puts the internal topics of a cluster on one broker, and waits until its coordinators serve. */
-import { ApiKey } from '../../src/protocol/api-keys.ts'
-import { ErrorCode } from '../../src/protocol/errors.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
 import { BROKERS, type Cluster, CONTROLLER, COORDINATOR } from './cluster.ts'
 import { type Answer, ask, type Request } from './connection.ts'
 import { MARKER } from './markers.ts'

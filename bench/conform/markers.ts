@@ -1,7 +1,7 @@
 /** Changes of the metadata by which one can tell that a broker of Kafka has all earlier changes. */
 import type { MetadataMode } from '../../src/config/cluster.ts'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
-import type { DescribeClientQuotasResponse, MetadataResponse } from '../../src/protocol/generated/types.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
+import type { DescribeClientQuotasResponse, MetadataResponse } from '../../src/kafka/protocol/generated/types.ts'
 import { CONTROLLER } from './cluster.ts'
 import type { Request } from './connection.ts'
 

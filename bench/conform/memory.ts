@@ -1,6 +1,6 @@
 /** What the clients of one conversation have learned from one cluster: ids and epochs differ between the clusters. */
-import { ZERO_UUID } from '../../src/protocol/uuid.ts'
-import type { Address } from '../../src/wire/addresses.ts'
+import { ZERO_UUID } from '../../src/kafka/protocol/uuid.ts'
+import type { Address } from '../../src/kafka/wire/addresses.ts'
 
 /** No topic has it. */
 export const UNKNOWN_ID = 'dW5rbm93bi10b3BpYy1pZA'

@@ -1,8 +1,8 @@
 /** The cluster and the APIs of each metadata mode. */
-import { SERVED_VERSIONS } from '../../src/broker/control-plane/zookeeper/zookeeper-apis.ts'
-import { type ApiRange, rangesOf } from '../../src/broker/handlers/api-versions.ts'
+import { SERVED_VERSIONS } from '../../src/kafka/broker/control-plane/zookeeper/zookeeper-apis.ts'
+import { type ApiRange, rangesOf } from '../../src/kafka/broker/handlers/api-versions.ts'
 import type { MetadataMode } from '../../src/config/cluster.ts'
-import { ALL_API_KEYS, apiVersions } from '../../src/protocol/api-keys.ts'
+import { ALL_API_KEYS, apiVersions } from '../../src/kafka/protocol/api-keys.ts'
 import { type Setup, THREE_BROKERS } from './cluster.ts'
 import { WITH_ZOOKEEPER } from './zookeeper/three-brokers.ts'
 

@@ -3,8 +3,8 @@
  * together.
  */
 import type { MetadataMode } from '../../src/config/cluster.ts'
-import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../src/protocol/api-keys.ts'
-import type { Draft } from '../../src/protocol/codec.ts'
+import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../src/kafka/protocol/api-keys.ts'
+import type { Draft } from '../../src/kafka/protocol/codec.ts'
 import type { Cluster } from './cluster.ts'
 import type { Dice } from './dice.ts'
 import type { Memory } from './memory.ts'

@@ -10,8 +10,8 @@ import {
   producerEpochOf,
   producerIdOf,
   readRecords,
-} from '../../src/protocol/records/record-batch.ts'
-import { ZERO_UUID } from '../../src/protocol/uuid.ts'
+} from '../../src/kafka/protocol/records/record-batch.ts'
+import { ZERO_UUID } from '../../src/kafka/protocol/uuid.ts'
 import { type Memory, UNKNOWN_ID } from './memory.ts'
 
 export type Plain = string | number | boolean | null | readonly Plain[] | { readonly [field: string]: Plain }

@@ -1,7 +1,7 @@
 /** Apache Kafka on loopback ports of this machine, as the other end of conversations. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
-import type { Address } from '../../src/wire/addresses.ts'
+import type { Address } from '../../src/kafka/wire/addresses.ts'
 import { BROKERS, type Cluster, CONTROLLER, type Expected, type Socket } from './cluster.ts'
 import type { Setup, SocketEvents } from './cluster.ts'
 import { Connection, PATIENCE_MS, type Request } from './connection.ts'

@@ -2,7 +2,7 @@
  * Steps that read one batch through a share group. In a JVM that has just started, the first share-partition can take
  * longer to initialize than a ShareFetch of a conversation waits.
  */
-import { apiDescription } from '../../src/protocol/api-keys.ts'
+import { apiDescription } from '../../src/kafka/protocol/api-keys.ts'
 import type { Step } from './conversation.ts'
 import { move } from './move.ts'
 import { chosenIdOf } from './moves/consumer-groups.ts'

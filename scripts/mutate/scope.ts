@@ -20,14 +20,14 @@ const OFF = /^[\w.]*\b((defects|fixes)\.has\(.*\)|isTraced|metadata === 'zookeep
 
 export function readSources(root: string): Source[] {
   return PARTS.flatMap(part =>
-    readdirSync(join(root, 'src', part), { recursive: true, encoding: 'utf8' })
-      .map(name => `src/${part}/${name.replaceAll('\\', '/')}`)
+    readdirSync(join(root, 'src/kafka', part), { recursive: true, encoding: 'utf8' })
+      .map(name => `src/kafka/${part}/${name.replaceAll('\\', '/')}`)
       .filter(path => path.endsWith('.ts') && !LEFT_OUT_FILES.test(path))
       .sort(),
   ).map(path => new Source(path, readFileSync(join(root, path), 'utf8')))
 }
 
-export const partOf = (path: string): string => path.split('/')[1]!
+export const partOf = (path: string): string => path.split('/')[2]!
 
 export const readsSwitch = (source: Source, node: Node): boolean => SWITCHES.test(source.textOf(node))
 

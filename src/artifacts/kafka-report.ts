@@ -2,7 +2,7 @@
 import type { Finding } from '../../checkers/contract.ts'
 import { NONE_TESTED } from '../../reports/fault-sentence.ts'
 import type { Workload } from '../../workloads/contract.ts'
-import type { KafkaRun } from '../confirm/run-on-kafka.ts'
+import type { KafkaRun } from '../trial/confirm/run-on-kafka.ts'
 import { sizeOf } from '../trial/shrink-failure.ts'
 import { describeRun, type TracedRun } from './failure-report.ts'
 import type { Home } from './reproduce-lines.ts'

@@ -5,7 +5,7 @@
 import { closest } from '../base/closest.ts'
 import { type Micros, US_PER_MS, US_PER_SECOND } from '../base/time.ts'
 import { TrialError } from '../base/trial-error.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
+import { ApiKey } from '../kafka/protocol/api-keys.ts'
 import { definitionOf, CLUSTER_KINDS, type FaultAction, type FaultKind, UNTIL_HEALED } from './fault.ts'
 import { isTarget, type Role, ROLE_NAMES, type Target } from './target.ts'
 

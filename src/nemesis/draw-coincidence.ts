@@ -8,7 +8,7 @@
  */
 import fc, { type Arbitrary } from 'fast-check'
 import { type PointNeed, pointsThatNeed, type StallPoint } from '../env/pause-points.ts'
-import { ApiKey, type ApiName } from '../protocol/api-keys.ts'
+import { ApiKey, type ApiName } from '../kafka/protocol/api-keys.ts'
 import type { Draft, FaultBounds } from './draw-action.ts'
 import { type Focus, micros, target } from './draw-fields.ts'
 import { definitionOf, type Fault, type FaultAction, type FaultFamily } from './fault.ts'

@@ -6,7 +6,7 @@
  */
 import fc, { type Arbitrary } from 'fast-check'
 import { type Micros, US_PER_MS } from '../base/time.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
+import { ApiKey } from '../kafka/protocol/api-keys.ts'
 import { type Draft, drawAction, type FaultBounds, focusOf } from './draw-action.ts'
 import { type Focus, micros } from './draw-fields.ts'
 import { drawRun } from './draw-runs.ts'

@@ -1,6 +1,6 @@
 /** Follows the roles of ZooKeeper's servers and the sessions of brokers from observations. Empty with KRaft. */
 import type { Observation } from '../env/observation.ts'
-import { epochOf } from '../protocol/zookeeper/transactions.ts'
+import { epochOf } from '../kafka/protocol/zookeeper/transactions.ts'
 import type { EnsembleView } from './ports.ts'
 
 export class ObservedEnsemble implements EnsembleView {

@@ -4,7 +4,7 @@
  * stays as it is, so translating twice changes nothing.
  */
 import type { ClusterConfig } from '../config/cluster.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
+import { ApiKey } from '../kafka/protocol/api-keys.ts'
 import { type Fault, type FaultAction, retarget } from './fault.ts'
 import type { PartitionShape } from './partition-shapes.ts'
 import type { Role, Target } from './target.ts'

@@ -5,7 +5,7 @@
  * before its markers are written.
  */
 import fc, { type Arbitrary } from 'fast-check'
-import { ApiKey } from '../protocol/api-keys.ts'
+import { ApiKey } from '../kafka/protocol/api-keys.ts'
 import type { Coordinators } from './draw-action.ts'
 import { type Focus, micros } from './draw-fields.ts'
 import type { Trigger, TriggerEvent } from './trigger.ts'

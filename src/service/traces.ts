@@ -4,7 +4,7 @@
  */
 import { unescape } from 'node:querystring'
 import { partitionName } from '../base/partition-name.ts'
-import type { ConsumerRecord } from '../client/completed-fetch.ts'
+import type { ConsumerRecord } from '../kafka/client/completed-fetch.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
 import { encodedIds, mayHideIds, possibleIds, textOfBytes } from './feeds/encoded-ids.ts'
 import type { HttpRequest } from './runtime.ts'

@@ -3,7 +3,7 @@
  * trace is for reading, not for replay.
  */
 import type { Observation } from '../env/observation.ts'
-import { apiName } from '../protocol/api-keys.ts'
+import { apiName } from '../kafka/protocol/api-keys.ts'
 import type { ColumnarTrace } from './columnar-trace.ts'
 
 /**

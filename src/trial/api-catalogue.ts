@@ -2,9 +2,9 @@
  * Every API of Kafka and the servers that serve it here, as their routers list them. A test sends every API to a
  * running cluster, and compares the APIs that are served with this list.
  */
-import { CONTROLLER_SERVED_APIS } from '../controller/controller-apis.ts'
-import { SERVED_APIS } from '../broker/control-plane/kraft/kraft-apis.ts'
-import { ALL_API_KEYS, apiName, apiVersions } from '../protocol/api-keys.ts'
+import { CONTROLLER_SERVED_APIS } from '../kafka/controller/controller-apis.ts'
+import { SERVED_APIS } from '../kafka/broker/control-plane/kraft/kraft-apis.ts'
+import { ALL_API_KEYS, apiName, apiVersions } from '../kafka/protocol/api-keys.ts'
 
 export interface ApiEntry {
   readonly key: number

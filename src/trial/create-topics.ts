@@ -1,7 +1,7 @@
 /** Creates the topics of a plan from a client machine of its own, before clients and faults start, or later. */
 import { Future, type Task } from '../base/task.ts'
 import { US_PER_MS } from '../base/time.ts'
-import { Admin } from '../client/admin.ts'
+import { Admin } from '../kafka/client/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../config/client.ts'
 import type { TopicSpec } from '../config/workload.ts'
 import type { Env } from '../env/env.ts'

@@ -9,7 +9,7 @@ import type { CheckResult, Finding } from '../../checkers/contract.ts'
 import type { GuaranteeSet } from '../../checkers/guarantees.ts'
 import { sourceStack } from '../base/source-stack.ts'
 import { thrownAt } from '../../workloads/user/scripts/thrown-at.ts'
-import { CommittedTruncation } from '../raft/metadata-log.ts'
+import { CommittedTruncation } from '../kafka/raft/metadata-log.ts'
 import type { ProcessCrash } from '../sim/options.ts'
 
 const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -4,9 +4,9 @@ import { ExitCode } from '../../src/base/exit-code.ts'
 import { Output } from '../../src/cli/output.ts'
 import { reportSession } from '../../src/cli/serve/report-session.ts'
 import type { ServeRequest } from '../../src/cli/serve/serve-request.ts'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import { LimitedTrace } from '../../src/trace/limited-trace.ts'
-import { runSession } from '../wire/served-session.ts'
+import { runSession } from '../kafka/wire/served-session.ts'
 import { emptyFolder, removeFolders } from './run-cli.ts'
 
 afterAll(removeFolders)

@@ -16,15 +16,15 @@ import { readRecording } from '../../bench/conform/recording.ts'
 import { SimulatedCluster } from '../../bench/conform/simulated-cluster.ts'
 import { simulate } from '../../bench/conform/simulated-side.ts'
 import { conversationOf, THEMES, THEMES_OF } from '../../bench/conform/themes.ts'
-import { SERVED_VERSIONS } from '../../src/broker/control-plane/zookeeper/zookeeper-apis.ts'
-import { ApiKey, apiName } from '../../src/protocol/api-keys.ts'
-import { ErrorCode } from '../../src/protocol/errors.ts'
+import { SERVED_VERSIONS } from '../../src/kafka/broker/control-plane/zookeeper/zookeeper-apis.ts'
+import { ApiKey, apiName } from '../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
 import type {
   ApiVersionsResponse,
   CreateTopicsResponse,
   DescribeTransactionsResponse,
   InitProducerIdResponse,
-} from '../../src/protocol/generated/types.ts'
+} from '../../src/kafka/protocol/generated/types.ts'
 import { LONG, oneIn } from '../long.ts'
 
 const recorded = (file: string) => [...readRecording(fileURLToPath(new URL(file, import.meta.url)))]

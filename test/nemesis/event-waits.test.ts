@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { EventWaits } from '../../src/nemesis/event-waits.ts'
 import type { TriggerEvent } from '../../src/nemesis/trigger.ts'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 
 /** Hosts, in order, whose Produce request ended the wait. */
 function enders(on: TriggerEvent, hosts: readonly string[]): readonly (string | undefined)[] {

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
-import type { LogDirDescription } from '../../src/client/cluster-calls.ts'
+import type { LogDirDescription } from '../../src/kafka/client/cluster-calls.ts'
 import type { KnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 import { type Clients, SmallCluster } from './small-cluster.ts'
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { US_PER_SECOND } from '../../src/base/time.ts'
 import type { DefectId } from '../../src/config/defects.ts'
-import { World, setUp } from '../broker/simulated-cluster.ts'
+import { World, setUp } from '../kafka/broker/simulated-cluster.ts'
 
 function demotions(defects: readonly DefectId[]): number {
   const world = new World({ defects })

@@ -4,12 +4,12 @@
  */
 import { expect, test } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
-import { startServer } from '../../src/broker/start-server.ts'
+import { startServer } from '../../src/kafka/broker/start-server.ts'
 import { BROKER_PORT, CONTROLLER_PORT } from '../../src/config/cluster.ts'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
-import { ErrorCode } from '../../src/protocol/errors.ts'
-import type { DescribeClusterResponse } from '../../src/protocol/generated/types.ts'
-import { RpcClient } from '../../src/rpc/rpc-client.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
+import type { DescribeClusterResponse } from '../../src/kafka/protocol/generated/types.ts'
+import { RpcClient } from '../../src/kafka/rpc/rpc-client.ts'
 import { SmallCluster } from './small-cluster.ts'
 import type { Clients } from './small-cluster.ts'
 

@@ -72,7 +72,7 @@ const ELSEWHERE: readonly string[] = ['group', 'transaction', 'consumer']
  * effects.
  */
 const NOT_YET: readonly string[] = ['KIP-320', 'KAFKA-14034']
-/** Need a compacted topic: test/workloads/compacted-table.test.ts, test/storage/cleaner/transactions.test.ts. */
+/** Need a compacted topic: test/workloads/compacted-table.test.ts, test/kafka/storage/cleaner/transactions.test.ts. */
 const COMPACTED: readonly string[] = ['KAFKA-13727', 'KAFKA-14055']
 /** Seen by a client that lists producers: test/plan/scenarios/cluster/expiry.test.ts. */
 const WATCHED: readonly string[] = ['KAFKA-5829']

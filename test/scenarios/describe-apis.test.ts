@@ -1,14 +1,14 @@
 /** Tests the APIs that describe a cluster and its topics, and configuration changes while the cluster runs. */
 import { describe, expect, test } from 'vitest'
 import { BROKER_PORT } from '../../src/config/cluster.ts'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
-import { ErrorCode } from '../../src/protocol/errors.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
 import type {
   DescribeClusterResponse,
   DescribeTopicPartitionsResponse,
   FindCoordinatorResponse,
-} from '../../src/protocol/generated/types.ts'
-import { RpcClient } from '../../src/rpc/rpc-client.ts'
+} from '../../src/kafka/protocol/generated/types.ts'
+import { RpcClient } from '../../src/kafka/rpc/rpc-client.ts'
 import { SmallCluster } from './small-cluster.ts'
 import type { Clients } from './small-cluster.ts'
 

@@ -5,10 +5,10 @@
 import { expect, test } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
 import { BROKER_PORT, CONTROLLER_PORT } from '../../src/config/cluster.ts'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
-import { ErrorCode, errorName } from '../../src/protocol/errors.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode, errorName } from '../../src/kafka/protocol/errors.ts'
 import { diskId } from '../../src/sim/disk-id.ts'
-import { RpcClient } from '../../src/rpc/rpc-client.ts'
+import { RpcClient } from '../../src/kafka/rpc/rpc-client.ts'
 import { SmallCluster } from './small-cluster.ts'
 import type { Clients } from './small-cluster.ts'
 

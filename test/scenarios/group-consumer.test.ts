@@ -5,8 +5,8 @@
  */
 import { expect, it } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
-import type { TopicPartition } from '../../src/client/topic-partition.ts'
-import { nameOf } from '../../src/client/topic-partition.ts'
+import type { TopicPartition } from '../../src/kafka/client/topic-partition.ts'
+import { nameOf } from '../../src/kafka/client/topic-partition.ts'
 import type { ConsumerConfig } from '../../src/config/client.ts'
 import type { ServerConfig } from '../../src/config/cluster.ts'
 import { Clients, SmallCluster } from './small-cluster.ts'

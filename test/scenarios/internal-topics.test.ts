@@ -1,6 +1,6 @@
 /** Tests that clients cannot change the topics in which coordinators store their state. */
 import { expect, test } from 'vitest'
-import { GROUP_TOPIC } from '../../src/coordinator/internal-topics.ts'
+import { GROUP_TOPIC } from '../../src/kafka/coordinator/internal-topics.ts'
 import { SmallCluster } from './small-cluster.ts'
 
 test('Produce and DeleteRecords are refused for an internal topic; only __admin_client may produce', () => {

@@ -3,8 +3,8 @@
  * learns their locations, and a failed directory only affects its own replicas.
  */
 import { describe, expect, test } from 'vitest'
-import type { LogDirDescription } from '../../src/client/cluster-calls.ts'
-import { ErrorCode } from '../../src/protocol/errors.ts'
+import type { LogDirDescription } from '../../src/kafka/client/cluster-calls.ts'
+import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
 import { SmallCluster } from './small-cluster.ts'
 
 const THREE = [

@@ -6,8 +6,8 @@ import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
 import { BROKER_PORT } from '../../src/config/cluster.ts'
 import type { Env } from '../../src/env/env.ts'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
-import { ErrorCode, errorName } from '../../src/protocol/errors.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode, errorName } from '../../src/kafka/protocol/errors.ts'
 import type {
   AddOffsetsToTxnResponse,
   AddPartitionsToTxnResponse,
@@ -20,9 +20,9 @@ import type {
   MetadataResponse,
   ProduceResponse,
   WriteTxnMarkersResponse,
-} from '../../src/protocol/generated/types.ts'
-import { buildBatch } from '../../src/protocol/records/record-batch.ts'
-import { RpcClient } from '../../src/rpc/rpc-client.ts'
+} from '../../src/kafka/protocol/generated/types.ts'
+import { buildBatch } from '../../src/kafka/protocol/records/record-batch.ts'
+import { RpcClient } from '../../src/kafka/rpc/rpc-client.ts'
 
 export interface Producer {
   readonly producerId: number

@@ -6,8 +6,8 @@
 import { expect, it } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
 import { CONTROLLER_PORT } from '../../src/config/cluster.ts'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
-import { RpcClient } from '../../src/rpc/rpc-client.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
+import { RpcClient } from '../../src/kafka/rpc/rpc-client.ts'
 import { LONG } from '../long.ts'
 import { type Clients, SmallCluster } from './small-cluster.ts'
 

@@ -4,8 +4,8 @@
  */
 import { describe, expect, it } from 'vitest'
 import type { Task } from '../../src/base/task.ts'
-import type { Producer } from '../../src/client/producer.ts'
-import type { TransactionOutcome } from '../../src/client/transaction/transaction-outcome.ts'
+import type { Producer } from '../../src/kafka/client/producer.ts'
+import type { TransactionOutcome } from '../../src/kafka/client/transaction/transaction-outcome.ts'
 import { LONG } from '../long.ts'
 import { type Clients, SmallCluster } from './small-cluster.ts'
 

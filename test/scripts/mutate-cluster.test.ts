@@ -13,7 +13,7 @@ import type { RunTrial } from '../../scripts/mutate/trials.ts'
 import { PACKAGE } from '../../src/base/package-folder.ts'
 import { LONG } from '../long.ts'
 
-const PATH = 'src/broker/example.ts'
+const PATH = 'src/kafka/broker/example.ts'
 const built = (text: string, seed = 'seed') => instrument([new Source(PATH, text)], seed, Infinity)
 const textsOf = (text: string, seed?: string): string[] => built(text, seed).candidates.map(mutant => mutant.text)
 

@@ -5,9 +5,9 @@ import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { buildTimeline } from '../../src/trace/timeline/build-timeline.ts'
 import { describeState } from '../../src/trace/timeline/state/describe-state.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
-import { projectMessage } from '../../src/protocol/codec.ts'
-import type { ShareGroupHeartbeatRequest } from '../../src/protocol/generated/types.ts'
-import { Coordinator, form } from '../coordinator/group/group-fixture.ts'
+import { projectMessage } from '../../src/kafka/protocol/codec.ts'
+import type { ShareGroupHeartbeatRequest } from '../../src/kafka/protocol/generated/types.ts'
+import { Coordinator, form } from '../kafka/coordinator/group/group-fixture.ts'
 
 const END = 1_000_000_000
 

@@ -3,7 +3,7 @@
  * starts to follow broker-3, and becomes leader when broker-3 crashes, too.
  */
 import { beforeAll, describe, expect, it } from 'vitest'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import { describeState } from '../../src/trace/timeline/state/describe-state.ts'
 import type { Timeline } from '../../src/trace/timeline/timeline.ts'
 import { valueAt } from '../../src/trace/timeline/track.ts'

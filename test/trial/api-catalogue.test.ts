@@ -1,9 +1,9 @@
 /** Tests that the catalogue of APIs matches a running cluster. */
 import { describe, expect, it } from 'vitest'
 import { BROKER_PORT, CONTROLLER_PORT } from '../../src/config/cluster.ts'
-import { ALL_API_KEYS, ApiKey, apiName } from '../../src/protocol/api-keys.ts'
-import { encodeEnvelope } from '../../src/controller/envelope.ts'
-import { RpcClient } from '../../src/rpc/rpc-client.ts'
+import { ALL_API_KEYS, ApiKey, apiName } from '../../src/kafka/protocol/api-keys.ts'
+import { encodeEnvelope } from '../../src/kafka/controller/envelope.ts'
+import { RpcClient } from '../../src/kafka/rpc/rpc-client.ts'
 import { API_CATALOGUE } from '../../src/trial/api-catalogue.ts'
 import { SmallCluster } from '../scenarios/small-cluster.ts'
 

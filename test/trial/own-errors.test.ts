@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { guaranteesFor } from '../../checkers/guarantees.ts'
 import { InvariantError } from '../../src/base/assert.ts'
-import { CommittedTruncation } from '../../src/raft/metadata-log.ts'
+import { CommittedTruncation } from '../../src/kafka/raft/metadata-log.ts'
 import { KafkaError } from '../../src/index.ts'
 import { ownErrors } from '../../src/trial/own-errors.ts'
 import { STRICT } from '../checkers/history-fixture.ts'

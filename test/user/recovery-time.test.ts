@@ -4,7 +4,7 @@ import { defineService, defineWorkload, KafkaError, type ScriptContext } from '.
 import type { Fault } from '../../src/nemesis/fault.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import { generatePlan } from '../../src/plan/generate-plan.ts'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import type { Workload } from '../../workloads/contract.ts'
 import { LONG } from '../long.ts'

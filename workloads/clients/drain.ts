@@ -8,9 +8,9 @@
  * again with the current topics, and finally records which topic ids it has read.
  */
 import type { Task } from '../../src/base/task.ts'
-import { Admin } from '../../src/client/admin.ts'
-import type { ConsumerRecord } from '../../src/client/completed-fetch.ts'
-import { Consumer } from '../../src/client/consumer.ts'
+import { Admin } from '../../src/kafka/client/admin.ts'
+import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
+import { Consumer } from '../../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG, type ConsumerConfig } from '../../src/config/client.ts'
 import type { DrainContext, DrainResult } from '../contract.ts'
 import { describeAtLast } from './metadata-operations.ts'

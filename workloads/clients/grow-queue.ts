@@ -6,7 +6,7 @@
 import { partitionName } from '../../src/base/partition-name.ts'
 import type { Task } from '../../src/base/task.ts'
 import { msToUs } from '../../src/base/time.ts'
-import { Admin } from '../../src/client/admin.ts'
+import { Admin } from '../../src/kafka/client/admin.ts'
 import { DEFAULT_ADMIN_CONFIG } from '../../src/config/client.ts'
 import type { ClientContext } from '../contract.ts'
 import { waitUntil } from './client-script.ts'

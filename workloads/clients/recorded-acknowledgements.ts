@@ -3,7 +3,7 @@
  * operation begins when the application acknowledges the records, and ends when the consumer knows the result.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { AcknowledgeOutcome, Acknowledgement, ShareRecord } from '../../src/client/share/share-record.ts'
+import type { AcknowledgeOutcome, Acknowledgement, ShareRecord } from '../../src/kafka/client/share/share-record.ts'
 import type { Json } from '../../src/history/operation.ts'
 import type { ClientRecorder, OpenOperation } from '../contract.ts'
 

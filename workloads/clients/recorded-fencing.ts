@@ -2,7 +2,7 @@
  * Writes into the history when a producer takes over its transactional id, and when it learns that it was fenced. The
  * checker `transactional-ids` needs both.
  */
-import type { TransactionOutcome } from '../../src/client/transaction/transaction-outcome.ts'
+import type { TransactionOutcome } from '../../src/kafka/client/transaction/transaction-outcome.ts'
 import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../../src/config/client.ts'
 import type { ClientRecorder, OpenOperation } from '../contract.ts'
 

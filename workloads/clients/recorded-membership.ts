@@ -1,5 +1,5 @@
 /** Writes the requests by which a member joins, stays and leaves into the history, for the checker `members`. */
-import type { MembershipListener } from '../../src/client/group/membership-requests.ts'
+import type { MembershipListener } from '../../src/kafka/client/group/membership-requests.ts'
 import type { ClientRecorder, OpenOperation } from '../contract.ts'
 
 export interface MemberStart {

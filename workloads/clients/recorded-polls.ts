@@ -4,8 +4,8 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
-import type { ConsumerRecord, EpochChange } from '../../src/client/completed-fetch.ts'
-import type { Consumer, PollResult } from '../../src/client/consumer.ts'
+import type { ConsumerRecord, EpochChange } from '../../src/kafka/client/completed-fetch.ts'
+import type { Consumer, PollResult } from '../../src/kafka/client/consumer.ts'
 import type { Env } from '../../src/env/env.ts'
 import type { Json } from '../../src/history/operation.ts'
 import type { ClientRecorder } from '../contract.ts'

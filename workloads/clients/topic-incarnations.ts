@@ -5,7 +5,7 @@
  * records.
  */
 import { partitionName } from '../../src/base/partition-name.ts'
-import type { SendResult } from '../../src/client/send-result.ts'
+import type { SendResult } from '../../src/kafka/client/send-result.ts'
 import type { MetadataMode } from '../../src/config/cluster.ts'
 import type { PlanOperation } from '../../src/config/workload.ts'
 

@@ -6,8 +6,8 @@
  */
 import type { Task } from '../../src/base/task.ts'
 import { US_PER_MS } from '../../src/base/time.ts'
-import { Producer } from '../../src/client/producer.ts'
-import type { TransactionOutcome } from '../../src/client/transaction/transaction-outcome.ts'
+import { Producer } from '../../src/kafka/client/producer.ts'
+import type { TransactionOutcome } from '../../src/kafka/client/transaction/transaction-outcome.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import type { ClientSpec } from '../../src/config/workload.ts'
 import type { Json } from '../../src/history/operation.ts'

@@ -5,15 +5,15 @@
  */
 import { partitionName } from '../../src/base/partition-name.ts'
 import { all, Future, type Task } from '../../src/base/task.ts'
-import type { Admin } from '../../src/client/admin.ts'
-import type { BrokerRpc, RpcResult } from '../../src/client/broker-rpc.ts'
-import { connectBrokers } from '../../src/client/connect.ts'
+import type { Admin } from '../../src/kafka/client/admin.ts'
+import type { BrokerRpc, RpcResult } from '../../src/kafka/client/broker-rpc.ts'
+import { connectBrokers } from '../../src/kafka/client/connect.ts'
 import type { AdminConfig } from '../../src/config/client.ts'
 import { BROKER_PORT } from '../../src/config/cluster.ts'
 import type { PlanOperation } from '../../src/config/workload.ts'
-import { ApiKey } from '../../src/protocol/api-keys.ts'
-import { ErrorCode } from '../../src/protocol/errors.ts'
-import type { FetchResponse } from '../../src/protocol/generated/types.ts'
+import { ApiKey } from '../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
+import type { FetchResponse } from '../../src/kafka/protocol/generated/types.ts'
 import {
   batchSizeOf,
   isValidBatch,
@@ -21,7 +21,7 @@ import {
   lastOffsetOf,
   maxTimestampOf,
   producerIdOf,
-} from '../../src/protocol/records/record-batch.ts'
+} from '../../src/kafka/protocol/records/record-batch.ts'
 import type { ClientContext } from '../contract.ts'
 
 type Watch = Extract<PlanOperation, { f: 'watch-producers' }>

@@ -9,7 +9,7 @@
  * when its epoch rises meanwhile.
  */
 import type { Task } from '../../src/base/task.ts'
-import type { ConsumerRecord } from '../../src/client/completed-fetch.ts'
+import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'
 import { inputKey, type Instance, positionsAfter, recordOutputs, type Sink, type Step, work } from './pipeline.ts'

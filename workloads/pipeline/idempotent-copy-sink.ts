@@ -4,8 +4,8 @@
  * before its commit, the next owner of the partition writes the outputs again: at least once.
  */
 import { all, type Task } from '../../src/base/task.ts'
-import type { ConsumerRecord } from '../../src/client/completed-fetch.ts'
-import { Producer } from '../../src/client/producer.ts'
+import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
+import { Producer } from '../../src/kafka/client/producer.ts'
 import { DEFAULT_PRODUCER_CONFIG } from '../../src/config/client.ts'
 import { encodeOutput, nextOutputId } from './copy-sink.ts'
 import { commitRecorded, type GroupMember } from '../clients/group-member.ts'

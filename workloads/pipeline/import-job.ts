@@ -4,9 +4,9 @@
  * topic that exists at the end must be processed.
  */
 import type { Task } from '../../src/base/task.ts'
-import { Admin } from '../../src/client/admin.ts'
-import type { ConsumerRecord } from '../../src/client/completed-fetch.ts'
-import { Consumer } from '../../src/client/consumer.ts'
+import { Admin } from '../../src/kafka/client/admin.ts'
+import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
+import { Consumer } from '../../src/kafka/client/consumer.ts'
 import { DEFAULT_ADMIN_CONFIG, DEFAULT_CONSUMER_CONFIG } from '../../src/config/client.ts'
 import { type ClientSpec, IMPORT, type PlanOperation } from '../../src/config/workload.ts'
 import type { Json } from '../../src/history/operation.ts'

@@ -5,7 +5,7 @@
  */
 import fc, { type Arbitrary } from 'fast-check'
 import type { Task } from '../../src/base/task.ts'
-import type { ConsumerRecord } from '../../src/client/completed-fetch.ts'
+import type { ConsumerRecord } from '../../src/kafka/client/completed-fetch.ts'
 import { DEFAULT_PRODUCER_CONFIG, type ProducerConfig } from '../../src/config/client.ts'
 import { givenOnly, isIdempotent, producerConfigOf } from '../../src/config/client-problems.ts'
 import type { ClientSpec, OperationDraft, TopicSpec, WorkloadShape } from '../../src/config/workload.ts'

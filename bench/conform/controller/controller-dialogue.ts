@@ -2,10 +2,10 @@
  * Holds conversations with a lone controller. The response to a request also contains what the controller has appended
  * to the metadata log because of it.
  */
-import { decodeEnvelopeResponse } from '../../../src/controller/envelope.ts'
-import { ApiKey, apiName } from '../../../src/protocol/api-keys.ts'
-import { projectMessage } from '../../../src/protocol/codec.ts'
-import type { EnvelopeResponse } from '../../../src/protocol/generated/types.ts'
+import { decodeEnvelopeResponse } from '../../../src/kafka/controller/envelope.ts'
+import { ApiKey, apiName } from '../../../src/kafka/protocol/api-keys.ts'
+import { projectMessage } from '../../../src/kafka/protocol/codec.ts'
+import type { EnvelopeResponse } from '../../../src/kafka/protocol/generated/types.ts'
 import { type Cluster, CONTROLLER } from '../cluster.ts'
 import { Connection } from '../connection.ts'
 import type { Conversation, Step } from '../conversation.ts'

@@ -1,7 +1,7 @@
 /** What a conversation knows of the lone controller. Like a broker, it learns this from the metadata log. */
-import { MetadataImage } from '../../../src/metadata/metadata-image.ts'
-import type { ApiName, KeyOf, RequestOf, ResponseOf } from '../../../src/protocol/api-keys.ts'
-import type { Address } from '../../../src/wire/addresses.ts'
+import { MetadataImage } from '../../../src/kafka/metadata/metadata-image.ts'
+import type { ApiName, KeyOf, RequestOf, ResponseOf } from '../../../src/kafka/protocol/api-keys.ts'
+import type { Address } from '../../../src/kafka/wire/addresses.ts'
 import { Memory } from '../memory.ts'
 import { type Asking, type Move, move, type Turn } from '../move.ts'
 

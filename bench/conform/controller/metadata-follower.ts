@@ -1,8 +1,8 @@
 /** Reads what the lone controller appends to its metadata log. */
-import { ApiKey } from '../../../src/protocol/api-keys.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
-import type { FetchResponse, FetchResponsePartitionData } from '../../../src/protocol/generated/types.ts'
-import { decodeMetadataRecord, type MetadataRecord } from '../../../src/protocol/metadata-records.ts'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
+import type { FetchResponse, FetchResponsePartitionData } from '../../../src/kafka/protocol/generated/types.ts'
+import { decodeMetadataRecord, type MetadataRecord } from '../../../src/kafka/protocol/metadata-records.ts'
 import {
   baseOffsetOf,
   batchPositions,
@@ -10,8 +10,8 @@ import {
   lastOffsetOf,
   leaderEpochOf,
   readRecords,
-} from '../../../src/protocol/records/record-batch.ts'
-import { METADATA_TOPIC_ID } from '../../../src/protocol/uuid.ts'
+} from '../../../src/kafka/protocol/records/record-batch.ts'
+import { METADATA_TOPIC_ID } from '../../../src/kafka/protocol/uuid.ts'
 import { type Cluster, CONTROLLER } from '../cluster.ts'
 import { Connection, type Request } from '../connection.ts'
 import type { Position } from './controller-memory.ts'

@@ -2,8 +2,8 @@
  * Makes the messages of two controllers comparable: offsets, epochs of the quorum, and ids of brokers and producers are
  * counted from the beginning of the conversation, and metadata records are decoded.
  */
-import { DirectoryId } from '../../../src/protocol/directory-id.ts'
-import type { MetadataRecord } from '../../../src/protocol/metadata-records.ts'
+import { DirectoryId } from '../../../src/kafka/protocol/directory-id.ts'
+import type { MetadataRecord } from '../../../src/kafka/protocol/metadata-records.ts'
 import { BROKER_IDS, type ControllerMemory, type Position } from './controller-memory.ts'
 import { type Batch, metadataBatchesOf } from './metadata-follower.ts'
 

@@ -1,7 +1,7 @@
 /** Groups of the classic protocol. */
-import { encodeAssignment, encodeSubscription } from '../../../src/client/group/consumer-protocol.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
-import type * as T from '../../../src/protocol/generated/types.ts'
+import { encodeAssignment, encodeSubscription } from '../../../src/kafka/client/group/consumer-protocol.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
+import type * as T from '../../../src/kafka/protocol/generated/types.ts'
 import { type Asking, type Move, move, type Theme, type Turn } from '../move.ts'
 import { coordinatorOf, CREATE_ANY, CREATE_FIRST, DELETE_FIRST, groupOf } from './names.ts'
 import { GROUP_MOVES, instanceOf, memberOf } from './offsets.ts'

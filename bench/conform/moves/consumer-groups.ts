@@ -1,5 +1,5 @@
 /** Groups of the protocol of KIP-848. */
-import type * as T from '../../../src/protocol/generated/types.ts'
+import type * as T from '../../../src/kafka/protocol/generated/types.ts'
 import { type Move, move, type Theme, type Turn } from '../move.ts'
 import { coordinatorOf, CREATE_ANY, CREATE_FIRST, DELETE_FIRST, groupOf } from './names.ts'
 import { GROUP_MOVES, instanceOf, memberOf } from './offsets.ts'

@@ -1,6 +1,6 @@
 /** Writing and reading partitions. */
-import { apiDescription, ApiKey } from '../../../src/protocol/api-keys.ts'
-import type * as T from '../../../src/protocol/generated/types.ts'
+import { apiDescription, ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
+import type * as T from '../../../src/kafka/protocol/generated/types.ts'
 import type { Dice } from '../dice.ts'
 import { type Move, move, type Theme } from '../move.ts'
 import { APPEND, batchOf, CREATE_ANY, creation, DELETE_FIRST, EPOCH_MS, leaderEpochOf, namedTopic } from './names.ts'

@@ -1,6 +1,6 @@
 /** The topics, partitions and groups that moves speak of, and the moves that create and fill the first topic. */
-import type * as T from '../../../src/protocol/generated/types.ts'
-import { type BatchInput, buildBatch } from '../../../src/protocol/records/record-batch.ts'
+import type * as T from '../../../src/kafka/protocol/generated/types.ts'
+import { type BatchInput, buildBatch } from '../../../src/kafka/protocol/records/record-batch.ts'
 import { CONTROLLER, COORDINATOR } from '../cluster.ts'
 import type { Dice } from '../dice.ts'
 import { type Asking, move, type Turn } from '../move.ts'

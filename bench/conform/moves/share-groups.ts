@@ -1,5 +1,5 @@
 /** Share groups (KIP-932), and the requests with which brokers keep their state. */
-import type * as T from '../../../src/protocol/generated/types.ts'
+import type * as T from '../../../src/kafka/protocol/generated/types.ts'
 import { type Move, move, type Theme, type Turn } from '../move.ts'
 import { chosenIdOf, learnMembership, subscriptionOf } from './consumer-groups.ts'
 import { APPEND, coordinatorOf, CREATE_FIRST, groupOf, namedTopic, partitionOf, topicOf } from './names.ts'

@@ -1,6 +1,6 @@
 /** Creating, describing, changing and deleting topics. */
-import type * as T from '../../../src/protocol/generated/types.ts'
-import { ZERO_UUID } from '../../../src/protocol/uuid.ts'
+import type * as T from '../../../src/kafka/protocol/generated/types.ts'
+import { ZERO_UUID } from '../../../src/kafka/protocol/uuid.ts'
 import type { Dice } from '../dice.ts'
 import { type Move, move, type Theme, type Turn } from '../move.ts'
 import { CREATE_ANY, CREATE_FIRST, namedTopic, partitionOf, TIMEOUT_MS, topicOf } from './names.ts'

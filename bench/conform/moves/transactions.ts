@@ -1,6 +1,6 @@
 /** Idempotent and transactional producers. Clients 0 and 1 share a transactional id, so they fence each other. */
-import { ErrorCode } from '../../../src/protocol/errors.ts'
-import type * as T from '../../../src/protocol/generated/types.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
+import type * as T from '../../../src/kafka/protocol/generated/types.ts'
 import { type Move, move, type Theme, type Turn } from '../move.ts'
 import { FETCH, LIST_OFFSETS } from './log.ts'
 import {

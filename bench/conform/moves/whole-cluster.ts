@@ -3,7 +3,7 @@ import { PLAN } from '../cluster.ts'
 import { UNKNOWN_ID } from '../memory.ts'
 import { type Move, move, type Theme } from '../move.ts'
 import { bytes, groupOf, TIMEOUT_MS } from './names.ts'
-import type { ApiName } from '../../../src/protocol/api-keys.ts'
+import type { ApiName } from '../../../src/kafka/protocol/api-keys.ts'
 
 const ACL = { principal: 'User:a', host: '*', operation: 3, permissionType: 3 }
 const ACL_FILTER = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 }

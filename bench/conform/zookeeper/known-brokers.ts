@@ -1,6 +1,6 @@
 /** Finds out what a client must know of the brokers to imitate the controller or a leader. */
-import { ApiKey } from '../../../src/protocol/api-keys.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { BROKERS, type Cluster } from '../cluster.ts'
 import { Connection } from '../connection.ts'
 import type { KnownBroker, Memory } from '../memory.ts'

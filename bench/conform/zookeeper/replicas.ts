@@ -3,7 +3,7 @@
  * imitates. A leader does not learn of an ISR change that it has not asked for, so the ISR stays as the client sets it
  * until the leader epoch rises.
  */
-import type * as T from '../../../src/protocol/generated/types.ts'
+import type * as T from '../../../src/kafka/protocol/generated/types.ts'
 import { CONTROLLER } from '../cluster.ts'
 import { UNKNOWN_ID } from '../memory.ts'
 import { type Move, move, type Theme, type Turn } from '../move.ts'

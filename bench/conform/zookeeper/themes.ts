@@ -1,7 +1,7 @@
 /** The themes of ZooKeeper mode: those of KRaft that Kafka 3.9 can have, in its versions, and two of its own. */
-import { SERVED_VERSIONS } from '../../../src/broker/control-plane/zookeeper/zookeeper-apis.ts'
-import { apiDescription, ApiKey } from '../../../src/protocol/api-keys.ts'
-import { BROKER_RESOURCE } from '../../../src/metadata/metadata-image.ts'
+import { SERVED_VERSIONS } from '../../../src/kafka/broker/control-plane/zookeeper/zookeeper-apis.ts'
+import { apiDescription, ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
+import { BROKER_RESOURCE } from '../../../src/kafka/metadata/metadata-image.ts'
 import { CONTROLLER, COORDINATOR } from '../cluster.ts'
 import { type Move, move as moveOf, type Theme } from '../move.ts'
 import { CLASSIC_GROUPS } from '../moves/classic-groups.ts'

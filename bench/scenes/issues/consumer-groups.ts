@@ -1,5 +1,5 @@
 /** Scenes with Java consumers in a group, on a single broker: committed offsets, and static members. */
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { defineScene } from '../scene.ts'
 import { outcomeOf } from '../stage/java-clients.ts'
 import { must } from '../stage/must.ts'

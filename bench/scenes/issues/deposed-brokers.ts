@@ -1,5 +1,5 @@
 /** Scenes in which broker 1 is cut off from the other servers, is replaced, and goes on serving clients. */
-import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
+import { ErrorCode, errorName } from '../../../src/kafka/protocol/errors.ts'
 import { defineScene } from '../scene.ts'
 import type { Consumer } from '../stage/java-clients.ts'
 import { must, mustSucceed } from '../stage/must.ts'

@@ -1,5 +1,5 @@
 /** Scenes in which a replica with other records than its leader's, or with deleted ones, is elected. */
-import * as batch from '../../../src/protocol/records/record-batch.ts'
+import * as batch from '../../../src/kafka/protocol/records/record-batch.ts'
 import { defineScene } from '../scene.ts'
 import { JavaError } from '../stage/java-clients.ts'
 import { must, mustSucceed } from '../stage/must.ts'

@@ -1,5 +1,5 @@
 /** Scenes in which the controller elects a replica that lacks acknowledged records, or is down, or elects none. */
-import { errorName } from '../../../src/protocol/errors.ts'
+import { errorName } from '../../../src/kafka/protocol/errors.ts'
 import { defineScene } from '../scene.ts'
 import { must, mustSucceed } from '../stage/must.ts'
 import {

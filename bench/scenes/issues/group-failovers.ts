@@ -1,5 +1,5 @@
 /** Scenes in which a group's coordinator or a share-partition's leader changes, or cannot replicate. */
-import { errorName } from '../../../src/protocol/errors.ts'
+import { errorName } from '../../../src/kafka/protocol/errors.ts'
 import { defineScene } from '../scene.ts'
 import { must, mustSucceed } from '../stage/must.ts'
 import {

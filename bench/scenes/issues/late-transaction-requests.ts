@@ -1,6 +1,6 @@
 /** Scenes in which a late or stale request reaches the transaction coordinator of a single broker. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { defineScene } from '../scene.ts'
 import { outcomeOf } from '../stage/java-clients.ts'
 import { must, mustSucceed } from '../stage/must.ts'

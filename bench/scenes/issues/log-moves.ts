@@ -1,7 +1,7 @@
 /** Scenes in which broker 1 moves a log to its other log directory. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { defineScene } from '../scene.ts'
 import { must, mustSucceed } from '../stage/must.ts'
 import { fence, fetcherOf, PATIENT_LEADERS } from '../stage/replicas.ts'

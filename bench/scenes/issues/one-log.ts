@@ -1,6 +1,6 @@
 /** Scenes about the log of a single broker: a search by timestamp, and damage on its disk. */
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs'
-import { batchPositions } from '../../../src/protocol/records/record-batch.ts'
+import { batchPositions } from '../../../src/kafka/protocol/records/record-batch.ts'
 import { defineScene } from '../scene.ts'
 import { JavaError } from '../stage/java-clients.ts'
 import { ONE_BROKER } from '../stage/shapes.ts'

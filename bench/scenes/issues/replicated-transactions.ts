@@ -1,6 +1,6 @@
 /** Scenes in which a replica or a new coordinator gets the outcome of a transaction wrong. */
-import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
-import * as batch from '../../../src/protocol/records/record-batch.ts'
+import { ErrorCode, errorName } from '../../../src/kafka/protocol/errors.ts'
+import * as batch from '../../../src/kafka/protocol/records/record-batch.ts'
 import { defineScene } from '../scene.ts'
 import { must, mustSucceed } from '../stage/must.ts'
 import { awaitLogEnd, elect, handOver, holdFetches, logEnd, PATIENT_LEADERS, stopFetching } from '../stage/replicas.ts'

@@ -1,7 +1,7 @@
 /** Kafka's own Java clients, which run in one JVM (Clients.java) and are called over its standard input. */
 import { fileURLToPath } from 'node:url'
 import type { JvmGroup } from '../../../src/backend/kafka/jvm/jvm-group.ts'
-import type { ProcessGroup } from '../../../src/processes/process-group.ts'
+import type { ProcessGroup } from '../../../src/backend/processes/process-group.ts'
 import type { Settings } from './shapes.ts'
 import type { Until } from './until.ts'
 

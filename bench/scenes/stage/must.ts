@@ -1,5 +1,5 @@
 /** Steps that a scene relies on. If one fails, the result is unknown. */
-import { errorName } from '../../../src/protocol/errors.ts'
+import { errorName } from '../../../src/kafka/protocol/errors.ts'
 
 export function must(holds: boolean, what: string): asserts holds {
   if (!holds) throw new Error(`expected that ${what}`)

@@ -5,9 +5,9 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { LOOPBACK } from '../../../src/backend/kafka/jvm/jvm-group.ts'
-import { ApiKey, type ApiName } from '../../../src/protocol/api-keys.ts'
-import { decodeRequest, decodeResponse } from '../../../src/protocol/frame-bytes.ts'
-import { FrameSplitter } from '../../../src/wire/frame-splitter.ts'
+import { ApiKey, type ApiName } from '../../../src/kafka/protocol/api-keys.ts'
+import { decodeRequest, decodeResponse } from '../../../src/kafka/protocol/frame-bytes.ts'
+import { FrameSplitter } from '../../../src/kafka/wire/frame-splitter.ts'
 import type { Request, Response } from './requests.ts'
 import type { Until } from './until.ts'
 

@@ -2,9 +2,9 @@
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LOOPBACK } from '../../../src/backend/kafka/jvm/jvm-group.ts'
-import { apiDescription, ApiKey, type ApiName, type KeyOf } from '../../../src/protocol/api-keys.ts'
-import type { RequestOf, ResponseOf } from '../../../src/protocol/api-keys.ts'
-import type { Draft } from '../../../src/protocol/codec.ts'
+import { apiDescription, ApiKey, type ApiName, type KeyOf } from '../../../src/kafka/protocol/api-keys.ts'
+import type { RequestOf, ResponseOf } from '../../../src/kafka/protocol/api-keys.ts'
+import type { Draft } from '../../../src/kafka/protocol/codec.ts'
 import { Connection, type Sockets } from '../../conform/connection.ts'
 
 const RESPONSE_MS = 60_000

@@ -1,7 +1,7 @@
 /** What a scene works with. Scene and control get a stage each, and whatever they did is undone after them. */
-import type { ApiName } from '../../../src/protocol/api-keys.ts'
-import type { Draft } from '../../../src/protocol/codec.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import type { ApiName } from '../../../src/kafka/protocol/api-keys.ts'
+import type { Draft } from '../../../src/kafka/protocol/codec.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import type { Cluster } from './cluster.ts'
 import { Consumer, type JavaClient, outcomeOf, Producer } from './java-clients.ts'
 import { mustSucceed } from './must.ts'

@@ -1,7 +1,7 @@
 /** Partition 0 of a topic, through raw requests. `at` is the broker that is asked; by default the first replica. */
 import { join } from 'node:path'
-import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
-import * as batch from '../../../src/protocol/records/record-batch.ts'
+import { ErrorCode, errorName } from '../../../src/kafka/protocol/errors.ts'
+import * as batch from '../../../src/kafka/protocol/records/record-batch.ts'
 import { must, mustSucceed } from './must.ts'
 import type { Response } from './requests.ts'
 import type { Settings } from './shapes.ts'

@@ -6,7 +6,7 @@
  * request that changes the cluster. Plans whose timeouts are close to their latencies are never calm.
  */
 import { US_PER_MS } from '../../../src/base/time.ts'
-import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
+import { ErrorCode, errorName } from '../../../src/kafka/protocol/errors.ts'
 import { errorIn } from './exchange-rules.ts'
 import { faultsView } from './faults.ts'
 import { quorumView } from './quorum-rules.ts'

@@ -4,7 +4,7 @@
  */
 import { type Micros, US_PER_MS } from '../../../src/base/time.ts'
 import { shareSettings } from '../../../src/config/share.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { namesOf, stateOf } from './controller-rules.ts'
 import { controllerView } from './controller-view.ts'
 import { isEarly, timeSince } from './faults.ts'

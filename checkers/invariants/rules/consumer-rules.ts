@@ -1,5 +1,5 @@
 /** What the reference consumers, share consumers and fetchers promise about their requests and what they report. */
-import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
+import { ErrorCode, errorName } from '../../../src/kafka/protocol/errors.ts'
 import { faultsView } from './faults.ts'
 import type { Rule } from './rule-monitor.ts'
 import { acknowledgementsOf, SHARE_REQUESTS } from './share-rules.ts'

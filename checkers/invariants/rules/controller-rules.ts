@@ -1,5 +1,5 @@
 /** What the active controller promises about brokers and partitions (KIP-497, KIP-631, KIP-966). */
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { controllerView, type Registered } from './controller-view.ts'
 import { quorumView } from './quorum-rules.ts'
 import type { Rule } from './rule-monitor.ts'

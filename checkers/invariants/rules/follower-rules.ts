@@ -1,6 +1,6 @@
 /** What a follower takes over from its leader, and what becomes of one that stays behind. */
 import type { Micros } from '../../../src/base/time.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { faultsView, timeSince } from './faults.ts'
 import { replicaIdOf, type ReplicaView, replicaViews } from './replica-views.ts'
 import type { Rule } from './rule-monitor.ts'

@@ -1,6 +1,6 @@
 /** What a group coordinator promises about members, generations and commits. */
 import type { Micros } from '../../../src/base/time.ts'
-import { ErrorCode, errorName } from '../../../src/protocol/errors.ts'
+import { ErrorCode, errorName } from '../../../src/kafka/protocol/errors.ts'
 import { faultsView } from './faults.ts'
 import { groupViews } from './group-views.ts'
 import { replicaViews } from './replica-views.ts'

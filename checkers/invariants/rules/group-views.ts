@@ -1,6 +1,6 @@
 /** What each group coordinator has said and heard about its groups since it has loaded them. */
 import type { Micros } from '../../../src/base/time.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { entry, type Watch } from './watch.ts'
 
 export interface MemberView {

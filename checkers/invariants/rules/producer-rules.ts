@@ -1,5 +1,5 @@
 /** What the reference producer promises about its requests, and about the results that it reports. */
-import { ErrorCode, errorName, isRetriable } from '../../../src/protocol/errors.ts'
+import { ErrorCode, errorName, isRetriable } from '../../../src/kafka/protocol/errors.ts'
 import {
   baseSequenceOf,
   crcOf,
@@ -8,7 +8,7 @@ import {
   lastSequenceOf,
   producerEpochOf,
   producerIdOf,
-} from '../../../src/protocol/records/record-batch.ts'
+} from '../../../src/kafka/protocol/records/record-batch.ts'
 import type { Rule } from './rule-monitor.ts'
 import { type Asked, entry, type Watch } from './watch.ts'
 

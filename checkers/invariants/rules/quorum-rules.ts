@@ -4,7 +4,7 @@
  */
 import type { Micros } from '../../../src/base/time.ts'
 import type { RaftRole } from '../../../src/env/observation.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { faultsView } from './faults.ts'
 import { replicaIdOf } from './replica-views.ts'
 import type { Rule } from './rule-monitor.ts'

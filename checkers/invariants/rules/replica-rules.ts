@@ -1,11 +1,11 @@
 /** What a broker promises about its replicas and their logs. */
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import {
   baseOffsetOf,
   batchPositions,
   HEADER_SIZE,
   lastOffsetDeltaOf,
-} from '../../../src/protocol/records/record-batch.ts'
+} from '../../../src/kafka/protocol/records/record-batch.ts'
 import { faultsView } from './faults.ts'
 import { replicaIdOf, type ReplicaView, replicaViews } from './replica-views.ts'
 import type { Rule } from './rule-monitor.ts'

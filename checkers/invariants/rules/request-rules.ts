@@ -1,6 +1,6 @@
 /** Requests of several components are answered in full, and their senders heed the answers. */
 import type { Micros } from '../../../src/base/time.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { errorIn } from './exchange-rules.ts'
 import { isEarly, timeSince } from './faults.ts'
 import type { Rule } from './rule-monitor.ts'

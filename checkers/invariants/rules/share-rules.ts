@@ -2,7 +2,7 @@
 import type { Micros } from '../../../src/base/time.ts'
 import { shareSettings } from '../../../src/config/share.ts'
 import type { ObservationOf } from '../../../src/env/observation.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { hasCommittedSince } from './group-rules.ts'
 import type { Rule } from './rule-monitor.ts'
 import { type Asked, entry, type Watch } from './watch.ts'

@@ -4,7 +4,7 @@
  */
 import type { Micros } from '../../../src/base/time.ts'
 import { shareSettings } from '../../../src/config/share.ts'
-import { ErrorCode } from '../../../src/protocol/errors.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { controllerView } from './controller-view.ts'
 import { faultsView, timeSince } from './faults.ts'
 import { groupViews, HEARTBEATS } from './group-views.ts'

@@ -10,7 +10,13 @@ import { CONTROLLER_PORT, type ServerConfig } from '../../../src/config/cluster.
 import type { TopicSpec } from '../../../src/config/workload.ts'
 import type { Exchange, Stage, Wiretap } from '../../../src/env/exchange.ts'
 import type { Observation, ObservationKind, ObservationOf } from '../../../src/env/observation.ts'
-import { ApiKey, type ApiName, type KeyOf, type RequestOf, type ResponseOf } from '../../../src/protocol/api-keys.ts'
+import {
+  ApiKey,
+  type ApiName,
+  type KeyOf,
+  type RequestOf,
+  type ResponseOf,
+} from '../../../src/kafka/protocol/api-keys.ts'
 import type { ClusterShadow } from '../cluster-shadow.ts'
 
 /** What rules need to know of the plan and the simulator. */

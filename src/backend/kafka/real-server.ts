@@ -1,5 +1,5 @@
 /** One server of a plan as a JVM, through all its incarnations: what happens to its simulated machine happens to it. */
-import type { ServerHandle } from '../../broker/start-server.ts'
+import type { ServerHandle } from '../../kafka/broker/start-server.ts'
 import type { Env } from '../../env/env.ts'
 import type { KafkaServer, Settings } from './jvm/kafka-server.ts'
 import { cutPower, type KeptBytes } from './jvm/power-cut.ts'

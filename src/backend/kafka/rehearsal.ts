@@ -3,7 +3,7 @@
  * and a restart takes seconds. A run on it is a rehearsal, which costs a hundredth of a real run.
  */
 import type { Micros } from '../../base/time.ts'
-import { type ServerHandle, startServer } from '../../broker/start-server.ts'
+import { type ServerHandle, startServer } from '../../kafka/broker/start-server.ts'
 import type { Backend } from '../backend.ts'
 import { SIMULATED } from '../simulated/simulated-backend.ts'
 import { KAFKA_CAPABILITIES } from './fit-plan.ts'

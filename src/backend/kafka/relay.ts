@@ -5,7 +5,7 @@
 import { connect, type Socket } from 'node:net'
 import type { Env } from '../../env/env.ts'
 import { CHUNK, type Connection, type Frame } from '../../env/network.ts'
-import { FrameSplitter } from '../../wire/frame-splitter.ts'
+import { FrameSplitter } from '../../kafka/wire/frame-splitter.ts'
 import { LOOPBACK } from './jvm/jvm-group.ts'
 import type { ServerObserver } from './observe/server-observer.ts'
 import type { RealClock } from './real-clock.ts'

@@ -5,9 +5,9 @@
  */
 import type { Frame } from '../../env/network.ts'
 import type { Observation, ObservationKind, Observer } from '../../env/observation.ts'
-import { ApiKey, type RequestOf, type ResponseOf } from '../../protocol/api-keys.ts'
-import { ErrorCode } from '../../protocol/errors.ts'
-import { isRequest } from '../../protocol/frame-bytes.ts'
+import { ApiKey, type RequestOf, type ResponseOf } from '../../kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../kafka/protocol/errors.ts'
+import { isRequest } from '../../kafka/protocol/frame-bytes.ts'
 
 export const MIN_SEGMENT_BYTES = 1_048_576
 const INTERNAL_SEGMENT_BYTES = 'internal.segment.bytes'

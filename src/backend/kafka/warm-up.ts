@@ -5,10 +5,10 @@
  */
 import type { Task } from '../../base/task.ts'
 import { US_PER_MS } from '../../base/time.ts'
-import { Admin } from '../../client/admin.ts'
-import { Consumer } from '../../client/consumer.ts'
-import { Producer } from '../../client/producer.ts'
-import { ShareConsumer } from '../../client/share/share-consumer.ts'
+import { Admin } from '../../kafka/client/admin.ts'
+import { Consumer } from '../../kafka/client/consumer.ts'
+import { Producer } from '../../kafka/client/producer.ts'
+import { ShareConsumer } from '../../kafka/client/share/share-consumer.ts'
 import {
   type CommonClientConfig,
   DEFAULT_ADMIN_CONFIG,

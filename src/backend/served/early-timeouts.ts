@@ -5,7 +5,7 @@
 import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
 import { US_PER_MS, US_PER_SECOND } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
-import type { Subscriber } from '../../wire/tap/tap.ts'
+import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import type { World } from '../simulated/world.ts'
 
 /** Once is not enough: a parked JoinGroup counts as a heartbeat, and a new coordinator starts all timers again. */

@@ -4,7 +4,7 @@
  */
 import type { ServerConfig } from '../../config/cluster.ts'
 import { isCompacted, resolveTopicConfig, type TopicConfig } from '../../config/topic.ts'
-import { topicDefaults } from '../../metadata/effective-config.ts'
+import { topicDefaults } from '../../kafka/metadata/effective-config.ts'
 import type { Observation, ObservationKind, ObservationOf, Observer } from '../../env/observation.ts'
 
 /** What the durability of a topic depends on, at its weakest. */

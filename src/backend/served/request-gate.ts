@@ -4,9 +4,9 @@
  * The simulated broker does the same, but its responses leave at once: they would pile up in the real socket.
  */
 import type { Socket } from 'node:net'
-import { ApiKey } from '../../protocol/api-keys.ts'
-import { decodeRequest, isRequest } from '../../protocol/frame-bytes.ts'
-import { isBadRequest } from '../../wire/gateway-connection.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
+import { decodeRequest, isRequest } from '../../kafka/protocol/frame-bytes.ts'
+import { isBadRequest } from '../../kafka/wire/gateway-connection.ts'
 
 /**
  * Requests that may be in the simulated network or await their response, as many as Java's producer pipelines. With

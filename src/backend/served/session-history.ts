@@ -5,7 +5,7 @@
 import { OWED, type OwedTopics } from '../../../checkers/kafka-log/owed-by-topic.ts'
 import { numberEqualRecords } from '../../history/number-equal-records.ts'
 import type { Json, Operation, Process } from '../../history/operation.ts'
-import type { TopicIds } from '../../wire/tap/log-names.ts'
+import type { TopicIds } from '../../kafka/wire/tap/log-names.ts'
 
 /** `topics`: those that exist at the end. Logs of topics that were deleted keep their ids. */
 export function sessionHistory(recorded: Iterable<Operation>, topics: TopicIds): Iterable<Operation> {

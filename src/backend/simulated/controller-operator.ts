@@ -3,8 +3,8 @@ import type { Task } from '../../base/task.ts'
 import { type ClusterConfig, ensembleOf } from '../../config/cluster.ts'
 import { zookeeperSettings } from '../../config/zookeeper.ts'
 import type { Env } from '../../env/env.ts'
-import { openSession } from '../../zookeeper/client/open-session.ts'
-import { ANY_VERSION } from '../../zookeeper/session.ts'
+import { openSession } from '../../kafka/zookeeper/ensemble/client/open-session.ts'
+import { ANY_VERSION } from '../../kafka/zookeeper/ensemble/session.ts'
 
 /** Sends the request once, whatever its result. */
 export function* deleteControllerZnode(env: Env, cluster: ClusterConfig): Task<void> {

@@ -4,13 +4,13 @@
  * itself (KIP-919), sends each request once, and runs on its own machine, which no fault affects.
  */
 import type { Task } from '../../base/task.ts'
-import { electLeadersRequest, reassignmentsRequest } from '../../client/partition-calls.ts'
+import { electLeadersRequest, reassignmentsRequest } from '../../kafka/client/partition-calls.ts'
 import { BROKER_PORT } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
-import { ApiKey, type RequestOf } from '../../protocol/api-keys.ts'
-import { ErrorCode } from '../../protocol/errors.ts'
-import type { Draft } from '../../protocol/codec.ts'
-import { RpcClient } from '../../rpc/rpc-client.ts'
+import { ApiKey, type RequestOf } from '../../kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../kafka/protocol/errors.ts'
+import type { Draft } from '../../kafka/protocol/codec.ts'
+import { RpcClient } from '../../kafka/rpc/rpc-client.ts'
 
 const TIMEOUT_MS = 500
 

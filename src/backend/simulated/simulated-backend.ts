@@ -1,6 +1,6 @@
 /** The backend in which servers and clients are simulated, and the plan decides everything. */
 import { guaranteesFor } from '../../../checkers/guarantees.ts'
-import { startServer } from '../../broker/start-server.ts'
+import { startServer } from '../../kafka/broker/start-server.ts'
 import { CAPABILITIES } from '../../nemesis/ports.ts'
 import type { Backend } from '../backend.ts'
 import { guaranteeConfigOf, lossyBudget } from '../plan-guarantees.ts'

@@ -8,11 +8,11 @@ import type { Task } from '../../base/task.ts'
 import { msToUs } from '../../base/time.ts'
 import { CONTROLLER_PORT } from '../../config/cluster.ts'
 import type { Env } from '../../env/env.ts'
-import { METADATA_VERSION_FEATURE } from '../../metadata/features.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
-import { ErrorCode } from '../../protocol/errors.ts'
-import { LISTENER_NAME } from '../../raft/voter-set.ts'
-import { RpcClient } from '../../rpc/rpc-client.ts'
+import { METADATA_VERSION_FEATURE } from '../../kafka/metadata/features.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../kafka/protocol/errors.ts'
+import { LISTENER_NAME } from '../../kafka/raft/voter-set.ts'
+import { RpcClient } from '../../kafka/rpc/rpc-client.ts'
 
 const BACKOFF_MS = 50
 const MAX_ATTEMPTS = 60

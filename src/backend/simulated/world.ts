@@ -5,7 +5,7 @@
 import { draw32 } from '../../base/random.ts'
 import type { Task } from '../../base/task.ts'
 import { EPOCH_MS, type Millis, US_PER_MS } from '../../base/time.ts'
-import type { ServerHandle } from '../../broker/start-server.ts'
+import type { ServerHandle } from '../../kafka/broker/start-server.ts'
 import {
   type ClusterConfig,
   controllersOf,
@@ -14,13 +14,13 @@ import {
   type ServerSpec,
 } from '../../config/cluster.ts'
 import { zookeeperSettings } from '../../config/zookeeper.ts'
-import type { SilentClient } from '../../coordinator/silent-client.ts'
+import type { SilentClient } from '../../kafka/coordinator/silent-client.ts'
 import type { Env } from '../../env/env.ts'
 import type { Observer } from '../../env/observation.ts'
 import type { Capability, InstancesPort, WorldPort } from '../../nemesis/ports.ts'
 import { type Fixes, fixesIn } from '../../config/known-issues/known-issues.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { bytesFrameCodec, objectFrameCodec } from '../../protocol/frame-codec.ts'
+import { bytesFrameCodec, objectFrameCodec } from '../../kafka/protocol/frame-codec.ts'
 import { diskId } from '../../sim/disk-id.ts'
 import { Simulation } from '../../sim/simulation.ts'
 import type { TraceSink } from '../../trace/trace.ts'

@@ -116,7 +116,7 @@ const issues = [
       'below the log start, the broker returns no offset, although later segments have matching records.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java',
     methods: ['UnifiedLog#searchOffsetInLocalLog'],
-    test: 'test/storage/time-index.test.ts',
+    test: 'test/kafka/storage/time-index.test.ts',
     upstream: {
       status: 'described',
       name: 'franz-go',
@@ -237,7 +237,7 @@ const issues = [
     notes: 'If the removed replica stays away, no other replica can be elected.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java',
     methods: ['PartitionChangeBuilder#maybePopulateTargetElr', 'PartitionChangeBuilder#canElectLastKnownLeader'],
-    test: 'test/controller/partition-change-builder.test.ts',
+    test: 'test/kafka/controller/partition-change-builder.test.ts',
     upstream: {
       status: 'not-found',
       searched: 'ELR contains a replica removed by a reassignment',
@@ -401,7 +401,7 @@ const issues = [
     notes: 'No checker reports this.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-20434',
     methods: ['GroupMetadataManager#consumerGroupHeartbeat'],
-    test: 'test/coordinator/group/consumer-changes.test.ts',
+    test: 'test/kafka/coordinator/group/consumer-changes.test.ts',
     upstream: {
       status: 'fixed',
       name: 'KAFKA-20434',
@@ -420,7 +420,7 @@ const issues = [
     notes: 'No checker reports this.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-20601',
     methods: ['GroupMetadataManager#throwIfConsumerGroupIsFull'],
-    test: 'test/coordinator/group/consumer-changes.test.ts',
+    test: 'test/kafka/coordinator/group/consumer-changes.test.ts',
     upstream: {
       status: 'fixed',
       name: 'KAFKA-20601',
@@ -584,7 +584,7 @@ const issues = [
       'Damage on one disk then looks like valid data.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/storage/src/main/java/org/apache/kafka/storage/internals/log/Cleaner.java',
     methods: ['Cleaner#cleanInto', 'MemoryRecords#filterTo'],
-    test: 'test/storage/cleaner/log-cleaner.test.ts',
+    test: 'test/kafka/storage/cleaner/log-cleaner.test.ts',
     upstream: {
       status: 'not-found',
       searched: 'log cleaner does not validate CRC, corrupt record with new checksum',
@@ -1164,7 +1164,7 @@ const issues = [
       'written and the coordinator changes before the producer has the response, the retry gets PRODUCER_FENCED.',
     link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/coordinator/transaction/TransactionLog.scala',
     methods: ['TransactionLog#readTxnRecordValue', 'TransactionMetadata#prepareIncrementProducerEpoch'],
-    test: 'test/coordinator/transaction/transaction-coordinator.test.ts',
+    test: 'test/kafka/coordinator/transaction/transaction-coordinator.test.ts',
     upstream: {
       status: 'fixed',
       name: 'KAFKA-20357',

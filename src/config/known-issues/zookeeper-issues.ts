@@ -14,7 +14,7 @@ export const ZOOKEEPER_ISSUES = [
     notes: 'Also ZOOKEEPER-4643 and ZOOKEEPER-4646. Fixed in ZooKeeper 3.8.5 and 3.9.2; Kafka 3.9.1 ships 3.8.4.',
     link: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4785',
     methods: ['Learner#syncWithLeader'],
-    test: 'test/zookeeper/zab.test.ts',
+    test: 'test/kafka/zookeeper/ensemble/zab.test.ts',
     upstream: {
       status: 'fixed',
       name: 'ZOOKEEPER-4785',
@@ -34,7 +34,7 @@ export const ZOOKEEPER_ISSUES = [
       'whose broker epoch differs from that of its fetches.',
     link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/controller/KafkaController.scala',
     methods: ['KafkaController#tryProcessAlterPartition', 'Partition#isReplicaIsrEligible'],
-    test: 'test/zk-controller/kafka-controller.test.ts',
+    test: 'test/kafka/zookeeper/controller/kafka-controller.test.ts',
     upstream: {
       status: 'reported',
       name: 'KIP-903',
@@ -164,7 +164,7 @@ export const ZOOKEEPER_ISSUES = [
       'not try again. With the fix, it tries until the znode is gone.',
     link: 'https://issues.apache.org/jira/browse/KAFKA-14845',
     methods: ['KafkaZkClient#registerBroker', 'KafkaController#processRegisterBrokerAndReelect'],
-    test: 'test/zk-metadata/zk-metadata.test.ts',
+    test: 'test/kafka/zookeeper/metadata/zk-metadata.test.ts',
     upstream: {
       status: 'reported',
       name: 'KAFKA-14845',
@@ -188,7 +188,7 @@ export const ZOOKEEPER_ISSUES = [
       'KafkaZkClient#setOrCreateEntityConfigs',
       'AdminZkClient#createPartitionsWithAssignment',
     ],
-    test: 'test/zk-metadata/admin-trials.test.ts',
+    test: 'test/kafka/zookeeper/metadata/admin-trials.test.ts',
     upstream: {
       status: 'not-found',
       searched: 'concurrent incrementalAlterConfigs, lost update, createPartitions and reassignment',
@@ -207,7 +207,7 @@ export const ZOOKEEPER_ISSUES = [
       'drops such a copy.',
     link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/server/metadata/ZkMetadataCache.scala',
     methods: ['RequestSendThread#doWork', 'ZkMetadataCache#updateMetadata', 'ReplicaManager#stopReplicas'],
-    test: 'test/broker/control-plane/zookeeper.test.ts',
+    test: 'test/kafka/broker/control-plane/zookeeper.test.ts',
     upstream: {
       status: 'not-found',
       searched: 'controller resends UpdateMetadata or StopReplica, out of order, recreated topic',
@@ -244,7 +244,7 @@ export const ZOOKEEPER_ISSUES = [
       'With the fix, the broker takes a znode with its own topic id as success.',
     link: 'https://github.com/apache/kafka/blob/3.9.1/core/src/main/scala/kafka/zk/AdminZkClient.scala',
     methods: ['AdminZkClient#writeTopicPartitionAssignment', 'KafkaZkClient#createTopicAssignment'],
-    test: 'test/zk-metadata/zk-metadata.test.ts',
+    test: 'test/kafka/zookeeper/metadata/zk-metadata.test.ts',
     upstream: {
       status: 'not-found',
       searched: 'connection loss, retry, NodeExists, TopicExistsException',

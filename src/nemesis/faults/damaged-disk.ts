@@ -206,7 +206,7 @@ interface Layout {
   readonly uncovered: readonly [from: number, to: number]
 }
 
-/** A record batch v2, and a record of src/zookeeper/server/data-files.ts. */
+/** A record batch v2, and a record of src/kafka/zookeeper/ensemble/server/data-files.ts. */
 const KAFKA: Layout = { lengthAt: 8, coveredFrom: 17, uncovered: [0, 17] }
 const ZOOKEEPER: Layout = { lengthAt: 4, coveredFrom: 8, uncovered: [4, 8] }
 

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check'
 import { check, isCount, isFlag, isListOf, isOneOf } from '../../base/value-checks.ts'
-import { ApiKey, apiName } from '../../protocol/api-keys.ts'
+import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
 import { isTarget } from '../target.ts'
 import { defineFault, HARMLESS } from './define-fault.ts'
 

@@ -1,6 +1,6 @@
 /**
  * One write to an index fails after its batch is in the log, with an error that leaves the log directory online
- * (src/storage/index-failure.ts). The fault waits for the next such write to the target's partition, or to any
+ * (src/kafka/storage/index-failure.ts). The fault waits for the next such write to the target's partition, or to any
  * partition if the target is a host. Kafka does not repair the replica, so an operator restarts the broker at the end:
  * only the start after a kill rebuilds the indexes. If no such write has come, the fault has no effect.
  *

@@ -22,7 +22,7 @@ import { type Fault, type FaultAction, type FaultFamily, FAULT_FAMILIES } from '
 import { eventDelay } from '../../nemesis/moments.ts'
 import type { Target } from '../../nemesis/target.ts'
 import type { TriggerEvent } from '../../nemesis/trigger.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { Place, ScenarioParts } from './scenario.ts'
 import { drawOne } from '../seed-random.ts'
 

@@ -7,7 +7,7 @@ import fc, { type Arbitrary } from 'fast-check'
 import { micros } from '../../nemesis/draw-action.ts'
 import type { Target } from '../../nemesis/target.ts'
 import type { TriggerEvent } from '../../nemesis/trigger.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { type Chain, RECEIVER, SENDER } from '../scenarios/services.ts'
 import type { AimBounds } from './aims.ts'
 

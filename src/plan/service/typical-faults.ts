@@ -11,7 +11,7 @@ import { micros } from '../../nemesis/draw-action.ts'
 import { pick } from '../../nemesis/draw-fields.ts'
 import { definitionOf, type Fault, type FaultAction } from '../../nemesis/fault.ts'
 import type { Target } from '../../nemesis/target.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { FaultRate } from '../generate-options.ts'
 import type { PlanBasis } from '../plan-basis.ts'
 import {

@@ -9,7 +9,7 @@ import { micros } from '../../nemesis/draw-action.ts'
 import type { FaultAction } from '../../nemesis/fault.ts'
 import type { Target } from '../../nemesis/target.ts'
 import type { TriggerEvent } from '../../nemesis/trigger.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import { type Chain, RECEIVER, SENDER, type ServiceBounds } from '../scenarios/services.ts'
 
 const COMMIT: TriggerEvent = { kind: 'request-sent', apiKey: ApiKey.OffsetCommit }

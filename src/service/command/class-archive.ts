@@ -4,7 +4,7 @@
  */
 import { existsSync, realpathSync, renameSync, rmSync } from 'node:fs'
 import { basename, delimiter, join, resolve } from 'node:path'
-import { type CommandOptions, Processes } from '../../processes/process-group.ts'
+import { type CommandOptions, Processes } from '../../backend/processes/process-group.ts'
 
 /** With these a JVM may refuse to start when it is asked for an archive, or its user has chosen another. */
 const OWN_CHOICE =

@@ -12,7 +12,7 @@ import { DATABASE_NAMES, type DatabaseName, DATABASES, URL_OPTIONS } from './dat
 import { type BareHosts, NO_HOST, SECOND_LOOPBACK } from './network/bare-hosts.ts'
 import { usualPorts } from './network/usual-addresses.ts'
 import type { Routes } from './node-preload.ts'
-import type { CommandOptions } from '../../processes/process-group.ts'
+import type { CommandOptions } from '../../backend/processes/process-group.ts'
 import { redirected, type Target, targetAt } from './redirect.ts'
 import {
   datasource,

@@ -24,7 +24,7 @@ import { HostNetwork } from './network/host-network.ts'
 import { IsolatedNetwork } from './network/isolated-network.ts'
 import type { Network, NetworkContext } from './network/network.ts'
 import { connectTo } from './network/sockets.ts'
-import { Processes } from '../../processes/process-group.ts'
+import { Processes } from '../../backend/processes/process-group.ts'
 import { type Destination, type Machine, RealProcess } from './real-process.ts'
 import { projectSecrets } from './secrets/project-secrets.ts'
 

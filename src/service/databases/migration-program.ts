@@ -1,7 +1,7 @@
 /** Runs a program that migrates the database, in a small simulation with the two machines that it needs. */
 import { databaseFailure } from '../../base/database-failure.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import { objectFrameCodec } from '../../protocol/frame-codec.ts'
+import { objectFrameCodec } from '../../kafka/protocol/frame-codec.ts'
 import type { Env } from '../../env/env.ts'
 import type { PostgresDatabase } from './postgres/database.ts'
 import { TOO_MANY_SESSIONS } from './postgres/process-pool.ts'

@@ -2,7 +2,7 @@
 import { TrialError } from '../../base/trial-error.ts'
 import type { ClientSpec, OperationDraft, PlanOperation, WorkloadShape } from '../../config/workload.ts'
 import type { Env } from '../../env/env.ts'
-import { fullFolderError } from '../../processes/full-folder.ts'
+import { fullFolderError } from '../../backend/processes/full-folder.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { consumerSpec } from '../../../workloads/draft-parts.ts'
 import { type Outside, OutsideKey } from '../../../workloads/outside.ts'

@@ -6,7 +6,7 @@ import { type Micros, msToUs } from '../../base/time.ts'
 import type { Env } from '../../env/env.ts'
 import type { InjectedError, InjectedErrorName, Operation } from '../../env/injected-errors.ts'
 import type { DependencyFailure } from '../../env/observations/dependency.ts'
-import type { Subscriber } from '../../wire/tap/tap.ts'
+import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { OutsideKey } from '../../../workloads/outside.ts'
 
 /** An operation that shows no id counts as work for so long after its process has got records. */

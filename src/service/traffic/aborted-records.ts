@@ -5,7 +5,7 @@ import {
   isControlOf,
   producerIdOf,
   readRecords,
-} from '../../protocol/records/record-batch.ts'
+} from '../../kafka/protocol/records/record-batch.ts'
 import { possibleIdsOf } from '../traces.ts'
 
 export interface AbortedTransaction {

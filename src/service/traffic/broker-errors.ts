@@ -5,13 +5,13 @@
  */
 import type { Env } from '../../env/env.ts'
 import type { BROKER_ERRORS, Operation } from '../../env/injected-errors.ts'
-import { ErrorCode } from '../../protocol/errors.ts'
+import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import type {
   ProduceResponse,
   TxnOffsetCommitRequest,
   TxnOffsetCommitResponse,
-} from '../../protocol/generated/types.ts'
-import type { Subscriber } from '../../wire/tap/tap.ts'
+} from '../../kafka/protocol/generated/types.ts'
+import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { textOfBytes } from '../feeds/encoded-ids.ts'
 import { idsIn } from '../traces.ts'
 import { dataIn } from './seen-records.ts'

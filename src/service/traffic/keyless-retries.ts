@@ -2,8 +2,8 @@
  * Notices when an idempotent producer repeats a record without a key, and sends it to another partition than before.
  * Brokers recognize repetitions only within one partition, so both copies may stay.
  */
-import { batchPositions, producerIdOf, readRecords } from '../../protocol/records/record-batch.ts'
-import { DecodeError } from '../../protocol/wire.ts'
+import { batchPositions, producerIdOf, readRecords } from '../../kafka/protocol/records/record-batch.ts'
+import { DecodeError } from '../../kafka/protocol/wire.ts'
 
 export class KeylessRetries {
   /** The partitions of records that no broker has confirmed, by producer, topic and value. */

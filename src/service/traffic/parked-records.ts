@@ -2,7 +2,7 @@
  * Records that services park in a dead-letter topic after a dependency has failed. No run without faults shows such a
  * topic, so `writes` often lacks it, and the drain does not read it.
  */
-import type { Subscriber } from '../../wire/tap/tap.ts'
+import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { type Outside, OutsideKey } from '../../../workloads/outside.ts'
 import { DEPENDENCIES } from '../dependencies/dependencies.ts'
 import { possibleIdsOf, type Trace } from '../traces.ts'

@@ -1,9 +1,9 @@
 /**
  * Notes which topics and groups the requests of a service name. `trial init` learns from them what the source hides.
  */
-import { decodeSubscription } from '../../client/group/consumer-protocol.ts'
-import { unlessMalformed } from '../../wire/tap/decode.ts'
-import type { Subscriber } from '../../wire/tap/tap.ts'
+import { decodeSubscription } from '../../kafka/client/group/consumer-protocol.ts'
+import { unlessMalformed } from '../../kafka/wire/tap/decode.ts'
+import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import { optionalKey } from '../../../workloads/outside.ts'
 
 /** A run that is given these fills them. */

@@ -9,8 +9,8 @@ import {
   isControlOf,
   type LogRecord,
   readRecords,
-} from '../../protocol/records/record-batch.ts'
-import { DecodeError } from '../../protocol/wire.ts'
+} from '../../kafka/protocol/records/record-batch.ts'
+import { DecodeError } from '../../kafka/protocol/wire.ts'
 import { breachAt } from '../../../workloads/user/scripts/cause-of-finding.ts'
 import type { FinishedTrial } from '../../../workloads/user/scripts/finished-trial.ts'
 import { idsIn, possibleIdsOf } from '../traces.ts'

@@ -1,6 +1,6 @@
 /** Reads the settings of a service's clients from their requests. */
 import type { Env } from '../../env/env.ts'
-import type { Subscriber } from '../../wire/tap/tap.ts'
+import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import type { ClientSettings } from '../../../workloads/user/scripts/client-settings.ts'
 
 /** What the time for recovery in plans of services covers: the defaults of kafkajs. */

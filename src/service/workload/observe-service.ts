@@ -3,8 +3,8 @@
  * code.
  */
 import { POSTGRES_PORT } from '../databases/postgres/server.ts'
-import { ObservedService } from '../../wire/tap/service/observed-service.ts'
-import type { ConnectionTap } from '../../wire/tap/tap.ts'
+import { ObservedService } from '../../kafka/wire/tap/service/observed-service.ts'
+import type { ConnectionTap } from '../../kafka/wire/tap/tap.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
 import { observeSqlite } from '../databases/observed-sqlite.ts'

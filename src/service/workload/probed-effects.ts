@@ -1,6 +1,6 @@
 /** Tells a probe at once what a service writes to topics and to SQLite. A trial only looks at that in its end. */
 import { decodeUtf8 } from '../../base/utf8.ts'
-import type { Subscriber } from '../../wire/tap/tap.ts'
+import type { Subscriber } from '../../kafka/wire/tap/tap.ts'
 import type { ConnectionObserver } from '../databases/sqlite/connection.ts'
 import { literalOf } from '../databases/sqlite/values.ts'
 import type { ServiceProbe } from '../probe.ts'

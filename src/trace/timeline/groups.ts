@@ -2,7 +2,7 @@
 import { partitionName } from '../../base/partition-name.ts'
 import type { Frame } from '../../env/network.ts'
 import type { Observation, ObservationOf } from '../../env/observation.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { KnownNames } from '../words/known-names.ts'
 import { orderNames } from './order-names.ts'
 import { SharePartition } from './share-partition.ts'

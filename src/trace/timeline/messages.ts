@@ -1,5 +1,5 @@
 /** The messages of a run, in columns. */
-import { apiName } from '../../protocol/api-keys.ts'
+import { apiName } from '../../kafka/protocol/api-keys.ts'
 import type { TraceEvent } from '../columnar-trace.ts'
 import { Column } from './column.ts'
 import type { KnownNames } from '../words/known-names.ts'

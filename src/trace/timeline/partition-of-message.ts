@@ -4,9 +4,9 @@
  */
 import type { Frame } from '../../env/network.ts'
 import { partitionName } from '../../base/partition-name.ts'
-import { apiDescription, isApiKey } from '../../protocol/api-keys.ts'
-import { messageTable } from '../../protocol/codec.ts'
-import type { FieldTable, MessageTable } from '../../protocol/schema.ts'
+import { apiDescription, isApiKey } from '../../kafka/protocol/api-keys.ts'
+import { messageTable } from '../../kafka/protocol/codec.ts'
+import type { FieldTable, MessageTable } from '../../kafka/protocol/schema.ts'
 import type { KnownNames } from '../words/known-names.ts'
 
 interface Route {

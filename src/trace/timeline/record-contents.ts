@@ -5,7 +5,7 @@
  */
 import { masked } from '../../base/secrets.ts'
 import type { Frame } from '../../env/network.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import {
   baseOffsetOf,
   batchSizeOf,
@@ -13,8 +13,8 @@ import {
   isWholeBatchAt,
   lastOffsetDeltaOf,
   readRecords,
-} from '../../protocol/records/record-batch.ts'
-import { type Decoded, fingerprintOf, recordText } from '../../protocol/records/record-text.ts'
+} from '../../kafka/protocol/records/record-batch.ts'
+import { type Decoded, fingerprintOf, recordText } from '../../kafka/protocol/records/record-text.ts'
 
 interface PartitionRecords {
   readonly records?: Uint8Array | null

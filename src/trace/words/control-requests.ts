@@ -1,6 +1,6 @@
 /** Brokers in ZooKeeper mode, and the requests of their controller. */
 import type { ControlRequestObservation } from '../../env/observations/control-requests.ts'
-import { ErrorCode } from '../../protocol/errors.ts'
+import { ErrorCode } from '../../kafka/protocol/errors.ts'
 import { placeOf, places, unlisted, type WordsFor } from './phrases.ts'
 
 export const CONTROL_REQUEST_WORDS: WordsFor<ControlRequestObservation> = {

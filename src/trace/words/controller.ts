@@ -1,6 +1,6 @@
 /** What the active controller decides about brokers, topics and the leaders of partitions. */
 import type { ControllerObservation } from '../../env/observations/controller.ts'
-import { errorName } from '../../protocol/errors.ts'
+import { errorName } from '../../kafka/protocol/errors.ts'
 import type { Names } from './event-words.ts'
 import { count, type Described, hosts, isInternal, label, placeOf, unlisted, type WordsFor } from './phrases.ts'
 

@@ -2,7 +2,7 @@
  * Describes a random choice of a trial in words. The key in the choice log (src/sim/choices.ts) names what it
  * affected, the value how.
  */
-import { apiName } from '../../protocol/api-keys.ts'
+import { apiName } from '../../kafka/protocol/api-keys.ts'
 
 /** API key under which packets without content are counted. */
 const NO_API = 0x7f

@@ -3,7 +3,7 @@ import { duration } from '../../base/words.ts'
 import { STALL_POINTS, type StallPoint } from '../../env/pause-points.ts'
 import type { Observation } from '../../env/observation.ts'
 import type { SimulationObservation } from '../../env/observations/simulation.ts'
-import { apiName } from '../../protocol/api-keys.ts'
+import { apiName } from '../../kafka/protocol/api-keys.ts'
 import { MARK_WORDS } from './marks.ts'
 import { count, label, unlisted, type WordsFor } from './phrases.ts'
 

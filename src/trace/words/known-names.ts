@@ -4,8 +4,8 @@
  */
 import type { Frame } from '../../env/network.ts'
 import type { Observation } from '../../env/observation.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
-import { METADATA_TOPIC_ID } from '../../protocol/uuid.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
+import { METADATA_TOPIC_ID } from '../../kafka/protocol/uuid.ts'
 import type { TraceEvent } from '../columnar-trace.ts'
 import type { Names } from './event-words.ts'
 import { shown } from './phrases.ts'

@@ -4,8 +4,8 @@
  */
 import { partitionName } from '../../base/partition-name.ts'
 import type { Frame } from '../../env/network.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
-import { errorName } from '../../protocol/errors.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
+import { errorName } from '../../kafka/protocol/errors.ts'
 import type { Names } from './event-words.ts'
 
 export type Fields = Readonly<Record<string, unknown>>

@@ -1,7 +1,7 @@
 /** Requests and responses in words, each with what it carries. */
 import { CHUNK, type Chunk, type Frame } from '../../env/network.ts'
-import { ApiKey, apiName } from '../../protocol/api-keys.ts'
-import { errorName } from '../../protocol/errors.ts'
+import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
+import { errorName } from '../../kafka/protocol/errors.ts'
 import type {
   BrokerHeartbeatRequest,
   CreateTopicsRequest,
@@ -11,9 +11,9 @@ import type {
   InitProducerIdRequest,
   LeaveGroupRequest,
   WriteTxnMarkersRequest,
-} from '../../protocol/generated/types.ts'
-import { isZkKey } from '../../protocol/zookeeper/keys.ts'
-import type { ZkFrame } from '../../protocol/zookeeper/messages.ts'
+} from '../../kafka/protocol/generated/types.ts'
+import { isZkKey } from '../../kafka/protocol/zookeeper/keys.ts'
+import type { ZkFrame } from '../../kafka/protocol/zookeeper/messages.ts'
 import type { TraceEvent } from '../columnar-trace.ts'
 import type { EventWords, Names, Weight } from './event-words.ts'
 import { contentOf, type MessageContent } from './message-content.ts'

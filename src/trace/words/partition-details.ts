@@ -1,5 +1,5 @@
 /** What requests and responses say about each partition: offsets, records, epochs and ISRs. */
-import { ApiKey } from '../../protocol/api-keys.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type {
   AlterPartitionRequestPartitionData,
   FetchRequestFetchPartition,
@@ -11,14 +11,14 @@ import type {
   ShareAcknowledgeRequestAcknowledgePartition,
   ShareFetchResponsePartitionData,
   VoteRequestPartitionData,
-} from '../../protocol/generated/types.ts'
+} from '../../kafka/protocol/generated/types.ts'
 import {
   baseOffsetOf,
   baseSequenceOf,
   batchPositions,
   lastOffsetOf,
   recordCountOf,
-} from '../../protocol/records/record-batch.ts'
+} from '../../kafka/protocol/records/record-batch.ts'
 import type { Names } from './event-words.ts'
 import { count, hosts, offsets } from './phrases.ts'
 import type { Fields } from './message-content.ts'

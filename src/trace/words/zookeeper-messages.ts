@@ -1,16 +1,16 @@
 /** What ZooKeeper's frames carry, in words. */
 import { count } from '../../base/words.ts'
-import { apiName } from '../../protocol/api-keys.ts'
-import { ZkKey } from '../../protocol/zookeeper/keys.ts'
+import { apiName } from '../../kafka/protocol/api-keys.ts'
+import { ZkKey } from '../../kafka/protocol/zookeeper/keys.ts'
 import type {
   QuorumRequest,
   Sync,
   ZkFrame,
   ZkRequestFrame,
   ZkResponseFrame,
-} from '../../protocol/zookeeper/messages.ts'
-import { ANY_VERSION, type Check, type Write } from '../../protocol/zookeeper/operations.ts'
-import { changedPaths, type Txn, zxidText } from '../../protocol/zookeeper/transactions.ts'
+} from '../../kafka/protocol/zookeeper/messages.ts'
+import { ANY_VERSION, type Check, type Write } from '../../kafka/protocol/zookeeper/operations.ts'
+import { changedPaths, type Txn, zxidText } from '../../kafka/protocol/zookeeper/transactions.ts'
 
 const MAX_OPERATIONS = 4
 

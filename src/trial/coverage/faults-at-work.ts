@@ -11,7 +11,7 @@ import type { History, Operation } from '../../history/operation.ts'
 import { definitionOf, FAULT_KINDS, type FaultKind, MOMENTARY_KINDS } from '../../nemesis/fault.ts'
 import { type FieldChecks, SERVICE_FAMILIES } from '../../nemesis/faults/define-fault.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { ApiKey } from '../../protocol/api-keys.ts'
+import { ApiKey } from '../../kafka/protocol/api-keys.ts'
 import type { MarkCounts } from './coverage.ts'
 
 const PREFIX = 'at-work '

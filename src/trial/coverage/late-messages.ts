@@ -11,7 +11,7 @@
 import { partitionName } from '../../base/partition-name.ts'
 import type { Micros } from '../../base/time.ts'
 import type { Observation, ObservationOf } from '../../env/observation.ts'
-import { ApiKey, apiName } from '../../protocol/api-keys.ts'
+import { ApiKey, apiName } from '../../kafka/protocol/api-keys.ts'
 
 type Role = 'leader' | 'coordinator' | 'controller'
 

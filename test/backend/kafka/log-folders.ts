@@ -3,7 +3,7 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
-import { type BatchInput, buildBatch } from '../../../src/protocol/records/record-batch.ts'
+import { type BatchInput, buildBatch } from '../../../src/kafka/protocol/records/record-batch.ts'
 
 export function logDir(): string {
   const folder = mkdtempSync(join(tmpdir(), 'log-dir-'))

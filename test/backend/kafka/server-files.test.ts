@@ -5,9 +5,13 @@ import { describe, expect, it } from 'vitest'
 import { cutPower } from '../../../src/backend/kafka/jvm/power-cut.ts'
 import { ServerObserver } from '../../../src/backend/kafka/observe/server-observer.ts'
 import type { Observation } from '../../../src/env/observation.ts'
-import { ApiKey } from '../../../src/protocol/api-keys.ts'
-import { encodeMetadataRecord, type MetadataRecord, metadataRecord } from '../../../src/protocol/metadata-records.ts'
-import { buildRaftControlBatch } from '../../../src/protocol/records/raft-control-records.ts'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
+import {
+  encodeMetadataRecord,
+  type MetadataRecord,
+  metadataRecord,
+} from '../../../src/kafka/protocol/metadata-records.ts'
+import { buildRaftControlBatch } from '../../../src/kafka/protocol/records/raft-control-records.ts'
 import { append, batchAt, logDir, segmentOf } from './log-folders.ts'
 
 const METADATA = '__cluster_metadata-0'

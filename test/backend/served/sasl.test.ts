@@ -1,10 +1,10 @@
 /** Clients log in with SASL as at a broker of Kafka, and nothing of it reaches the cluster. */
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
-import { ApiKey } from '../../../src/protocol/api-keys.ts'
-import { decodeResponse, encodeFrame } from '../../../src/protocol/frame-bytes.ts'
-import { Authentication } from '../../../src/wire/sasl/authentication.ts'
-import type { Users } from '../../../src/wire/sasl/exchange.ts'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
+import { decodeResponse, encodeFrame } from '../../../src/kafka/protocol/frame-bytes.ts'
+import { Authentication } from '../../../src/kafka/wire/sasl/authentication.ts'
+import type { Users } from '../../../src/kafka/wire/sasl/exchange.ts'
 
 function client(users?: Users) {
   const answers: Uint8Array[] = []

@@ -3,21 +3,21 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { served } from '../../../workloads/served.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import type { SessionInput } from '../../../src/plan/served-session.ts'
-import { ApiKey } from '../../../src/protocol/api-keys.ts'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import type {
   FindCoordinatorResponse,
   HeartbeatResponse,
   JoinGroupResponse,
   MetadataResponse,
   ProduceResponse,
-} from '../../../src/protocol/generated/types.ts'
+} from '../../../src/kafka/protocol/generated/types.ts'
 import { ControlPort } from '../../../src/backend/served/control-port.ts'
 import { portsFrom } from '../../../src/backend/served/free-ports.ts'
 import { ServedCluster } from '../../../src/backend/served/serve-cluster.ts'
 import { type ClusterRequest, servedPlan } from '../../../src/backend/served/served-plan.ts'
 import { runPlan, runServed } from '../../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../../src/trial/trial-result.ts'
-import { batchOf } from '../../wire/clients.ts'
+import { batchOf } from '../../kafka/wire/clients.ts'
 import { TcpClient } from './tcp-client.ts'
 import { LONG } from '../../long.ts'
 

@@ -1,7 +1,7 @@
 /** A client of a served cluster: sends Kafka's requests over TCP, one after another. */
 import { connect, type Socket } from 'node:net'
-import { decodeResponse, encodeFrame } from '../../../src/protocol/frame-bytes.ts'
-import { FrameSplitter } from '../../../src/wire/frame-splitter.ts'
+import { decodeResponse, encodeFrame } from '../../../src/kafka/protocol/frame-bytes.ts'
+import { FrameSplitter } from '../../../src/kafka/wire/frame-splitter.ts'
 
 export class TcpClient {
   private readonly socket: Socket

@@ -3,7 +3,7 @@
  * In most cases broker 1 leads and commits, and another replica holds different records, where this is or is not
  * allowed.
  */
-import { METADATA_TOPIC_ID } from '../../../src/protocol/uuid.ts'
+import { METADATA_TOPIC_ID } from '../../../src/kafka/protocol/uuid.ts'
 import type { ClusterTrace, TraceCases } from '../cluster-fixture.ts'
 
 const beyondBudget = { lossyCrashes: 2 } as const

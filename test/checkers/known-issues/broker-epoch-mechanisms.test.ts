@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { BatchColumns } from '../../../src/env/batch-columns.ts'
 import type { Observation } from '../../../src/env/observation.ts'
-import { brokerEpochOf, Fixture } from '../../broker/replication/partition-fixture.ts'
+import { brokerEpochOf, Fixture } from '../../kafka/broker/replication/partition-fixture.ts'
 import { committed, elected, ledIn, Recorded, WHERE } from './recorded-mechanisms.ts'
 
 const ISSUE = 'fetch-without-broker-epoch'

@@ -5,7 +5,7 @@ import { DEFAULT_GENERATE_OPTIONS, type GenerateOptions } from '../../../src/pla
 import { generatePlan } from '../../../src/plan/generate-plan.ts'
 import type { Plan } from '../../../src/plan/plan.ts'
 import type { FaultKind } from '../../../src/nemesis/fault.ts'
-import { ApiKey } from '../../../src/protocol/api-keys.ts'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { findWorkload } from '../../../workloads/index.ts'
 import { LONG } from '../../long.ts'
 

@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { NamespacePool } from '../../../src/processes/namespace/namespace-pool.ts'
-import { Processes } from '../../../src/processes/process-group.ts'
+import { NamespacePool } from '../../../src/backend/processes/namespace/namespace-pool.ts'
+import { Processes } from '../../../src/backend/processes/process-group.ts'
 import { databaseSockets, SOCKET_FOLDERS } from '../../../src/service/command/network/usual-addresses.ts'
 import { emptyFolder, MAIN } from '../../cli/run-cli.ts'
 

@@ -1,7 +1,7 @@
 /** The decisions about a process's network that need no process. */
 import { expect, it } from 'vitest'
 import { defineService } from '../../../src/index.ts'
-import { portsOfNetstat } from '../../../src/processes/listening-sockets.ts'
+import { portsOfNetstat } from '../../../src/backend/processes/listening-sockets.ts'
 import { BareHosts, NO_HOST, SECOND_LOOPBACK } from '../../../src/service/command/network/bare-hosts.ts'
 import { protocolOf } from '../../../src/service/command/network/detect-protocol.ts'
 import { namedServers } from '../../../src/service/command/network/named-servers.ts'

@@ -16,7 +16,7 @@ import { programsOf, startOptions } from '../../../src/service/programs.ts'
 import type { Address, ByteTap, OutsideCall, Surroundings } from '../../../src/service/runtime.ts'
 import { runServed } from '../../../src/trial/run-plan.ts'
 import type { RunningTrial } from '../../../src/trial/running-trial.ts'
-import { ConnectionTap } from '../../../src/wire/tap/tap.ts'
+import { ConnectionTap } from '../../../src/kafka/wire/tap/tap.ts'
 
 export interface Session {
   readonly trial: RunningTrial

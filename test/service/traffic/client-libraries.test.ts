@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import type { Finding } from '../../../checkers/contract.ts'
 import type { Env } from '../../../src/env/env.ts'
 import type { Frame } from '../../../src/env/network.ts'
-import { ApiKey } from '../../../src/protocol/api-keys.ts'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import {
   ClientBugs,
   readableCodecs,

@@ -1,6 +1,6 @@
 /** Tests when a repeated record counts as sent to another partition. */
 import { expect, it } from 'vitest'
-import { buildBatch } from '../../../src/protocol/records/record-batch.ts'
+import { buildBatch } from '../../../src/kafka/protocol/records/record-batch.ts'
 import { KeylessRetries } from '../../../src/service/traffic/keyless-retries.ts'
 
 interface Sends {

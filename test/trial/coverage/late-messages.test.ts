@@ -1,6 +1,6 @@
 /** A held message counts as late only if one of its ends was away and back while it was held. */
 import { expect, it } from 'vitest'
-import { ApiKey } from '../../../src/protocol/api-keys.ts'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { LateMessages } from '../../../src/trial/coverage/late-messages.ts'
 
 /** `terms`: coordinators and their epochs at the times 10, 20, ... A response of `from` reaches `a` at 100. */

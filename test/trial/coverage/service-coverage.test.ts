@@ -1,7 +1,7 @@
 /** Tests the counts of faults that meet a service between two of its steps. */
 import { expect, it } from 'vitest'
 import type { Observation } from '../../../src/env/observation.ts'
-import { ApiKey } from '../../../src/protocol/api-keys.ts'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
 import { ServiceCoverage } from '../../../src/trial/coverage/service-coverage.ts'
 
 const sent = (apiKey: number): Observation => ({ kind: 'request-sent', apiKey, to: 'broker-1', correlationId: 0 })

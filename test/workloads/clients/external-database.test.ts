@@ -1,7 +1,7 @@
 /** Tests the external key-value database: what a traced run says about a row is what the transaction did. */
 import { expect, test } from 'vitest'
 import { type DatabaseTransaction, ExternalDatabase } from '../../../workloads/clients/external-database.ts'
-import { FakeEnv } from '../../client/fake-env.ts'
+import { FakeEnv } from '../../kafka/client/fake-env.ts'
 
 function open() {
   const env = new FakeEnv()

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it, test } from 'vitest'
 import { SqlDatabase, type SqlTransaction } from '../../../workloads/clients/sql-database.ts'
-import { FakeEnv } from '../../client/fake-env.ts'
+import { FakeEnv } from '../../kafka/client/fake-env.ts'
 
 const open = (): SqlDatabase =>
   new SqlDatabase('CREATE TABLE accounts (name TEXT PRIMARY KEY, balance INTEGER NOT NULL)')

@@ -5,12 +5,17 @@
 import { partitionName } from '../../../src/base/partition-name.ts'
 import { shownValue } from '../../../src/base/shown-value.ts'
 import type { Task } from '../../../src/base/task.ts'
-import { Admin } from '../../../src/client/admin.ts'
-import type { AdminResult } from '../../../src/client/admin-call.ts'
-import type { GroupDescription } from '../../../src/client/group-admin.ts'
-import type { OffsetToCommit } from '../../../src/client/group/group-metadata.ts'
-import type { ListedOffset, OffsetSpec, TopicDescription, UnknownTopics } from '../../../src/client/topic-calls.ts'
-import type { TopicPartition } from '../../../src/client/topic-partition.ts'
+import { Admin } from '../../../src/kafka/client/admin.ts'
+import type { AdminResult } from '../../../src/kafka/client/admin-call.ts'
+import type { GroupDescription } from '../../../src/kafka/client/group-admin.ts'
+import type { OffsetToCommit } from '../../../src/kafka/client/group/group-metadata.ts'
+import type {
+  ListedOffset,
+  OffsetSpec,
+  TopicDescription,
+  UnknownTopics,
+} from '../../../src/kafka/client/topic-calls.ts'
+import type { TopicPartition } from '../../../src/kafka/client/topic-partition.ts'
 import type { AdminConfig } from '../../../src/config/client.ts'
 import { finish } from '../../clients/finish-operation.ts'
 import type { OpenOperation } from '../../contract.ts'

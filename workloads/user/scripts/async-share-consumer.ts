@@ -1,7 +1,11 @@
 /** The reference share consumer (KIP-932) for users' `async` code, with promises. */
-import type { AcknowledgeOutcome, Acknowledgement, SharePollResult } from '../../../src/client/share/share-record.ts'
-import type { ShareRecord } from '../../../src/client/share/share-record.ts'
-import { ShareConsumer } from '../../../src/client/share/share-consumer.ts'
+import type {
+  AcknowledgeOutcome,
+  Acknowledgement,
+  SharePollResult,
+} from '../../../src/kafka/client/share/share-record.ts'
+import type { ShareRecord } from '../../../src/kafka/client/share/share-record.ts'
+import { ShareConsumer } from '../../../src/kafka/client/share/share-consumer.ts'
 import { Future, Lock, type Task } from '../../../src/base/task.ts'
 import { partitionName } from '../../../src/base/partition-name.ts'
 import type { ShareConsumerConfig } from '../../../src/config/client.ts'

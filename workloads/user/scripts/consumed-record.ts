@@ -1,5 +1,5 @@
 /** Records as users' `async` code gets them, with Buffers instead of Uint8Arrays. */
-import type { ConsumerRecord } from '../../../src/client/completed-fetch.ts'
+import type { ConsumerRecord } from '../../../src/kafka/client/completed-fetch.ts'
 
 /** A record as a consumer gets it. */
 export interface ConsumedRecord {

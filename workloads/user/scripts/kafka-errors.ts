@@ -1,5 +1,5 @@
 /** The errors with which calls of the reference clients reject in users' `async` code. */
-import type { TransactionOutcome } from '../../../src/client/transaction/transaction-outcome.ts'
+import type { TransactionOutcome } from '../../../src/kafka/client/transaction/transaction-outcome.ts'
 
 /**
  * An error with the name that Kafka gives it.

@@ -1,6 +1,6 @@
 /** The lifecycle of brokers, as the controller sees it: registration, heartbeats, log directories and producer ids. */
-import { DirectoryId } from '../../../../src/protocol/directory-id.ts'
-import type * as T from '../../../../src/protocol/generated/types.ts'
+import { DirectoryId } from '../../../../src/kafka/protocol/directory-id.ts'
+import type * as T from '../../../../src/kafka/protocol/generated/types.ts'
 import type { Move, Theme } from '../../move.ts'
 import { controllerMove, type ControllerTurn, weighted } from '../controller-memory.ts'
 import { LONE_CONTROLLER } from '../lone-controller.ts'

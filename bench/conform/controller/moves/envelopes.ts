@@ -1,6 +1,6 @@
 /** Requests in an envelope, as a broker forwards them. */
-import { encodeEnvelope } from '../../../../src/controller/envelope.ts'
-import type * as T from '../../../../src/protocol/generated/types.ts'
+import { encodeEnvelope } from '../../../../src/kafka/controller/envelope.ts'
+import type * as T from '../../../../src/kafka/protocol/generated/types.ts'
 import { drawVersion } from '../../conversation.ts'
 import type { Move } from '../../move.ts'
 import { controllerMove } from '../controller-memory.ts'

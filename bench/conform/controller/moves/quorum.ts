@@ -3,8 +3,8 @@
  * the current epoch, a later epoch led by the receiver or by a node without an address, FetchSnapshot for nothing,
  * and a valid UpdateRaftVoter for the leader itself.
  */
-import { METADATA_TOPIC_ID, ZERO_UUID } from '../../../../src/protocol/uuid.ts'
-import { TOPIC_NAME } from '../../../../src/raft/quorum.ts'
+import { METADATA_TOPIC_ID, ZERO_UUID } from '../../../../src/kafka/protocol/uuid.ts'
+import { TOPIC_NAME } from '../../../../src/kafka/raft/quorum.ts'
 import { CONTROLLER } from '../../cluster.ts'
 import type { Dice } from '../../dice.ts'
 import { UNKNOWN_ID } from '../../memory.ts'

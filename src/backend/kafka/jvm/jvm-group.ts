@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { TrialError } from '../../../base/trial-error.ts'
-import { Processes, type ProcessGroup } from '../../../processes/process-group.ts'
+import { Processes, type ProcessGroup } from '../../processes/process-group.ts'
 import type { KafkaInstall } from './kafka-install.ts'
 
 export const LOOPBACK = '127.0.0.1'

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ProcessEnd, ProcessGroup } from '../../../processes/process-group.ts'
+import type { ProcessEnd, ProcessGroup } from '../../processes/process-group.ts'
 import { type JvmGroup, type JvmOptions, writeHosts } from './jvm-group.ts'
 
 export type Settings = Readonly<Record<string, string | number | boolean>>

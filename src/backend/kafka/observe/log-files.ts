@@ -1,8 +1,8 @@
 /** Reads the segments of a partition while a real server writes them. Only what has changed is read again. */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { batchPositions } from '../../../protocol/records/record-batch.ts'
-import { type BatchHeader, readBatchHeader } from '../../../storage/batch-header.ts'
+import { batchPositions } from '../../../kafka/protocol/records/record-batch.ts'
+import { type BatchHeader, readBatchHeader } from '../../../kafka/storage/batch-header.ts'
 
 /** File systems stamp changes with a coarse clock, so a folder may change again and keep its time. */
 const COARSE_MS = 50

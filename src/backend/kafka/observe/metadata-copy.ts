@@ -10,10 +10,10 @@ import {
   partitionFromRecord,
   type PartitionImage,
   withoutElr,
-} from '../../../metadata/partition-image.ts'
-import { decodeMetadataRecord, type MetadataRecord } from '../../../protocol/metadata-records.ts'
-import { readRaftControls } from '../../../protocol/records/raft-control-records.ts'
-import { readRecords } from '../../../protocol/records/record-batch.ts'
+} from '../../../kafka/metadata/partition-image.ts'
+import { decodeMetadataRecord, type MetadataRecord } from '../../../kafka/protocol/metadata-records.ts'
+import { readRaftControls } from '../../../kafka/protocol/records/raft-control-records.ts'
+import { readRecords } from '../../../kafka/protocol/records/record-batch.ts'
 import { changeOf, LogFiles, type StoredBatch, type StoredLog } from './log-files.ts'
 
 export interface KnownPartition {

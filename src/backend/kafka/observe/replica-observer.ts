@@ -2,8 +2,8 @@
 import { BatchColumns } from '../../../env/batch-columns.ts'
 import type { Observation } from '../../../env/observation.ts'
 import type { Replica } from '../../../env/observations/replica.ts'
-import type { PartitionImage } from '../../../metadata/partition-image.ts'
-import { ControlType, controlTypeOf, markerCoordinatorEpoch } from '../../../protocol/records/control-records.ts'
+import type { PartitionImage } from '../../../kafka/metadata/partition-image.ts'
+import { ControlType, controlTypeOf, markerCoordinatorEpoch } from '../../../kafka/protocol/records/control-records.ts'
 import { changeOf, LogFiles, type StoredBatch, type StoredLog } from './log-files.ts'
 
 const EMPTY: StoredLog = { batches: [], startOffset: 0, endOffset: 0 }

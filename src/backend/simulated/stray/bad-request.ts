@@ -2,8 +2,8 @@
  * A bad request is a good one with a flaw, for which Kafka must refuse it in every state of the cluster. The good one
  * is a copy of what a server or client has just sent, so that all else in it is current, or it is made from a template.
  */
-import { ApiKey, type ApiName, type KeyOf, type RequestOf } from '../../../protocol/api-keys.ts'
-import type { Draft } from '../../../protocol/codec.ts'
+import { ApiKey, type ApiName, type KeyOf, type RequestOf } from '../../../kafka/protocol/api-keys.ts'
+import type { Draft } from '../../../kafka/protocol/codec.ts'
 
 type Body<Api extends ApiName> = RequestOf<KeyOf<Api>>
 

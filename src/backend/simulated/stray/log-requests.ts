@@ -1,7 +1,7 @@
 /** Bad requests (bad-request.ts) that write, read or describe partitions. */
 import { BROKER_PORT } from '../../../config/cluster.ts'
-import { type BatchInput, buildBatch } from '../../../protocol/records/record-batch.ts'
-import { ZERO_UUID } from '../../../protocol/uuid.ts'
+import { type BatchInput, buildBatch } from '../../../kafka/protocol/records/record-batch.ts'
+import { ZERO_UUID } from '../../../kafka/protocol/uuid.ts'
 import { AS_IT_IS, type BadRequests, copied, FAR, ifExact, made, NO_SUCH_ID, STRANGER, twice } from './bad-request.ts'
 
 const RECORDS = [{ timestamp: -1, key: new Uint8Array(1), value: new Uint8Array(1) }]

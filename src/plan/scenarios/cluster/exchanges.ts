@@ -4,7 +4,7 @@
  * which of them are used. An exchange that is listed twice is drawn twice as often.
  */
 import type { ActionOf } from '../../../nemesis/fault.ts'
-import { ApiKey } from '../../../protocol/api-keys.ts'
+import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 
 /** What a plan must have for an exchange to happen. */
 export type Need = 'partitions' | 'readers' | 'transactions' | 'groups' | 'shares'

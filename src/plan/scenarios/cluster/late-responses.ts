@@ -6,7 +6,7 @@
 import { US_PER_MS } from '../../../base/time.ts'
 import type { Focus } from '../../../nemesis/draw-fields.ts'
 import type { Target, Trigger, TriggerEvent } from '../../../nemesis/fault.ts'
-import { ApiKey } from '../../../protocol/api-keys.ts'
+import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 import type { Surroundings } from '../scenario.ts'
 import { type Exchange, type Need, OF_CONTROLLERS, OF_COORDINATORS, OF_LEADERS } from './exchanges.ts'
 import { ACTIVE_CONTROLLER, type FaultChain, QUORUM_LED, replica, SUBJECT } from '../fault-chain.ts'

@@ -5,7 +5,7 @@
 import { msToUs, US_PER_MS } from '../../../base/time.ts'
 import type { Focus } from '../../../nemesis/draw-fields.ts'
 import type { TriggerEvent } from '../../../nemesis/fault.ts'
-import { ApiKey } from '../../../protocol/api-keys.ts'
+import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 import { type FaultChain, replica } from '../fault-chain.ts'
 import type { RoleChange } from './role-change.ts'
 

@@ -14,7 +14,7 @@ import type { ClientSpec, OperationDraft, TopicSpec } from '../../../config/work
 import type { Focus } from '../../../nemesis/draw-action.ts'
 import { micros } from '../../../nemesis/draw-fields.ts'
 import { definitionOf, type Fault, type FaultAction, type Occurrence } from '../../../nemesis/fault.ts'
-import { ApiKey } from '../../../protocol/api-keys.ts'
+import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 import type { Scenario, ScenarioBounds, ScenarioParts } from '../scenario.ts'
 import { drawOne } from '../../seed-random.ts'
 import { nextHosts } from '../extension.ts'

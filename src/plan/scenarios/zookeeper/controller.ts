@@ -1,6 +1,6 @@
 /** Chains around the controller: its requests and those to it arrive late, or it fails while brokers come and go. */
 import type { Trigger, TriggerEvent } from '../../../nemesis/fault.ts'
-import { ApiKey } from '../../../protocol/api-keys.ts'
+import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 import { ACTIVE_CONTROLLER, replica } from '../fault-chain.ts'
 import { NEW_CONTROLLER, OTHER_END, REGISTERING, STATE_CHANGING, type ZooKeeperChain } from './zookeeper-chain.ts'
 

@@ -3,7 +3,7 @@ import type { Micros } from '../../../base/time.ts'
 import { brokersOf } from '../../../config/cluster.ts'
 import type { TopicSpec } from '../../../config/workload.ts'
 import type { Trigger } from '../../../nemesis/fault.ts'
-import { ApiKey } from '../../../protocol/api-keys.ts'
+import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 import { OTHER_END, type ZooKeeperChain } from './zookeeper-chain.ts'
 
 /** Enough for a change of a topic in a healthy cluster. */

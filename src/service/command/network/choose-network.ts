@@ -2,7 +2,7 @@
 import type { NetworkKind } from '../../../base/pass.ts'
 import { masked } from '../../../base/secrets.ts'
 import { TrialError } from '../../../base/trial-error.ts'
-import { boundSocketPaths } from '../../../processes/listening-sockets.ts'
+import { boundSocketPaths } from '../../../backend/processes/listening-sockets.ts'
 import type { ServiceDefinition } from '../../definition.ts'
 import { includesAddress, passThroughOf } from '../../isolation.ts'
 import type { Program } from '../../programs.ts'

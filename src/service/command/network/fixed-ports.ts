@@ -1,7 +1,7 @@
 /** Ports that stand in the code of a service, such as 9092 of `localhost`. All instances share them. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { createServer, type Server, type Socket } from 'node:net'
-import { processesOf } from '../../../processes/process-table.ts'
+import { processesOf } from '../../../backend/processes/process-table.ts'
 
 /** The machine has no IPv6. */
 const NO_ADDRESS = ['EADDRNOTAVAIL', 'EAFNOSUPPORT']

@@ -2,7 +2,7 @@
 import { lookup } from 'node:dns/promises'
 import { LOOPBACK } from '../../../backend/served/broker-port.ts'
 import { problemWith } from '../../../backend/served/free-ports.ts'
-import { listeningPorts } from '../../../processes/listening-sockets.ts'
+import { listeningPorts } from '../../../backend/processes/listening-sockets.ts'
 import { OTHER_PROTOCOLS } from '../../routes.ts'
 import type { NamedServer } from './named-servers.ts'
 import { DEFAULT_PORTS, usualPorts } from './usual-addresses.ts'

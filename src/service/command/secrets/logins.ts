@@ -1,7 +1,7 @@
 /** Takes the logins out of what a process sends to Kafka or to a database, before it is recorded. */
 import { randomBytes } from 'node:crypto'
-import { isBadRequest } from '../../../wire/gateway-connection.ts'
-import { Authentication } from '../../../wire/sasl/authentication.ts'
+import { isBadRequest } from '../../../kafka/wire/gateway-connection.ts'
+import { Authentication } from '../../../kafka/wire/sasl/authentication.ts'
 import { sizeOf as sizeOfMessage } from '../../databases/mongodb/messages.ts'
 import { COMMAND, packets, payloadOf, Reader, readLogin, sizeOf } from '../../databases/mysql/packets.ts'
 import { encodeCommand, parseCommand, sizeOfCommand, toBytes } from '../../databases/redis/resp.ts'

@@ -1,7 +1,7 @@
 /** Responds to the login of a MongoDB driver, which the simulated server and the recording then never see. */
 import { createHash, randomBytes } from 'node:crypto'
-import { AuthenticationError, type Exchange, NO_TOKEN } from '../../../wire/sasl/exchange.ts'
-import { scram } from '../../../wire/sasl/scram.ts'
+import { AuthenticationError, type Exchange, NO_TOKEN } from '../../../kafka/wire/sasl/exchange.ts'
+import { scram } from '../../../kafka/wire/sasl/scram.ts'
 import { bson, type Document } from '../../databases/mongodb/documents.ts'
 import { decode, encode, failure, nameOf, withBody } from '../../databases/mongodb/messages.ts'
 

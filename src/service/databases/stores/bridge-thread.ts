@@ -7,7 +7,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { workerData } from 'node:worker_threads'
-import { spawnKeeper } from '../../../processes/keeper.ts'
+import { spawnKeeper } from '../../../backend/processes/keeper.ts'
 import type { BridgeData, Order, Report } from './bridge-messages.ts'
 
 /** It has a process group of its own, which also holds whatever the server starts. */

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { TrialError } from '../../../base/trial-error.ts'
-import { isProgram, onPath } from '../../../processes/on-path.ts'
+import { isProgram, onPath } from '../../../backend/processes/on-path.ts'
 import { type StoreName, STORES } from '../../stores.ts'
 
 export interface ServerProgram {

@@ -1,8 +1,8 @@
 /** A case for each rule of replicas, the quorum and the controller, and for their disturbances and timeouts. */
 import { BatchColumns } from '../../../../src/env/batch-columns.ts'
 import type { ObservationOf } from '../../../../src/env/observation.ts'
-import { ErrorCode } from '../../../../src/protocol/errors.ts'
-import { buildBatch } from '../../../../src/protocol/records/record-batch.ts'
+import { ErrorCode } from '../../../../src/kafka/protocol/errors.ts'
+import { buildBatch } from '../../../../src/kafka/protocol/records/record-batch.ts'
 import { fetched, fetchOf, ORDERS, produced, produceOf, type RuleCase, TOPIC_ID, type Wire } from './wire-fixture.ts'
 
 const batchAt = (baseOffset: number): Uint8Array =>

@@ -1,11 +1,11 @@
 /** A real Redis behind a machine of a small simulation, and clients that speak RESP to it. */
 import type { Env } from '../../../../src/env/env.ts'
 import { type Chunk, chunkFrame } from '../../../../src/env/network.ts'
-import { objectFrameCodec } from '../../../../src/protocol/frame-codec.ts'
+import { objectFrameCodec } from '../../../../src/kafka/protocol/frame-codec.ts'
 import { REDIS } from '../../../../src/service/databases/redis/redis-engine.ts'
 import * as resp from '../../../../src/service/databases/redis/resp.ts'
 import { findProgram } from '../../../../src/service/databases/stores/find-program.ts'
-import { onPath } from '../../../../src/processes/on-path.ts'
+import { onPath } from '../../../../src/backend/processes/on-path.ts'
 import { Framer } from '../../../../src/service/databases/stores/framer.ts'
 import { StoreMachine } from '../../../../src/service/databases/stores/store-machine.ts'
 import type { RedisDefinition } from '../../../../src/service/definition.ts'

@@ -1,6 +1,6 @@
 /** MongoDB and MySQL respond in a trial as plain servers do. Each part is skipped without its server. */
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { onPath } from '../../../../src/processes/on-path.ts'
+import { onPath } from '../../../../src/backend/processes/on-path.ts'
 import { Cursors } from '../../../../src/service/databases/mongodb/cursors.ts'
 import { bson, type Document, plain } from '../../../../src/service/databases/mongodb/documents.ts'
 import { Mongod } from '../../../../src/service/databases/mongodb/mongod.ts'

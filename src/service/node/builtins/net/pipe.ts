@@ -4,8 +4,8 @@
  */
 import type { Micros } from '../../../../base/time.ts'
 import { type Chunk, chunkFrame, type CloseReason, type Connection } from '../../../../env/network.ts'
-import { GatewayConnection, isBadRequest } from '../../../../wire/gateway-connection.ts'
-import { Authentication, SCRAM_PASSWORD } from '../../../../wire/sasl/authentication.ts'
+import { GatewayConnection, isBadRequest } from '../../../../kafka/wire/gateway-connection.ts'
+import { Authentication, SCRAM_PASSWORD } from '../../../../kafka/wire/sasl/authentication.ts'
 import type { Incarnation } from '../../incarnation.ts'
 import type { Address, ByteTap } from '../../../runtime.ts'
 

@@ -1,0 +1,211 @@
+/**
+ * One run of a real command, with all that it starts. Like a container it gets signals as a whole, and ends as a whole.
+ * A keeper (./keeper.ts) kills what is left when the harness ends.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join, resolve } from 'node:path'
+import type { Writable } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { masked } from '../../base/secrets.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import { fullFolderError } from './full-folder.ts'
+import { spawnKeeper } from './keeper.ts'
+import { isProgram } from './on-path.ts'
+import { readLines } from './output-lines.ts'
+import { livingGroups, signalGroup } from './process-table.ts'
+
+/** New descendants are looked for often at first, when wrappers start them, and then ever more rarely. */
+const FIRST_SCAN_MS = 50
+const MAX_SCAN_MS = 1_000
+const POLL_MS = 20
+/** A daemon that has escaped may keep the pipes open. */
+const MAX_OUTPUT_WAIT_MS = 200
+
+export interface CommandOptions {
+  readonly command: readonly string[]
+  /** A program with arguments that replaces itself with the command, such as `nsenter`. */
+  readonly wrapper?: readonly string[]
+  readonly cwd: string
+  /** All variables: none is inherited. */
+  readonly env: Readonly<Record<string, string>>
+  /** Gets each line of standard output and standard error, with secrets masked. */
+  readonly onLine?: ((line: string) => void) | undefined
+  /** True: its standard input is a pipe, for `write`. */
+  readonly hasInput?: boolean
+  /** True: it starts no other process, so the table of processes need not be read. */
+  readonly isSingle?: boolean
+}
+
+export interface ProcessEnd {
+  /** `exit code 1`, `SIGKILL` */
+  readonly reason: string
+  /** The command could not be started at all. */
+  readonly error?: TrialError
+}
+
+/** Starts commands, and has a private folder for their files. Neither outlives `close` or the harness. */
+export class Processes {
+  readonly folder = join(resolve(tmpdir()), `trial-command-${randomBytes(6).toString('hex')}`)
+  private readonly keeper = spawnKeeper(this.folder)
+  private readonly running = new Set<ProcessGroup>()
+  private readonly keeperEnded = new Promise(ended => this.keeper.on('close', ended).on('error', ended))
+
+  /** @throws TrialError('usage') on Windows, TrialError('output') if the folder cannot be created */
+  static async open(platform = process.platform): Promise<Processes> {
+    if (platform === 'win32')
+      throw new TrialError(
+        'usage',
+        'a trial cannot have real processes on Windows, which has no process groups, SIGSTOP or SIGTERM',
+        'run the trial in WSL or in a Linux container',
+      )
+    const full = fullFolderError(tmpdir())
+    if (full !== undefined) throw full
+    const processes = new Processes()
+    const { keeper, keeperEnded, folder } = processes
+    keeper.stdin.on('error', () => {})
+    keeper.stderr.resume()
+    const isReady = new Promise(ready => keeper.stdout.on('data', () => ready(true)))
+    if ((await Promise.race([isReady, keeperEnded])) === true) return processes
+    throw new TrialError('output', `the folder ${folder} could not be created`, 'set TMPDIR to a writable folder')
+  }
+
+  private constructor() {}
+
+  start(options: CommandOptions): ProcessGroup {
+    const started = new ProcessGroup(options, () => this.tellKeeper())
+    this.running.add(started)
+    this.tellKeeper()
+    void started.ended.then(() => this.running.delete(started))
+    return started
+  }
+
+  /** The harness may end without `close`. */
+  unref(): this {
+    const { keeper } = this
+    for (const one of [keeper, keeper.stdin, keeper.stdout, keeper.stderr]) (one as { unref(): void }).unref()
+    return this
+  }
+
+  /** Kills all that still runs, and removes the folder. @throws TrialError('output') if the folder was full */
+  async close(): Promise<void> {
+    const full = fullFolderError(tmpdir())
+    for (const one of this.running) one.signal('SIGKILL')
+    await Promise.all([...this.running].map(({ ended }) => ended))
+    this.keeper.stdin.end()
+    await this.keeperEnded
+    if (full !== undefined) throw full
+  }
+
+  /** Also when a group is gone: the system may give its number to a process that is not ours. */
+  private tellKeeper(): void {
+    this.keeper.stdin.write(`${[...this.running].flatMap(({ groups }) => [...groups]).join(' ')}\n`)
+  }
+}
+
+export class ProcessGroup {
+  /** Resolves when all of its processes are gone and their output has been read. Never rejects. */
+  readonly ended: Promise<ProcessEnd>
+  /** Its own, and those that its descendants have made. */
+  groups: ReadonlySet<number> = new Set()
+  private readonly onGroups: () => void
+  private readonly isSingle: boolean
+  private input: Writable | null = null
+  private isTerminating = false
+  private timer: NodeJS.Timeout | undefined = undefined
+
+  constructor(options: CommandOptions, onGroups: () => void) {
+    this.onGroups = onGroups
+    this.isSingle = options.isSingle === true
+    this.ended = this.run(options).catch((error: NodeJS.ErrnoException) => ({
+      reason: 'not started',
+      error: notStarted(options, error),
+    }))
+  }
+
+  /** Reaches all of its processes. No-op when they are gone. */
+  signal(signal: NodeJS.Signals): void {
+    // A process that runs on while the table is read could send one more request.
+    const known = this.groups
+    const isFreezing = signal === 'SIGKILL' || signal === 'SIGSTOP'
+    if (isFreezing) for (const group of known) signalGroup(group, 'SIGSTOP')
+    this.scan()
+    this.isTerminating ||= signal === 'SIGTERM' || signal === 'SIGINT'
+    for (const group of this.groups) signalGroup(group, signal)
+  }
+
+  /** Only with `hasInput`. What a process that has ended cannot read is dropped. */
+  write(text: string): void {
+    this.input?.write(text)
+  }
+
+  private async run(options: CommandOptions): Promise<ProcessEnd> {
+    const { command, wrapper = [], cwd, env, onLine = () => {}, hasInput = false } = options
+    if (wrapper.length > 0) checkProgram(options)
+    const [program = '', ...args] = [...wrapper, ...command]
+    const child = spawn(program, args, {
+      cwd,
+      env,
+      detached: true,
+      stdio: [hasInput ? 'pipe' : 'ignore', 'pipe', 'pipe'],
+    })
+    const outputs = [child.stdout!, child.stderr!]
+    this.input = child.stdin?.on('error', () => {}) ?? null
+    const closed = new Promise(resolve => child.on('close', resolve))
+    if (child.pid !== undefined) {
+      this.groups = new Set([child.pid])
+      this.scanAfter(FIRST_SCAN_MS)
+      for (const output of outputs) readLines(output, onLine)
+    }
+    const reason = await exitOf(child)
+    // SIGTERM ends a shell at once, while the service that it has started is still shutting down.
+    for (this.scan(); this.groups.size > 0; this.scan()) {
+      if (!this.isTerminating) this.signal('SIGKILL')
+      await sleep(POLL_MS)
+    }
+    clearTimeout(this.timer)
+    await Promise.race([closed, sleep(MAX_OUTPUT_WAIT_MS, undefined, { ref: false })])
+    for (const stream of outputs) stream.destroy()
+    return { reason }
+  }
+
+  private scanAfter(ms: number): void {
+    this.timer = setTimeout(() => {
+      this.scan()
+      this.scanAfter(Math.min(2 * ms, MAX_SCAN_MS))
+    }, ms).unref()
+  }
+
+  private scan(): void {
+    const before = this.groups
+    if (before.size === 0) return
+    this.groups = this.isSingle ? new Set([...before].filter(group => signalGroup(group, 0))) : livingGroups(before)
+    if (this.groups.size !== before.size || [...before].some(group => !this.groups.has(group))) this.onGroups()
+  }
+}
+
+const exitOf = (child: ChildProcess): Promise<string> =>
+  new Promise((resolve, reject) => {
+    child.on('error', reject).on('exit', (code, signal) => resolve(signal ?? `exit code ${code}`))
+  })
+
+/** Throws what `spawn` would. A wrapper would only end with an exit code, as if the command had failed. */
+function checkProgram({ command: [program = ''], cwd, env }: CommandOptions): void {
+  const folders = program.includes('/') ? [''] : (env['PATH'] ?? '/usr/bin:/bin').split(delimiter)
+  const paths = folders.map(folder => resolve(cwd, folder, program))
+  if (!paths.some(isProgram)) throw Object.assign(new Error(), { code: paths.some(existsSync) ? 'EACCES' : 'ENOENT' })
+}
+
+function notStarted({ command: [program], cwd }: CommandOptions, { code, message }: NodeJS.ErrnoException): TrialError {
+  if (!existsSync(cwd)) return new TrialError('config', `there is no folder ${cwd}`, 'see `cwd` of the service')
+  if (code === 'EACCES')
+    return new TrialError('config', `'${program}' is not executable`, 'use chmod +x, or name its interpreter before it')
+  if (code !== 'ENOENT') return new TrialError('config', masked(`cannot start '${program}': ${message}`))
+  return new TrialError(
+    'config',
+    masked(`there is no command '${program}'`),
+    `it is looked for in PATH, or with a slash from ${cwd}; no shell reads it, so for a line of shell use sh -c "..."`,
+  )
+}

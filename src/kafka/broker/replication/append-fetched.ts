@@ -1,0 +1,62 @@
+/**
+ * Appends fetched records to a follower's log (ReplicaFetcherThread#processPartitionData), up to the first batch with a
+ * newer leader epoch than the fetch. Then updates the high watermark, which may decrease on a follower, and the log
+ * start offset.
+ */
+import type { Env } from '../../../env/env.ts'
+import type { FetchResponsePartitionData } from '../../protocol/generated/types.ts'
+import { baseOffsetOf, isWholeBatchAt, lastOffsetOf } from '../../protocol/records/record-batch.ts'
+import type { FetchState } from './fetch-state.ts'
+import type { ReplicaLog } from './partition-host.ts'
+
+export interface FetchedAppend {
+  /** Offset of the next fetch. */
+  readonly nextOffset: number
+  readonly highWatermarkChanged: boolean
+}
+
+/** Throws ApiError when the log rejects the records. */
+export function appendFetched(env: Env, state: FetchState, data: FetchResponsePartitionData): FetchedAppend {
+  const { partition } = state
+  const { log } = partition
+  const { records } = data
+  if (records !== null && records.length > 0) {
+    makeRoomForCutBatch(log, records)
+    log.appendAsFollower(records, state.leaderEpoch)
+  }
+  const previous = log.highWatermark
+  const offset = log.updateHighWatermark(data.highWatermark)
+  const highWatermarkChanged = offset !== previous
+  if (highWatermarkChanged) {
+    const { topicId, topic, partition: index } = partition
+    env.observe({
+      kind: 'high-watermark',
+      topicId,
+      topic,
+      partition: index,
+      leaderEpoch: state.leaderEpoch,
+      offset,
+      previous,
+      asLeader: false,
+      maximalIsr: [],
+    })
+  }
+  if (data.logStartOffset > log.logStartOffset) log.maybeIncrementLogStartOffset(data.logStartOffset, 'leader')
+  return { nextOffset: log.logEndOffset, highWatermarkChanged }
+}
+
+/**
+ * The leader's log may start in the middle of a batch (DeleteRecords). A follower with an empty log at that offset
+ * receives the whole batch, so its log must start at the batch's first offset
+ * (Partition#appendRecordsToFollowerOrFutureReplica).
+ */
+export function makeRoomForCutBatch(
+  log: Pick<ReplicaLog, 'logStartOffset' | 'logEndOffset' | 'truncateFullyAndStartAt'>,
+  records: Uint8Array,
+): void {
+  if (!isWholeBatchAt(records, 0)) return
+  const end = log.logEndOffset
+  if (end === log.logStartOffset && baseOffsetOf(records, 0) < end && lastOffsetOf(records, 0) >= end) {
+    log.truncateFullyAndStartAt(baseOffsetOf(records, 0))
+  }
+}

@@ -1,0 +1,34 @@
+/** A full temporary folder ends a run with exit code 74. Skipped where the test cannot mount a small one of its own. */
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { PACKAGE } from '../../../src/base/package-folder.ts'
+import { onPath } from '../../../src/backend/processes/on-path.ts'
+import { LONG } from '../../long.ts'
+
+const IN_SMALL_FOLDER = 'mount -t tmpfs -o "size=$0" tmpfs "$TMPDIR" && exec "$@"'
+
+it.for([
+  ['before the certificates are written', '4k', 'sh', { command: ['true'] }],
+  ['while a process runs', '8m', 'sh', { command: ['sh', '-c', 'head -c 9000000 /dev/zero > small/file'] }],
+  ['while MariaDB starts', '8m', 'mariadbd', { entry: './main.js', mysql: true }],
+] as const)('names a folder that is full %s', LONG, ([, size, program, service], { skip }) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'full-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  const TMPDIR = join(cwd, 'small')
+  mkdirSync(TMPDIR)
+  const options = { cwd, env: { ...process.env, TMPDIR }, encoding: 'utf8', timeout: 60_000 } as const
+  const run = (...command: string[]) =>
+    spawnSync('unshare', ['-rm', 'sh', '-c', IN_SMALL_FOLDER, size, ...command], options)
+  if (onPath([program]) === undefined || run('true').status !== 0) skip()
+  const definition = JSON.stringify({ name: 'a', feeds: [{ name: 'orders' }], ...service })
+  writeFileSync(join(cwd, 'main.js'), '')
+  writeFileSync(
+    join(cwd, 'trial.config.ts'),
+    `import { defineService } from 'kafka-trial'\nexport default { workloads: [defineService(${definition})] }`,
+  )
+  const { status, stderr } = run(process.execPath, join(PACKAGE, 'bin/trial.js'), 'run', 'a', '--jobs', '1')
+  expect({ status, stderr }).toEqual({ status: 74, stderr: expect.stringContaining(TMPDIR) })
+})

@@ -1,0 +1,92 @@
+/** Real commands: signals reach all that they start, and nothing is left behind, however the harness ends. */
+import { spawn } from 'node:child_process'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { build } from 'rolldown'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { addSecret, forgetSecrets } from '../../../src/base/secrets.ts'
+import { Processes } from '../../../src/backend/processes/process-group.ts'
+import { processesOf } from '../../../src/backend/processes/process-table.ts'
+import { LONG } from '../../long.ts'
+
+const WAIT = { timeout: 10_000, interval: 10 }
+const env = { PATH: process.env['PATH']! }
+/** Has a child in its group, and one in a session of its own. Prints the two groups. */
+const FAMILY = `const { spawn } = require('node:child_process')
+spawn('sleep', ['60'])
+console.log(process.pid, spawn('sleep', ['60'], { detached: true }).pid)`
+
+const living = (groups: string): number => processesOf(new Set(groups.split(' ').map(Number))).length
+
+describe.skipIf(process.platform === 'win32')('a real command', () => {
+  let processes: Processes
+  beforeEach(async () => void (processes = await Processes.open()))
+  afterEach(async () => {
+    forgetSecrets()
+    await processes.close()
+    expect(existsSync(processes.folder)).toBe(false)
+  })
+
+  function start(...command: string[]) {
+    const lines: string[] = []
+    const group = processes.start({ command, cwd: processes.folder, env, onLine: line => lines.push(line) })
+    return { group, lines, firstLine: () => vi.waitUntil(() => lines[0], WAIT) }
+  }
+
+  it('ends with its exit code, its masked output, and without what it has left running', async () => {
+    addSecret('API_KEY', 'sk-12345678')
+    const { group, lines } = start('sh', '-c', 'sleep 60 & echo $$; printf "key sk-12345678"; exit 3')
+    expect(await group.ended).toEqual({ reason: 'exit code 3' })
+    expect(lines[1]).toBe('key [API_KEY]')
+    expect(living(lines[0]!)).toBe(0)
+  })
+
+  it('has time to shut down after SIGTERM has ended its wrapper', async () => {
+    const inner = 'trap "sleep 0.5; echo done; exit" TERM; echo up; sleep 60 & wait'
+    const { group, lines, firstLine } = start('sh', '-c', `sh -c '${inner}'; true`)
+    await firstLine()
+    group.signal('SIGTERM')
+    expect(await group.ended).toEqual({ reason: 'SIGTERM' })
+    expect(lines).toContain('done')
+  })
+
+  it('is killed with the descendants that have left its group', async () => {
+    const { group, firstLine } = start(process.execPath, '-e', FAMILY)
+    const groups = await firstLine()
+    expect(living(groups)).toBe(3)
+    group.signal('SIGKILL')
+    expect(await group.ended).toEqual({ reason: 'SIGKILL' })
+    expect(living(groups)).toBe(0)
+  })
+
+  it('is an error of the config if it cannot be started', async () => {
+    for (const program of ['no-such-program-at-all', processes.folder, 'nul\0'])
+      expect((await start(program).group.ended).error).toMatchObject({ code: 'config' })
+  })
+
+  it('is refused on Windows', async () => {
+    await expect(Processes.open('win32')).rejects.toMatchObject({ code: 'usage' })
+  })
+
+  it('does not outlive a harness that gets SIGKILL, even while it is stopped', LONG, async ({ onTestFinished }) => {
+    const folder = mkdtempSync(join(tmpdir(), 'harness-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    const file = join(folder, 'process-group.mjs')
+    await build({ input: 'src/backend/processes/process-group.ts', platform: 'node', output: { file } })
+    const script = `const processes = await (await import(${JSON.stringify(file)})).Processes.open()
+      const command = [process.execPath, '-e', ${JSON.stringify(FAMILY)}]
+      const group = processes.start({ command, cwd: '/', env: process.env, onLine(line) {
+        group.signal('SIGSTOP')
+        console.log(JSON.stringify([line, processes.folder]))
+      } })`
+    const harness = spawn(process.execPath, ['--input-type=module', '-e', script])
+    onTestFinished(() => void harness.kill('SIGKILL'))
+    const line = await new Promise<string>(resolve => createInterface(harness.stdout).once('line', resolve))
+    const [groups, kept] = JSON.parse(line) as [string, string]
+    expect([living(groups), existsSync(kept)]).toEqual([3, true])
+    harness.kill('SIGKILL')
+    await vi.waitFor(() => expect([living(groups), existsSync(kept)]).toEqual([0, false]), WAIT)
+  })
+})

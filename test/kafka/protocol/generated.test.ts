@@ -1,0 +1,27 @@
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { LONG } from '../../long.ts'
+
+// KAFKA_SCHEMAS names the folder with messages/ and records/ of Kafka 4.3.1, which is not part of this repository.
+// `.ci/run` sets it, and fails without the folder.
+const schemas = process.env['KAFKA_SCHEMAS']
+
+it.skipIf(schemas === undefined)('is what the generator makes of the schemas', LONG, () => {
+  const folder = mkdtempSync(join(tmpdir(), 'protocol-'))
+  try {
+    execFileSync(process.execPath, ['scripts/generate-protocol.mjs', schemas!, folder])
+    expect(readdirSync(folder).sort()).toEqual(readdirSync('src/kafka/protocol/generated').sort())
+    for (const name of readdirSync(folder)) {
+      // Not toEqual: a difference of 250 kB helps nobody.
+      expect(
+        readFileSync(join(folder, name), 'utf8') === readFileSync(join('src/kafka/protocol/generated', name), 'utf8'),
+        name,
+      ).toBe(true)
+    }
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+})

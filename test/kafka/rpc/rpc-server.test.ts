@@ -1,0 +1,29 @@
+/** A server tells its owner of each closed connection, so that a broker can end the sessions of that connection. */
+import { expect, it } from 'vitest'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
+import { objectFrameCodec } from '../../../src/kafka/protocol/frame-codec.ts'
+import { RpcClient } from '../../../src/kafka/rpc/rpc-client.ts'
+import { RpcServer } from '../../../src/kafka/rpc/rpc-server.ts'
+import { PORT, world } from '../../sim/world.ts'
+
+it.each(['server', 'client'])('reports once that the %s has closed a connection', closer => {
+  const simulation = world(['client', 'server'], { codec: objectFrameCodec })
+  const closed: number[] = []
+  const onDisconnect = (connectionId: number): void => void closed.push(connectionId)
+  simulation
+    .machine('server')
+    .start(env => new RpcServer(env, PORT, request => closer === 'server' && request.close(), { onDisconnect }))
+  simulation.machine('client').start(env => {
+    const timeouts = { requestTimeoutMs: 100, connectionSetupTimeoutMs: 1_000 }
+    const backoff = { reconnectBackoffMs: 5, reconnectBackoffMaxMs: 5 }
+    // The client closes the connection when its request times out.
+    new RpcClient(env, { clientId: 'c', maxInFlight: 1, ...timeouts, ...backoff }).send(
+      'server',
+      PORT,
+      ApiKey.ApiVersions,
+      {},
+    )
+  })
+  simulation.run(500_000)
+  expect(closed).toHaveLength(1)
+})

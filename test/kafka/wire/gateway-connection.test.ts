@@ -1,0 +1,39 @@
+/** Errors while a connection reads what its client sends. */
+import { expect, it } from 'vitest'
+import { ApiKey } from '../../../src/kafka/protocol/api-keys.ts'
+import { encodeFrame } from '../../../src/kafka/protocol/frame-bytes.ts'
+import { GatewayConnection } from '../../../src/kafka/wire/gateway-connection.ts'
+
+const REQUEST = { isResponse: false, correlationId: 1, clientId: 'app' } as const
+
+function connectionThatFails(): { connection: GatewayConnection; ends: string[] } {
+  const ends: string[] = []
+  const connection = new GatewayConnection({
+    connect: () => {
+      throw new Error('a mistake of ours')
+    },
+    addressOf: () => undefined,
+    socket: { write: () => {}, end: reason => void ends.push(reason) },
+  })
+  return { connection, ends }
+}
+
+it('closes the connection of a client that sends what is no request', () => {
+  // An API that does not exist, a request without a header, and a length below 0.
+  for (const bytes of [
+    [0, 0, 0, 8, 99, 99, 0, 0, 0, 0, 0, 0],
+    [0, 0, 0, 1, 0],
+    [255, 255, 255, 255],
+  ]) {
+    const { connection, ends } = connectionThatFails()
+    connection.push(Uint8Array.from(bytes))
+    expect(ends).toHaveLength(1)
+  }
+})
+
+it('does not take a mistake of this program for a bad request', () => {
+  const { connection, ends } = connectionThatFails()
+  const bytes = encodeFrame({ ...REQUEST, apiKey: ApiKey.Metadata, apiVersion: 9, body: { topics: null } })
+  expect(() => connection.push(bytes)).toThrow('a mistake of ours')
+  expect(ends).toEqual([])
+})
