@@ -20,7 +20,7 @@ const ENTRIES = [
   'src/trial/write-build-id',
   'src/service/databases/run-migrations',
   'src/service/databases/synchronize',
-  'src/service/command/node-preload',
+  'src/service/runtime/process/node-preload',
   'src/backend/processes/namespace/agent',
   'src/service/databases/stores/bridge-thread',
   'reports/page/shown-time',

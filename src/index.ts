@@ -14,7 +14,7 @@ export type {
   ServiceOptions,
   SqliteDefinition,
   StoreDefinition,
-} from './service/definition.ts'
+} from './service/definition/definition.ts'
 export type {
   HttpCall,
   HttpResponse,

@@ -26,7 +26,7 @@ const CLUSTER = [
 const ZOOKEEPER_MODE = ['kafka/zookeeper/ensemble', 'kafka/zookeeper/metadata', 'kafka/zookeeper/controller']
 const SERVICE_GROUND = [...GROUND, 'kafka/client', 'history', 'checkers', 'kafka/wire', 'workloads']
 const SERVICE_PARTS = ['service', 'service/traffic', 'service/databases']
-const RUNTIMES = ['service/node', 'service/command']
+const RUNTIMES = ['service/runtime/node', 'service/runtime/process']
 const REAL_KAFKA = ['backend/kafka', 'backend/kafka/jvm']
 const DATABASE_ENGINES = ['service/databases/postgres', 'service/databases/sqlite']
 /** Folder -> other folders that it may import. A subfolder that is listed does not count as part of its parent. */
@@ -77,7 +77,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   service: [...SERVICE_GROUND, 'service/databases/sqlite'],
   'service/traffic': [...SERVICE_GROUND, 'service'],
   'service/verdict': [...SERVICE_GROUND, 'service', 'service/traffic'],
-  'service/node': ['base', 'env', 'kafka/wire', 'workloads', 'service', 'service/databases/sqlite'],
+  'service/runtime/node': ['base', 'env', 'kafka/wire', 'workloads', 'service', 'service/databases/sqlite'],
   'service/databases/postgres': ['base', 'env', 'service'],
   'service/databases': [
     ...GROUND,
@@ -88,13 +88,20 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'service/traffic',
     ...DATABASE_ENGINES,
   ],
-  'service/command': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'plan', 'backend', 'backend/processes'],
+  'service/runtime/process': [
+    ...SERVICE_GROUND,
+    ...SERVICE_PARTS,
+    ...DATABASE_ENGINES,
+    'plan',
+    'backend',
+    'backend/processes',
+  ],
   'service/workload': [...SERVICE_GROUND, ...SERVICE_PARTS, ...DATABASE_ENGINES, 'service/verdict', ...RUNTIMES],
-  'service/rounds': [
+  'service/injection': [
     ...SERVICE_GROUND,
     ...SERVICE_PARTS,
     'service/verdict',
-    'service/command',
+    'service/runtime/process',
     'service/workload',
     'trace',
     'nemesis',
@@ -102,16 +109,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'backend',
     'trial',
   ],
-  'service/init': [
-    'base',
-    'checkers',
-    'workloads',
-    'plan',
-    'trial',
-    ...SERVICE_PARTS,
-    'service/verdict',
-    'service/rounds',
-  ],
+  init: ['base', 'checkers', 'workloads', 'plan', 'trial', ...SERVICE_PARTS, 'service/verdict', 'service/injection'],
   'backend/kafka/jvm': ['base', 'backend/processes'],
   'backend/kafka': [...CLUSTER, 'sim', 'nemesis', 'plan', 'kafka/wire', 'backend', 'backend/kafka/jvm'],
   backend: [
@@ -176,8 +174,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     'checkers',
     'workloads',
     'service',
-    'service/init',
-    'service/rounds',
+    'init',
+    'service/injection',
     'service/workload',
     'reports',
     'plan',

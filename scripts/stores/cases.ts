@@ -1,5 +1,5 @@
 /** What `npm run check:stores` and `npm run bench:stores` know of a store. */
-import type { ServiceOptions } from '../../src/service/definition.ts'
+import type { ServiceOptions } from '../../src/service/definition/definition.ts'
 
 /** A service that is right, and one mistake in it. */
 export interface StoreCase {

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { DEFECTS, type DefectId } from '../config/defects.ts'
 import { KNOWN_ISSUES, type KnownIssueId } from '../config/known-issues/known-issues.ts'
 import { MAX_BROKERS } from '../config/given-settings.ts'
-import { ROUND_FAULTS } from '../service/rounds/round.ts'
+import { ROUND_FAULTS } from '../service/injection/round.ts'
 import { CLUSTER_FAMILIES, FAULT_FAMILIES, type FaultFamily } from '../nemesis/fault.ts'
 import {
   ALL_FAMILIES,

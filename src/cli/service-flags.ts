@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import type { Workload } from '../../workloads/contract.ts'
 import { TrialError } from '../base/trial-error.ts'
-import type { ServiceOptions } from '../service/definition.ts'
+import type { ServiceOptions } from '../service/definition/definition.ts'
 import { ISOLATION_FLAGS, type IsolationFlags, withIsolationFlags } from './isolation-flags.ts'
 import { wholeNumber } from './suggest.ts'
 

@@ -7,7 +7,7 @@ import { partitionName } from '../base/partition-name.ts'
 import type { ConsumerRecord } from '../kafka/client/completed-fetch.ts'
 import { OutsideKey } from '../../workloads/outside.ts'
 import { encodedIds, mayHideIds, possibleIds, textOfBytes } from './feeds/encoded-ids.ts'
-import type { HttpRequest } from './runtime.ts'
+import type { HttpRequest } from './runtime/runtime.ts'
 
 /**
  * The id in the value of a record is this plus the id of its send: seven digits, which rarely stand there by

@@ -1,6 +1,6 @@
 /** What `trial init` watches while it tries a service. Plain data: a config file may have loaded this package anew. */
 import { optionalKey } from '../../workloads/outside.ts'
-import type { OutsideCall } from './runtime.ts'
+import type { OutsideCall } from './runtime/runtime.ts'
 import type { Trace } from './traces.ts'
 
 /** A run that is given a watch fills it. */

@@ -2,7 +2,7 @@
 import { traceRun } from '../../src/artifacts/failure-report.ts'
 import type { Fault } from '../../src/nemesis/fault.ts'
 import type { Plan } from '../../src/plan/plan.ts'
-import type { ServiceDefinition } from '../../src/service/definition.ts'
+import type { ServiceDefinition } from '../../src/service/definition/definition.ts'
 import { defineService } from '../../src/service/workload/define-service.ts'
 import { baselinePlan } from '../../src/trial/users/control-runs.ts'
 import type { Workload } from '../../workloads/contract.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { defineService } from '../../src/service/workload/define-service.ts'
-import type { ServiceDefinition } from '../../src/service/definition.ts'
+import type { ServiceDefinition } from '../../src/service/definition/definition.ts'
 
 const GOOD: ServiceDefinition = {
   name: 'billing',

@@ -4,7 +4,7 @@ import { type CampaignOptions, provesNothing, runCampaign } from '../../src/camp
 import type { Deployment } from '../../src/config/workload.ts'
 import { DEFAULT_GENERATE_OPTIONS } from '../../src/plan/generate-options.ts'
 import type { Plan } from '../../src/plan/plan.ts'
-import type { ServiceDefinition } from '../../src/service/definition.ts'
+import type { ServiceDefinition } from '../../src/service/definition/definition.ts'
 import { defineService } from '../../src/service/workload/define-service.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import type { TrialResult } from '../../src/trial/trial-result.ts'

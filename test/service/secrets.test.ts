@@ -10,7 +10,7 @@ import { ColumnarTrace } from '../../src/trace/columnar-trace.ts'
 import { traceLines } from '../../src/trace/trace-lines.ts'
 import { runTrial } from '../../src/trial/run-plan.ts'
 import { defineService } from '../../src/service/workload/define-service.ts'
-import { folder } from './node/programs.ts'
+import { folder } from './runtime/node/programs.ts'
 import { LONG } from '../long.ts'
 
 afterEach(forgetSecrets)

@@ -4,8 +4,8 @@ import { prepareOut } from '../../artifacts/write-artifacts.ts'
 import { ExitCode } from '../../base/exit-code.ts'
 import { masked } from '../../base/secrets.ts'
 import type { TrialError } from '../../base/trial-error.ts'
-import type { ServiceOptions } from '../../service/definition.ts'
-import type { FoundCommand } from '../../service/init/command/found-command.ts'
+import type { ServiceOptions } from '../../service/definition/definition.ts'
+import type { FoundCommand } from '../../init/command/found-command.ts'
 import {
   CommandLearner,
   type LearnedCommand,
@@ -13,11 +13,11 @@ import {
   regularPlaces,
   type TryCommand,
   wordsOf,
-} from '../../service/init/command/learn-command.ts'
-import { configText, definitionText } from '../../service/init/config-text.ts'
-import { offerLines } from '../../service/init/offers.ts'
-import { networkAbilities, surveyCommand } from '../../service/rounds/survey-command.ts'
-import { STORES } from '../../service/stores.ts'
+} from '../../init/command/learn-command.ts'
+import { configText, definitionText } from '../../init/config-text.ts'
+import { offerLines } from '../../init/offers.ts'
+import { networkAbilities, surveyCommand } from '../../service/injection/survey-command.ts'
+import { STORES } from '../../service/definition/stores.ts'
 import { evaluateConfig } from '../../trial/input/load-config.ts'
 import { lastLinesOf } from '../../trial/service-log.ts'
 import type { Output } from '../output.ts'

@@ -1,5 +1,5 @@
 /** What `trial init` is asked for, when the project has a service. */
-import type { ConfigPlace } from '../../service/init/try-draft.ts'
+import type { ConfigPlace } from '../../init/try-draft.ts'
 
 export interface ServiceRequest {
   readonly file: string

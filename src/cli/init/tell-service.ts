@@ -1,10 +1,10 @@
 /** Says in plain lines what `trial init` has learned of a service, and what it has not. */
-import { STORES, storesOf } from '../../service/stores.ts'
+import { STORES, storesOf } from '../../service/definition/stores.ts'
 import { masked } from '../../base/secrets.ts'
-import type { LearnedService } from '../../service/init/learn-service.ts'
-import { migrationText } from '../../service/init/learners/tables-learner.ts'
-import { wordsOf } from '../../service/init/progress.ts'
-import { placeText } from '../../service/init/project.ts'
+import type { LearnedService } from '../../init/learn-service.ts'
+import { migrationText } from '../../init/learners/tables-learner.ts'
+import { wordsOf } from '../../init/progress.ts'
+import { placeText } from '../../init/project.ts'
 import { lastLinesOf } from '../../trial/service-log.ts'
 import type { Output } from '../output.ts'
 

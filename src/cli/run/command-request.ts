@@ -1,6 +1,6 @@
 /** What the flags of `trial run` mean for services with a `command`, which run in real time and on this machine. */
 import { TrialError } from '../../base/trial-error.ts'
-import { ROUND_FAULTS, type RoundFault } from '../../service/rounds/round.ts'
+import { ROUND_FAULTS, type RoundFault } from '../../service/injection/round.ts'
 import { oneOf } from '../suggest.ts'
 import type { RunFlags } from './run-request.ts'
 

@@ -7,9 +7,9 @@ import type { PostgresDatabase } from './postgres/database.ts'
 import { TOO_MANY_SESSIONS } from './postgres/process-pool.ts'
 import { PostgresServer } from './postgres/server.ts'
 import { Simulation } from '../../sim/simulation.ts'
-import type { StartOptions } from '../programs.ts'
-import { POSTGRES } from '../routes.ts'
-import type { Address, ServiceProcess, ServiceRuntime } from '../runtime.ts'
+import type { StartOptions } from '../definition/programs.ts'
+import { POSTGRES } from '../runtime/routes.ts'
+import type { Address, ServiceProcess, ServiceRuntime } from '../runtime/runtime.ts'
 
 const PROGRAM = 'migrations'
 const LONGEST_US = 600_000_000

@@ -5,7 +5,7 @@ import { join, relative, resolve } from 'node:path'
 import { decodeLeniently } from '../../base/file-text.ts'
 import { PACKAGE } from '../../base/package-folder.ts'
 import { TrialError } from '../../base/trial-error.ts'
-import type { MigrationCommand, PostgresDefinition } from '../definition.ts'
+import type { MigrationCommand, PostgresDefinition } from '../definition/definition.ts'
 import { compareNames, inFlywayOrder } from './migration-order.ts'
 import { sqlOfPrisma } from './prisma-schema.ts'
 

@@ -4,7 +4,7 @@ import { boundValues, guessedText, sizedValues, textOfValue } from './postgres/b
 import { errorFields, message, type Message, splitMessages, textsOf } from './postgres/protocol.ts'
 import { rowsOf } from './postgres/rows.ts'
 import type { EndedStatement } from '../probe.ts'
-import type { ByteTap } from '../runtime.ts'
+import type { ByteTap } from '../runtime/runtime.ts'
 
 /** Codes in the place of a protocol version: the client asks whether it may encrypt, and gets one byte. */
 const ASKS: ReadonlySet<number> = new Set([80_877_103, 80_877_104])

@@ -3,7 +3,7 @@
  * script of a container. A trial has one database under every name, and at first only the role `postgres`.
  */
 import { TrialError } from '../../base/trial-error.ts'
-import { EXTENSIONS } from '../definition.ts'
+import { EXTENSIONS } from '../definition/definition.ts'
 import { withoutServerStatements } from './migrations.ts'
 import type { PostgresDatabase } from './postgres/database.ts'
 import { isBlank, type MetaCommand, outlineOf, splitScript } from './postgres/psql-script.ts'

@@ -1,5 +1,5 @@
 /** The protocols of the stores. */
-import type { StoreName } from '../stores.ts'
+import type { StoreName } from '../definition/stores.ts'
 import { MONGODB } from './mongodb/engine.ts'
 import { MYSQL } from './mysql/engine.ts'
 import { REDIS } from './redis/redis-engine.ts'

@@ -3,7 +3,7 @@ import { TrialError } from '../../base/trial-error.ts'
 import { shownValue } from '../../base/shown-value.ts'
 import { thrownAt } from '../../../workloads/user/scripts/thrown-at.ts'
 import { plainName, portOf } from '../registry/addresses.ts'
-import type { HttpRequest, OutsideAnswer } from '../runtime.ts'
+import type { HttpRequest, OutsideAnswer } from '../runtime/runtime.ts'
 import type { HttpCall, HttpResponse, ResponseDefinition } from './definition.ts'
 import { bytesOf } from './fed-records.ts'
 

@@ -1,9 +1,9 @@
 /** The rows with which the database of a trial begins. */
 import { TrialError } from '../../base/trial-error.ts'
 import type { PlanOperation } from '../../config/workload.ts'
-import type { ServiceDefinition } from '../definition.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 import { routeNames } from '../requests/http-messages.ts'
-import { type StoreName, storesOf } from '../stores.ts'
+import { type StoreName, storesOf } from '../definition/stores.ts'
 import { FIRST_ID } from '../traces.ts'
 import type { Seed, SeedRow } from './definition.ts'
 

@@ -1,6 +1,6 @@
 /** Merges the settings of a topic that a definition lists in both `feeds` and `writes`. */
 import { isTopicSetting } from '../../../workloads/user/scripts/definition-problems.ts'
-import type { ServiceDefinition } from '../definition.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 
 /** `feeds` wins a conflict. A value in `writes` that is not used gets a warning. */
 export function mergeWrittenFeeds(given: ServiceDefinition): {

@@ -1,5 +1,5 @@
 /** Whether a trial has a schema registry, and at which addresses. */
-import type { ServiceDefinition } from '../definition.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 import { optionsOf } from './topic-schemas.ts'
 
 /** Stands for `{registry}`. */

@@ -1,6 +1,6 @@
 /** The REST API of Confluent's Schema Registry, over a store. */
 import { unescape } from 'node:querystring'
-import type { OutsideAnswer } from '../runtime.ts'
+import type { OutsideAnswer } from '../runtime/runtime.ts'
 import { type GivenSchema, RegistryError, type SchemaStore, type StoredSchema, type Version } from './schema-store.ts'
 
 const LEVELS = /^(?:NONE|(?:BACKWARD|FORWARD|FULL)(?:_TRANSITIVE)?)$/

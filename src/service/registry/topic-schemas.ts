@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, extname, join, resolve } from 'node:path'
 import { TrialError } from '../../base/trial-error.ts'
-import type { ServiceDefinition } from '../definition.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 import type { SchemaDefinition, SchemaOptions } from '../feeds/definition.ts'
 import { type Codec, type Libraries, librariesOf, messageOf, type SchemaType } from './codec.ts'
 import { importsOf, isBuiltIn } from './protobuf.ts'

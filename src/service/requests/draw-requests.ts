@@ -2,7 +2,7 @@
 import fc, { type Arbitrary } from 'fast-check'
 import type { OperationDraft, WorkloadDraft, WorkloadShape } from '../../config/workload.ts'
 import { consumerSpec, inTimeOrder, operationCount } from '../../../workloads/draft-parts.ts'
-import type { ServiceDefinition } from '../definition.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 import { CALLER_HOST } from './sent-requests.ts'
 import { routeNames } from './http-messages.ts'
 

@@ -1,7 +1,7 @@
 /** Tells the load balancer where a process listens, and observes the requests of the trial that arrive there. */
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
-import type { ServiceRuntime, Surroundings } from '../runtime.ts'
+import type { ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
 import { CALLER_HOST, SENT_REQUESTS } from './sent-requests.ts'
 import { decodeResponse, isAccepted } from './http-messages.ts'
 import { LOAD_BALANCER } from './load-balancer.ts'

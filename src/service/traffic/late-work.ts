@@ -4,7 +4,7 @@
  * or a retry that never ends is none.
  */
 import { type Micros, msToUs } from '../../base/time.ts'
-import type { ByteTap } from '../runtime.ts'
+import type { ByteTap } from '../runtime/runtime.ts'
 import { idsIn } from '../traces.ts'
 
 /** Longer than clients wait between two attempts. */

@@ -5,7 +5,7 @@
 import type { ReadonlyOutside } from '../../../workloads/outside.ts'
 import type { FinishedTrial, UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import type { SentRequest } from '../../../workloads/user/scripts/sent-request.ts'
-import type { ServiceDefinition } from '../definition.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 import { idsIn, isStored, type Trace, TRACES } from '../traces.ts'
 import type { LeftTraces } from './default-check.ts'
 import type { ProcessedRecord } from './required-places.ts'

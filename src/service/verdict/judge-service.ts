@@ -9,7 +9,7 @@ import {
 } from '../../../workloads/user/scripts/finished-trial.ts'
 import { ClientBugs } from '../traffic/client-libraries.ts'
 import { findSkipped, findUnhandled, type LeftTraces, NEW_GROUP, processedRecords } from './default-check.ts'
-import type { ServiceDefinition } from '../definition.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 import { isStuck, leftTraces } from './left-traces.ts'
 import { COMPARISON } from './lost-results.ts'
 import { withNeverCommits } from './never-commits.ts'

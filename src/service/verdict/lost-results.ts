@@ -4,7 +4,7 @@
  */
 import type { ControlRuns, FinishedRun } from '../../../workloads/contract.ts'
 import { processedRecords } from './default-check.ts'
-import type { ServiceDefinition } from '../definition.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 import { leftTraces } from './left-traces.ts'
 import { missedPlaces, type ProcessedRecord, type RequiredPlace, requiredPlaces } from './required-places.ts'
 import { TRAFFIC, WAITS_LONG } from '../traffic/service-traffic.ts'

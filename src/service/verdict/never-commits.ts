@@ -4,8 +4,8 @@
  */
 import type { UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { partitionName } from '../../base/partition-name.ts'
-import type { ServiceDefinition } from '../definition.ts'
-import { type StoreName, storesOf } from '../stores.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { type StoreName, storesOf } from '../definition/stores.ts'
 import type { Rereads } from '../traffic/rereads.ts'
 
 /** Without that allowance the duplicates fail the trial themselves, and their cause says the same. */

@@ -7,7 +7,7 @@ import { openTransactions } from '../../../workloads/clients/end-transactions.ts
 import { type PayloadOf, type ReadRecord, valueOf } from '../../../workloads/clients/records.ts'
 import type { DrainContext, DrainResult } from '../../../workloads/contract.ts'
 import { drainForUser } from '../../../workloads/user/fed-topics.ts'
-import type { ServiceDefinition } from '../definition.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
 import type { TrialFeeds } from '../feeds/trial-feeds.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { parkedRecords } from '../traffic/parked-records.ts'

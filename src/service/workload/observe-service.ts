@@ -14,7 +14,7 @@ import { type EndedStatement, SERVICE_PROBE } from '../probe.ts'
 import { noteProduced, probeSqlite } from './probed-effects.ts'
 import { TRIAL_FEEDS } from '../feeds/trial-feeds.ts'
 import { noteTopics, REQUESTED_TOPICS } from '../traffic/requested-topics.ts'
-import type { Address, ByteTap, CodeLine, ServiceRuntime, Surroundings } from '../runtime.ts'
+import type { Address, ByteTap, CodeLine, ServiceRuntime, Surroundings } from '../runtime/runtime.ts'
 import { SERVICE_WATCH, type ServiceWatch, type WatchedConnection } from '../watch.ts'
 
 /** Characters of a text that traces keep. */

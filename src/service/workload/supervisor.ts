@@ -1,6 +1,6 @@
 /** Decides whether a process of a service is started again after it has ended by itself. */
 import type { EndOfClient } from '../../../workloads/contract.ts'
-import { type Program, programOn } from '../programs.ts'
+import { type Program, programOn } from '../definition/programs.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 import { TRAFFIC } from '../traffic/service-traffic.ts'
 

@@ -5,7 +5,7 @@
 import { msToUs } from '../../base/time.ts'
 import type { ClientContext } from '../../../workloads/contract.ts'
 import { pathBelow } from '../../../workloads/user/scripts/user-place.ts'
-import type { CodeLine, ServiceProcess, ServiceRuntime } from '../runtime.ts'
+import type { CodeLine, ServiceProcess, ServiceRuntime } from '../runtime/runtime.ts'
 import { SERVICE_ACTIVITY } from '../service-activity.ts'
 
 /** As in Kubernetes and ECS. */

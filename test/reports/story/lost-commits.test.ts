@@ -4,7 +4,7 @@ import { queriesFor } from '../../../reports/story/service-queries.ts'
 import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'
 import { buildTimeline } from '../../../src/trace/timeline/build-timeline.ts'
 import { observeSqlite } from '../../../src/service/databases/observed-sqlite.ts'
-import { trial } from '../../service/node/programs.ts'
+import { trial } from '../../service/runtime/node/programs.ts'
 import { LONG } from '../../long.ts'
 
 const IDS = [1_000_001, 1_000_002, 1_000_003, 1_000_004, 1_000_005, 1_000_006]

@@ -1,7 +1,7 @@
 /** Trials of a service with binary records, schemas and seeded rows: a planted loss is found, and its twin passes. */
 import { describe, expect, it } from 'vitest'
 import type { Plan } from '../../../src/plan/plan.ts'
-import type { FedTopicDefinition, ServiceDefinition } from '../../../src/service/definition.ts'
+import type { FedTopicDefinition, ServiceDefinition } from '../../../src/service/definition/definition.ts'
 import { uuidOf } from '../../../src/service/feeds/uuid-of.ts'
 import { defineService } from '../../../src/service/workload/define-service.ts'
 import { ColumnarTrace } from '../../../src/trace/columnar-trace.ts'

@@ -1,5 +1,5 @@
 /** MongoDB as a store of a trial. */
-import type { StoreDefinition } from '../../definition.ts'
+import type { StoreDefinition } from '../../definition/definition.ts'
 import type { StoreEngine, StoreServer } from '../stores/engine.ts'
 import type { FoundProgram } from '../stores/find-program.ts'
 import { Collections, type Snapshot } from './collections.ts'

@@ -1,5 +1,5 @@
 /** MySQL as a store of a trial, with MySQL or MariaDB as its server. */
-import type { StoreDefinition } from '../../definition.ts'
+import type { StoreDefinition } from '../../definition/definition.ts'
 import type { StoreEngine, StoreServer } from '../stores/engine.ts'
 import type { FoundProgram } from '../stores/find-program.ts'
 import { Databases, type Snapshot } from './databases.ts'

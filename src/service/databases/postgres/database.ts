@@ -7,7 +7,7 @@ import { message, queryMessage } from './protocol.ts'
 import { type PostgresRow, type PostgresValue, rowsOf, statementMessages } from './rows.ts'
 import { Statements } from './statements.ts'
 import { CREATED_MS } from './data-directory.ts'
-import { EXTENSIONS } from '../../definition.ts'
+import { EXTENSIONS } from '../../definition/definition.ts'
 
 type Started = Promise<{ readonly processes: Processes; readonly empty: ProcessesState }>
 

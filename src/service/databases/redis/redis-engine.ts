@@ -1,6 +1,6 @@
 /** Redis and Valkey as stores of a trial. */
 import type { Millis } from '../../../base/time.ts'
-import type { RedisDefinition } from '../../definition.ts'
+import type { RedisDefinition } from '../../definition/definition.ts'
 import type { SeedStep } from '../../feeds/seeds.ts'
 import { idsIn, type Trace } from '../../traces.ts'
 import { StatementRefused, type StoreEngine, type StoreServer } from '../stores/engine.ts'

@@ -2,7 +2,7 @@
  * What the protocol of one store implements. Its real server runs in lockstep: virtual time stands still while it works
  * on a request. Each byte that a client gets must depend on the plan only.
  */
-import type { StoreDefinition } from '../../definition.ts'
+import type { StoreDefinition } from '../../definition/definition.ts'
 import type { SeedStep } from '../../feeds/seeds.ts'
 import type { Trace } from '../../traces.ts'
 import type { FoundProgram, ServerProgram } from './find-program.ts'

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { TrialError } from '../../../base/trial-error.ts'
 import { isProgram, onPath } from '../../../backend/processes/on-path.ts'
-import { type StoreName, STORES } from '../../stores.ts'
+import { type StoreName, STORES } from '../../definition/stores.ts'
 
 export interface ServerProgram {
   /** In the order of preference. */

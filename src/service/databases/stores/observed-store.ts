@@ -1,7 +1,7 @@
 /** Observes the statements that a service sends over one connection to a store, with their results. */
 import type { Env } from '../../../env/env.ts'
 import type { EndedStatement } from '../../probe.ts'
-import type { ByteTap } from '../../runtime.ts'
+import type { ByteTap } from '../../runtime/runtime.ts'
 import type { BeginStatement, Transcript } from './engine.ts'
 import { Framer } from './framer.ts'
 

@@ -7,7 +7,7 @@ import { type Chunk, chunkFrame, type Connection } from '../../../env/network.ts
 import type { Outside } from '../../../../workloads/outside.ts'
 import { DEPENDENCIES } from '../../dependencies/dependencies.ts'
 import { ROW_WRITES, type RowWrites } from '../../row-writes.ts'
-import { type StoreName, STORES } from '../../stores.ts'
+import { type StoreName, STORES } from '../../definition/stores.ts'
 import { idsIn } from '../../traces.ts'
 import { TRAFFIC } from '../../traffic/service-traffic.ts'
 import { Framer, type SizeOf } from './framer.ts'

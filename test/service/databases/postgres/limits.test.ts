@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { MAX_PROCESSES, TOO_MANY_SESSIONS } from '../../../../src/service/databases/postgres/process-pool.ts'
 import { PostgresServer } from '../../../../src/service/databases/postgres/server.ts'
-import type { ServiceDefinition } from '../../../../src/service/definition.ts'
+import type { ServiceDefinition } from '../../../../src/service/definition/definition.ts'
 import { defineService } from '../../../../src/service/workload/define-service.ts'
 import { runTrial } from '../../../../src/trial/run-plan.ts'
 import { whyUnknown } from '../../../../src/trial/trial-result.ts'

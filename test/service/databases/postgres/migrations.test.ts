@@ -9,9 +9,9 @@ import { loadPglite } from '../../../../src/service/databases/postgres/pglite-pa
 import { PostgresHost } from '../../../../src/service/databases/postgres-host.ts'
 import { readMigrations } from '../../../../src/service/databases/migrations.ts'
 import { runMigrationProgram } from '../../../../src/service/databases/migration-program.ts'
-import { startOptions } from '../../../../src/service/programs.ts'
+import { startOptions } from '../../../../src/service/definition/programs.ts'
 import { trialError } from '../../../trial-error.ts'
-import { inProcessNode } from '../../../../src/service/node/in-process-node.ts'
+import { inProcessNode } from '../../../../src/service/runtime/node/in-process-node.ts'
 import { LONG } from '../../../long.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-migrations-'))

@@ -3,7 +3,7 @@ import type { InjectedError } from '../../../../src/env/injected-errors.ts'
 import type { Observation, Observer } from '../../../../src/env/observation.ts'
 import type { PostgresDatabase } from '../../../../src/service/databases/postgres/database.ts'
 import { PostgresServer } from '../../../../src/service/databases/postgres/server.ts'
-import { trial } from '../../node/programs.ts'
+import { trial } from '../../runtime/node/programs.ts'
 
 export interface Outcome {
   readonly lines: readonly string[]

@@ -8,7 +8,7 @@ import { findProgram } from '../../../../src/service/databases/stores/find-progr
 import { onPath } from '../../../../src/backend/processes/on-path.ts'
 import { Framer } from '../../../../src/service/databases/stores/framer.ts'
 import { StoreMachine } from '../../../../src/service/databases/stores/store-machine.ts'
-import type { RedisDefinition } from '../../../../src/service/definition.ts'
+import type { RedisDefinition } from '../../../../src/service/definition/definition.ts'
 import { Simulation } from '../../../../src/sim/simulation.ts'
 
 export const HAS_REDIS = onPath(REDIS.program.names) !== undefined

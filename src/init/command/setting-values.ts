@@ -1,0 +1,118 @@
+/** Chooses the value of a setting that leads to a broker, a database or another host, or that instances must not share. */
+import type { PortProtocol } from '../../service/definition/definition.ts'
+import { withoutUserAndQuery } from '../written-values.ts'
+import type { Setting } from './settings.ts'
+
+export type Database = Exclude<PortProtocol, 'kafka' | 'http'>
+export type System = Database | 'kafka'
+
+export interface Surrounding {
+  readonly databases: readonly Database[]
+  /** Of all settings. */
+  readonly names: readonly string[]
+  /** The program takes several brokers in one text. */
+  readonly takesList: boolean
+}
+
+type ByPattern<T> = readonly (readonly [RegExp, T])[]
+
+const firstOf = <T>(table: ByPattern<T>, text: string): T | undefined =>
+  table.find(([pattern]) => pattern.test(text))?.[1]
+
+const BY_NAME: ByPattern<System> = [
+  [/POSTGRES|(?:^|_)PG/, 'postgres'],
+  [/MYSQL|MARIA/, 'mysql'],
+  [/MONGO/, 'mongodb'],
+  [/REDIS(?!COVER|TRIB)|VALKEY/, 'redis'],
+  [
+    /^(?!.*(?:ZOOKEEPER|_UI_|CONNECT_|REST_|MQTT|AMQP|RABBIT|CELERY|LISTENER)).*(?:KAFKA|REDPANDA|BROKER|BOOTSTRAP)/,
+    'kafka',
+  ],
+]
+const BY_ADDRESS: ByPattern<System> = [
+  [/^(?:\w+:)?postgres[\w+]*:\/\/|\bdbname=|:543\d\b/, 'postgres'],
+  [/^(?:\w+:)?(?:mysql|mariadb)[\w+]*:\/\/|@tcp\(|:3306\b/, 'mysql'],
+  [/^mongodb[\w+]*:\/\/|:27017\b/, 'mongodb'],
+  [/^rediss?:\/\/|:6379\b/, 'redis'],
+  [/^(?!http).*:\d?909[2-9]\b/, 'kafka'],
+]
+const SQL = /(?:^|(?<!SENTRY)_)(?:DB|DATABASE|DATASOURCE|SQL|SQLALCHEMY|DSN)(?:_|$)|^DB(?:HOST|PORT|USER|PASS|NAME)/
+const PARTS: ByPattern<string> = [
+  [/(?:URL|URI|DSN|CONN(?:ECTION)?(?:_?STR(?:ING)?)?|SOURCE)$/, 'url'],
+  [/HOST(?:NAME)?$/, 'host'],
+  [
+    /(?:BROKERS?(?:_?LIST)?|BOOTSTRAP|SERVERS?|HOSTS|URLS|ADDRS?|ADDRESS(?:ES)?|ENDPOINTS?|NODES|SEEDS|PEERS)(?:_?\d)?$/,
+    'address',
+  ],
+  [/PORT$/, 'port'],
+  [/USER(?:_?NAME)?$/, 'user'],
+  [/(?:PASS(?:WORD|WD)?|PWD)$/, 'password'],
+  [/(?:DATABASE|(?<!CLASS|POOL|TABLE|APP|APPLICATION|SCHEMA)_NAME|DBNAME|DB)$/, 'database'],
+  [/SSL_?MODE$/, 'tls'],
+]
+
+export const systemAt = (address: string): System | undefined => firstOf(BY_ADDRESS, address)
+
+/** The runtime gives it the port and the login of the trial. Its options may hold secrets, and only some are needed. */
+function withoutLogin(url: string, system: Database): string {
+  if (url.includes('@tcp(')) return 'root@tcp(mysql)/app?parseTime=true'
+  if (!url.includes('://')) return 'host=postgres dbname=postgres'
+  const scheme = url.slice(0, url.indexOf('://'))
+  return scheme.startsWith('jdbc:')
+    ? `{${system}.jdbc}`
+    : scheme.includes('+') || scheme.includes(':')
+      ? `${scheme}://${system}/{${system}.database}`
+      : `{${system}}`
+}
+
+/**
+ * @param known its value in the project's files or source; empty if there is none
+ * @returns undefined for a setting of another kind
+ */
+export function serverValue(setting: Setting, known: string, surrounding: Surrounding): string | undefined {
+  const { databases, names, takesList } = surrounding
+  const name = setting.name.replace(/^-+/, '').replaceAll('-', '_').toUpperCase()
+  if (/SCHEMA_?REGISTRY(?:_(?:URL|URI|HOST|ENDPOINT))?$/.test(name)) return '{registry}'
+  if (name.endsWith('SECURITY_PROTOCOL')) return /^plaintext$/i.test(known) ? undefined : 'PLAINTEXT'
+  if (name.endsWith('STATE_DIR')) return '{disk}'
+  if (/^https?:\/\//.test(known)) return /ORIGIN/.test(name) ? undefined : withoutUserAndQuery(known)
+  if (/^(?:sqlite|jdbc:h2|jdbc:sqlite|file):?/.test(known) && !databases.includes('postgres')) return undefined
+  const system =
+    systemAt(known) ?? firstOf(BY_NAME, name) ?? (SQL.test(name) ? databases.find(one => one !== 'redis') : undefined)
+  const part =
+    systemAt(known) !== undefined && /:\/\/|dbname=|@tcp/.test(known)
+      ? 'url'
+      : systemAt(known)
+        ? 'address'
+        : firstOf(PARTS, name)
+  if (system === undefined) return ownAddress(name, known)
+  if (part === undefined || (part !== 'port' && /^(?:\d+|true|false)$/i.test(known))) return undefined
+  const hasPort = names.includes(setting.name.replace(/(?:_(?:HOST(?:NAME)?|SERVER|URL|ADDR(?:ESS)?))?$/, '_PORT'))
+  const address = `{${system}.host}:{${system}.port}`
+  if (part === 'port') return `{${system}.port}`
+  if (
+    (part === 'host' || part === 'address') &&
+    !known.includes(':') &&
+    (hasPort || (part === 'host' && system !== 'kafka'))
+  )
+    return `{${system}.host}`
+  if (system === 'kafka') {
+    if (!['url', 'host', 'address'].includes(part)) return undefined
+    if (setting.isJsonList) return JSON.stringify([address])
+    return (/^\w+:\/\//.exec(known)?.[0] ?? '') + (takesList && !known.includes('://') ? '{kafka}' : address)
+  }
+  if (part === 'url') return systemAt(known) === undefined ? `{${system}}` : withoutLogin(known, system)
+  if (part === 'host' || part === 'address') return address
+  if (system === 'redis' || system === 'mongodb') return part === 'user' || part === 'password' ? '' : undefined
+  return part === 'tls' ? 'disable' : `{${system}.${part}}`
+}
+
+/** Of a server that the program itself has. */
+function ownAddress(name: string, known: string): string | undefined {
+  if (/^(?:(?:APP|API|HTTP|WEB|SERVER|SERVICE|HTTP_SERVER)_)?PORT$/.test(name))
+    return known.startsWith(':') ? ':{port}' : '{port}'
+  if (/(?:METRICS|PROMETHEUS|HEALTH\w*|GRPC|ADMIN|MANAGEMENT|PPROF)(?:_SERVER)?_PORT$/.test(name))
+    return known.startsWith(':') ? ':0' : '0'
+  const isListened = /^(?:0\.0\.0\.0)?:\d+$/.test(known) || /^(?:HTTP|LISTEN|SERVER|METRICS)_ADDR(?:ESS)?$/.test(name)
+  return isListened ? '127.0.0.1:0' : undefined
+}

@@ -1,0 +1,213 @@
+/** Finds all that may create the tables of a service: commands of its package, and files with SQL or programs. */
+import { posix } from 'node:path'
+import { SYNCHRONIZE } from '../service/databases/migrations.ts'
+import type { DraftMigration } from './draft.ts'
+import { isBelow, type Project, projectBelow, readJson } from './project.ts'
+import { SOURCE } from './sources.ts'
+import { startedFile, wordsOf } from './start-command.ts'
+import { type FoundService, textOf } from './survey.ts'
+import { sourcePaths } from './typescript-project.ts'
+
+export interface FoundMigrations {
+  readonly migrations: readonly DraftMigration[]
+  /** Of the project: those that they run or load. None for SQL that is copied from a text. */
+  readonly files: readonly string[]
+}
+
+const PROGRAM = /(?:^|\/)migrations?\/(?!index\.)[^/]+(?<!\.d)\.[cm]?[jt]s$/
+/** The tools note what they have run, so files that ran before would run twice. */
+const AT_START =
+  /\bmigrationsFolder\b|\.migrate\.latest\(|(?:migrationsRun|synchronize):\s*true|\.runMigrations\(|\.migrateToLatest\(|\.sync\(\s*[){]|\.updateSchema\(|[mM]igrator(?:\(\))?\.up\(|\bcreate\s+table\b|\.sql['"]/i
+
+export const createsItsTables = (service: FoundService): boolean =>
+  AT_START.test(
+    textOf(
+      service,
+      service.files.filter(file => !PROGRAM.test(file)),
+    ),
+  )
+
+/** @returns the most likely first: those of the application, of its package, and then of the whole project */
+export function findMigrations(service: FoundService): readonly FoundMigrations[] {
+  const { sources, home, folder } = service
+  const { project } = sources
+  const programs = programFolders(project)
+  const commands = commandsOf(
+    service,
+    programs.flatMap(({ files }) => files).filter(file => isBelow(folder, file)),
+  )
+  const name = posix.basename(home).replace(/[-_]?(?:service|svc|ms)$/, '')
+  const distance = ({ files }: FoundMigrations): number =>
+    [
+      files.some(file => isBelow(home, file)),
+      files.some(file => isBelow(folder, file) && !/(?:^|\/)apps\//.test(file.slice(folder.length))),
+      name !== '' && files.some(file => file.includes(name)),
+      true,
+    ].indexOf(true)
+  const hasPrograms = programs.some(({ files }) => isBelow(folder, files[0]!))
+  // Files with SQL run faster than the command that would run them.
+  const all = hasPrograms
+    ? [...commands, ...programs, ...sqlFolders(project)]
+    : [...sqlFolders(project), ...commands, ...programs]
+  const found = [...all, ...prismaSchemas(project), ...fromEntities(service)]
+  return [...found.sort((a, b) => distance(a) - distance(b)), ...quotedTables(project, service.files)]
+}
+
+const DEFINITION = /\bcreate\s+(?:table|type)\s[\w\s."]{1,120}\([^;`]*?\)(?=\s*(?:;|`|["']\s*[,);]))/gi
+
+/** Tables that another service creates in a shared database, or that the README tells its reader to create. */
+export function quotedTables(
+  project: Project,
+  files: readonly string[],
+  others = /\.(?:md|sh)$/,
+): readonly FoundMigrations[] {
+  return project.files
+    .filter(file => (SOURCE.test(file) || others.test(file)) && !PROGRAM.test(file) && !files.includes(file))
+    .flatMap(file => {
+      const statements = (project.text(file)?.match(DEFINITION) ?? []).filter(sql => !sql.includes('${'))
+      const migrations = statements.map(sql => sql.replace(/--.*/g, '').replace(/\s+/g, ' '))
+      return migrations.length === 0 ? [] : { migrations, files: [] }
+    })
+}
+
+/** A generated client has a copy of its schema. */
+function prismaSchemas(project: Project): readonly FoundMigrations[] {
+  const all = project.files.filter(file => file.endsWith('.prisma') && !/(?:^|\/)generated\//.test(file))
+  return all
+    .filter(file => /provider\s*=\s*"postgres/.test(project.text(file) ?? ''))
+    .map(main => {
+      const files = all.filter(file => isBelow(posix.dirname(main), file))
+      return { migrations: [files.length > 1 ? posix.dirname(main) : main], files: files.length > 1 ? files : [main] }
+    })
+}
+
+const ENTITIES = /@(?:Entity|Table)\b|new EntitySchema\b|\bDataTypes\.|\bSequelize\.[A-Z]{4}/
+
+function fromEntities({ sources: { project }, entry, files, folder, home }: FoundService): readonly FoundMigrations[] {
+  const near = project.files.filter(file => isBelow(home, file) && /entit|model/i.test(file))
+  const entities = [...new Set([...files, ...near])].filter(file => ENTITIES.test(project.text(file) ?? ''))
+  const args = [posix.relative(`/${folder}`, `/${entry.file}`), ...entry.args]
+  return entities.length === 0
+    ? []
+    : [{ migrations: [{ entry: SYNCHRONIZE, isOfPackage: true, args }], files: entities }]
+}
+
+export const synchronizes = (migration: DraftMigration | undefined): boolean =>
+  typeof migration === 'object' && migration.entry === SYNCHRONIZE
+
+function programFolders(project: Project): readonly FoundMigrations[] {
+  const files = project.files.filter(file => PROGRAM.test(file) && /\bup\b/.test(project.text(file) ?? ''))
+  return [...new Set(files.map(posix.dirname))].map(folder => ({
+    migrations: [folder],
+    files: files.filter(file => posix.dirname(file) === folder),
+  }))
+}
+
+/** The commands of tools, and their files. */
+const TOOLS: readonly (readonly [RegExp, string])[] = [
+  [/(?:^|\/)knex(?:\/bin\/cli\.js)?$/, 'knex/bin/cli.js'],
+  [/(?:^|\/)typeorm(?:-ts-node-\w+|\/cli(?:\.js)?)?$/, 'typeorm/cli.js'],
+  [/(?:^|\/)sequelize(?:-cli)?$/, 'sequelize-cli/lib/sequelize'],
+  [/(?:^|\/)node-pg-migrate$/, 'node-pg-migrate/bin/node-pg-migrate.js'],
+  [/(?:^|\/)db-migrate$/, 'db-migrate/bin/db-migrate'],
+]
+const SCRIPTS = /migrat|(?:db|database|schema)\W?(?:init|setup|sync|up\b)|(?:init|setup)\W?(?:db|database)/i
+const OTHER_SCRIPTS = /undo|down|revert|rollback|make|create|new|generate|status|show|list|reset|test|start|drop/
+/** What those tools load without being told. */
+const SETTINGS =
+  /^(?:knexfile\.[cm]?[jt]s|ormconfig\.\w+|database\.json|(?:.*\/)?config\/(?:config|database)\.(?:c?js|json))$/
+
+function commandsOf({ sources, folder }: FoundService, programs: readonly string[]): readonly FoundMigrations[] {
+  const own = projectBelow(sources.project, folder)
+  const scripts = (readJson(own, 'package.json')?.['scripts'] ?? {}) as Readonly<Record<string, string>>
+  const lines = Object.entries(scripts)
+    .filter(([name]) => SCRIPTS.test(name) && !OTHER_SCRIPTS.test(name))
+    // `npm run typeorm -- migration:run`
+    .map(([, line]) =>
+      line.replace(
+        /\b(?:npm run|yarn(?: run)?|pnpm(?: run)?) ([\w:-]+)(?: --(?= ))?/g,
+        (all, name: string) => scripts[name] ?? all,
+      ),
+    )
+  if (own.files.some(file => file.startsWith('knexfile.'))) lines.push('knex migrate:latest')
+  for (const file of own.files) {
+    if (/(?:^|\/)(?:migrate|(?:init|setup)[-_]?db|db[-_]?(?:init|setup))\.[cm]?[jt]s$/i.test(file))
+      lines.push(`node ${file}`)
+    if (
+      programs.length > 0 &&
+      /data-?source|ormconfig|typeorm\.config/i.test(file) &&
+      own.text(file)?.includes('new DataSource(')
+    )
+      lines.push(`typeorm migration:run -d ${file}`)
+  }
+  const fileAt = (path: string): string | undefined =>
+    [...sourcePaths(own, posix.normalize(path)), path].flatMap(one => sources.fileAt(posix.join(folder, one)) ?? [])[0]
+  const found = new Map<string, FoundMigrations>()
+  const add = (command: DraftMigration, files: readonly string[]): void =>
+    void found.set(JSON.stringify(command), {
+      migrations: [command],
+      files: [posix.join(folder, 'package.json'), ...files.flatMap(file => sources.reachable(file)), ...programs],
+    })
+  for (const line of lines.flatMap(one => one.split(/&&|;/).reverse())) {
+    const words = wordsOf(line)
+    const tool = TOOLS.find(([name]) => words.some(word => name.test(word)))
+    const started = tool === undefined ? startedFile(line) : undefined
+    const entry = started && fileAt(started.path)
+    if (entry !== undefined) add({ entry, isOfPackage: false, args: started!.args }, [entry])
+    if (tool === undefined) continue
+    const args = words
+      .slice(words.findIndex(word => tool[0].test(word)) + 1)
+      .filter(word => word !== '--')
+      // A built file stands for its source.
+      .map(word =>
+        SOURCE.test(word) && fileAt(word) !== undefined ? posix.relative(`/${folder}`, `/${fileAt(word)}`) : word,
+      )
+    // Their manuals leave the direction to the caller: `npm run migrate up`.
+    if (tool[1].includes('-migrate/') && !args.includes('up')) args.unshift('up')
+    const settings = own.files.filter(file => SETTINGS.test(file)).map(file => posix.join(folder, file))
+    // Without a command, it is the script that others call with one.
+    if (args.some(arg => /migrat|^up$|sync$/.test(arg)))
+      add({ entry: tool[1], isOfPackage: true, args }, [
+        ...args.flatMap(arg => (arg.includes('.') ? (fileAt(arg) ?? []) : [])),
+        ...settings,
+      ])
+  }
+  return [...found.values()]
+}
+
+/** Undoes a migration, or fills tables for tests. */
+const OTHER =
+  /(?:^|[._/-])(?:undo|rollback|revert|drop)\.sql$|(?:^|\/)(?:down|undo|drop|seeds?|tests?|fixtures?|queries)\//i
+/** The harness leaves out these by itself. */
+const DOWN = /(?:^|[._/-])down\.sql$/i
+const CREATES = /\bcreate\s+(?:\w+\s+)?table\b/i
+
+export function sqlFolders(project: Project): readonly FoundMigrations[] {
+  const sql = project.files.filter(file => file.endsWith('.sql') && !DOWN.test(file))
+  const folders = new Map<string, string[]>()
+  for (const file of sql.filter(one => !OTHER.test(one))) {
+    // `prisma/migrations/20260101_first/migration.sql`: one folder for each step.
+    const folder = /^(.*)\/[^/]+\/(?:migration|up)\.sql$/.exec(file)?.[1] ?? posix.dirname(file)
+    folders.set(folder, [...(folders.get(folder) ?? []), file])
+  }
+  const creates = (file: string): boolean => CREATES.test(project.text(file) ?? '')
+  return [...folders]
+    .filter(([, files]) => files.some(creates))
+    .sort(([a], [b]) => rank(a) - rank(b))
+    .flatMap(([folder, files]) => {
+      // The whole folder, if no other file with SQL is in it: later ones count by themselves.
+      const isWhole = folder !== '.' && sql.every(file => !isBelow(folder, file) || files.includes(file))
+      // Files may also be for different databases, or for another kind of them.
+      const single = files.length > 1 && rank(folder) > 1 ? files.filter(creates) : []
+      return [
+        { migrations: isWhole ? [folder] : files, files },
+        ...single.map(file => ({ migrations: [file], files: [file] })),
+      ]
+    })
+}
+
+const rank = (folder: string): number => {
+  const order = [/migrat/i, /drizzle/i, /initdb|init/i, /schema|database|^db|\/db/i, /sql/i]
+  const found = order.findIndex(pattern => pattern.test(folder))
+  return found === -1 ? order.length : found
+}

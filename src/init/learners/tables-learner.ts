@@ -1,0 +1,178 @@
+/** Learns whether a service needs PostgreSQL, and what creates the tables that it misses there or in MySQL. */
+import { EXTENSIONS } from '../../service/definition/definition.ts'
+import type { Draft, DraftMigration, DraftPostgres, Learner, Observed, Proposal } from '../draft.ts'
+import { extensionsOf } from '../find-database.ts'
+import { createsItsTables, type FoundMigrations, synchronizes } from '../find-migrations.ts'
+import { isBelow } from '../project.ts'
+import { wordsOf, workingTopics } from '../progress.ts'
+import { type FoundService, textOf } from '../survey.ts'
+import { protocolOf } from './connections-learner.ts'
+
+/** The codes of PostgreSQL and MySQL for a table, column, schema, type or function that does not exist. */
+const MISSING = /^(?:42P01|42703|3F000|42704|42883|1146|1054|1305)$/
+/** For a table, column or other object that exists already. */
+const EXISTING = /^(?:42P07|42701|42710|1050|1060|1061)$/
+/** What a server has before the first migration runs. */
+const PREREQUISITE = /\b(schema|role) "([^"]+)" does not exist/
+const FUNCTIONS: readonly (readonly [RegExp, string])[] = [
+  [/function uuid_generate_v\d/, 'uuid-ossp'],
+  [/function (?:crypt|gen_salt|digest|gen_random_bytes)\(/, 'pgcrypto'],
+  [/type "citext"/, 'citext'],
+]
+const MAX_CANDIDATES = 8
+const MISSING_IN_MYSQL = /(?:Table (?='[^']*' doesn't)|Unknown column )'(?:[^']*\.)?(\w+)'/
+
+/** The migrations of the service's database with SQL; undefined: it has none. */
+const migrationsOf = ({ postgres, stores }: Draft): readonly DraftMigration[] | undefined =>
+  (postgres ?? stores?.mysql)?.migrations
+
+export function migrated(draft: Draft, migrations: readonly DraftMigration[]): Draft {
+  const { postgres, stores } = draft
+  if (postgres !== undefined) return { ...draft, postgres: { ...postgres, migrations } }
+  return stores?.mysql === undefined
+    ? draft
+    : { ...draft, stores: { ...stores, mysql: { ...stores.mysql, migrations } } }
+}
+
+export const migrationText = (migration: DraftMigration): string =>
+  typeof migration === 'string'
+    ? migration.replace(/^(create .*?)\s*\(.*/i, '$1')
+    : [migration.entry, ...(migration.args ?? [])].join(' ')
+
+/** The names of the tables and their like that statements have missed. */
+export const missingNames = ({ failedStatements }: Observed): readonly string[] => [
+  ...new Set(
+    failedStatements.flatMap(({ fields }) =>
+      fields.get('C') === '42P01' || fields.get('C') === '3F000' || fields.get('C') === '42703'
+        ? (/(\w+)"?(?: of relation .*)? does not exist/.exec(fields.get('M') ?? '')?.[1] ?? [])
+        : (MISSING_IN_MYSQL.exec(fields.get('M') ?? '')?.[1] ?? []),
+    ),
+  ),
+]
+
+export class TablesLearner implements Learner {
+  private readonly service: FoundService
+  private readonly candidates: readonly FoundMigrations[]
+  private readonly tried = new Set<string>()
+  /** The latest migrations that the database has taken. */
+  private accepted: readonly DraftMigration[] = []
+  private readonly failures: string[] = []
+
+  constructor(service: FoundService, candidates: readonly FoundMigrations[]) {
+    this.service = service
+    this.candidates = candidates
+  }
+
+  /** Those of another package count only once a statement misses what they create. */
+  get likeliest(): FoundMigrations | undefined {
+    const { service, candidates } = this
+    const [first] = candidates
+    const isOnly = candidates.filter(({ files }) => files.length > 0).length === 1
+    const isNear = first?.files.some(file => isBelow(service.folder, file)) === true || isOnly
+    // To synchronize, the service must be able to start.
+    return isNear && !synchronizes(first?.migrations[0]) && !createsItsTables(service) ? first : undefined
+  }
+
+  first(): DraftPostgres {
+    return { migrations: this.likeliest?.migrations ?? [], extensions: extensionsOf(this.service) }
+  }
+
+  propose(draft: Draft, observed: Observed): Proposal | undefined {
+    const { postgres } = draft
+    if (postgres === undefined && observed.connections.some(connection => protocolOf(connection) === 'postgres'))
+      return { draft: { ...draft, postgres: this.first() }, because: 'with PostgreSQL' }
+    const migrations = migrationsOf(draft)
+    if (migrations === undefined) return undefined
+    this.tried.add(JSON.stringify(migrations))
+    if (observed.refusal === undefined) this.accepted = migrations
+    const codes = observed.failedStatements.map(({ fields }) => fields.get('C') ?? '')
+    const refusal = observed.refusal === undefined ? '' : wordsOf(observed)
+    const errors = [refusal, ...observed.failedStatements.map(({ fields }) => fields.get('M'))].join('\n')
+    const withMigrations = (all: readonly DraftMigration[], isGuess: boolean): Proposal | undefined => {
+      if (this.tried.has(JSON.stringify(all))) return undefined
+      this.tried.add(JSON.stringify(all))
+      const because = all.length === 0 ? 'without migrations' : `with tables from ${all.map(migrationText).join(', ')}`
+      return { draft: migrated(draft, all), because, isGuess }
+    }
+
+    const wanted = /extension "([\w-]+)" is not available/.exec(errors)?.[1] ?? ''
+    if (EXTENSIONS.includes(wanted) && postgres?.extensions.includes(wanted) === false)
+      return {
+        draft: { ...draft, postgres: { ...postgres, extensions: [...postgres.extensions, wanted] } },
+        because: `with ${wanted}`,
+      }
+    const [, kind, name] = PREREQUISITE.exec(errors) ?? []
+    const extension = FUNCTIONS.find(([pattern]) => pattern.test(errors))?.[1]
+    const statement = extension ? `create extension if not exists "${extension}"` : kind && `create ${kind} "${name}"`
+    if (statement && !migrations.includes(statement)) {
+      const proposal = withMigrations([statement, ...migrations], false)
+      if (proposal !== undefined) return proposal
+    }
+
+    if (/migration|SQL refused|files with SQL/.test(observed.refusal?.message ?? '')) {
+      this.failures.push(
+        `${observed.refusal!.message}${observed.refusal!.hint?.startsWith('it wrote') ? `; ${observed.refusal!.hint}` : ''}`,
+      )
+      const missed =
+        /relation "(?:\w+\.)?(\w+)" does not exist/.exec(refusal)?.[1] ?? MISSING_IN_MYSQL.exec(refusal)?.[1]
+      const before = this.creating(missed === undefined ? [] : [missed]).filter(
+        one => !one.some(part => migrations.includes(part)),
+      )
+      const others = this.candidates
+        .slice(0, 2)
+        .flatMap(one => (synchronizes(one.migrations[0]) ? [] : [one.migrations]))
+      const choices = [...before.slice(0, 1).map(one => [...one, ...migrations]), ...others]
+      for (const choice of this.failures.length > MAX_CANDIDATES ? [] : choices) {
+        const proposal = withMigrations(choice, false)
+        if (proposal !== undefined) return proposal
+      }
+      const { accepted } = this
+      return migrations === accepted
+        ? undefined
+        : { draft: migrated(draft, accepted), because: 'without those migrations' }
+    }
+    if (codes.some(code => EXISTING.test(code)) && observed.isStuck) return withMigrations([], true)
+    if (!codes.some(code => MISSING.test(code))) return undefined
+    for (const candidate of this.creating(missingNames(observed))) {
+      const added = candidate.filter(one => !migrations.includes(one))
+      // If it is refused, the next try may give it what it needs.
+      const proposal = withMigrations([...migrations, ...added], false) ?? withMigrations(candidate, true)
+      if (proposal !== undefined) return proposal
+    }
+    return undefined
+  }
+
+  tell(draft: Draft, observed: Observed) {
+    const lacksTable = observed.failedStatements.some(({ fields }) => /^(?:42P01|1146)$/.test(fields.get('C') ?? ''))
+    const lacksIndex = observed.failedStatements.some(({ fields }) => /ON CONFLICT spec/.test(fields.get('M') ?? ''))
+    const missing = [...missingNames(observed), ...(lacksIndex ? ['the unique index that ON CONFLICT needs'] : [])]
+    const names = lacksTable || workingTopics(observed).length === 0 ? missing : []
+    if (migrationsOf(draft) === undefined || names.length === 0) return {}
+    const { sources, folder } = this.service
+    const near = sources.project.files.filter(file => isBelow(folder, file))
+    const [title, field, dump] =
+      draft.postgres === undefined
+        ? ['MySQL', 'mysql', 'mysqldump --no-data DATABASE']
+        : ['PostgreSQL', 'postgres', 'pg_dump --schema-only --no-owner']
+    const command = near.some(file => /drizzle\.config\.\w+$/.test(file))
+      ? 'npx drizzle-kit export > schema.sql'
+      : `${dump} > schema.sql`
+    return {
+      lacks: [
+        `${title} lacks ${names.join(', ')}. Write the tables to a file (${command}), and name it:`,
+        `  ${field}: { migrations: './schema.sql' },`,
+        ...this.failures.slice(0, 1).map(failure => `  (${failure})`),
+      ],
+    }
+  }
+
+  /** The candidates that name one of these. A command's files may not all be known. */
+  private creating(names: readonly string[]): readonly (readonly DraftMigration[])[] {
+    if (names.length === 0) return []
+    const named = new RegExp(`\\b(?:${names.join('|')})\\b`, 'i')
+    const has = ({ files, migrations }: FoundMigrations): boolean =>
+      named.test(files.length > 0 ? textOf(this.service, files) : migrations.join())
+    const commands = this.candidates.filter(one => typeof one.migrations[0] !== 'string' && !has(one))
+    return [...this.candidates.filter(has), ...commands].slice(0, MAX_CANDIDATES).map(({ migrations }) => migrations)
+  }
+}

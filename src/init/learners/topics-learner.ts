@@ -1,0 +1,141 @@
+/** Learns the topics of a service from its requests to the brokers. */
+import { idsIn } from '../../service/traces.ts'
+import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
+import { DEAD_LETTERS } from '../../service/traces.ts'
+import { named } from '../progress.ts'
+import { isForFailures } from '../records/outcome.ts'
+import { type FoundService, ownFiles, textOf } from '../survey.ts'
+import { NO_TOPIC } from '../try-draft.ts'
+import { lateTopicOffer, nameFor, topicPatterns } from './topic-patterns.ts'
+
+/** Kafka's rule for names. */
+const TOPIC = /^[\w.-]{1,249}$/
+const LITERAL = /['"`]([\w.-]{3,})['"`]/g
+const SUBSCRIBED =
+  /(?:subscribe|consume)\(\s*\{[^}]*?\btopics?:\s*(\[[^\]]*\]|['"][^'"]+['"])|@(?:Event|Message)Pattern\(\s*(['"][^'"]+['"])/g
+
+/** Each costs a search for its records, and a trial has too few records for more. */
+const MAX_FEEDS = 12
+/** Of a service that reads more than that. */
+const REPRESENTATIVES = 4
+
+const literalsIn = (text: string): readonly string[] => [...text.matchAll(LITERAL)].map(([, name]) => name!)
+
+/** Those that stand in the calls of a client: all that is known without a try. */
+export const subscribedTopics = (service: FoundService): readonly string[] => [
+  ...new Set([...textOf(service, service.files).matchAll(SUBSCRIBED)].flatMap(([, a, b]) => literalsIn(a ?? b!))),
+]
+
+/** Topics whose names share few words, since those tend to have different handlers. None that is for failures. */
+function representatives(topics: readonly string[], count: number): readonly string[] {
+  const regular = topics.filter(topic => !isForFailures(topic))
+  const left = regular.length > 0 ? regular : [...topics]
+  const chosen: string[] = []
+  const wordsOf = (topic: string): readonly string[] => topic.split(/[._-]/)
+  const shared = (topic: string): number => chosen.flatMap(wordsOf).filter(word => wordsOf(topic).includes(word)).length
+  while (chosen.length < count && left.length > 0) chosen.push(left.sort((a, b) => shared(a) - shared(b)).shift()!)
+  return chosen
+}
+
+export class TopicsLearner implements Learner {
+  private readonly service: FoundService
+  /** Each is proposed once: another learner may take it out. */
+  private readonly fed = new Set<string>()
+
+  /** Those that it reads beyond `MAX_FEEDS`. They exist, but get no records. */
+  private readonly spare: string[] = []
+
+  /** They only exist in case the service waits for them. */
+  private readonly surmised = new Set<string>()
+
+  constructor(service: FoundService) {
+    this.service = service
+  }
+
+  propose(draft: Draft, { topics, refusal }: Observed): Proposal | undefined {
+    if (refusal !== undefined) return undefined
+    const isTopic = (topic: string): boolean => TOPIC.test(topic) && topic !== NO_TOPIC && !topic.startsWith('__')
+    // NestJS reads the responses to its own requests from `.reply` topics: they are no input of the service.
+    const reads = [...topics.reads].filter(topic => isTopic(topic) && !topic.endsWith('.reply'))
+    const added = reads.filter(topic => !this.fed.has(topic))
+    for (const topic of added) this.fed.add(topic)
+    const chosen = this.fed.size > MAX_FEEDS ? representatives(added, REPRESENTATIVES - draft.feeds.length) : added
+    this.spare.push(...added.filter(topic => !chosen.includes(topic)))
+    const feeds = [...draft.feeds, ...chosen.map(topic => ({ topic, fields: {} }))]
+    // A client that creates no topics gets no further while they do not exist, nor does a pattern match any.
+    const awaited = reads.length === 0 && topics.lookedUp.size + topics.groups.size > 0 ? [...topics.lookedUp] : []
+    const matching = this.fed.size === 0 || added.length > 0 ? this.matching(draft) : []
+    const known =
+      reads.length === 0
+        ? draft.writes
+        : draft.writes.filter(
+            topic => !added.includes(topic) && (!this.surmised.has(topic) || topics.lookedUp.has(topic)),
+          )
+    const letters = added.length > 0 ? this.deadLetters(draft, reads, topics.lookedUp) : []
+    const missing = [...topics.lookedUp].filter(topic => !topics.reads.has(topic) && topic.endsWith('.reply'))
+    const unread = [...awaited, ...this.siblings(awaited), ...matching, ...letters, ...missing].filter(
+      topic => !this.fed.has(topic),
+    )
+    // A topic that is named after a record is another one in each trial.
+    const writes = [...new Set([...known, ...topics.writes, ...unread, ...this.spare])].filter(
+      topic => isTopic(topic) && idsIn(topic).size === 0,
+    )
+    const news = [...chosen, ...writes.filter(topic => !draft.writes.includes(topic))]
+    return news.length === 0
+      ? undefined
+      : { draft: { ...draft, feeds, writes }, because: `with topic ${named([...new Set(news)])}` }
+  }
+
+  tell() {
+    if (this.spare.length === 0) return {}
+    const why = 'get no records, since it reads too many topics. To check one, move it from `writes` to `feeds`'
+    return { assumes: [`unchecked ${named(this.spare)}: ${why}`] }
+  }
+
+  /** A service that asks for one topic after the other would take a try for every few of them. */
+  private siblings(awaited: readonly string[]): readonly string[] {
+    if (awaited.length < 3 || this.surmised.size > 0) return []
+    const startOf = (name: string): string | undefined => /^\w+?[._-]/.exec(name)?.[0]
+    const starts = new Set(awaited.flatMap(topic => startOf(topic) ?? []))
+    const alike = literalsIn(textOf(this.service, ownFiles(this.service))).filter(name =>
+      starts.has(startOf(name) ?? ''),
+    )
+    for (const topic of [...subscribedTopics(this.service), ...alike])
+      if (!DEAD_LETTERS.test(topic)) this.surmised.add(topic)
+    return [...this.surmised]
+  }
+
+  /** For each subscription by pattern, the names of the project that match it, or one that is made from it. */
+  private matching({ env }: Draft): readonly string[] {
+    const source = textOf(this.service, this.service.files)
+    return topicPatterns(source, env).flatMap(pattern => {
+      const names = [...literalsIn(source), ...Object.values(env)].filter(
+        name => /\w[._-]\w/.test(name) && pattern.test(name),
+      )
+      return names.length > 0 && !pattern.test('a.b') ? [...new Set(names)].slice(0, 3) : (nameFor(pattern) ?? [])
+    })
+  }
+
+  prepare(draft: Draft): Draft {
+    const patterns = topicPatterns(textOf(this.service, this.service.files), draft.env)
+    const others = (draft.offers ?? []).filter(({ field }) => field !== 'lateTopics')
+    const fed = draft.feeds.map(({ topic }) => topic)
+    return { ...draft, offers: [...others, ...lateTopicOffer(patterns, fed)] }
+  }
+
+  /** Only faults may lead there. A record in a topic that the trial does not read would seem lost. */
+  private deadLetters({ env }: Draft, reads: readonly string[], lookedUp: ReadonlySet<string>): readonly string[] {
+    const source = textOf(this.service, ownFiles(this.service))
+    const suffixes = [...source.matchAll(/(?:\}|\+\s*['"])([._-][\w.-]+)['"`]/g)].map(([, suffix]) => suffix!)
+    const names = [...source.matchAll(/(?:topic|dlq|dlt|dead)\w*['"]?\s*(?:[:=]|\|\||\?\?)\s*['"]([\w.-]+)['"]/gi)].map(
+      ([, name]) => name!,
+    )
+    const values = Object.entries(env).flatMap(([name, value]) => (/TOPIC|DL[QT]$/.test(name) ? value : []))
+    return [
+      ...[...names, ...values, ...lookedUp].filter(name => DEAD_LETTERS.test(name) && /^[a-z\d]/i.test(name)),
+      ...suffixes
+        .filter(suffix => DEAD_LETTERS.test(suffix))
+        .flatMap(suffix => reads.filter(topic => !DEAD_LETTERS.test(topic)).map(topic => topic + suffix)),
+    ]
+  }
+}

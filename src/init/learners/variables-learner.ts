@@ -1,0 +1,284 @@
+/** Learns the environment of a service from the variables that it asks for, and from what it complains about. */
+import type { StoreName } from '../../service/definition/stores.ts'
+import type { Draft, Learner, Observed, Proposal } from '../draft.ts'
+import { usesPostgres } from '../find-database.ts'
+import { storesIn } from '../find-stores.ts'
+import { isBelow } from '../project.ts'
+import { isReading, wordsOf, works } from '../progress.ts'
+import { type FoundService, ownFiles, textOf } from '../survey.ts'
+import type { Variables } from '../variables.ts'
+import {
+  fileValue,
+  guessedValue,
+  keysOf,
+  ONE_BROKER,
+  openValue,
+  serverValue,
+  suggestedValues,
+  TLS,
+} from './variable-values.ts'
+
+/** What the program does by itself when they are missing is what it does in production. */
+const LEFT_OUT =
+  /^(?:NODE_\w+|TS_NODE_\w+|SENTRY_DSN|TZ|HOME|PATH|PWD|CI|HOSTNAME|USER|DEBUG|NO_COLOR|FORCE_COLOR|npm_.*)$/
+const NAME = /\b[A-Z][A-Z\d]*(?:_[A-Z\d]+)+\b|\b[A-Z]{3,}\b/g
+const READ = /(?:\benv\??\.|\benv\[['"]|\b(?:get|env|require|must)\w*(?:<[^>()]*>)?\(\s*['"])([A-Z][A-Z\d_]+)\b/g
+const COMPLAINT =
+  /missing|required|invalid|must|expected|undefined|not (?:set|defined|found|exist|provided)|failed|should/i
+/** Errors that a missing value causes further on. */
+const LACKS_VALUE = /\bundefined\b|\bNaN\b|Invalid (?:URL|topic)|\bmissing\b|\brequired\b|non-empty|must be a/i
+/** Libraries load them without an import. */
+const SETTINGS = /(?:^|\/)(?:configs?\/[\w.-]+|ormconfig)\.(?:c?js|ts|json|ya?ml)$/
+const KAFKA_NAME = /(?:^|_)(?:TOPICS?|GROUP(?:_?ID)?|CONSUMER_ID)(?:_|$)/
+const API_KEY = /_(?:API_?KEY|ACCESS_KEY(?:_ID)?)$/
+const CIPHER_KEY = /(?:CRYPT|CIPHER|AES).*(?:KEY|SECRET)$/
+const MAX_VALUES = 5
+
+export class VariablesLearner implements Learner {
+  private readonly service: FoundService
+  private readonly variables: Variables
+  private readonly source: string
+  private readonly words: ReadonlySet<string>
+  private readonly hasPostgres: boolean
+  private readonly stores: readonly StoreName[]
+  private readonly tried = new Map<string, Set<string>>()
+  private readonly madeUp = new Set<string>()
+  private readonly guessed = new Set<string>()
+  /** Tries after which values were made up. */
+  private rounds = 0
+
+  /** @param others files that run beside those of the service, such as the settings of its migrations */
+  constructor(service: FoundService, variables: Variables, others: readonly string[]) {
+    this.service = service
+    this.variables = variables
+    const settings = service.sources.project.files.filter(file => isBelow(service.folder, file) && SETTINGS.test(file))
+    this.source = textOf(service, [...new Set([...service.files, ...others, ...settings])])
+    this.words = new Set(this.source.match(NAME))
+    this.hasPostgres = usesPostgres(service, service.files)
+    this.stores = storesIn(service, service.files)
+  }
+
+  /**
+   * What the files say of the variables that the application names. A confidential value is left to the service, which
+   * may load its file. @param isTried false: no try will show what is missing
+   */
+  first(others: readonly string[], isTried: boolean): Readonly<Record<string, string>> {
+    const { service, variables } = this
+    const own = textOf(service, [...(isTried ? ownFiles(service) : service.files), ...others])
+    const read = new Set([...own.matchAll(READ), ...own.matchAll(/use_env_variable\W+(\w+)/g)].map(([, name]) => name!))
+    const env = Object.entries(service.entry.variables).filter(([name]) => !LEFT_OUT.test(name))
+    for (const name of new Set(own.match(NAME))) {
+      const given = variables.values(name)
+      if (LEFT_OUT.test(name) || name in service.entry.variables || (given.length === 0 && !read.has(name))) continue
+      const isUrl = new RegExp(`use_env_variable\\W+${name}\\b`).test(own)
+      const value = isUrl
+        ? this.stores.includes('mysql')
+          ? '{mysql}'
+          : '{postgres}'
+        : (this.server(name) ??
+          (TLS.test(name)
+            ? undefined
+            : (isTried && given.some(one => one.isPrivate) ? openValue : fileValue)(name, given)))
+      const chosen = value ?? (given.length === 0 ? this.kafkaName(name) : undefined)
+      if (chosen !== undefined) env.push([name, chosen])
+    }
+    // Spans carry the ids of records, and would count as side effects that a crash loses.
+    if (this.source.includes('@opentelemetry/sdk-')) env.push(['OTEL_SDK_DISABLED', 'true'])
+    const mode = [...variables.values('NODE_ENV').map(({ value }) => value), service.entry.variables['NODE_ENV']].find(
+      value => /^(?:production|development|dev|local)$/.test(value ?? ''),
+    )
+    return Object.fromEntries(mode === undefined || mode === 'production' ? env : [...env, ['NODE_ENV', mode]])
+  }
+
+  propose(draft: Draft, observed: Observed): Proposal | undefined {
+    const isWorking = works(draft, observed)
+    const unset = this.unset(draft, observed)
+    const changes = new Map<string, string>()
+    const set = (name: string, ...values: readonly (string | undefined)[]): void => {
+      const tried = this.tried.get(name) ?? new Set()
+      const value = values.find(one => one !== undefined && one !== draft.env[name] && !tried.has(one))
+      if (value === undefined || changes.has(name) || tried.size >= MAX_VALUES) return
+      this.tried.set(name, tried.add(value).add(draft.env[name] ?? value))
+      changes.set(name, value)
+    }
+    for (const name of unset) {
+      const given = this.variables.values(name)
+      // Libraries ask for many variables, such as PGHOST, that they do not need.
+      const isOwn = this.words.has(name) || (given.length > 0 && !isReading(observed))
+      if (isOwn && !TLS.test(name) && (given.length > 0 || !isWorking))
+        set(name, this.server(name) ?? fileValue(name, given) ?? this.kafkaName(name))
+    }
+    if (observed.calls.some(({ url }) => /\/v1\/(?:traces|logs|metrics)$/.test(url))) set('OTEL_SDK_DISABLED', 'true')
+    const words = isWorking ? '' : wordsOf(observed)
+    for (const [name, complaint] of this.complaints(words, draft, observed)) {
+      const known = this.server(name) ?? fileValue(name, this.variables.values(name))
+      const suggested = suggestedValues(name, complaint)
+      // A value that fits may be named beside one that does not.
+      if (name in draft.env) set(name, ...suggested, ...(this.madeUp.has(name) ? ['1', 'false'] : []))
+      else set(name, known, ...(/one of|enum|option|choices/i.test(complaint) ? suggested : []), guessedValue(name))
+      if (known === undefined && changes.has(name)) this.madeUp.add(name)
+    }
+    // A service that ends at the first missing variable would take a try for each.
+    if ([...changes.keys()].some(name => this.madeUp.has(name) && !(name in draft.env)) && ++this.rounds > 1)
+      for (const [, name = ''] of textOf(this.service, ownFiles(this.service)).matchAll(READ)) {
+        if (
+          name in draft.env ||
+          changes.has(name) ||
+          observed.variables.has(name) ||
+          LEFT_OUT.test(name) ||
+          this.isOptional(name)
+        )
+          continue
+        const known = this.server(name) ?? fileValue(name, this.variables.values(name))
+        set(name, known, guessedValue(name))
+        if (known === undefined) this.madeUp.add(name)
+      }
+    if (/refused to log the service in/.test(words))
+      for (const name of observed.variables.keys()) if (TLS.test(name) && /PASS|SECRET/.test(name)) set(name, 'secret')
+    for (const [name, values] of this.keys(words, unset)) {
+      if (!changes.has(name)) this.madeUp.add(name)
+      set(name, ...values)
+    }
+    if (/no PostgreSQL user name/.test(words)) set('PGUSER', 'postgres')
+    if (
+      /Received (?:type number \()?NaN|9092,/.test(words) ||
+      observed.connections.some(({ host }) => host.includes(','))
+    )
+      for (const [name, value] of Object.entries(draft.env)) if (value === '{kafka}') set(name, ONE_BROKER)
+    if (changes.size > 0) return changed(draft, changes)
+    const names = [...observed.topics.reads, ...observed.topics.lookedUp, ...observed.topics.groups]
+    const addresses = [...observed.calls.map(({ url }) => url), ...observed.connections.map(({ host }) => host)]
+    const isLacking = /undefined/.test([...names, ...addresses].join()) || LACKS_VALUE.test(words)
+    return isLacking
+      ? this.guesses(
+          draft,
+          unset.filter(name => !this.isOptional(name)),
+        )
+      : undefined
+  }
+
+  /** For libraries that complain about a key without naming its variable: clients of APIs, and Node's ciphers. */
+  private keys(words: string, unset: readonly string[]): readonly (readonly [string, readonly string[]])[] {
+    if (/Invalid key length/.test(words))
+      return [...this.madeUp].filter(name => CIPHER_KEY.test(name)).map(name => [name, keysOf(32)])
+    const names = /api.?key|credentials/i.test(words) ? unset.filter(one => API_KEY.test(one) && !TLS.test(one)) : []
+    return names.map(name => [name, [guessedValue(name)]])
+  }
+
+  /** For when nothing else helps: values for the variables of the service that have none. */
+  lastResort(draft: Draft, observed: Observed): Proposal | undefined {
+    return this.guesses(
+      draft,
+      this.unset(draft, observed).filter(name => !this.hasDefault(name)),
+    )
+  }
+
+  tell(draft: Draft, observed?: Observed) {
+    const names = Object.keys(draft.env)
+    const madeUp = names.filter(name => this.madeUp.has(name))
+    const replaced = names.filter(name => {
+      const given = this.variables.values(name)
+      if (draft.written.setting(name, draft.env[name]!) !== draft.env[name]) return true
+      return given.length > 0 && this.server(name) === undefined && openValue(name, given) === undefined
+    })
+    return {
+      assumes: [
+        ...(madeUp.length > 0 ? [`made up   ${madeUp.join(', ')}: no file has a value`] : []),
+        ...(replaced.length > 0
+          ? [`replaced  ${replaced.join(', ')}: the values may be secret. Put back what is not`]
+          : []),
+      ],
+      lacks: observed === undefined ? [] : this.lacking(draft, observed),
+    }
+  }
+
+  /** For a service that ends before it reads. */
+  private lacking(draft: Draft, observed: Observed): readonly string[] {
+    if (isReading(observed) || observed.ends.every(end => end.startsWith('exit code 0'))) return []
+    const refused = [...this.complaints(wordsOf(observed), draft, observed).keys()]
+    if (refused.length === 0 && observed.failedStatements.length > 0) return []
+    return refused.length > 0
+      ? ['No value was found that it accepts. Write in `env`:', ...refused.map(name => `  ${name}: 'YOUR_VALUE',`)]
+      : ['If it lacks a setting, write in `env`:', "  YOUR_VARIABLE: 'YOUR_VALUE',"]
+  }
+
+  private server(name: string): string | undefined {
+    const { source, hasPostgres, stores } = this
+    return serverValue(name, this.variables.values(name)[0], { source, hasPostgres, stores })
+  }
+
+  /** Any name serves for a topic or a group, but none does not. */
+  private kafkaName(name: string): string | undefined {
+    if (
+      !KAFKA_NAME.test(name) ||
+      /PREFIX|SUFFIX|PARTITIONS|FACTOR|CREAT\w*$(?<!TOPIC)/.test(name) ||
+      this.isOptional(name)
+    )
+      return undefined
+    this.madeUp.add(name)
+    return guessedValue(name)
+  }
+
+  private unset({ env }: Draft, { variables }: Observed): readonly string[] {
+    return [...variables].flatMap(([name, isSet]) => (isSet || name in env || LEFT_OUT.test(name) ? [] : name))
+  }
+
+  private guesses(draft: Draft, unset: readonly string[]): Proposal | undefined {
+    const names = unset.filter(name => this.words.has(name) && !this.guessed.has(name))
+    for (const name of names) for (const all of [this.guessed, this.madeUp]) all.add(name)
+    const values = names.map(name => [name, this.server(name) ?? guessedValue(name)] as const)
+    return names.length === 0 ? undefined : { ...changed(draft, new Map(values)), isGuess: true }
+  }
+
+  /** `process.env.A ?? 'a'`, `get('A', 'a')`, `{ A = 'a' } = process.env`, `A: z.string().default('a')` */
+  private hasDefault(name: string): boolean {
+    const fallback = `['"\\]!)]*(?:\\s*as \\w+\\)?)?\\s*(?:(?:\\|\\||\\?\\?)\\s*(?!\\s|''|"")|[!=]==?|=\\s|\\?\\s)|['"],\\s*(?!true|['"][A-Z]+_)[^\\s)\\]]|:.*(?:[dD]efault|optional)`
+    return new RegExp(`\\b${name}\\b(?:${fallback})`).test(this.source)
+  }
+
+  /** A value might switch on what a trial does not need. */
+  private isOptional(name: string): boolean {
+    return (
+      this.hasDefault(name) ||
+      TLS.test(name) ||
+      new RegExp(`if \\([\\w.]*\\b${name}\\b|\\b${name}\\s*&&`).test(this.source)
+    )
+  }
+
+  /** The variables that errors name, each with the words around it. */
+  private complaints(words: string, { env }: Draft, { variables }: Observed): ReadonlyMap<string, string> {
+    const found = new Map<string, string>()
+    // An issue of zod is an object of several lines; other validators join their sentences.
+    const pieces = words.split(/^\s*\},?$/m).flatMap(part => {
+      const issue = part.slice(part.search(/^\s*\{$(?![^]*^\s*\{$)/m))
+      return /\bpath"?: \[/.test(issue)
+        ? [issue, ...part.slice(0, -issue.length).split('\n')]
+        : part.replace(/\n\s*(?=→ at |- property)/g, ' ').split(/\n|\. (?=")/)
+    })
+    const isList =
+      /(?:missing|invalid|required)[^\n]*(?:env|variables|config)|(?:env|config)[^\n]*(?:missing|invalid|required|validation)/i.test(
+        words,
+      )
+    for (const piece of pieces) {
+      // A library knows TWILIO_ACCOUNT_SID as `accountSid`.
+      for (const word of /(?:start|begin) with/.test(piece) ? (piece.match(/\b[a-z]+(?:[A-Z][a-z]+)+\b/g) ?? []) : []) {
+        const name = Object.keys(env).find(one => one.endsWith(word.replace(/[A-Z]/g, '_$&').toUpperCase()))
+        if (name !== undefined) found.set(name, piece)
+      }
+      for (const name of piece.match(NAME) ?? []) {
+        const isRead = new RegExp(`(?:env\\.|['"])${name}\\b|\\b${name}[!?]?:`).test(this.source) && name.includes('_')
+        const isVariable = variables.has(name) || name in env || isRead || (name === 'PORT' && this.words.has(name))
+        const isOwn = this.words.has(name) || this.variables.values(name).length > 0 || isList
+        const isNamed = COMPLAINT.test(piece) || (isList && !(name in env) && variables.get(name) !== true)
+        if (isVariable && isOwn && isNamed && (name === 'NODE_ENV' || !LEFT_OUT.test(name)))
+          found.set(name, `${found.get(name) ?? ''}\n${piece}`)
+      }
+    }
+    return found
+  }
+}
+
+const changed = (draft: Draft, changes: ReadonlyMap<string, string>): Proposal => ({
+  draft: { ...draft, env: { ...draft.env, ...Object.fromEntries(changes) } },
+  because: `with ${[...changes.keys()].join(', ')}`,
+})

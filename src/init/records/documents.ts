@@ -1,0 +1,101 @@
+/** Learns from MongoDB's commands and mongoose's errors: which documents a record needs, and what its fields must be. */
+import type { EndedStatement } from '../../service/probe.ts'
+import type { Foreign } from './complaints.ts'
+import { type Demand, isKnownType } from './demands.ts'
+import { type Change, constant, type Field, fieldsOf, ID, pathOf, type Shape, text } from './shape.ts'
+
+/** The text of a command, up to its filter. */
+const LOOKS = /^(?:find|findAndModify|update|delete|count|aggregate) (\S+) (?:\[\{\$match: )?\{(.*)/s
+const VALUE = String.raw`"(?:[^"\\]|\\.)*"|ObjectId\('\w+'\)|-?[\d.]+|true|false`
+const CONDITION = new RegExp(String.raw`^([\w.]+): (?:\{\$(eq|in|gte?): \[?)?(${VALUE})`)
+/** mongoose casts it to a number, a string or an ObjectId. */
+const ANY_ID = '000000000000000000000001'
+
+/** The conditions at the top level of a filter whose opening brace is gone. */
+function partsOf(filter: string): readonly string[] {
+  const parts = ['']
+  let depth = 0
+  for (const [token] of filter.matchAll(/"(?:[^"\\]|\\.)*"|[^]/g)) {
+    depth += /^[{[]$/.test(token) ? 1 : /^[}\]]$/.test(token) ? -1 : 0
+    if (depth < 0) break
+    if (token === ',' && depth === 0) parts.push('')
+    else parts[parts.length - 1] += token
+  }
+  return parts.map(part => part.trim())
+}
+
+/** A document that would have met a command that has found nothing for this record. */
+export function missedDocument({ sql, rows, error }: EndedStatement, id: number): readonly Change[] {
+  const [, collection, filter = ''] = rows > 0 || error !== undefined ? [] : (LOOKS.exec(sql) ?? [])
+  const fieldOf = (value: string | number | boolean): Field =>
+    value === id
+      ? { is: 'id' }
+      : String(value).includes(String(id))
+        ? text(String(value).replaceAll(String(id), ID))
+        : constant(value)
+  const fields = partsOf(filter).flatMap((part): readonly (readonly [string[], Field])[] => {
+    const [, name, operator = '', literal = ''] = CONDITION.exec(part) ?? []
+    if (name === undefined) return []
+    const names = name.split('.')
+    if (operator.startsWith('gt')) return /^-?\d/.test(literal) ? [[names, constant(1000)]] : []
+    const objectId = /^ObjectId\('(\w+)/.exec(literal)?.[1]
+    return [objectId ? [[...names, '$oid'], fieldOf(objectId)] : [names, fieldOf(JSON.parse(literal) as string)]]
+  })
+  const key = fields.find(([, { is }]) => is !== 'constant')
+  if (key === undefined) return []
+  const path = pathOf('rows', `${collection}\n${key[0][0]} ${key[1].is === 'text' ? key[1].template : ID}`)
+  return fields.map(([names, field]) => [pathOf(path, ...names), field])
+}
+
+export interface MongooseComplaint extends Omit<Demand, 'path'> {
+  /** In the document. */
+  readonly names: readonly string[]
+  /** Undefined: it is missing. */
+  readonly value: unknown
+}
+
+/** Of a ValidationError or a CastError. */
+export function ofMongoose(error: Foreign): readonly MongooseComplaint[] {
+  const isList = error?.name === 'ValidationError' && typeof error.errors === 'object' && !Array.isArray(error.errors)
+  const all: [string, Foreign][] = isList ? Object.entries(error.errors ?? {}) : [[error?.path, error]]
+  return all.flatMap(([path, one]) => {
+    if (one?.name !== 'CastError' && one?.name !== 'ValidatorError') return []
+    const { kind, value, properties = {} } = one
+    const type = /^\[|array/i.test(kind) ? 'array' : /embedded/i.test(kind) ? 'object' : String(kind)
+    return {
+      names: String(path)
+        .replace(/\.\d+(?=\.|$)/g, '.0')
+        .split('.'),
+      value: kind === 'required' ? undefined : value,
+      type: one.name === 'CastError' && isKnownType(type) ? type : undefined,
+      options: properties.enumValues,
+      min: [properties.min, properties.minlength].find(limit => typeof limit === 'number'),
+      max: [properties.max, properties.maxlength].find(limit => typeof limit === 'number'),
+      pattern: properties.regexp,
+    }
+  })
+}
+
+/** mongoose validates all of a document that it has read and saves again, so seeded ones need its required fields. */
+export function completedDocuments(shape: Shape, errors: readonly unknown[], supply: RegExp): readonly Change[] {
+  // The name of a collection is that of its model in the plural.
+  const isOf = (collection: string, error: unknown): boolean =>
+    collection
+      .toLowerCase()
+      .replace(/[_-]/g, '')
+      .includes(/(\w+)\w validation failed/.exec(String((error as Foreign)?.message))?.[1]?.toLowerCase() ?? '')
+  const complaintsOf = (collection: string) =>
+    errors
+      .flatMap(error => (isOf(collection, error) ? ofMongoose(error) : []))
+      .filter(({ names }) => !names.includes('0'))
+  return fieldsOf(shape, 'rows').flatMap(([row, path]) =>
+    complaintsOf(row.split('\n')[0]!).flatMap(({ names, value, options }): readonly Change[] => {
+      const [at, name] = [pathOf(path, ...names), names.at(-1)!]
+      if (options !== undefined) return shape.has(at) ? [[at, constant(String(options[0]))]] : []
+      if (shape.has(at) || (value !== undefined && !Number.isNaN(value))) return []
+      return [
+        [at, constant(supply.test(name) ? 1000 : /(?:_id|Id|ID|By|^user|^owner|^author)$/.test(name) ? ANY_ID : 1)],
+      ]
+    }),
+  )
+}

@@ -1,0 +1,390 @@
+/**
+ * Runs the searches for all topics inside one run of a service. It hands each record straight to the handler and waits
+ * for the end of its work, so a record that fails blocks nothing, and all that happens meanwhile belongs to it.
+ */
+import type { Task } from '../../base/task.ts'
+import { type Micros, msToUs, US_PER_MS } from '../../base/time.ts'
+import { POSTGRES_DATABASE } from '../../service/databases/postgres-host.ts'
+import { TRIAL_FEEDS } from '../../service/feeds/trial-feeds.ts'
+import type { EndedStatement, ProbedProcess, ServiceProbe } from '../../service/probe.ts'
+import type { OutsideCall } from '../../service/runtime/runtime.ts'
+import { FIRST_ID, idsIn, type Trace, TRACES } from '../../service/traces.ts'
+import { SERVICE_WATCH } from '../../service/watch.ts'
+import { BackgroundRetries, isErrorLine } from './background-retries.ts'
+import type { Hints } from './hints.ts'
+import { textOf, WATCHER } from './instrument.ts'
+import { LIBRARIES, Libraries, type ProbedRecord, rewriterOf } from './libraries.ts'
+import { type Experiment, isForFailures, type Outcome, REPLIES } from './outcome.ts'
+import { rowAt, type SeededRow, seededRows, StatementReader } from './rows.ts'
+import { type Found, Search, type SearchOptions } from './search.ts'
+import { fieldsOf, leafValue, pathOf, type Shape, valueAt } from './shape.ts'
+import { placeOf, writtenTable } from './sql.ts'
+import { storeTablesIn } from './store-tables.ts'
+import { type ProbedTables, Tables } from './tables.ts'
+import { Watcher } from './watcher.ts'
+
+/** Of virtual time, for all topics. */
+export const MAX_PROBE_MS = 3_000_000
+const MAX_START_MS = 40_000
+const MAX_HANDLER_MS = 40_000
+/** A start takes much processor time. */
+const MAX_STARTS = 25
+/** What a service begins after its consumer, such as a producer, is ready by then. */
+const WARM_UP_MS = 2_000
+/** Enough for most services that write in batches. */
+const PATIENCE_MS = 1_200
+const MAX_PATIENCE_MS = 40_000
+const HANGS = 'the handler did not return'
+const MIN_TO_EXHAUST = 3
+const STEP_MS = 20
+const QUIET_MS = 60
+/** Above the ids of the records that the run itself sends. */
+const FIRST_PROBED_ID = FIRST_ID + 500_000
+const NOW = Date.parse('2026-01-01T00:00:00Z')
+
+export interface Learned extends Found {
+  readonly rows: readonly SeededRow[]
+}
+
+interface Running {
+  readonly id: number
+  readonly experiment: Experiment
+  readonly watcher: Watcher
+  readonly statements: EndedStatement[]
+  readonly seeded: readonly Trace[]
+  /** Lengths of the log and of `sent` at its begin. */
+  readonly from: { readonly log: number; readonly sent: number }
+  readonly cleanups: (() => void)[]
+  fatal: string | undefined
+  delayMs: number
+}
+
+export class Probe implements ServiceProbe {
+  readonly rewriterOf = rewriterOf
+  readonly learned = new Map<string, Learned>()
+  private readonly hints: Hints
+  private readonly waiting: SearchOptions[]
+  private search: { readonly of: Search; readonly steps: ReturnType<Search['run']>; next: Experiment } | undefined
+  private running: Running | undefined
+  private previous: Running | undefined
+  private libraries = new Libraries()
+  private tables: ProbedTables | undefined
+  private process!: ProbedProcess
+  /** Records, calls, and rows of SQLite. */
+  private readonly sent: Trace[] = []
+  /** How long a record without a side effect is waited for. It grows when one comes later. */
+  private patienceMs = PATIENCE_MS
+  private wasImpatient = false
+  /** By id, when the handler returned for the records of this topic that had no side effect. */
+  private readonly silent = new Map<number, Micros>()
+  /** Topics whose handler has not returned even in a new process. */
+  private readonly hanging = new Set<string>()
+  private readonly retries = new BackgroundRetries()
+  private calls = 0
+  private activity = 0
+  private starts = 0
+  private nextId = FIRST_PROBED_ID
+
+  constructor(topics: readonly SearchOptions[], hints: Hints) {
+    this.waiting = [...topics]
+    this.hints = hints
+  }
+
+  queried(statement: EndedStatement): void {
+    this.activity++
+    this.running?.statements.push(statement)
+    const [place, text] = [placeOf(statement), statement.sql]
+    if (place !== undefined) this.noteLate(text)
+    if (place && statement.rows > 0 && (!this.tables || statement.place)) this.sent.push({ place, text })
+  }
+
+  produced(record: Trace): void {
+    this.activity++
+    this.sent.push(record)
+    this.noteLate(record.text)
+  }
+
+  private noteLate(text: string): void {
+    for (const id of idsIn(text)) {
+      const lateMs = (this.process.env.now() - (this.silent.get(id) ?? Infinity)) / US_PER_MS
+      if (lateMs <= this.patienceMs || this.patienceMs === MAX_PATIENCE_MS) continue
+      this.patienceMs = Math.min(2 * lateMs, MAX_PATIENCE_MS)
+      this.wasImpatient = true
+    }
+  }
+
+  /** After the run. A search that it has cut short counts as one without success. */
+  close(): void {
+    this.release()
+    const best = this.search?.of.best
+    if (best === undefined) return
+    const shape = new Map([...best.shape].filter(([path]) => path.startsWith('value')))
+    this.learned.set(this.waiting[0]!.topic, { ...best, shape, hasEffect: false, experiments: 0, rows: [] })
+  }
+
+  *run(process: ProbedProcess): Task<void> {
+    this.process = process
+    setGlobal(LIBRARIES, (this.libraries = new Libraries()))
+    if (this.running === undefined) this.release()
+    else {
+      this.running.fatal ??= this.watch.ends.at(-1) ?? 'the process has ended'
+      this.conclude(this.running)
+    }
+    if (++this.starts > MAX_STARTS || this.waiting.length === 0) return
+    const isReady = ({ topic }: SearchOptions): boolean => this.libraries.handlersOf(topic).length > 0
+    yield* this.until(MAX_START_MS, () => this.waiting.every(isReady))
+    yield* this.until(WARM_UP_MS, () => false)
+    const database = POSTGRES_DATABASE.in(process.outside)
+    this.tables ??= database === undefined ? storeTablesIn(process.outside) : new Tables(database)
+    for (let options, handled = 0; (options = this.waiting[0]) !== undefined;) {
+      if (this.search === undefined && !isReady(options)) this.waiting.shift()
+      else {
+        this.search ??= begun(options)
+        const running = yield* this.experiment(options, this.search.next)
+        // Records that failed may have kept all connections of a pool, so this one is tried again in a new process.
+        if (running.fatal === HANGS && handled >= MIN_TO_EXHAUST && !this.hanging.has(options.topic)) {
+          this.release()
+          yield* this.restart()
+        }
+        if (running.fatal === HANGS) this.hanging.add(options.topic)
+        handled++
+        this.conclude(running)
+        const mayRetry = running.fatal === undefined && hasFailed(running) && this.starts < MAX_STARTS
+        if (mayRetry && this.waiting.length > 0 && (yield* this.retries.goOn(process))) yield* this.restart()
+      }
+    }
+  }
+
+  private *restart(): Task<void> {
+    this.process.enter(this.libraries.exit)
+    yield* this.until(MAX_START_MS, () => false)
+  }
+
+  private *experiment({ topic }: SearchOptions, experiment: Experiment): Task<Running> {
+    const running = (this.running = this.prepared(experiment))
+    const { id, watcher } = running
+    const data = valueAt(experiment.shape, 'value', id) ?? {}
+    const { parse } = JSON
+    const fed = bytesOf(data).toString()
+    let record: ProbedRecord
+    try {
+      const encoded = TRIAL_FEEDS.in(this.process.outside)?.schemas.encode(topic, 'value', data)
+      record = recordOf(topic, experiment.shape, id, Buffer.from(encoded ?? bytesOf(data)))
+    } catch (error) {
+      return Object.assign(running, { fatal: `its schema refuses the record: ${textOf(error)}` })
+    }
+    let responded = this.watch.calls.length
+    JSON.parse = (source, reviver) => {
+      const { calls } = this.watch
+      // Hosts outside respond with `{}`, so here their response is given the fields that the service wants.
+      if (source !== '{}' || source === fed || responded === calls.length)
+        return watcher.parsed(source, () => parse(source, reviver), fed)
+      responded = calls.length
+      const path = pathOf('responses', patternOf(calls.at(-1)!))
+      return watcher.watched(valueAt(experiment.shape, path, id) ?? {}, path)
+    }
+    running.cleanups.push(() => void (JSON.parse = parse))
+    setGlobal(WATCHER, watcher)
+    let open = 0
+    const handle = async (code: () => unknown): Promise<void> => {
+      open++
+      try {
+        await code()
+      } catch (error) {
+        watcher.caught(error)
+        running.fatal ??= textOf(error)
+      }
+      open--
+    }
+    for (const handler of this.libraries.handlersOf(topic))
+      this.process.enter(() => void handle(() => handler.handle(record, watcher)))
+    yield* this.until(MAX_HANDLER_MS, () => open === 0)
+    if (open > 0) running.fatal ??= HANGS
+    yield* this.quiet(running)
+    const isOver = (): boolean =>
+      running.fatal !== undefined || hasFailed(running) || this.sideEffectsOf(running).length > 0
+    const { env } = this.process
+    const returnedAt = env.now()
+    const deadline = returnedAt + msToUs(Math.max(experiment.patienceMs, this.patienceMs))
+    while (!isOver()) {
+      if (env.now() >= deadline) {
+        this.silent.set(id, returnedAt)
+        break
+      }
+      const before = this.activity + this.watch.calls.length
+      yield* this.until((deadline - env.now()) / US_PER_MS, () => this.activity + this.watch.calls.length > before)
+      yield* this.quiet(running)
+      running.delayMs = (env.now() - returnedAt) / US_PER_MS
+    }
+    return running
+  }
+
+  private prepared(experiment: Experiment): Running {
+    const { shape } = experiment
+    const id = this.nextId++
+    const rows = seededRows(shape, this.tables)
+    const cleanups: (() => void)[] = []
+    let fatal: string | undefined
+    for (const { table, path, isShared } of rows) {
+      this.tables!.refusal = undefined
+      const remove = this.tables!.insert(table, rowAt(shape, path, id))
+      if (isShared && remove !== undefined) cleanups.unshift(remove)
+      if (this.tables!.refusal !== undefined) fatal ??= `a seeded row was refused: ${this.tables!.refusal}`
+    }
+    const seeded = rows.length === 0 ? [] : this.tables!.rowsWith(id)
+    const from = { log: this.watch.log.length, sent: this.allSent().length }
+    return {
+      id,
+      experiment,
+      watcher: new Watcher(shape, id),
+      statements: [],
+      seeded,
+      from,
+      cleanups,
+      fatal,
+      delayMs: 0,
+    }
+  }
+
+  /** Gives the outcome to the search, and takes its next experiment. */
+  private conclude(running: Running): void {
+    const outcome = this.outcomeOf(running)
+    this.release()
+    this.previous = running
+    // What the search has seen so far may belong to other records.
+    if (this.wasImpatient) return this.forgetSearch(this.patienceMs)
+    const step = this.search!.steps.next(outcome)
+    if (step.done !== true) return void (this.search!.next = step.value)
+    this.learned.set(this.waiting.shift()!.topic, { ...step.value, rows: seededRows(step.value.shape, this.tables) })
+    this.forgetSearch(PATIENCE_MS)
+  }
+
+  private forgetSearch(patienceMs: number): void {
+    this.search = undefined
+    this.patienceMs = patienceMs
+    this.wasImpatient = false
+    this.silent.clear()
+  }
+
+  private release(): void {
+    for (const cleanup of this.running?.cleanups ?? []) cleanup()
+    this.running = undefined
+    setGlobal(WATCHER, new Watcher(new Map(), 0))
+  }
+
+  private outcomeOf(running: Running): Outcome {
+    const { id, watcher, statements, fatal, from, experiment, delayMs } = running
+    const reader = this.tables && new StatementReader(experiment.shape, id, this.tables, this.hints)
+    reader?.read(statements, watcher.errors)
+    const refused = statements.find(({ error }) => error !== undefined)?.error?.get('M')
+    const caught = watcher.errors.length > 0 ? textOf(watcher.errors[0]) : undefined
+    const log = this.watch.log.slice(from.log)
+    const logged = log.find(isErrorLine)
+    if (caught === undefined && logged !== undefined) watcher.complained(log.join('\n'))
+    const written = statements.flatMap(({ sql, rows }) => (rows > 0 ? (writtenTable(sql) ?? []) : []))
+    const { previous } = this
+    const sideEffects = this.sideEffectsOf(running)
+    // A field that names a topic must be the same in all records.
+    const topics = sideEffects.filter(({ place }) => place.startsWith('topic ') && idsIn(place).has(id))
+    const names = [...experiment.shape].flatMap(([path, field]) =>
+      field.is === 'text' && topics.some(({ place }) => place.includes(String(leafValue(field, id))))
+        ? { path, options: [/reply/i.test(path) ? REPLIES : field.template.replace(/-?\{id\}/g, '') || '7'] }
+        : [],
+    )
+    return {
+      id,
+      isParsed: watcher.isParsed,
+      reads: watcher.reads,
+      demands: [...names, ...watcher.demands, ...(reader?.demands ?? [])],
+      ideas: watcher.ideas,
+      objections: watcher.objections,
+      neededRows: reader?.needed ?? [],
+      missedRows: reader?.missed ?? [],
+      otherRows: reader?.others ?? [],
+      onlyReads: statements.length > 0 && statements.every(one => placeOf(one) === undefined),
+      coverage: new Set([
+        ...watcher.coverage,
+        ...statements.flatMap(({ sql, rows, error }) =>
+          error === undefined ? `${rows > 0} ${sql.replace(/['\d][^]*/, '')}` : [],
+        ),
+      ]),
+      sideEffects: topics.length > 0 ? [] : sideEffects,
+      delayMs,
+      writes: [
+        ...written,
+        ...this.allSent()
+          .slice(from.sent)
+          .map(({ place }) => place),
+      ].filter(place => !isForFailures(place)).length,
+      error: refused ?? caught ?? fatal ?? (logged && textOf(logged)),
+      isFatal: fatal !== undefined,
+      earlier: () => (previous === undefined ? [] : this.sideEffectsOf(previous)),
+    }
+  }
+
+  private sideEffectsOf({ id, seeded, statements, from }: Running): readonly Trace[] {
+    const sent = this.allSent().slice(from.sent)
+    const hasWritten = statements.some(({ error, rows, sql }) => !error && (rows > 0 || /^\s*call/i.test(sql)))
+    const rows = hasWritten ? (this.tables?.rowsWith(id) ?? []) : seeded
+    const added = rows.filter(row => !seeded.some(({ text }) => text === row.text))
+    const deleted = seeded.filter(({ place }) => !rows.some(row => row.place === place))
+    return [...sent, ...added, ...deleted].filter(({ text }) => idsIn(text).has(id))
+  }
+
+  private allSent(): readonly Trace[] {
+    const calls = TRACES.in(this.process.outside)
+    for (const call of calls.slice(this.calls)) this.produced(call)
+    this.calls = calls.length
+    return this.sent
+  }
+
+  private get watch() {
+    return SERVICE_WATCH.in(this.process.outside)!
+  }
+
+  /** Work may go on that the handler has not waited for. A timer of the service may never let it rest. */
+  private *quiet({ watcher }: Running): Task<void> {
+    const state = (): number => this.activity + watcher.coverage.size + this.watch.calls.length
+    for (let before = -1, rounds = 0; before !== state() && rounds < 20; rounds++) {
+      before = state()
+      yield* this.process.env.sleep(msToUs(QUIET_MS)).wait()
+    }
+  }
+
+  private *until(limitMs: number, condition: () => boolean): Task<void> {
+    for (let ms = 0; ms < limitMs && !condition(); ms += STEP_MS) yield* this.process.env.sleep(msToUs(STEP_MS)).wait()
+  }
+}
+
+const hasFailed = ({ watcher, statements }: Running): boolean =>
+  watcher.errors.length > 0 || statements.some(({ error }) => error !== undefined)
+
+const bytesOf = (data: unknown): Buffer => Buffer.from(typeof data === 'object' ? JSON.stringify(data) : String(data))
+
+function recordOf(topic: string, shape: Shape, id: number, value: Buffer): ProbedRecord {
+  const key = valueAt(shape, 'key', id)
+  const headers = fieldsOf(shape, 'headers').map(([name, path]) => [name, bytesOf(valueAt(shape, path, id))] as const)
+  return {
+    topic,
+    offset: id - FIRST_PROBED_ID,
+    timestamp: NOW,
+    key: key === undefined ? null : bytesOf(key),
+    value,
+    headers: Object.fromEntries(headers),
+  }
+}
+
+/** As a key of `responses`. */
+function patternOf({ method, url }: OutsideCall): string {
+  const { hostname, pathname } = new URL(url)
+  return `${method} ${hostname}${pathname.replace(/[^/]*\d{7}[^/]*/g, '*').replace(/\/$/, '')}`
+}
+
+function begun(options: SearchOptions): NonNullable<Probe['search']> {
+  const of = new Search(options)
+  const steps = of.run()
+  return { of, steps, next: steps.next().value as Experiment }
+}
+
+const setGlobal = (name: string, value: unknown): void =>
+  void Object.defineProperty(globalThis, name, { value, configurable: true, writable: true })

@@ -1,0 +1,208 @@
+/**
+ * Learns the records of each topic that a service reads, in one run with a probe, and tells what it could not learn.
+ */
+import { SERVICE_PROBE } from '../../service/probe.ts'
+import { idsIn } from '../../service/traces.ts'
+import { quoted } from '../config-text.ts'
+import type { Draft, Learner, Observed, Proposal, Run } from '../draft.ts'
+import { named } from '../progress.ts'
+import type { Project } from '../project.ts'
+import { FeedCode } from './feed-code.ts'
+import { type Hints, hintsOf } from './hints.ts'
+import { regularPlaces, REPLIES } from './outcome.ts'
+import { type Learned, MAX_PROBE_MS, Probe } from './probe.ts'
+import { type Encoding, encodingsOf } from './schemas.ts'
+import { type Change, constant, ID, pathOf, shownPath, text } from './shape.ts'
+
+const MAX_PROBES = 4
+const MAX_MISSING_TOPICS = 6
+/** What `ClientKafka.send` of NestJS adds to a request. Without it the result of a handler goes nowhere. */
+const REQUEST: readonly Change[] = [
+  [pathOf('headers', 'kafka_correlationId'), text(ID)],
+  [pathOf('headers', 'kafka_replyTopic'), constant(REPLIES)],
+]
+
+interface Source {
+  readonly project: Project
+  /** The modules of the service. */
+  readonly files: readonly string[]
+}
+
+export const recordsLearner = (source: Source): Learner => new RecordsLearner(source)
+
+class RecordsLearner implements Learner {
+  private readonly source: Source
+  private readonly hints: Hints
+  private readonly takesRequests: boolean
+  private readonly learned = new Map<string, Learned & { readonly schema: string | undefined }>()
+  /** By topic, the surroundings in which it was probed last. */
+  private readonly probed = new Map<string, string>()
+  private readonly queries: string[] = []
+  /** Those that the service needs to start. */
+  private responses: { readonly given: string | undefined } | undefined
+  private probes = 0
+
+  constructor({ project, files }: Source) {
+    this.source = { project, files }
+    this.hints = hintsOf(project)
+    this.takesRequests = files.some(file => project.text(file)?.includes('MessagePattern'))
+  }
+
+  async propose(given: Draft, _observed: Observed, run: Run): Promise<Proposal | undefined> {
+    let draft = given
+    this.responses ??= { given: given.fields['responses'] }
+    const topics = draft.feeds.map(({ topic }) => topic).filter(topic => this.isOpen(topic, draft))
+    if (topics.length === 0 || ++this.probes > MAX_PROBES) return undefined
+    const encodings = new Map(topics.map(topic => [topic, encodingsOf(this.source.project, this.source.files, topic)]))
+    // JSON first; then the schemas of the project, for topics whose handler does not get along with that.
+    for (let round = -1, left = topics; left.length > 0;) {
+      const seen = await this.probe(draft, new Map(left.map(topic => [topic, encodings.get(topic)![round]])), run)
+      // A client that creates no topics fails at the first one that it wants to write, whatever the record is.
+      const missing = left.some(topic => !this.isDone(topic)) ? missingTopics(draft, seen) : []
+      if (missing.length > 0 && draft.writes.length < given.writes.length + MAX_MISSING_TOPICS) {
+        draft = { ...draft, writes: [...draft.writes, ...missing] }
+        left = left.filter(topic => !this.isDone(topic))
+        continue
+      }
+      round++
+      left = left.filter(topic => this.needsBytes(topic) && round < encodings.get(topic)!.length)
+    }
+    this.dropForwarders()
+    const next = this.applied(this.withoutQueries(draft))
+    for (const topic of topics) this.probed.set(topic, surroundingsOf(next))
+    const isSame = JSON.stringify(next) === JSON.stringify(given)
+    return isSame ? undefined : { draft: next, because: `with the records that it wants in ${named(topics)}` }
+  }
+
+  tell({ feeds }: Draft, { records }: Observed) {
+    const topics = [...new Set([...feeds.map(({ topic }) => topic), ...this.probed.keys()])]
+    const works = (topic: string): boolean =>
+      this.learned.get(topic)?.hasEffect ?? records.some(one => one.topic === topic && one.sideEffects.length > 0)
+    const assumes = topics.filter(works).flatMap(topic => {
+      const error = this.learned.get(topic)?.outcome.error
+      return error === undefined ? [] : `records   ${topic}: they have side effects, but also lead to: ${error}`
+    })
+    if (this.queries.length > 0) assumes.push(`unchecked ${named(this.queries)}: gets no records, since it only reads`)
+    return { assumes, lacks: topics.filter(topic => !works(topic)).flatMap(topic => this.lacking(topic)) }
+  }
+
+  private async probe(draft: Draft, topics: ReadonlyMap<string, Encoding | undefined>, run: Run): Promise<Observed> {
+    const { hints, takesRequests } = this
+    const ideas = takesRequests ? [REQUEST] : []
+    const probe = new Probe(
+      [...topics].map(([topic, encoding]) => ({ topic, hints, ideas, fixed: encoding?.fixed })),
+      hints,
+    )
+    // The run's own records are withheld from the handlers. A tombstone with an id fits every schema.
+    const feeds = draft.feeds.map(({ topic }) => {
+      const { schema } = topics.get(topic) ?? {}
+      return { topic, fields: schema === undefined ? {} : { schema, key: 'id => String(id)', value: '() => null' } }
+    })
+    const writes = takesRequests ? [...new Set([...draft.writes, REPLIES])] : draft.writes
+    const { seed: _seed, responses: _responses, ...others } = draft.fields
+    const fields = { ...others, ...(this.responses?.given && { responses: this.responses.given }) }
+    const seen = await run(
+      { ...draft, feeds, writes, fields },
+      { given: SERVICE_PROBE.given(probe), settleMs: MAX_PROBE_MS, restarts: true },
+    ).finally(() => probe.close())
+    for (const [topic, learned] of probe.learned) {
+      const known = this.learned.get(topic)
+      const schema = topics.get(topic)?.schema
+      const isFurther = schema === undefined || learned.outcome.coverage.size > (known?.outcome.coverage.size ?? 0)
+      if (learned.hasEffect || (known?.hasEffect !== true && isFurther)) this.learned.set(topic, { ...learned, schema })
+    }
+    return seen
+  }
+
+  /** A record that is only moved to a topic whose records get nowhere, as from a retry topic, shows no work. */
+  private dropForwarders(): void {
+    const isDeadEnd = (place: string): boolean => this.learned.get(place.replace(/^topic /, ''))?.hasEffect === false
+    for (const [topic, learned] of this.learned)
+      if (regularPlaces(topic, learned.outcome).every(isDeadEnd))
+        this.learned.set(topic, { ...learned, hasEffect: false })
+  }
+
+  /** A reply that lists rows carries the ids of other records, and then no reply could be checked. */
+  private withoutQueries(draft: Draft): Draft {
+    const working = draft.feeds.flatMap(({ topic }) => (this.learned.get(topic)?.hasEffect ? topic : []))
+    const queries = working.filter(topic => {
+      const { onlyReads, sideEffects } = this.learned.get(topic)!.outcome
+      return onlyReads && sideEffects.every(({ place }) => place === `topic ${REPLIES}`)
+    })
+    if (queries.length === working.length) return draft
+    this.queries.push(...queries)
+    const feeds = draft.feeds.filter(({ topic }) => !queries.includes(topic))
+    return { ...draft, feeds, writes: [...new Set([...draft.writes, ...queries])] }
+  }
+
+  private needsBytes(topic: string): boolean {
+    const learned = this.learned.get(topic)
+
+    return (
+      learned === undefined ||
+      !learned.hasEffect ||
+      (learned.schema === undefined && learned.outcome.error !== undefined)
+    )
+  }
+
+  /** Another learner may have removed what stood in the way, such as a missing table. */
+  private isOpen(topic: string, draft: Draft): boolean {
+    return !this.isDone(topic) && this.probed.get(topic) !== surroundingsOf(draft)
+  }
+
+  private isDone(topic: string): boolean {
+    const learned = this.learned.get(topic)
+    return learned?.hasEffect === true && learned.outcome.error === undefined
+  }
+
+  private applied(draft: Draft): Draft {
+    const all = draft.feeds.flatMap(({ topic }) => this.learned.get(topic) ?? [])
+    const feeds = draft.feeds.map(feed => {
+      const learned = this.learned.get(feed.topic)
+      if (learned === undefined) return feed
+      const { schema, shape, rows } = learned
+      const fields = { ...(schema && { schema }), ...new FeedCode(shape).fields(rows) }
+      return { ...feed, fields: learned.hasEffect ? fields : { ...fields, checked: 'false' } }
+    })
+    const written = all.flatMap(({ outcome }) =>
+      outcome.sideEffects.flatMap(({ place }) => /^topic (.*)/.exec(place)?.[1] ?? []),
+    )
+    const shared = all.flatMap(({ rows }) => rows.filter(({ isShared }) => isShared))
+    const common = new FeedCode(new Map(all.flatMap(({ shape }) => [...shape])))
+    const [learned, given] = [common.responses(), this.responses?.given]
+    const responses = learned && given ? `{ ...${given}, ...${learned} }` : learned
+    const seed = common.seed([...new Map(shared.map(row => [row.path, row])).values()])
+    return {
+      ...draft,
+      feeds,
+      writes: [...new Set([...draft.writes, ...written])],
+      fields: { ...draft.fields, ...(shared.length > 0 && { seed }), ...(responses && { responses }) },
+    }
+  }
+
+  private lacking(topic: string): readonly string[] {
+    const { outcome, shape } = this.learned.get(topic) ?? {}
+    const fields = [...(outcome?.reads ?? [])].map(shownPath)
+    const places = [...new Set(outcome?.sideEffects.map(({ place }) => place))]
+    const value = shape && new FeedCode(shape).fields([])['value']!.replace(/,\n\s*(?=[\]}])|\n\s*/g, ' ')
+    return [
+      `No record of ${topic} was found that has a side effect.`,
+      ...(fields.length > 0 ? [`  The service read: ${named(fields)}`] : []),
+      ...(places.length > 0 ? [`  The best one only reached: ${named(places)}`] : []),
+      ...(outcome?.error === undefined ? [] : [`  The last error: ${outcome.error}`]),
+      '  If there is such a record, write it in `feeds`, with `id` in a field that the service keeps or passes on:',
+      `  { name: ${quoted(topic)}, value: ${value ?? 'id => ({ id })'} },`,
+    ]
+  }
+}
+
+/** Those that the service has asked for, and has neither read nor written. */
+const missingTopics = ({ feeds, writes }: Draft, { topics }: Observed): readonly string[] =>
+  [...topics.lookedUp].filter(
+    name =>
+      /^[a-z\d][\w.-]*$/i.test(name) &&
+      idsIn(name).size === 0 &&
+      ![...feeds.map(({ topic }) => topic), ...writes, REPLIES, ...topics.reads, ...topics.writes].includes(name),
+  )
+
+const surroundingsOf = ({ feeds: _, ...others }: Draft): string => JSON.stringify(others)

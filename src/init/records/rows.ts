@@ -1,0 +1,221 @@
+/**
+ * Learns from the statements that a record has caused: what PostgreSQL refuses becomes a demand on a field, and a row
+ * that is not found, or that a foreign key lacks, becomes a seeded row.
+ */
+import type { EndedStatement } from '../../service/probe.ts'
+import { type Demand, meeting } from './demands.ts'
+import { completedDocuments, missedDocument } from './documents.ts'
+import type { Hints } from './hints.ts'
+import {
+  type Change,
+  type Constant,
+  constant,
+  type Field,
+  fieldsOf,
+  ID,
+  isBelow,
+  isLeaf,
+  leafValue,
+  type Path,
+  pathOf,
+  type Shape,
+  shownPath,
+  text,
+  valueAt,
+} from './shape.ts'
+import { assignmentsOf, conditionsOf, readTable } from './sql.ts'
+import type { Column, ProbedTables } from './tables.ts'
+
+export interface SeededRow {
+  readonly table: string
+  readonly path: Path
+  /** It has nothing of a record, so one row serves all. */
+  readonly isShared: boolean
+}
+
+const MAX_PARENTS = 4
+/** Of these a record takes something away. */
+const SUPPLY = /stock|balance|avail|quantity|qty|credit|limit|capacity|remaining|on_?hand|seats|funds/i
+const NONE_YET = /reserved|used|sold|held|locked|pending|attempt|retr/i
+/** What a job looks at by itself, or what notes that work is done. */
+const BOOKKEEPING = /outbox|inbox|job|queue|task|migrat|lock|event|processed|idempot|^"?pg_|information_schema/i
+const OFF = /delet|remov|block|bann|disabl|suspend|archiv|cancel|expire|lock|clos|revok|frozen|done|sent|processed/i
+const STATE = /^(?:status|state)$|_(?:status|state)$|(?:Status|State)$/
+
+/** Parents before their children. A row is named by its table and by the field that refers to it. */
+export function seededRows(shape: Shape, tables: ProbedTables | undefined): readonly SeededRow[] {
+  const depthOf = (table: string, seen: readonly string[] = []): number => {
+    const parents = (tables?.columnsOf(table) ?? []).flatMap(({ parent }) => parent?.table ?? [])
+    const others = parents.filter(parent => parent !== table && !seen.includes(parent))
+    return Math.max(0, ...others.map(parent => 1 + depthOf(parent, [...seen, table])))
+  }
+  return fieldsOf(shape, 'rows')
+    .map(([name, path]) => ({
+      table: name.split('\n')[0]!,
+      path,
+      isShared: fieldsOf(shape, path).every(([, column]) => shape.get(column)!.is === 'constant'),
+    }))
+    .sort((a, b) => depthOf(a.table) - depthOf(b.table))
+}
+
+export const rowAt = (shape: Shape, path: Path, id: number) => valueAt(shape, path, id) as Record<string, Constant>
+
+export class StatementReader {
+  readonly demands: Demand[] = []
+  /** Rows without which the service fails. */
+  readonly needed: Change[] = []
+  /** Rows that it has looked for. It may be right that they are missing, as with a table of processed records. */
+  readonly missed: (readonly Change[])[] = []
+  /** For a record that gets no further: rows that have nothing of it, and seeded ones with all their columns. */
+  readonly others: (readonly Change[])[] = []
+  private readonly shape: Shape
+  private readonly id: number
+  private readonly tables: ProbedTables
+  private readonly hints: Hints
+
+  constructor(shape: Shape, id: number, tables: ProbedTables, hints: Hints) {
+    this.shape = shape
+    this.id = id
+    this.tables = tables
+    this.hints = hints
+  }
+
+  /** @param caught the errors that the service has met */
+  read(statements: readonly EndedStatement[], caught: readonly unknown[]): void {
+    if (this.tables.hasDocuments === true) {
+      this.missed.push(...statements.map(statement => missedDocument(statement, this.id)))
+      this.needed.push(...completedDocuments(this.shape, caught, SUPPLY))
+    } else for (const statement of statements) if (statement.place === undefined) this.take(statement)
+  }
+
+  private take({ sql, rows, error }: EndedStatement): void {
+    // Only PostgreSQL refuses to compare a number with a word.
+    if (error === undefined && rows === 0 && this.tables.inTermsOfPostgres !== undefined) this.misfits(sql, '')
+    if (error !== undefined) this.refused(sql, this.tables.inTermsOfPostgres?.(sql, error) ?? error)
+    else if (rows === 0 || readTable(sql) !== undefined) this.lookedFor(sql, rows > 0)
+  }
+
+  private refused(sql: string, error: ReadonlyMap<string, string>): void {
+    const [code = '', message = '', detail = ''] = ['C', 'M', 'D'].map(letter => error.get(letter))
+    const table = this.tables.nameOf(`"${error.get('s') ?? 'public'}"."${error.get('t') ?? '?'}"`)
+    const columns = table === undefined ? [] : this.tables.columnsOf(table)
+    const keys = /\)=\((.*)\)/.exec(detail)?.[1]?.split(', ') ?? []
+    if (code === '23503') {
+      const children = columns.filter(({ constraints }) => constraints.includes(error.get('n')!))
+      const values = children.map(({ parent }, index) => [parent!.column, this.fieldOf(keys[index] ?? '')] as const)
+      if (children.length > 0) this.needed.push(...this.row(children[0]!.parent!.table, new Map(values)))
+    } else if (code === '23505') {
+      const paths = keys.flatMap(value => this.pathsOf(value))
+      if (!keys.some(value => value.includes(String(this.id))))
+        this.demands.push(...paths.map(path => ({ path, isUnique: true })))
+    } else if (code === '23502') this.lacks(columns, sql, error.get('c'))
+    else if (/^(?:22|23514|42883|42804)/.test(code)) this.misfits(sql, message)
+  }
+
+  /** The service has passed the record on whole, so it is not known which of its objects lacks the fields. */
+  private lacks(columns: readonly Column[], sql: string, refused: string | undefined): void {
+    const given = new Set(assignmentsOf(sql).map(({ column }) => column))
+    const objects = [...this.shape].filter(([path, { is }]) => is === 'object' && path.startsWith('value'))
+    for (const { name, demand, isRequired } of columns) {
+      if (name !== refused && (!isRequired || given.has(name))) continue
+      const camel = name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase())
+      for (const [path] of objects)
+        for (const field of new Set([camel, name]))
+          if (!this.shape.has(pathOf(path, field))) this.demands.push({ ...demand, path: pathOf(path, field) })
+    }
+  }
+
+  private misfits(sql: string, message: string): void {
+    const found = assignmentsOf(sql).flatMap(({ table, column, value }) => {
+      const { demand } =
+        this.tables.columnsOf(table).find(({ name }) => name === column || name.toLowerCase() === column) ?? {}
+      return demand === undefined || fits(value, demand) ? [] : this.pathsOf(value).map(path => ({ ...demand, path }))
+    })
+    const [, type, value = ''] = /(?:for type|for enum) ([\w ]+): "(.*)"$/.exec(message) ?? []
+    this.demands.push(...(found.length > 0 ? found : this.pathsOf(value).map(path => ({ path, type }))))
+  }
+
+  private lookedFor(sql: string, isFound: boolean): void {
+    const conditions = conditionsOf(sql)
+    const key = conditions.find(({ value }) => value.includes(String(this.id)))
+    const first = key ?? conditions.find(({ value }) => /[a-z]/i.test(value) && this.pathsOf(value).length > 0)
+    const written = first?.table ?? readTable(sql)
+    const table = written && this.tables.nameOf(written)
+    if (!table || (first === undefined && (isFound || BOOKKEEPING.test(table)))) return
+    const own = conditions.filter(one => one.table === written)
+    // `id in (a, b)` asks for two rows. Of other lists the first value will do.
+    const keys = first === undefined ? [] : own.filter(({ column }) => column === first.column)
+    const rest = own.filter(one => !keys.includes(one)).toReversed()
+    const rows = (first === undefined ? [[]] : keys.map(one => [one])).flatMap(key => {
+      const given = [...key, ...rest].map(({ column, value }) => [column, this.fieldOf(value)] as const)
+      return this.row(table, new Map(given), 0, isFound)
+    })
+    if (first !== undefined && !isFound) this.missed.push(rows)
+    else if (!isFound || rows.some(([path]) => this.shape.has(path)))
+      this.others.push(rows.filter(([path]) => !this.shape.has(path)))
+  }
+
+  /** A row with these values, the first of which is its key, and with all that its table requires. */
+  private row(table: string, given: ReadonlyMap<string, Field>, depth = 0, isFull = false): readonly Change[] {
+    const key = String(leafValue([...given.values()][0] ?? constant(''), this.id))
+    const [source] = this.pathsOf(key)
+    const isShared = !key.includes(String(this.id))
+    const path = pathOf('rows', `${table}\n${source ? shownPath(source) : key.replace(String(this.id), ID)}`)
+    return this.tables.columnsOf(table).flatMap((column): readonly Change[] => {
+      const at = pathOf(path, column.name)
+      // MySQL takes the name of a column in any case.
+      const own = given.get(column.name) ?? given.get(column.name.toLowerCase())
+      if (column.isGenerated || (own === undefined && this.shape.has(at))) return []
+      const field = own ?? this.filled(column, at, isShared, isFull)
+      if (field === undefined) return []
+      const { parent } = column
+      const parents =
+        parent && parent.table !== table && depth < MAX_PARENTS
+          ? this.row(parent.table, new Map([[parent.column, field]]), depth + 1)
+          : []
+      return [...parents, [at, field]]
+    })
+  }
+
+  /** Undefined: the column may keep its default. */
+  private filled(column: Column, path: Path, isShared: boolean, isFull: boolean): Field | undefined {
+    const { name, demand, isRequired, isPrimary, isUnique, preset, parent } = column
+    const isNumber = /int|numeric|real|double/.test(demand.type!) && !isUnique && parent === undefined
+    if (isNumber && NONE_YET.test(name)) return isRequired ? constant(0) : undefined
+    if (isNumber && SUPPLY.test(name)) return constant(Math.min(1000, demand.max ?? Infinity))
+    // The service may compare it with other states, and only what is in the shape can be changed.
+    if (STATE.test(name) && preset !== undefined) return constant(preset)
+    const isWanted = isFull && parent === undefined && !OFF.test(name) && !/^(?:time|day)/.test(demand.type!)
+    if (isWanted && demand.type === 'boolean') return constant(true)
+    if (!isRequired && !isWanted && !STATE.test(name) && !(isPrimary && !isShared)) return undefined
+    if (/^(?:json|array|bytea)/.test(demand.type!)) return constant('{}')
+    if (demand.type === 'boolean') return constant(/active|enabled/i.test(name))
+    const isKey = isUnique || parent !== undefined
+    const present: Field | undefined = isKey && /^(?:integer|bigint)$/.test(demand.type!) ? { is: 'id' } : undefined
+    const field = present ?? meeting({ ...demand, path }, undefined, this.hints).find(isLeaf) ?? constant('x')
+    return isShared ? constant(leafValue(field, 1)!.toString().replace(/^a1-/, 'a0000001-')) : field
+  }
+
+  private fieldOf(value: string): Field {
+    if (value === String(this.id)) return { is: 'id' }
+    return value.includes(String(this.id)) ? text(value.replaceAll(String(this.id), ID)) : constant(value)
+  }
+
+  private pathsOf(value: string): readonly Path[] {
+    const holds = (field: Field): boolean => String(leafValue(field, this.id)).toLowerCase() === value.toLowerCase()
+    return [...this.shape].flatMap(([path, field]) =>
+      isLeaf(field) && !isBelow(path, 'rows') && holds(field) ? path : [],
+    )
+  }
+}
+
+function fits(value: string, { type = '', options = [], min, max, pattern }: Column['demand']): boolean {
+  if (options.length > 0) return options.includes(value)
+  if (pattern !== undefined) return pattern.test(value)
+  if (type === 'uuid') return /^[\da-f-]{32,36}$/i.test(value)
+  if (type === 'boolean') return /^(?:t|f|true|false|0|1)$/i.test(value)
+  if (/^(?:day|timestamp)/.test(type)) return /^\d{4}-\d\d-\d\d/.test(value)
+  if (/^(?:json|array)/.test(type)) return /^[[{"\d]/.test(value)
+  const size = type === 'string' ? value.length : Number(value)
+  return size >= (min ?? -Infinity) && size <= (max ?? (type === 'integer' ? 2 ** 31 : Infinity))
+}

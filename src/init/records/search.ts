@@ -1,0 +1,368 @@
+/**
+ * Searches for the shape of one topic's records, one experiment after the other. What the service demands is put right
+ * at once; what it only suggests, such as another case of a `switch`, is kept if the record then gets further. The best
+ * shape is then made short, and must work several times in a row.
+ */
+import { masked } from '../../base/secrets.ts'
+import { type Demand, guess, isIdentity, meeting, otherForms } from './demands.ts'
+import type { Hints } from './hints.ts'
+import { type Experiment, hasEffect, type Outcome, rankOf, regularPlaces } from './outcome.ts'
+import {
+  ABSENT,
+  type Change,
+  changed,
+  constant,
+  type Field,
+  fieldsOf,
+  ID,
+  isBelow,
+  isLeaf,
+  isSame,
+  leafValue,
+  nameOf,
+  parentOf,
+  type Path,
+  pathOf,
+  type Shape,
+  text,
+} from './shape.ts'
+
+export interface Tried {
+  readonly shape: Shape
+  readonly outcome: Outcome
+}
+
+export interface Found extends Tried {
+  readonly hasEffect: boolean
+  readonly experiments: number
+}
+
+export interface SearchOptions {
+  readonly topic: string
+  readonly hints: Hints
+  /** What a schema prescribes: no field is added or removed. */
+  readonly fixed?: Shape | undefined
+  /** Further changes that are worth a try, such as the headers of a request. */
+  readonly ideas?: readonly (readonly Change[])[]
+}
+
+type Steps<T> = Generator<Experiment, T, Outcome>
+
+const MAX_EXPERIMENTS = 220
+/** Once records have a side effect. */
+const MAX_IMPROVEMENTS = 45
+const MAX_REPAIRS = 60
+const MAX_DEPTH = 9
+const LATE_WORK_MS = 35_000
+const MAX_PATIENT_EXPERIMENTS = 12
+/** A shape with a seeded row must run this much more code to be better. */
+const ROW_COST = 6
+const WARNING_COST = 4
+const OBJECTION_COST = 8
+/** Tells the copies of the headers from other objects. */
+const PROBE_HEADER = pathOf('headers', 'trial-probe')
+const START: readonly Change[] = [
+  ['key', text(`key-${ID}`)],
+  [PROBE_HEADER, text(`probe-${ID}`)],
+]
+
+export class Search {
+  private readonly options: SearchOptions
+  private readonly tried = new Set<string>()
+  /** Fields that the service's code has asked for, or a validator or a database has demanded. */
+  private readonly wanted = new Set<Path>()
+  /** Fields whose type or content is known. */
+  private readonly settled = new Set<Path>()
+  private experiments = 0
+  private limit = MAX_EXPERIMENTS
+  private patienceMs = 0
+  /** So far. */
+  best: Tried | undefined = undefined
+
+  constructor(options: SearchOptions) {
+    this.options = options
+  }
+
+  *run(): Steps<Found> {
+    const start = changed(this.options.fixed ?? new Map(), START)
+    let best = yield* this.improved(
+      yield* this.repaired(this.options.fixed ? start : changed(start, [[pathOf('value', 'id'), text(`id-${ID}`)]])),
+    )
+    if (!this.works(best) && !best.outcome.isFatal) {
+      this.patienceMs = LATE_WORK_MS
+      this.limit = this.experiments + MAX_PATIENT_EXPERIMENTS
+      const patient = yield* this.repaired(best.shape)
+      if (this.works(patient) || patient.outcome.error !== undefined) best = patient
+      this.patienceMs = patient.outcome.delayMs * 2 + 1000
+    }
+    const steady = this.works(best) ? yield* this.finished(best) : undefined
+    const { shape, outcome } = steady ?? best
+    const shown = without(shape, steady === undefined ? [PROBE_HEADER, 'key', 'rows', 'responses'] : [PROBE_HEADER])
+    return {
+      shape: carriesId(shown) ? shown : changed(shown, START.slice(0, 1)),
+      outcome,
+      hasEffect: steady !== undefined,
+      experiments: this.experiments,
+    }
+  }
+
+  private *attempt(shape: Shape): Steps<Tried> {
+    this.experiments++
+    this.tried.add(keyOf([...shape]))
+    const outcome = yield { shape, patienceMs: this.patienceMs }
+    for (const path of outcome.reads) this.wanted.add(path)
+    for (const { path, type, options = [] } of outcome.demands) if (type || options.length > 0) this.settled.add(path)
+    this.best ??= { shape, outcome }
+    return { shape, outcome }
+  }
+
+  /** Meets demands until none is left. @returns the best shape on the way; of equal ones, the latest */
+  private *repaired(first: Shape, kept: readonly Change[] = []): Steps<Tried> {
+    const made = new Set(kept.map(keyOf))
+    let latest = yield* this.attempt(first)
+    let best = latest
+    for (let step = 0; step < MAX_REPAIRS && this.experiments < this.limit; step++) {
+      const repairs = this.repairsOf(latest, made)
+      if (repairs.length === 0) break
+      for (const repair of repairs) made.add(keyOf(repair))
+      latest = yield* this.attempt(changed(latest.shape, repairs))
+      if (!this.works(best) || this.rank(latest) >= this.rank(best)) best = latest
+    }
+    return best
+  }
+
+  private repairsOf({ shape, outcome }: Tried, made: ReadonlySet<string>): readonly Change[] {
+    const { hints } = this.options
+    const isNew = (change: Change): boolean =>
+      !made.has(keyOf(change)) && !isSame(shape.get(change[0]), change[1]) && this.mayChange(change)
+    const demanded = merged(outcome.demands).flatMap(demand => {
+      const changes = meeting(demand, shape.get(demand.path), hints).map((field): Change => [demand.path, field])
+      const isMet = changes.some(([path, field]) => isSame(shape.get(path), field)) && changes.length < 5
+      return isMet ? [] : changes.filter(isNew).slice(0, 1)
+    })
+    const missing = [...outcome.reads]
+      .filter(path => !shape.has(path) && !demanded.some(([other]) => other === path || isBelow(path, other)))
+      .map((path): Change => [path, guess(path, hints)])
+    const repairs = [...missing.filter(isNew), ...demanded, ...outcome.neededRows.filter(isNew)]
+    // A list needs an item, or the code for its items does not run. An object needs a field, or its copies are not
+    // recognised.
+    const next = changed(shape, repairs)
+    const fillings = [...next].flatMap(([path, { is }]): readonly Change[] => {
+      if ([...next.keys()].some(other => isBelow(other, path))) return []
+      if (is === 'list') return [[pathOf(path, 0), guess(pathOf(path, 0), hints)]]
+      return path.startsWith('value') && (is === 'object' || is === 'json')
+        ? [[pathOf(path, 'id'), text(`${path === 'value' ? 'id' : nameOf(path)}-${ID}`)]]
+        : []
+    })
+    return [...repairs, ...fillings.filter(isNew)]
+  }
+
+  private mayChange([path, field]: Change): boolean {
+    // A handler may compare a field with a secret, which must not get into the config.
+    const written = String(leafValue(field, 1))
+    if (masked(written) !== written) return false
+    const before = this.options.fixed?.get(path)
+    if (this.options.fixed === undefined || !path.startsWith('value')) return path.split('\t').length < MAX_DEPTH
+    return before !== undefined && isLeaf(field) && typeof leafValue(field, 1) === typeof leafValue(before, 1)
+  }
+
+  /** Follows every idea that leads to code which has not run yet, since a first step is often no better than none. */
+  private *improved(first: Tried): Steps<Tried> {
+    let best = (this.best = first)
+    const covered = new Set(first.outcome.coverage)
+    const open = [{ from: first, chosen: [] as readonly Path[], ideas: [...this.ideasOf(first)] }]
+    const guessed = new Set<Tried>()
+    while (this.experiments < this.limit) {
+      if (this.works(best)) this.limit = Math.min(this.limit, this.experiments + MAX_IMPROVEMENTS)
+      if (open.length === 0 && !guessed.has(best) && !(this.works(best) && best.outcome.error === undefined)) {
+        guessed.add(best)
+        open.push({ from: best, chosen: [], ideas: [...this.guessesOf(best)] })
+      }
+      if (open.length === 0) break
+      const { from, chosen, ideas } = open.at(-1)!
+      const idea = ideas.shift()
+      if (idea === undefined) open.pop()
+      if (idea === undefined || chosen.includes(idea[0]![0]) || !idea.every(one => this.mayChange(one))) continue
+      const shape = changed(from.shape, idea)
+      if (this.tried.has(keyOf([...shape]))) continue
+      const other = yield* this.repaired(shape, idea)
+      const isNew = [...other.outcome.coverage].some(place => !covered.has(place))
+      for (const place of other.outcome.coverage) covered.add(place)
+      // A warning about an unexpected value is more code, too.
+      const isExpected =
+        this.works(other) &&
+        idea[0]![1].is === 'constant' &&
+        best.shape.get(idea[0]![0])?.is === 'text' &&
+        !isIdentity(idea[0]![0])
+      const isBetter = this.score(other) + (isExpected ? WARNING_COST : 0) > this.score(best)
+      if (isBetter) best = this.best = other
+      if (isNew && idea[0]![1].is === 'constant') this.settled.add(idea[0]![0])
+      if (isBetter || (isNew && (!this.works(best) || other.outcome.error === undefined)))
+        open.push({ from: other, chosen: [...chosen, idea[0]![0]], ideas: [...this.ideasOf(other)] })
+    }
+    return best
+  }
+
+  /** What the service has suggested, the most promising first. */
+  private *ideasOf(tried: Tried): Iterable<readonly Change[]> {
+    const { shape, outcome } = tried
+    const { hints, ideas = [] } = this.options
+    yield* outcome.missedRows.filter(row => row.length > 0)
+    if (outcome.error === undefined) yield* ideas
+    if (!this.works(tried)) yield* outcome.otherRows.filter(row => row.length > 0)
+    // The latest comparison is the one that has stopped the record.
+    for (const path of new Set([...outcome.objections, ...outcome.ideas.map(idea => idea.path).toReversed()])) {
+      for (const { field, ...demand } of outcome.ideas.filter(idea => idea.path === path))
+        for (const one of field === undefined ? meeting(demand, shape.get(path), hints).slice(0, 2) : [field])
+          yield [[path, one]]
+      if (outcome.objections.includes(path)) for (const one of otherForms(path, hints)) yield [[path, one]]
+    }
+    const fields = [...shape].filter(([path]) => outcome.reads.has(path) || isBelow(path, 'rows')).toReversed()
+    for (const [path, field] of fields)
+      if (field.is === 'constant' && typeof field.value === 'boolean') yield [[path, constant(!field.value)]]
+    if (this.works(tried)) return
+    for (const [path] of fields.filter(([one]) => !isBelow(one, 'rows')).slice(0, 2)) yield [[path, ABSENT]]
+  }
+
+  /** For when nothing says what is wrong. */
+  private *guessesOf({ shape, outcome }: Tried): Iterable<readonly Change[]> {
+    if (!outcome.isParsed || outcome.reads.size === 0) yield [['value', text(ID)]]
+    const read = [...outcome.reads].filter(path => shape.has(path) && !isBelow(path, 'rows')).toReversed()
+    // A record may have nothing but numbers to carry the id.
+    for (const [path, field] of shape)
+      if (!isBelow(path, 'rows') && field.is === 'constant' && typeof field.value === 'number')
+        yield [[path, { is: 'id' }]]
+    for (const path of read) yield [[path, ABSENT]]
+    const paths = read.length > 0 ? read : [...shape.keys()].filter(path => isBelow(path, 'value'))
+    const leaves = paths
+      .filter(path => fieldsOf(shape, path).length === 0 && !this.settled.has(path) && shape.get(path) !== ABSENT)
+      .map(path => ({ path, forms: otherForms(path, this.options.hints) }))
+    for (let index = 0; leaves.some(({ forms }) => index < forms.length); index++)
+      for (const { path, forms } of leaves) if (index < forms.length) yield [[path, forms[index]!]]
+  }
+
+  /** @returns undefined if no variant of the shape works for record after record */
+  private *finished(best: Tried): Steps<Tried | undefined> {
+    const isAsGood = (other: Tried): boolean =>
+      this.rank(other) >= this.rank(best) && other.outcome.coverage.size >= best.outcome.coverage.size * 0.9
+    let short = best
+    for (const path of this.spareFields(best)) {
+      if (!short.shape.has(path) || !carriesId(without(short.shape, [path, PROBE_HEADER]))) continue
+      const other = yield* this.attempt(without(short.shape, [path]))
+      if (isAsGood(other)) short = other
+    }
+    const everyUnique = [...best.shape].flatMap(([path, field]) =>
+      field.is === 'constant' && (outcomeShows(best, field) || this.wanted.has(path)) && isBelow(path, 'value')
+        ? [[path, meeting({ path, isUnique: true }, field, this.options.hints)[0]!] as const]
+        : [],
+    )
+    const unread = [...best.shape].filter(
+      ([path, field]) =>
+        path.endsWith('\tid') && isBelow(path, 'value') && !this.wanted.has(path) && !outcomeShows(best, field),
+    )
+    const own = this.options.fixed
+      ? best.shape
+      : without(
+          best.shape,
+          unread.map(([path]) => path),
+        )
+    const variants = [
+      changed(short.shape, this.plainTexts(short)),
+      short.shape,
+      best.shape,
+      ...(best.shape.has('responses') ? [without(own, ['responses'])] : []),
+      ...everyUnique.slice(0, 12).map(change => changed(own, [change])),
+    ]
+    let some: Tried | undefined
+    for (const shape of variants) {
+      const [steady, places] = yield* this.repeated(shape)
+      if (steady === undefined || !carriesId(without(shape, [PROBE_HEADER]))) continue
+      // A service may decide by chance, so that its records reach different places.
+      if (places >= regularPlaces(this.options.topic, best.outcome).length) return steady
+      some ??= steady
+      if (shape === best.shape) break
+    }
+    return some
+  }
+
+  /** Two records, of which the second must not overwrite the first. Without a key of their own they share one. */
+  private *repeated(shape: Shape): Steps<readonly [Tried | undefined, number]> {
+    const fed = shape.has('key') ? shape : changed(shape, [['key', constant('k1')]])
+    const first = yield* this.attempt(fed)
+    if (!this.works(first)) return [undefined, 0]
+    const second = yield* this.attempt(fed)
+    const earlier = { ...first, outcome: { ...first.outcome, sideEffects: second.outcome.earlier() } }
+    if (!this.works(second) || !this.works(earlier)) return [undefined, 0]
+    const counts = [earlier, second].map(({ outcome }) => regularPlaces(this.options.topic, outcome).length)
+    return [{ shape, outcome: second.outcome }, Math.min(...counts)]
+  }
+
+  /** Those that a record may do without. Identities stay: a service may drop duplicates by them. */
+  private spareFields(best: Tried): readonly Path[] {
+    const { shape } = best
+    const isNeeded = ([path, field]: Change): boolean =>
+      isLeaf(field) &&
+      (refersToRow(shape, field) || (this.wanted.has(path) && (isIdentity(path) || outcomeShows(best, field))))
+    const spare = [...shape].filter(([path, field]) => {
+      if (path === 'key' || (parentOf(path) === 'headers' && path !== PROBE_HEADER)) return !isNeeded([path, field])
+      if (isBelow(path, 'responses')) return !path.endsWith('\t0')
+      if (parentOf(path) === 'rows') return fieldsOf(shape, path).some(([, one]) => shape.get(one)!.is !== 'constant')
+      if (!isBelow(path, 'value') || this.options.fixed || field.is === 'absent' || path.endsWith('\t0')) return false
+      const isShown = this.wanted.has(path) && isLeaf(field) && shape.size < 16
+      return !isShown && ![...shape].some(one => (one[0] === path || isBelow(one[0], path)) && isNeeded(one))
+    })
+    return spare.slice(0, 60).map(([path]) => path)
+  }
+
+  /** Strings carry the id so that they are recognised. Those that name nothing can be the same in all records. */
+  private plainTexts({ shape }: Tried): readonly Change[] {
+    return [...shape].flatMap(([path, field]): readonly Change[] => {
+      const name = nameOf(path)
+      if (field.is !== 'text' || !/^[a-z-]+-\{id\}$/.test(field.template) || !/^(?:value|headers)\t/.test(path))
+        return []
+      if (isIdentity(path) || /name|title/i.test(name) || refersToRow(shape, field)) return []
+      return [[path, constant(field.template.slice(0, -ID.length - 1))]]
+    })
+  }
+
+  private works({ outcome }: Tried): boolean {
+    return hasEffect(this.options.topic, outcome)
+  }
+
+  private rank({ outcome }: Tried): number {
+    return rankOf(this.options.topic, outcome)
+  }
+
+  private score(tried: Tried): number {
+    const { shape, outcome } = tried
+    const base = this.rank(tried) * 10_000 + outcome.coverage.size - outcome.objections.length * OBJECTION_COST
+    if (this.works(tried)) return base - fieldsOf(shape, 'rows').length * ROW_COST
+    // The code that turns a record away is code, too: leaving out what the service wants is no progress by itself.
+    return base - [...outcome.reads].filter(path => shape.get(path) === ABSENT).length
+  }
+}
+
+/** A feed is refused without it. */
+const carriesId = (shape: Shape): boolean =>
+  [...shape].some(([path, { is }]) => (is === 'id' || is === 'text') && !isBelow(path, 'rows'))
+
+const refersToRow = (shape: Shape, field: Field): boolean =>
+  field.is !== 'constant' && [...shape].some(([path, column]) => isBelow(path, 'rows') && isSame(column, field))
+
+const keyOf = (changes: Change | readonly Change[]): string => JSON.stringify(changes)
+
+const without = (shape: Shape, paths: readonly Path[]): Shape =>
+  new Map([...shape].filter(([path]) => !paths.some(gone => path === gone || isBelow(path, gone))))
+
+const outcomeShows = ({ outcome: { sideEffects, id } }: Tried, field: Field): boolean =>
+  sideEffects.some(({ text: shown }) => shown.includes(String(leafValue(field, id))))
+
+/** One for each field, with all that is said of it. */
+function merged(demands: readonly Demand[]): readonly Demand[] {
+  const byPath = new Map<Path, Demand>()
+  for (const demand of demands) {
+    const said = Object.entries(demand).filter(([, value]) => value !== undefined && value !== false)
+    byPath.set(demand.path, { ...Object.fromEntries(said), ...byPath.get(demand.path) } as Demand)
+  }
+  return [...byPath.values()]
+}

@@ -1,0 +1,131 @@
+/** The PostgreSQL of a probed service: what its catalogue says of columns, and the rows that carry an id. */
+import type { POSTGRES_DATABASE } from '../../service/databases/postgres-host.ts'
+import type { Trace } from '../../service/traces.ts'
+import type { Demand } from './demands.ts'
+
+type PostgresDatabase = NonNullable<ReturnType<typeof POSTGRES_DATABASE.in>>
+type PostgresRow = ReturnType<PostgresDatabase['query']>[number]
+type PostgresValue = PostgresRow[string]
+
+export interface Column {
+  readonly name: string
+  /** What a value for it must be. */
+  readonly demand: Omit<Demand, 'path'>
+  /** NOT NULL without a default. */
+  readonly isRequired: boolean
+  readonly isPrimary: boolean
+  readonly isUnique: boolean
+  /** It takes no value. */
+  readonly isGenerated: boolean
+  /** If it is a string. */
+  readonly preset: string | undefined
+  readonly parent: { readonly table: string; readonly column: string } | undefined
+  /** Names of its constraints. */
+  readonly constraints: readonly string[]
+}
+
+const COLUMNS = `
+  select a.attname as name, format_type(a.atttypid, a.atttypmod) as type, a.attnotnull as required,
+    a.attgenerated <> '' as generated, a.attidentity <> '' as identity,
+    (select pg_get_expr(adbin, adrelid) from pg_attrdef where adrelid = a.attrelid and adnum = a.attnum) as preset,
+    (select json_agg(enumlabel order by enumsortorder) from pg_enum where enumtypid = a.atttypid) as labels,
+    (select bool_or(indisprimary) from pg_index
+      where indrelid = a.attrelid and indisunique and a.attnum = any (indkey)) as primary,
+    (select json_agg(json_build_object('name', conname, 'kind', contype, 'text', pg_get_constraintdef(c.oid),
+        'table', confrelid::regclass::text, 'column', (select attname from pg_attribute
+          where attrelid = confrelid and attnum = confkey[array_position(conkey, a.attnum)])))
+      from pg_constraint c where conrelid = a.attrelid and a.attnum = any (conkey)) as constraints
+  from pg_attribute a where a.attrelid = $1::regclass and a.attnum > 0 and not a.attisdropped order by a.attnum`
+const TABLES = `select c.oid::regclass::text as name from pg_class c join pg_namespace n on n.oid = c.relnamespace
+  where c.relkind in ('r', 'p') and not c.relispartition and n.nspname !~ '^(pg_|information_schema)'`
+
+type Constraint = Readonly<Record<'name' | 'kind' | 'text' | 'table' | 'column', string>>
+
+/** The database that takes the seeds of a probed service. */
+export interface ProbedTables extends Pick<Tables, 'refusal' | 'nameOf' | 'columnsOf' | 'rowsWith' | 'insert'> {
+  readonly hasDocuments?: boolean
+  /** The fields that PostgreSQL has for the same error. */
+  inTermsOfPostgres?(sql: string, error: ReadonlyMap<string, string>): ReadonlyMap<string, string>
+}
+
+export class Tables {
+  private readonly database: PostgresDatabase
+  private readonly columns = new Map<string, readonly Column[]>()
+  /** Why the latest query failed. */
+  refusal: string | undefined = undefined
+
+  constructor(database: PostgresDatabase) {
+    this.database = database
+  }
+
+  /** The shortest spelling of a table, as SQL; undefined: there is none. */
+  nameOf(written: string): string | undefined {
+    return (this.query('select to_regclass($1)::text as name', [written])?.[0]?.['name'] as string | null) ?? undefined
+  }
+
+  columnsOf(table: string): readonly Column[] {
+    if (!this.columns.get(table)?.length) this.columns.set(table, (this.query(COLUMNS, [table]) ?? []).map(columnOf))
+    return this.columns.get(table)!
+  }
+
+  rowsWith(id: number): readonly Trace[] {
+    const selects = (this.query(TABLES) ?? []).map(({ name }) => {
+      const place = `table ${name}`.replaceAll("'", "''")
+      return `select '${place}' as place, to_json(t.*)::text as text from ${name} t where (t.*)::text like '%${id}%'`
+    })
+    const rows = selects.length === 0 ? [] : (this.query(selects.join(' union all ')) ?? [])
+    return rows.map(({ place, text }) => ({ place: String(place), text: String(text) }))
+  }
+
+  /** @returns what removes the row again; undefined: it was refused, or is there already */
+  insert(table: string, row: Readonly<Record<string, PostgresValue>>): (() => void) | undefined {
+    const names = Object.keys(row).map(name => `"${name.replaceAll('"', '""')}"`)
+    const values = names.map((_, index) => `$${index + 1}`)
+    const sql = `insert into ${table} (${names}) overriding system value values (${values})
+      on conflict do nothing returning ctid::text`
+    const [inserted] = this.query(sql, Object.values(row)) ?? []
+    return inserted && (() => void this.query(`delete from ${table} where ctid = $1`, [inserted['ctid']!]))
+  }
+
+  private query(sql: string, values: readonly PostgresValue[] = []): readonly PostgresRow[] | undefined {
+    try {
+      return this.database.query(sql, values)
+    } catch (error) {
+      // By its name: the config may have loaded this package a second time.
+      if ((error as Error).name !== 'PostgresError') throw error
+      this.refusal = (error as Error).message
+      return undefined
+    }
+  }
+}
+
+function columnOf({ name, type, required, generated, identity, preset, labels, primary, ...row }: PostgresRow): Column {
+  const constraints = JSON.parse(String(row['constraints'] ?? '[]')) as readonly Constraint[]
+  const check = constraints.flatMap(({ kind, text }) => (kind === 'c' ? text : [])).join(' ')
+  const limit = (operator: string): number | undefined => {
+    const found = new RegExp(String.raw` ${operator}(=?) \(*'?(-?[\d.]+)`).exec(check)
+    return found === null ? undefined : Number(found[2]) + (found[1] === '' ? (operator === '<' ? -1 : 1) : 0)
+  }
+  const [, kind = '', size, scale = '0'] = /^(.*?)(?:\((\d+)(?:,(\d+))?\).*)?$/.exec(String(type))!
+  const isText = /char|text/.test(kind)
+  const largest = kind === 'smallint' ? 32_767 : kind === 'numeric' && size ? 10 ** (+size - +scale) - 1 : undefined
+  const pattern = / ~\*? '([^']*)'/.exec(check)?.[1]
+  const listed = [...check.matchAll(/(?:= \(*|ARRAY\[\(*|, \(*)'([^']*)'/g)].map(([, word]) => word)
+  return {
+    name: String(name),
+    demand: {
+      type: String(type).endsWith('[]') ? 'array' : isText ? 'string' : kind === 'date' ? 'day' : kind,
+      options: labels === null ? listed : (JSON.parse(String(labels)) as readonly string[]),
+      min: limit('>'),
+      max: limit('<') ?? (isText && size !== undefined ? Number(size) : largest),
+      pattern: pattern === undefined || pattern.includes('[:') ? undefined : new RegExp(pattern),
+    },
+    isRequired: required === true && preset === null && identity !== true && generated !== true,
+    isPrimary: primary === true,
+    isUnique: primary !== null,
+    isGenerated: generated === true,
+    preset: /^'([^']*)'::/.exec(String(preset))?.[1],
+    parent: constraints.find(one => one.kind === 'f'),
+    constraints: constraints.map(one => one.name),
+  }
+}

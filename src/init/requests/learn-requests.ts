@@ -1,0 +1,190 @@
+/**
+ * Learns the HTTP requests of a service, after all else is learned. Only routes whose requests reach Kafka are taken,
+ * and beside records that work only if these go on working.
+ */
+import { SERVICE_PROBE } from '../../service/probe.ts'
+import { LOAD_BALANCER } from '../../service/requests/load-balancer.ts'
+import { SENT_REQUESTS } from '../../service/requests/sent-requests.ts'
+import { idsIn } from '../../service/traces.ts'
+import type { Draft, Learner, Observed, Run } from '../draft.ts'
+import type { LearnedService } from '../learn-service.ts'
+import { workingTopics } from '../progress.ts'
+import { hintsOf } from '../records/hints.ts'
+import { regularPlaces } from '../records/outcome.ts'
+import { MAX_PROBE_MS } from '../records/probe.ts'
+import { repetitionsIn } from '../repetitions.ts'
+import { textOf } from '../survey.ts'
+import { NO_TOPIC } from '../try-draft.ts'
+import { withRelay } from './relay.ts'
+import { type FoundRoute, withRoutes } from './request-code.ts'
+import { nameOf, needsLogin, outcomeText, type ProbedRoute, RequestProbe } from './request-probe.ts'
+
+const MAX_PROBES = 5
+/** Requests in a row that a route may refuse. Beside records that work, requests must cost little. */
+const MAX_REFUSED = 100
+const MAX_REFUSED_BESIDE_RECORDS = 12
+/** Each route takes its share of the requests of a trial. */
+const MAX_KEPT = 3
+const MAX_TOLD = 4
+export const HAS_ROUTE = /\.(?:post|put|patch)\(\s*['"`]\/|@(?:Post|Put|Patch)\(|['"]POST['"]/
+/** One without parameters. The others need rows, and to search for those is dear. */
+const HAS_PLAIN_ROUTE = /\.post\(\s*['"`]\/[^:'"`]*['"`]|@Post\(\s*(?:['"][^:'"]*['"])?\s*\)|method\s*===?\s*['"]POST/
+const PRODUCES = /\.producer\(|new Producer\b|ClientKafka|ClientProxy/
+/** A service may refuse a request without them, or take equal ones for repetitions. */
+const ID_HEADER = /['"]((?:x-)?idempotency-key)['"]/gi
+const REACHES_KAFKA = /^topic |outbox/i
+
+export interface RequestLearning {
+  /** Those that remove what stops a handler, such as a missing table. */
+  readonly learners: readonly Learner[]
+  readonly run: Run
+  readonly tries: ((because: string) => void) | undefined
+}
+
+/** @returns `known` with requests, or with the reason why it has none */
+export async function learnRequests(known: LearnedService, learning: RequestLearning): Promise<LearnedService> {
+  const { service, observed, hasSideEffects } = known
+  const source = textOf(service, service.files)
+  const ports = observed && LOAD_BALANCER.in(observed.outside).ports.get(service.name)
+  if (ports === undefined || (service.isConsumer && !(HAS_ROUTE.test(source) && PRODUCES.test(source)))) return known
+  if (hasSideEffects && !HAS_PLAIN_ROUTE.test(source)) return known
+  const idHeaders = [...new Set([...source.matchAll(ID_HEADER)].map(([, name]) => name!.toLowerCase()))]
+  const { draft, routes, found } = await search(known, learning, { source, idHeaders })
+  const hasPorts = ports.size > 1
+  const tried = await confirm(known, draft, found, learning, (base, kept) =>
+    withRoutes(base, kept, idHeaders, hasPorts),
+  )
+  if (tried === undefined)
+    return hasSideEffects ? known : { ...known, lacks: [...whyNone(routes, found), ...known.lacks] }
+  const unfed = hasSideEffects ? [] : known.draft.feeds.map(({ topic }) => topic)
+  return {
+    ...known,
+    draft: tried.draft,
+    observed: tried.observed,
+    obstacle: undefined,
+    hasSideEffects: true,
+    lacksTables: hasSideEffects && known.lacksTables,
+    assumes: [
+      `requests  ${tried.kept.map(({ route }) => `${nameOf(route)} at port ${route.port}`).join(', ')}`,
+      ...known.assumes,
+      ...(unfed.length > 0
+        ? [`unchecked ${unfed.join(', ')}: gets no records, since none with a side effect was found`]
+        : []),
+    ],
+    lacks: hasSideEffects ? known.lacks : [],
+  }
+}
+
+/** The topics exist, and get no records. */
+const withoutFeeds = (draft: Draft): Draft => ({
+  ...draft,
+  feeds: [],
+  writes: [...new Set([...draft.writes, ...draft.feeds.map(({ topic }) => topic)])],
+})
+
+/** A client that creates no topics only asks for the one that it wants to write. */
+function withTopics(draft: Draft, { topics }: Observed): Draft {
+  const asked = [...topics.lookedUp].filter(topic => !topics.reads.has(topic))
+  const added = [...topics.writes, ...asked].filter(
+    topic => /^[a-z\d][\w.-]*$/i.test(topic) && topic !== NO_TOPIC && idsIn(topic).size === 0,
+  )
+  return { ...draft, writes: [...new Set([...draft.writes, ...added])] }
+}
+
+async function search(
+  { service, draft: first, hasSideEffects }: LearnedService,
+  { learners, run, tries }: RequestLearning,
+  options: { readonly source: string; readonly idHeaders: readonly string[] },
+) {
+  const hints = hintsOf(service.sources.project)
+  const maxRefused = hasSideEffects ? MAX_REFUSED_BESIDE_RECORDS : MAX_REFUSED
+  let draft = hasSideEffects ? first : withoutFeeds(first)
+  for (let round = 1; ; round++) {
+    tries?.('looking for routes that write to Kafka')
+    const probe = new RequestProbe({
+      ...options,
+      program: service.name,
+      hints,
+      maxRefused,
+      isPlainOnly: hasSideEffects,
+    })
+    const given = SERVICE_PROBE.given(probe)
+    let learned!: ReturnType<RequestProbe['close']>
+    const seen = await run(withoutFeeds(draft), { given, settleMs: MAX_PROBE_MS, restarts: true }).finally(
+      () => void (learned = probe.close()),
+    )
+    const routes = probe.routes ?? []
+    const found = routes.flatMap((route): readonly FoundRoute[] => {
+      const best = learned.get(nameOf(route))
+      return best?.hasEffect === true ? [{ route, ...best }] : []
+    })
+    let next = withTopics(draft, seen)
+    const isLast = hasSideEffects || round === MAX_PROBES || routes.every(needsLogin)
+    if (found.some(reachesKafka) || isLast) return { draft: next, routes, found }
+    if (next.writes.length === draft.writes.length) {
+      let proposal
+      for (const learner of learners) proposal ??= await learner.propose(draft, seen, run)
+      if (proposal === undefined) return { draft, routes, found }
+      next = proposal.draft
+    }
+    draft = next
+  }
+}
+
+const reachesKafka = ({ route, outcome }: FoundRoute): boolean =>
+  regularPlaces(nameOf(route), outcome).some(place => REACHES_KAFKA.test(place))
+
+/** Tries the requests as a trial sends them, and drops the routes that do not work so. */
+async function confirm(
+  known: LearnedService,
+  first: Draft,
+  found: readonly FoundRoute[],
+  { run, tries }: RequestLearning,
+  written: (draft: Draft, routes: readonly FoundRoute[]) => Draft,
+) {
+  let draft = first
+  // Under another name, an outbox only shows when its relay has run.
+  let kept = (found.some(reachesKafka) || known.hasSideEffects ? found.filter(reachesKafka) : found).slice(0, MAX_KEPT)
+  for (let round = 0; round < MAX_PROBES && kept.length > 0; round++) {
+    tries?.(`with requests to ${kept.map(({ route }) => nameOf(route)).join(', ')}`)
+    const observed = await run(written(draft, kept))
+    const next = withTopics(draft, observed)
+    const working = workingTopics(observed)
+    const sent = [...SENT_REQUESTS.in(observed.outside).values()]
+    const inKafka = new Set(
+      observed.sideEffects.flatMap(({ place, text }) => (place.startsWith('topic ') ? [...idsIn(text)] : [])),
+    )
+    // Routes take turns, in the order of the definition.
+    const names = [...new Set(sent.map(({ route }) => route))]
+    const good = kept.filter(
+      (_, at) => working.includes(names[at]!) && sent.every(({ id, route }) => route !== names[at] || inKafka.has(id)),
+    )
+    const relayed = good.length === 0 ? withRelay(draft, known.service) : undefined
+    if (next.writes.length > draft.writes.length) draft = next
+    else if (relayed !== undefined) draft = relayed
+    else if (good.length < kept.length) kept = good
+    else {
+      const before = known.hasSideEffects ? workingTopics(known.observed!) : []
+      const { times, duplicated } = repetitionsIn(observed)
+      const isWorse = !before.every(topic => working.includes(topic)) || (observed.isStuck && !known.observed!.isStuck)
+      if (known.hasSideEffects && (isWorse || (duplicated.length > 0 && !('allowed' in draft.fields)))) return undefined
+      const fields = { ...draft.fields, ...(duplicated.length > 0 && { allowed: "['handled-twice']" }) }
+      const counted = kept.map((one, at) => ({ ...one, times: times.get(names[at]!) }))
+      return { draft: written({ ...draft, fields }, counted), observed, kept }
+    }
+  }
+  return undefined
+}
+
+function whyNone(routes: readonly ProbedRoute[], found: readonly FoundRoute[]): readonly string[] {
+  const path = routes.find(route => !route.path.includes(':'))?.path ?? '/YOUR_PATH'
+  const headers = routes.some(needsLogin) ? " headers: { authorization: 'YOUR_TOKEN' }," : ''
+  const fate = (route: ProbedRoute): string =>
+    found.some(one => one.route === route) ? 'its id is in no record' : `the last try got ${outcomeText(route.outcome)}`
+  return [
+    `It listens for HTTP, but no ${routes.length === 0 ? 'route' : 'request'} was found that writes its id to Kafka.`,
+    ...routes.slice(0, MAX_TOLD).map(route => `  ${nameOf(route)}: ${fate(route)}`),
+    '  If there is such a request, write:',
+    `  requests: [{ path: '${path}',${headers} body: id => ({ id }) }],`,
+  ]
+}

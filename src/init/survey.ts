@@ -1,0 +1,148 @@
+/** Looks for programs with a Kafka client in a project. What the source tells are only hints: a try decides. */
+import { posix } from 'node:path'
+import { WORKLOADS } from '../../workloads/index.ts'
+import type { Entry } from './find-entries.ts'
+import { CONSUMES, findPrograms, type Program } from './find-programs.ts'
+import { packagesOf } from './packages.ts'
+import { checkManifest, isBelow, type Project, readJson } from './project.ts'
+import { Sources } from './sources.ts'
+
+export interface FoundService {
+  /** In the form that workloads have; unique in the project. */
+  readonly name: string
+  readonly entry: Entry
+  /** Of its package, in which `npm start` starts it. */
+  readonly folder: string
+  /** Of the application: below that of its package, if several share one. */
+  readonly home: string
+  readonly client: string
+  /** Its source seems to read topics. */
+  readonly isConsumer: boolean
+  /** The entry and the files of the project that it imports, the nearest first. */
+  readonly files: readonly string[]
+  readonly sources: Sources
+}
+
+export const NATIVE_CLIENT = /^(?:@confluentinc\/kafka-javascript|node-rdkafka)$/
+/** Also packages around a client, such as `nestjs-kafka` and `kafkajs-stream`. */
+const CLIENT =
+  /^(?!@types\/|@testcontainers\/|kafka-trial|@kafkajs\/|kafkajs-(?:snappy|lz4))(?:@[\w.-]+\/)?[\w.-]*kafka[\w.-]*$/
+const NEST = '@nestjs/microservices'
+/** The name of a service is also its host name. */
+const SERVERS = /^(?:kafka|broker|redpanda|postgres|postgresql|redis|mongodb|mysql|db|database|localhost)(?:-?\d+)?$/
+const PREFERRED = /consum|worker|listen|subscri|process|handler/i
+
+/**
+ * @param below only programs in this folder count
+ * @returns the most likely service first; empty for a project without a Kafka client
+ */
+export function findServices(project: Project, below = ''): readonly FoundService[] {
+  checkManifest(project, below)
+  const sources = new Sources(project)
+  const programs = findPrograms(sources, below)
+  const found = programs.flatMap(program => {
+    const client = clientIn(sources, sources.reachable(program.entry.file))
+    return client === undefined ? [] : serviceAt(sources, program, client)
+  })
+  const services = found.length > 0 ? found : presumed(sources, programs, below)
+  const ranks = new Map(services.map(service => [service, likelihood(service)]))
+  return withOwnNames(services.toSorted((a, b) => ranks.get(b)! - ranks.get(a)!))
+}
+
+/** For a file that the user names. */
+export function serviceOfFile(project: Project, file: string, folder: string): FoundService {
+  const sources = new Sources(project)
+  const entry = { file, args: [], variables: {}, because: '--service names it' }
+  return serviceAt(sources, { entry, folder, name: '' }, clientIn(sources, sources.reachable(file)) ?? '')
+}
+
+const NO_ENTRY: Entry = { file: '', args: [], variables: {}, because: 'no script or main file was found' }
+
+/** A package that depends on a client may load it in a way that is not seen. */
+function presumed(sources: Sources, programs: readonly Program[], below: string): readonly FoundService[] {
+  return packagesOf(sources.project).flatMap(({ folder, name = folder }) => {
+    const client = dependenciesOf(sources.project, folder).find(one => CLIENT.test(one))
+    if (client === undefined || !isBelow(below, folder)) return []
+    const own = programs.filter(program => program.folder === folder)
+    return (own.length > 0 ? own : [{ entry: NO_ENTRY, folder, name }]).map(one => serviceAt(sources, one, client))
+  })
+}
+
+export function dependenciesOf(project: Project, folder: string): readonly string[] {
+  const { dependencies, devDependencies } = readJson(project, posix.join(folder, 'package.json')) ?? {}
+  return Object.keys({ ...(dependencies as object), ...(devDependencies as object) })
+}
+
+function serviceAt(sources: Sources, { entry, folder, name }: Program, client: string): FoundService {
+  checkManifest(sources.project, folder)
+  const files = entry.file === '' ? [] : sources.reachable(entry.file)
+  const app = /^(.*\b(?:apps|services|microservices)\/[^/]+)\/(?:src\/)?[^/]+$/.exec(entry.file)?.[1]
+  return {
+    name: nameOf(name, entry.file),
+    entry,
+    folder,
+    home: app !== undefined && isBelow(folder, app) ? app : folder,
+    client,
+    isConsumer: files.some(file => CONSUMES.test(sources.project.text(file) ?? '')),
+    files,
+    sources,
+  }
+}
+
+/** The files of the application itself: a shared library has much that it does not use. */
+export const ownFiles = ({ files, home }: FoundService): readonly string[] => files.filter(file => isBelow(home, file))
+
+export const textOf = ({ sources }: FoundService, files: readonly string[]): string =>
+  files.map(file => sources.project.text(file) ?? '').join('\n')
+
+/** A trial feeds topics, so a consumer comes first, and then one that seems to leave something. */
+function likelihood(service: FoundService): number {
+  const { isConsumer, entry, name } = service
+  const own = textOf(service, ownFiles(service))
+  return (
+    (isConsumer ? 16 : 0) +
+    (entry.because.startsWith('no script') ? 0 : 4) +
+    (CONSUMES.test(own) || /\b(?:run|start|create)\w*Consumer\w*\(/.test(own) ? 8 : 0) +
+    (PREFERRED.test(`${name} ${posix.basename(entry.file)} ${entry.because}`) ? 2 : 0) +
+    (/\binsert\b|\.(?:save|upsert)\(/i.test(own) ? 1 : 0)
+  )
+}
+
+function clientIn(sources: Sources, files: readonly string[]): string | undefined {
+  const clients = files.flatMap(file =>
+    sources
+      .importsOf(file)
+      .filter(name =>
+        name === NEST
+          ? /Transport\.KAFKA|(?:Client|Server)Kafka|KafkaContext/.test(sources.project.text(file) ?? '')
+          : CLIENT.test(name) && sources.resolve(name, file) === undefined,
+      ),
+  )
+  return clients.find(name => !NATIVE_CLIENT.test(name)) ?? clients[0]
+}
+
+function withOwnNames(services: readonly FoundService[]): readonly FoundService[] {
+  const taken = new Set<string>()
+  return services.map(service => {
+    const longer = nameOf(`${service.name}-${posix.parse(service.entry.file).name}`, '')
+    const name =
+      [service.name, nameOf('', service.entry.file.replace(/\/(?:index|main)\.\w+$/, '')), longer].find(
+        one => !taken.has(one),
+      ) ?? `${longer}-${taken.size}`
+    taken.add(name)
+    return { ...service, name }
+  })
+}
+
+/** A name for `trial run`, in the form that workloads have, and unlike those that ship. */
+export function nameOf(name: string, file: string): string {
+  const plain = posix
+    .basename(name === '' ? file : name)
+    .replace(/\.[cm]?[jt]s$/, '')
+    .replace(/([a-z\d])([A-Z])/g, '$1-$2')
+    .toLowerCase()
+    .replace(/[^a-z\d]+/g, '-')
+    .replace(/^[^a-z]+|-+$/g, '')
+  const own = plain === '' ? 'service' : plain
+  return SERVERS.test(own) || WORKLOADS.some(workload => workload.name === own) ? `${own}-service` : own
+}

@@ -1,0 +1,127 @@
+/** Tries a draft in one short run without faults and with one instance, and returns what the service did. */
+import type { FinishedRun, Workload } from '../../workloads/contract.ts'
+import { msToUs } from '../base/time.ts'
+import type { TrialError } from '../base/trial-error.ts'
+import type { Plan } from '../plan/plan.ts'
+import { evaluateConfig } from '../trial/input/load-config.ts'
+import { runControl } from '../trial/run-plan.ts'
+import { baselinePlan } from '../trial/users/control-runs.ts'
+import { CALLER_HOST } from '../service/requests/sent-requests.ts'
+import { idsIn, TRACES } from '../service/traces.ts'
+import { noRequestedTopics, REQUESTED_TOPICS } from '../service/traffic/requested-topics.ts'
+import { TRAFFIC } from '../service/traffic/service-traffic.ts'
+import { processedRecords } from '../service/verdict/default-check.ts'
+import { leftTraces } from '../service/verdict/left-traces.ts'
+import { newWatch, SERVICE_WATCH } from '../service/watch.ts'
+import { configText } from './config-text.ts'
+import type { Draft, DraftFeed, Observed, ObservedRecord, RunOptions } from './draft.ts'
+import { hasLooped } from './repetitions.ts'
+
+/** A definition needs a feed, even if nobody reads it. */
+export const NO_TOPIC = 'trial-init'
+const RECORDS_PER_TOPIC = 4
+const MAX_ROUTES = 8
+/** Nobody may read the feeds, or a handler may fail for ever: the run would last until its time is over. */
+const SETTLE_MS = 30_000
+/** A service has joined its group by then, so that it also gets the records if it begins at the end of a topic. */
+const FIRST_SEND_US = msToUs(12_000)
+const BETWEEN_SENDS_US = msToUs(50)
+
+export interface ConfigPlace {
+  /** Where the config will be; nothing is written. */
+  readonly file: string
+  /** The way from there to the project, such as `./`. */
+  readonly root: string
+  /** The folder of the config, if it is below the project. */
+  readonly here?: string
+}
+
+export async function tryDraft(
+  draft: Draft,
+  { file, root, here }: ConfigPlace,
+  { given, settleMs = SETTLE_MS, restarts = false }: RunOptions = {},
+): Promise<Observed> {
+  const hasInput = draft.feeds.length > 0 || ('requests' in draft.fields && draft.writes.length > 0)
+  const feeds = hasInput ? draft.feeds.map(checked) : [{ topic: NO_TOPIC, fields: {} }]
+  const fields = { ...draft.fields, instances: '1', restart: restarts ? "'always'" : "'never'" }
+  const [watch, topics] = [newWatch(), noRequestedTopics()]
+  const outside = new Map([...(given ?? []), ...SERVICE_WATCH.given(watch), ...REQUESTED_TOPICS.given(topics)])
+  const seen = { ...watch, topics, refusal: undefined }
+  try {
+    const workload = (await evaluateConfig(configText({ ...draft, feeds, fields }, root, here), file)).workloads![0]!
+    const names = feeds.map(({ topic }) => topic)
+    const run = await runControl(planOf(workload, names, settleMs), workload, outside)
+    const isStuck = watch.ends.length > 0 || (TRAFFIC.in(run.outside)?.neverRead ?? []).length > 0
+    return {
+      ...seen,
+      isStuck,
+      records: recordsOf(run, draft),
+      sideEffects: TRACES.in(run.outside),
+      outside: run.outside,
+    }
+  } catch (error) {
+    // By its name: the config may have loaded this package a second time.
+    if (!(error instanceof Error) || error.name !== 'TrialError') throw error
+    // No other definition would help against a full folder.
+    if ((error as TrialError).code === 'output') throw error
+    const { message, hint } = error as TrialError
+    return { ...seen, refusal: { message, hint }, isStuck: true, records: [], sideEffects: [], outside }
+  }
+}
+
+/** The feed without `checked: false`: the try is to show what its records do. */
+export const checked = ({ topic, fields: { checked: _, ...fields } }: DraftFeed): DraftFeed => ({ topic, fields })
+
+/** Each topic gets the same number of records, one topic after the other. */
+function planOf(workload: Workload, topics: readonly string[], settleMs: number): Plan {
+  const plan = baselinePlan(workload, RECORDS_PER_TOPIC * Math.max(topics.length, 1))
+  const sends = plan.operations
+    .filter(operation => operation.f === 'send')
+    .map((send, index) => {
+      const size = Math.floor(index / RECORDS_PER_TOPIC) % topics.length
+      return { ...send, topic: topics[size]!, size, at: FIRST_SEND_US + index * BETWEEN_SENDS_US }
+    })
+  const requests = requestsOf(workload, plan).map((request, index) => ({
+    ...request,
+    at: FIRST_SEND_US + (sends.length + index) * BETWEEN_SENDS_US,
+  }))
+  const chaosUs = FIRST_SEND_US + (sends.length + requests.length + 1) * BETWEEN_SENDS_US
+  return {
+    ...plan,
+    operations: [...plan.operations.filter(({ f }) => f !== 'send' && f !== 'request'), ...sends, ...requests],
+    timing: { ...plan.timing, chaosUs, settleUs: msToUs(settleMs) },
+  }
+}
+
+/** As many for each route as a topic gets records. @param plan has their client, and other operations with ids */
+function requestsOf(workload: Workload, { operations, clients }: Plan): Plan['operations'] {
+  if (!clients.some(({ host }) => host === CALLER_HOST)) return []
+  const all = baselinePlan(workload, MAX_ROUTES).operations.filter(operation => operation.f === 'request')
+  const routes = [...new Map(all.map(request => [request.route, request])).values()]
+  const first = Math.max(...operations.map(({ id }) => id)) + 1
+  return routes
+    .flatMap(request => Array.from({ length: RECORDS_PER_TOPIC }, () => request))
+    .map((request, index) => ({ ...request, id: first + index }))
+}
+
+function recordsOf({ history, outside, isDrained }: FinishedRun, draft: Draft): readonly ObservedRecord[] {
+  const traffic = TRAFFIC.in(outside)
+  if (!isDrained || traffic === undefined || traffic.reads === 0) return []
+  const definition = {
+    name: draft.name,
+    entry: draft.entry,
+    feeds: draft.feeds.map(({ topic }) => ({ name: topic })),
+    writes: draft.writes.map(name => ({ name })),
+  }
+  // Records at which the service got stuck count, too: they are what a learner must correct.
+  const { stuckAt: _, ...left } = leftTraces(definition, history, outside, traffic)
+  const carried = left.traces.map(trace => ({ trace, ids: idsIn(trace.text) }))
+  const all = processedRecords(left)
+  // Behind a loop the other records never get their turn.
+  const done = hasLooped({ outside }) ? all.filter(({ places }) => places.size > 0) : []
+  return (done.length > 0 ? done : all).map(({ id, topic }) => ({
+    id,
+    topic,
+    sideEffects: carried.flatMap(({ trace, ids }) => (ids.has(id) ? trace : [])),
+  }))
+}

@@ -1,0 +1,46 @@
+/** Tries a service in one trial without faults, to see whether the records that it gets have a side effect. */
+import type { Finding, PlaceCounts } from '../../checkers/contract.ts'
+import { generatePlan } from '../plan/generate-plan.ts'
+import { DEFAULT_GENERATE_OPTIONS } from '../plan/generate-options.ts'
+import { loadConfig } from '../trial/input/load-config.ts'
+import { placeCountsOf } from '../trial/users/place-counts.ts'
+import { runTrial } from '../trial/run-plan.ts'
+import { ServiceLog } from '../trial/service-log.ts'
+import type { TrialResult } from '../trial/trial-result.ts'
+
+export interface TriedService {
+  readonly verdict: TrialResult['verdict']
+  /** Records that were sent to the topics of the service, and requests that it has accepted. */
+  readonly records: number
+  readonly sideEffects: PlaceCounts | undefined
+  /** The first problem. */
+  readonly finding: Finding | undefined
+  /** Why the trial could not be judged. */
+  readonly reason: string | undefined
+  /** What the service printed last. */
+  readonly log: readonly string[]
+}
+
+const SEED = 'init'
+
+/** @throws TrialError if the config file cannot be loaded */
+export async function tryService(file: string): Promise<TriedService> {
+  const [workload] = (await loadConfig(file)).workloads!
+  const options = { ...DEFAULT_GENERATE_OPTIONS, workload: workload!.name, families: [] }
+  const log = new ServiceLog()
+  const result = await runTrial(generatePlan(SEED, options, workload!), workload!, {
+    coverage: false,
+    observers: [log],
+  })
+  const bad = result.findings.filter(({ status }) => status === 'bad')
+  // Work that is done twice matters less than work that is not done.
+  const finding = bad.find(({ anomaly }) => anomaly !== 'handled-twice') ?? bad[0] ?? result.findings[0]
+  return {
+    verdict: result.verdict,
+    records: result.history.filter(({ f, type }) => (f === 'send' || f === 'request') && type === 'ok').length,
+    sideEffects: placeCountsOf(result.results),
+    finding,
+    reason: result.results.find(({ reason }) => reason !== undefined)?.reason,
+    log: log.lastLines,
+  }
+}

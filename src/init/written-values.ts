@@ -1,0 +1,103 @@
+/** The check that values pass before `trial init` writes them. People commit the config, so it must hold no secret. */
+import { credentialsIn, distinctiveCredentialsIn, secretsIn, type SettingValue } from '../base/credentials.ts'
+import { isHarmless, isSecretName } from '../base/env-file.ts'
+import { generatedPartsOf } from '../base/generated-parts.ts'
+import { formsOf, isRandom } from '../base/secret-forms.ts'
+import { addSecret } from '../base/secrets.ts'
+import { literalPattern } from '../base/spellings.ts'
+import { placeholderOf } from './placeholder.ts'
+
+const confidentialParts = (name: string, value: string): readonly string[] =>
+  [...credentialsIn(name, value), ...generatedPartsOf(name, value)].sort((a, b) => b.length - a.length)
+
+export const isConfidential = ({ name, value, isPrivate }: SettingValue): boolean =>
+  !isHarmless(name, value) && (isPrivate || isSecretName(name) || confidentialParts(name, value).length > 0)
+
+/** A trial accepts every login, so an address needs none. */
+export const withoutUser = (value: string): string => value.replace(/\/\/[^/@\s]+@/g, '//')
+export const withoutUserAndQuery = (url: string): string => withoutUser(url).replace(/\?.*/, '')
+
+/** The values that a start command gives: its variables, `--name=value` and `--name value`. */
+export const valuesOfCommand = (words: readonly string[], variables: Readonly<Record<string, string>> = {}) =>
+  [...Object.entries(variables), ...words.map((_, at) => argumentAt(words, at))].map(([name, value]): SettingValue => ({
+    name,
+    value,
+    isPrivate: false,
+  }))
+
+function argumentAt(words: readonly string[], at: number): readonly [name: string, value: string] {
+  const word = words[at]!
+  const [, name, value] = /^([\w.-]+)=(.*)$/s.exec(word) ?? []
+  if (name !== undefined) return [name, value!]
+  return [/^-[\w.-]+$/.test(words[at - 1] ?? '') && !word.startsWith('-') ? words[at - 1]! : 'argument', word]
+}
+
+/** It compares with the values of the project, because those that `init` makes up look like credentials on purpose. */
+export class WrittenValues {
+  // Private fields keep the secrets out of a draft that is printed or compared.
+  readonly #given: readonly SettingValue[]
+  readonly #credentials: readonly string[]
+
+  /** Output masks the secrets among these values from now on. */
+  constructor(given: readonly SettingValue[]) {
+    for (const setting of given) for (const secret of secretsIn(setting)) addSecret(setting.name, secret)
+    this.#given = given
+    this.#credentials = given
+      .flatMap(({ name, value }) => distinctiveCredentialsIn(name, value))
+      .flatMap(credential => [
+        credential,
+        ...formsOf(credential)
+          .map(({ text }) => text)
+          .filter(isRandom),
+      ])
+      .sort((a, b) => b.length - a.length)
+  }
+
+  /** @returns the value, or a placeholder of its shape if it may be a secret */
+  setting(name: string, value: string): string {
+    const sources = this.#given.filter(
+      one => one.name === name && [one.value, withoutUser(one.value), withoutUserAndQuery(one.value)].includes(value),
+    )
+    // A name that `init` has found by itself, such as `root` or `config/local.yaml`, may also stand in `.env`.
+    const isPlainName = /^[a-z][a-z./_-]*$/.test(value) && !isSecretName(name)
+    const isSecret = !isPlainName && sources.length > 0 && sources.every(one => isConfidential({ ...one, value }))
+    return isSecret || this.text(value) !== value ? placeholderOf(name, value) : value
+  }
+
+  /** The variables that are written with a placeholder. */
+  replacedIn(env: Readonly<Record<string, string>>): readonly string[] {
+    return Object.keys(env).filter(name => {
+      const written = this.setting(name, env[name]!)
+      return (
+        written !== env[name] ||
+        this.#given.some(
+          one => one.name === name && one.value !== written && placeholderOf(name, one.value) === written,
+        )
+      )
+    })
+  }
+
+  words(words: readonly string[]): readonly string[] {
+    return words.map((word, at) => {
+      const [name, value] = argumentAt(words, at)
+      return word.slice(0, word.length - value.length) + this.#argument(name, value)
+    })
+  }
+
+  /** An argument may be a whole command for a shell, which must still run, so only its credentials are replaced. */
+  #argument(name: string, value: string): string {
+    const whole = this.setting(name, value)
+    const parts = confidentialParts(name, value)
+    if (whole === value || parts.includes(value) || /^[\w+.-]+:\/\//.test(value)) return whole
+    const patterns = parts.map(part => new RegExp(`(?<![\\w.-])${literalPattern(part)}(?![\\w.-])`, 'g'))
+    // A password that is escaped in a URL does not stand in the text as it is.
+    if (parts.length === 0 || patterns.some(pattern => value.search(pattern) < 0)) return whole
+    const shown = patterns.reduce((rest, one) => rest.replace(one, part => placeholderOf('secret', part)), value)
+    return this.text(shown) === shown ? shown : whole
+  }
+
+  /** For code and SQL. `*` takes the place of a credential, because a key of `responses` then still matches. */
+  text(text: string): string {
+    return this.#credentials.reduce((rest, credential) => rest.replaceAll(credential, '*'), text)
+  }
+}

@@ -1,0 +1,266 @@
+/** Rejects a definition of services that cannot run, before any trial begins, and names the wrong field. */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { GUARANTEES } from '../../../checkers/guarantees.ts'
+import { shownValue as shown } from '../../base/shown-value.ts'
+import { TrialError } from '../../base/trial-error.ts'
+import {
+  checkName,
+  checkRecordCount,
+  checkTopics,
+  isCount,
+  type Refuse,
+} from '../../../workloads/user/scripts/definition-problems.ts'
+import {
+  EXTENSIONS,
+  type PostgresDefinition,
+  type ProgramDefinition,
+  type RedisDefinition,
+  type ServiceDefinition,
+} from './definition.ts'
+import { checkCommands } from './command-problems.ts'
+import { checkFeedOptions, OPTION_FIELDS } from '../feeds/option-problems.ts'
+import { checkRecords, checkSurroundings } from '../feeds/problems.ts'
+import { TopicSchemas } from '../registry/topic-schemas.ts'
+import { checkRequests, REQUESTS_EXAMPLE } from '../requests/problems.ts'
+import { STORE_NAMES, STORES, storesOf } from './stores.ts'
+import { checkFields } from './unknown-fields.ts'
+
+const PROGRAM_FIELDS = [
+  'entry',
+  'command',
+  'args',
+  'preload',
+  'cwd',
+  'env',
+  'ports',
+  'instances',
+  'restart',
+  'gracePeriodMs',
+  'scales',
+]
+const FIELDS = [
+  'name',
+  'describes',
+  'services',
+  'isolate',
+  'feeds',
+  'requests',
+  'writes',
+  'records',
+  'postgres',
+  ...STORE_NAMES,
+  'sqlite',
+  'seed',
+  'registry',
+  'responses',
+  'standIns',
+  'check',
+  'requires',
+  'allowed',
+  ...OPTION_FIELDS,
+  ...PROGRAM_FIELDS,
+]
+const TOPIC_FIELDS = ['name', 'partitions', 'replicationFactor', 'configs', 'schema', 'keySchema']
+const FEED_FIELDS = [...TOPIC_FIELDS, 'value', 'key', 'headers', 'seed', 'checked', 'times']
+const PROTOCOLS = ['kafka', 'postgres', ...STORE_NAMES, 'http']
+const RESTARTS = ['always', 'on-failure', 'never']
+const MAX_INSTANCES = 100
+/** A process that ignores SIGTERM must be gone well within the time that a trial gives its services to finish. */
+const MAX_GRACE_PERIOD_MS = 120_000
+/** Names that other machines of a trial have. */
+const TAKEN = /^(?:localhost|postgres|drain|(?:broker|controller|client)-\d+)$/
+
+/**
+ * @param folder of the file with the definition
+ * @returns its schemas, which it has to read for this
+ * @throws TrialError('config')
+ */
+export function checkServiceDefinition(definition: ServiceDefinition, folder: string): TopicSchemas {
+  const {
+    name,
+    services = {},
+    feeds,
+    writes = [],
+    records,
+    standIns = {},
+    check,
+    requires = [],
+    allowed = [],
+  } = definition
+  checkName(name)
+  const refuse: Refuse = (what, hint) => {
+    throw new TrialError('config', `service '${name}' ${what}`, hint)
+  }
+  checkFields(definition, FIELDS, '', refuse)
+  checkProgram(definition, folder, '', refuse)
+  if (typeof services !== 'object' || services === null || Array.isArray(services))
+    refuse(`has services: ${shown(services)}`, "give programs by their host names: { prices: { entry: 'prices.js' } }")
+  for (const [host, program] of Object.entries(services)) checkOther(host, program, { name, folder, refuse })
+  checkCommands(definition, refuse)
+  checkRequests(definition, refuse)
+  // The topics of a command are learned from a run without faults.
+  const needsTopics = definition.command === undefined
+  if (!Array.isArray(feeds) || (needsTopics && feeds.length + (definition.requests?.length ?? 0) === 0))
+    refuse(
+      'has no feeds and no requests',
+      "name the topics that it reads: feeds: [{ name: 'orders', partitions: 3 }], or the HTTP requests that it " +
+        `takes: ${REQUESTS_EXAMPLE}; \`trial init\` finds both`,
+    )
+  if (!Array.isArray(writes)) refuse(`has writes: ${shown(writes)}`, "give a list such as [{ name: 'bills' }]")
+  for (const topic of feeds) checkFields(topic, FEED_FIELDS, ' in `feeds`', refuse)
+  for (const topic of writes) checkFields(topic, TOPIC_FIELDS, ' in `writes`', refuse)
+  // A topic may be fed and written.
+  const topics = [...feeds, ...writes.filter(({ name: one }) => !feeds.some(fed => fed.name === one))]
+  if (needsTopics && topics.length === 0)
+    refuse('has neither feeds nor writes', "name the topics that it writes: writes: [{ name: 'orders' }]")
+  if (topics.length > 0)
+    checkTopics(topics, refuse, index => {
+      const topic = topics[index]!
+      const position = feeds.indexOf(topic)
+      return position < 0 ? `writes[${writes.indexOf(topic)}]` : `feeds[${position}]`
+    })
+  if (records !== undefined) checkRecordCount(records, refuse)
+  checkStandIns(standIns, folder, refuse)
+  if (definition.postgres !== undefined && definition.postgres !== true) checkPostgres(definition.postgres, refuse)
+  checkSqlite(definition, refuse)
+  checkStores(definition, refuse)
+  if (check !== undefined && typeof check !== 'function')
+    refuse(`has a check that is ${shown(check)}`, '`check` is a function that yields findings')
+  const guarantees = GUARANTEES.map(({ id }) => id as string)
+  const wrong = Array.isArray(requires) ? requires.find(one => !guarantees.includes(one)) : requires
+  if (wrong !== undefined) refuse(`has requires with ${shown(wrong)}`, `a list of: ${guarantees.join(', ')}`)
+  if (!Array.isArray(allowed) || !allowed.every(one => typeof one === 'string'))
+    refuse(`has allowed: ${shown(allowed)}`, "a list of anomalies, such as ['handled-twice']")
+  checkSurroundings(definition, folder, refuse)
+  const schemas = new TopicSchemas(definition, folder)
+  for (const topic of feeds) checkRecords(topic, schemas, refuse)
+  checkFeedOptions(definition, refuse)
+  return schemas
+}
+
+function checkSqlite({ sqlite }: ServiceDefinition, refuse: Refuse): void {
+  if (sqlite === undefined || sqlite === true) return
+  if (typeof sqlite?.file !== 'string' || sqlite.file === '' || sqlite.file === ':memory:')
+    refuse('has `sqlite` without a file', "give `true`, or { file: './data/app.db', migrations: './migrations' }")
+  checkFields(sqlite, ['file', 'migrations'], ' in `sqlite`', refuse)
+  checkMigrations(sqlite.migrations, refuse)
+}
+
+function checkStores(definition: ServiceDefinition, refuse: Refuse): void {
+  const stores = storesOf(definition)
+  const programs = { ...definition.services, [definition.name]: definition }
+  for (const store of STORE_NAMES) {
+    const isNamed = ({ env = {}, ports = {} }: ProgramDefinition): boolean =>
+      Object.values(env).includes(`{${store}}`) || Object.values(ports).includes(store)
+    if (!stores.includes(store) && Object.values(programs).some(isNamed))
+      refuse(`names ${store} in \`env\` or \`ports\`, but has no ${STORES[store].title}`, `add \`${store}: true\``)
+  }
+  for (const store of stores) {
+    if (store in programs) refuse(`has both \`${store}\` and a program of that name`, 'give the program another name')
+    const given = definition[store]!
+    if (given === true) continue
+    const own = store === 'redis' ? ['results', 'appendfsync'] : []
+    checkFields(given, ['server', 'migrations', ...own], ` in \`${store}\``, refuse)
+    const { server = store, migrations, results = [], appendfsync = 'always' }: RedisDefinition = given
+    if (typeof server !== 'string' || server === '' || server.includes('://'))
+      refuse(`has a \`server\` in \`${store}\` that is no program`, 'a trial starts its own server: name its file')
+    checkMigrations(migrations, refuse)
+    if (!Array.isArray(results) || !results.every(pattern => typeof pattern === 'string'))
+      refuse(`has results: ${shown(results)}`, "a list of patterns for keys, such as ['invoice:*']")
+    if (appendfsync !== 'always' && appendfsync !== 'everysec')
+      refuse(`has appendfsync: ${shown(appendfsync)}`, 'one of: always, everysec')
+  }
+}
+
+function checkOther(
+  host: string,
+  program: ProgramDefinition,
+  { name, folder, refuse }: { readonly name: string; readonly folder: string; readonly refuse: Refuse },
+): void {
+  if (!/^[a-z][a-z0-9.-]*$/.test(host) || TAKEN.test(host) || host === name)
+    refuse(
+      `has another service with the host name ${shown(host)}, ${host === name ? 'which is its own' : 'which cannot be used'}`,
+      'use lower-case letters, digits, dots and dashes; localhost, postgres and broker-1 are taken',
+    )
+  const place = ` in services.${host}`
+  checkFields(program, PROGRAM_FIELDS, place, refuse)
+  checkProgram(program, folder, place, refuse)
+}
+
+function checkProgram(program: ProgramDefinition, folder: string, place: string, refuse: Refuse): void {
+  const { entry, args = [], preload = [], cwd = '.', env = {}, instances = 1, restart = 'always' } = program
+  if (program.command === undefined) checkEntry(entry, folder, place, refuse)
+  if (!Array.isArray(args) || !args.every(arg => typeof arg === 'string'))
+    refuse(`has args: ${shown(args)}${place}`, "a list of texts, such as ['--verbose']")
+  if (!Array.isArray(preload) || !preload.every(id => typeof id === 'string'))
+    refuse(`has preload: ${shown(preload)}${place}`, "a list of modules, such as ['dotenv/config']")
+  if (typeof cwd !== 'string' || !existsSync(resolve(folder, cwd)))
+    refuse(`has cwd: ${shown(cwd)}${place}`, 'a folder that exists; the path begins at the folder of the config file')
+  const wrong = Object.entries(env ?? {}).find(([, value]) => typeof value !== 'string')
+  if (typeof env !== 'object' || env === null || wrong !== undefined)
+    refuse(
+      `has env ${wrong === undefined ? shown(env) : `with ${wrong[0]}: ${shown(wrong[1])}`}${place}`,
+      "environment variables are texts: { PORT: '3000', BROKERS: '{kafka}' }",
+    )
+  const { ports = {} } = program
+  const isPort = ([port, protocol]: readonly [string, unknown]): boolean =>
+    isCount(Number(port), 1, 65_535) && PROTOCOLS.includes(protocol as string)
+  if (typeof ports !== 'object' || ports === null || !Object.entries(ports).every(isPort))
+    refuse(`has ports: ${shown(ports)}${place}`, `one of ${PROTOCOLS.join(', ')} for each port: { 9097: 'kafka' }`)
+  if (!isCount(instances, 1, MAX_INSTANCES))
+    refuse(`has instances: ${shown(instances)}${place}`, `a whole number from 1 to ${MAX_INSTANCES}`)
+  if (!RESTARTS.includes(restart)) refuse(`has restart: ${shown(restart)}${place}`, `one of: ${RESTARTS.join(', ')}`)
+  checkDeploys(program, place, refuse)
+}
+
+function checkEntry(entry: unknown, folder: string, place: string, refuse: Refuse): void {
+  if (typeof entry !== 'string' || entry === '')
+    return refuse(
+      `has no entry${place}`,
+      "name the file that `node` starts: entry: './src/main.js', or any program: command: ['python', 'main.py']",
+    )
+  if (!existsSync(resolve(folder, entry)))
+    refuse(
+      `has an entry that does not exist${place}: ${entry}`,
+      'the path begins at the folder of the config file; a program that must be built needs its build first',
+    )
+}
+
+function checkDeploys({ gracePeriodMs = 1, scales = true }: ProgramDefinition, place: string, refuse: Refuse): void {
+  if (!isCount(gracePeriodMs, 1, MAX_GRACE_PERIOD_MS))
+    refuse(`has gracePeriodMs: ${shown(gracePeriodMs)}${place}`, `a whole number from 1 to ${MAX_GRACE_PERIOD_MS}`)
+  if (typeof scales !== 'boolean') refuse(`has scales: ${shown(scales)}${place}`, 'true or false')
+}
+
+function checkPostgres(postgres: PostgresDefinition, refuse: Refuse): void {
+  checkFields(postgres, ['migrations', 'extensions'], ' in `postgres`', refuse)
+  const { migrations, extensions = [] } = postgres
+  checkMigrations(migrations, refuse)
+  const wrong = Array.isArray(extensions) ? extensions.find(name => !EXTENSIONS.includes(name)) : extensions
+  if (wrong !== undefined) refuse(`has extensions with ${shown(wrong)}`, `a list of: ${EXTENSIONS.join(', ')}`)
+}
+
+function checkMigrations(migrations: PostgresDefinition['migrations'], refuse: Refuse): void {
+  for (const one of [migrations ?? []].flat()) {
+    if (typeof one === 'string') continue
+    checkFields(one, ['entry', 'args'], ' in `migrations`', refuse)
+    const { entry, args = [] } = one
+    if (!Array.isArray(args) || [entry, ...args].some(word => typeof word !== 'string'))
+      refuse(`has the migration ${shown(one)}`, "a command is { entry: 'knex/bin/cli.js', args: ['migrate:latest'] }")
+  }
+}
+
+function checkStandIns(standIns: unknown, folder: string, refuse: Refuse): void {
+  const hint = "give files by the names of the modules that they replace: { ioredis: './test/redis.js' }"
+  if (typeof standIns !== 'object' || standIns === null || Array.isArray(standIns))
+    return refuse(`has standIns: ${shown(standIns)}`, hint)
+  for (const [module, path] of Object.entries(standIns)) {
+    if (typeof path !== 'string' || path === '') refuse(`has standIns with ${module}: ${shown(path)}`, hint)
+    if (!existsSync(resolve(folder, path as string)))
+      refuse(
+        `has a stub for ${module} that does not exist: ${path}`,
+        'the path begins at the folder of the config file',
+      )
+  }
+}

@@ -1,0 +1,245 @@
+/** What a user writes for `defineService`. */
+import type { GuaranteeId } from '../../../checkers/guarantees.ts'
+import type { UserCheck } from '../../../workloads/user/scripts/finished-trial.ts'
+import type {
+  FedTopicDefinition,
+  RegistryDefinition,
+  ResponseDefinition,
+  Seed,
+  WrittenTopicDefinition,
+} from '../feeds/definition.ts'
+import type { RequestDefinition } from '../requests/definition.ts'
+import type { FeedOptions } from '../feeds/options.ts'
+
+export type { FedTopicDefinition }
+
+export type PortProtocol = 'kafka' | 'postgres' | 'redis' | 'mongodb' | 'mysql' | 'http'
+
+/** A program, as a user would start it. It has either `entry` or `command`. */
+export interface ProgramDefinition {
+  /** The file that `node` starts, relative to the file of the definition: JavaScript or TypeScript. */
+  readonly entry?: string
+  /**
+   * In place of `entry`: a program in any language, with its arguments. Each instance is then a real process, and
+   * faults are aimed at the moments of a record. Its words may have the placeholders of `env`.
+   * @example ['java', '-jar', 'target/app.jar']
+   */
+  readonly command?: readonly string[]
+  /**
+   * The arguments of `entry`.
+   * @default []
+   */
+  readonly args?: readonly string[]
+  /**
+   * Modules that run before the entry, as with `node --require` or `--import` in `cwd`: `dotenv/config`.
+   * @default []
+   */
+  readonly preload?: readonly string[]
+  /**
+   * The folder in which the process starts.
+   * @default that of the file of the definition
+   */
+  readonly cwd?: string
+  /**
+   * Environment variables. `{kafka}` stands for the addresses of the brokers, `{postgres}` for the URL of the
+   * database, `{redis}`, `{mongodb}` and `{mysql}` for those of the stores, and `{registry}` for that of the schema
+   * registry.
+   * @default KAFKA_BROKERS, DATABASE_URL, REDIS_URL, MONGODB_URI, MYSQL_URL and SCHEMA_REGISTRY_URL with these
+   */
+  readonly env?: Readonly<Record<string, string>>
+  /**
+   * What the program finds at a port of any host, such as `{ 9097: 'kafka' }`: the brokers, a database, or a host
+   * outside. The usual ports of Kafka and the databases need no entry, and `http` is only needed for `localhost`.
+   * @default {}
+   */
+  readonly ports?: Readonly<Record<number, PortProtocol>>
+  /**
+   * How many processes run, each on a machine of its own.
+   * @default 2
+   */
+  readonly instances?: number
+  /**
+   * When a process that has ended is started again.
+   * @default 'always'
+   */
+  readonly restart?: 'always' | 'on-failure' | 'never'
+  /**
+   * How long a process may take to end after SIGTERM. Then it gets SIGKILL.
+   * @default 30000
+   */
+  readonly gracePeriodMs?: number
+  /**
+   * Whether the number of instances may change: a successor starts on a new machine before its predecessor ends, or
+   * one instance is added or removed. Otherwise a successor starts afterwards, on the same machine.
+   * @default true, except with `instances: 1`, with `sqlite`, or with another `restart` than `always`
+   */
+  readonly scales?: boolean
+}
+
+/** A program with arguments that migrates the database, such as the command of knex. */
+export interface MigrationCommand {
+  /** A file relative to the file of the definition, or one of a package: `knex/bin/cli.js`. */
+  readonly entry: string
+  readonly args?: readonly string[]
+}
+
+/** Those of PostgreSQL that a trial has. Each is also the name of its library. */
+export const EXTENSIONS: readonly string[] = [
+  'btree_gin',
+  'btree_gist',
+  'citext',
+  'cube',
+  'fuzzystrmatch',
+  'hstore',
+  'ltree',
+  'pg_trgm',
+  'pgcrypto',
+  'tablefunc',
+  'unaccent',
+  'uuid-ossp',
+]
+
+/** The PostgreSQL of a service. */
+export interface PostgresDefinition {
+  /**
+   * Creates the tables, once for all trials: SQL, or files with SQL or programs for Node, relative to the file of the
+   * definition. A folder stands for its files, by name. Programs get `env`, `cwd` and `preload` of the service.
+   */
+  readonly migrations?: string | MigrationCommand | readonly (string | MigrationCommand)[]
+  /** Extensions that programs create, such as `uuid-ossp`. Those in files with SQL need not be named. */
+  readonly extensions?: readonly string[]
+}
+
+/** A store whose real server the trial starts for itself, in a temporary folder. */
+export interface StoreDefinition {
+  /**
+   * The server's program: a name on the PATH, or a path relative to the file of the definition.
+   * @default its usual names on the PATH
+   */
+  readonly server?: string
+  /** As those of `postgres`. Text is in the language of the store. */
+  readonly migrations?: PostgresDefinition['migrations']
+}
+
+/** The Redis or Valkey of a service. */
+export interface RedisDefinition extends StoreDefinition {
+  /**
+   * Patterns, as for KEYS, of the keys that are results of the service. Only they count as side effects: a claim or a
+   * lock must not hide that a record was lost.
+   * @default []
+   * @example ['invoice:*']
+   */
+  readonly results?: readonly string[]
+  /**
+   * As your server has it. With `everysec` a Redis whose machine crashes loses up to its last second.
+   * @default 'always'
+   */
+  readonly appendfsync?: 'always' | 'everysec'
+}
+
+/** The SQLite database of a service. */
+export interface SqliteDefinition {
+  /** The database that the service opens, relative to the file of the definition. */
+  readonly file: string
+  /** As those of `postgres`. They begin with an empty file; every machine of every trial gets a copy of the result. */
+  readonly migrations?: PostgresDefinition['migrations']
+}
+
+/** The exceptions to the isolation of real processes. */
+export interface IsolationDefinition {
+  /**
+   * Real servers that the processes may connect to, as `HOST:PORT`. The trial neither checks nor undoes what they do
+   * there.
+   * @default []
+   * @example ['localhost:5672']
+   */
+  readonly passThrough?: readonly string[]
+}
+
+/** The argument of `defineService`: a service that takes requests needs no feeds. */
+export type ServiceOptions = Omit<ServiceDefinition, 'feeds'> & Partial<Pick<ServiceDefinition, 'feeds'>>
+
+/** The main program, and what surrounds it in a trial. */
+export interface ServiceDefinition extends ProgramDefinition, FeedOptions {
+  /** The name for `trial run NAME`, in tokens and in reports. */
+  readonly name: string
+  /** One line for `trial list workloads`. */
+  readonly describes?: string
+  /**
+   * Other programs that run beside it. The name of each is its host name.
+   * @default {}
+   */
+  readonly services?: Readonly<Record<string, ProgramDefinition>>
+  /**
+   * Runs each instance of a `command` in a network namespace, where every address leads to the trial or is refused.
+   * Where the system has none, the trial starts no process beside a real server that it knows of.
+   * @default false
+   */
+  readonly isolate?: boolean | IsolationDefinition
+  /** Topics that the services read, and that the trial fills. May be left out beside `requests`. */
+  readonly feeds: readonly FedTopicDefinition[]
+  /**
+   * HTTP requests that the services take, and that the trial sends.
+   * @default []
+   * @example [{ path: '/orders', body: id => ({ orderId: id }) }]
+   */
+  readonly requests?: readonly RequestDefinition[]
+  /**
+   * Topics that the services write.
+   * @default []
+   */
+  readonly writes?: readonly WrittenTopicDefinition[]
+  /**
+   * Smallest and largest number of records, and of requests, that the trial sends.
+   * @default [20, 60]
+   */
+  readonly records?: readonly [number, number]
+  /** A PostgreSQL database at host `postgres`; needs the package `@electric-sql/pglite`. */
+  readonly postgres?: PostgresDefinition | true
+  /** Redis at host `redis`; needs the program `redis-server` or `valkey-server`. */
+  readonly redis?: RedisDefinition | true
+  /** MongoDB at host `mongodb`; needs the program `mongod`. */
+  readonly mongodb?: StoreDefinition | true
+  /** MySQL at host `mysql`; needs the program `mariadbd` or `mysqld`. */
+  readonly mysql?: StoreDefinition | true
+  /** The service uses SQLite: faults also aim at its transactions. */
+  readonly sqlite?: SqliteDefinition | true
+  /**
+   * Rows that every trial begins with, such as reference data and the parents of foreign keys.
+   * @example { customers: { id: 1, name: 'Ada' } }
+   */
+  readonly seed?: Seed
+  /**
+   * A schema registry with Confluent's REST API.
+   * @default true if a topic has a schema for a registry, or `env` has `{registry}`
+   */
+  readonly registry?: RegistryDefinition | true
+  /**
+   * What hosts outside the trial respond, by `[METHOD] host[/path]`. A path also matches those below it, `*` stands for
+   * any part of a name, and the first match counts.
+   * @default status 200 and `{}`
+   * @example { 'rates.example.com': { eur: 1.1 }, 'POST pay.example.com/charges': call => ({ id: call.json.orderId }) }
+   */
+  readonly responses?: Readonly<Record<string, ResponseDefinition>>
+  /**
+   * Stubs: modules that replace others, by the names under which the programs load them. Paths are relative to the file
+   * of the definition.
+   * @default {}
+   */
+  readonly standIns?: Readonly<Record<string, string>>
+  /**
+   * Checks the finished trial, as that of `defineWorkload`.
+   * @default each record has its side effects exactly once
+   */
+  readonly check?: UserCheck
+  /**
+   * Guarantees of the cluster that `check` relies on, as for `defineWorkload`.
+   * @default ['read-stays']
+   */
+  readonly requires?: readonly GuaranteeId[]
+  /**
+   * Anomalies that are no failure, such as `handled-twice`.
+   * @default []
+   */
+  readonly allowed?: readonly string[]
+}

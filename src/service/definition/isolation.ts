@@ -1,0 +1,25 @@
+/** The option `isolate` of a service definition, and the addresses that it names. */
+import type { ServiceDefinition } from './definition.ts'
+import { plainName } from '../registry/addresses.ts'
+import type { Address } from '../runtime/runtime.ts'
+
+export const MAX_PORT = 65_535
+
+export const addressText = ({ host, port }: Address): string => `${host}:${port}`
+
+/** Lower case, and `localhost` for the addresses of this machine. */
+export const canonicalHost = (host: string): string => plainName(host.toLowerCase())
+
+/** @returns undefined unless the text is `HOST:PORT` */
+export function parseAddress(text: unknown): Address | undefined {
+  const [, host, port] = (typeof text === 'string' && /^([\w.-]+):([1-9]\d*)$/.exec(text)) || []
+  return host === undefined || Number(port) > MAX_PORT ? undefined : { host: canonicalHost(host), port: Number(port) }
+}
+
+/** The real servers that the service may connect to. */
+export const passThroughOf = ({ isolate }: Pick<ServiceDefinition, 'isolate'>): readonly Address[] =>
+  typeof isolate === 'object' ? (isolate.passThrough ?? []).flatMap(text => parseAddress(text) ?? []) : []
+
+/** A setting that names no port matches every port of its host. */
+export const includesAddress = (addresses: readonly Address[], host: string, port: number | undefined): boolean =>
+  addresses.some(one => one.host === canonicalHost(host) && (port === undefined || one.port === port))

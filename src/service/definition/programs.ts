@@ -1,0 +1,138 @@
+/** The programs of a service definition, on which machines they run, and how they reach each other. */
+import { resolve } from 'node:path'
+import { clientHost } from '../../../workloads/draft-parts.ts'
+import type { PortProtocol, ProgramDefinition, ServiceDefinition } from './definition.ts'
+import { REGISTRY_URL } from '../registry/addresses.ts'
+import { isStoreName, STORES } from './stores.ts'
+
+/** Host, user and name of the database that stands for `{postgres}`. */
+export const POSTGRES_URL = 'postgres://postgres:postgres@postgres:5432/postgres'
+const DEFAULT_INSTANCES = 2
+const MAX_SPARES = 2
+
+export interface Program {
+  /** Also its host name. */
+  readonly name: string
+  readonly definition: ProgramDefinition
+  /** A machine for each instance. */
+  readonly hosts: readonly string[]
+  /** Machines for the instances that deploys add. None: the number of instances is fixed. */
+  readonly spares: readonly string[]
+}
+
+export const programOn = (programs: readonly Program[], host: string): Program | undefined =>
+  programs.find(({ hosts, spares }) => hosts.includes(host) || spares.includes(host))
+
+/** @param feeders number of machines that are taken by reference producers */
+export function programsOf(definition: ServiceDefinition, feeders: number): readonly Program[] {
+  const programs: Omit<Program, 'spares'>[] = []
+  let next = feeders
+  for (const [name, program] of [
+    [definition.name, definition] as const,
+    ...Object.entries(definition.services ?? {}),
+  ]) {
+    const { instances = DEFAULT_INSTANCES } = program
+    const first = next
+    programs.push({
+      name,
+      definition: program,
+      hosts: Array.from({ length: instances }, (_, index) => clientHost(first + index)),
+    })
+    next += instances
+  }
+  // Spare machines come last, so that the others have the names that earlier plans know.
+  return programs.map(program => {
+    const count = scales(program, definition) ? Math.min(program.hosts.length, MAX_SPARES) : 0
+    return { ...program, spares: Array.from({ length: count }, () => clientHost(next++)) }
+  })
+}
+
+/** A single instance may rely on being alone, a new machine lacks the data in SQLite, and a job is not run twice. */
+function scales({ definition, hosts }: Omit<Program, 'spares'>, { sqlite }: ServiceDefinition): boolean {
+  const { restart = 'always' } = definition
+  return definition.scales ?? (hosts.length > 1 && sqlite === undefined && restart === 'always')
+}
+
+/** What the process is started with. */
+export interface StartOptions {
+  readonly entry: string
+  readonly folder: string
+  readonly args: readonly string[]
+  readonly preload: readonly string[]
+  readonly environment: Readonly<Record<string, string>>
+  /** Files of modules that replace others, by the names of these. */
+  readonly standIns?: ReadonlyMap<string, string>
+}
+
+/**
+ * @param folder of the file with the definition
+ * @param databases hosts of those that the trial has; true: PostgreSQL
+ */
+export function startOptions(
+  { entry = '', args = [], preload = [], env = {}, cwd = '.' }: ProgramDefinition,
+  folder: string,
+  brokers: readonly string[],
+  databases: boolean | readonly string[],
+  hasRegistry = false,
+): StartOptions {
+  const kafka = brokers.map(host => `${host}:9092`).join(',')
+  const hosts = databases === true ? ['postgres'] : databases || []
+  const stores = hosts.filter(isStoreName)
+  const given = {
+    KAFKA_BROKERS: '{kafka}',
+    ...Object.fromEntries(stores.map(store => [STORES[store].variable, `{${store}}`])),
+    ...(hosts.includes('postgres') ? { DATABASE_URL: '{postgres}' } : {}),
+    ...(hasRegistry ? { SCHEMA_REGISTRY_URL: '{registry}' } : {}),
+    ...env,
+  }
+  return {
+    entry: resolve(folder, entry),
+    folder: resolve(folder, cwd),
+    args,
+    preload,
+    environment: Object.fromEntries(
+      Object.entries(given).map(([key, value]) => [
+        key,
+        value
+          .replaceAll('{kafka}', kafka)
+          .replaceAll('{postgres}', POSTGRES_URL)
+          .replace(/\{(\w+)\}/g, (all, name: string) => (isStoreName(name) ? STORES[name].url : all))
+          .replaceAll('{registry}', REGISTRY_URL),
+      ]),
+    ),
+  }
+}
+
+/**
+ * Finds the machine that a host name stands for. Several instances behind one name take turns, as behind a balancer.
+ */
+export class HostNames {
+  private readonly turns = new Map<string, number>()
+  private readonly programs: readonly Program[]
+  private readonly isServing: (host: string) => boolean
+
+  /** @param isServing false for a machine that a deploy has taken out, or has not put in */
+  constructor(programs: readonly Program[], isServing: (host: string) => boolean = () => false) {
+    this.programs = programs
+    this.isServing = isServing
+  }
+
+  /** What `ports` says to the program on the machine `node`. */
+  protocolAt(node: string, port: number): PortProtocol | undefined {
+    return programOn(this.programs, node)?.definition.ports?.[port]
+  }
+
+  has(name: string): boolean {
+    return this.programs.some(program => program.name === name)
+  }
+
+  /** @returns undefined for a name of no program */
+  find(name: string): string | undefined {
+    const { hosts: own = [], spares = [] } = this.programs.find(program => program.name === name) ?? {}
+    const serving = [...own, ...spares].filter(this.isServing)
+    const hosts = serving.length > 0 ? serving : own
+    const turn = this.turns.get(name) ?? 0
+    this.turns.set(name, turn + 1)
+    return hosts[turn % hosts.length]
+  }
+}

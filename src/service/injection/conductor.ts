@@ -1,0 +1,354 @@
+/** Takes the processes of a session through their start, the rounds and an orderly stop, and decides how long to wait. */
+import { type Millis, msToUs } from '../../base/time.ts'
+import { count, timeSpan } from '../../base/words.ts'
+import { isIdle } from '../../trial/cluster-health.ts'
+import type { ServiceDefinition } from '../definition/definition.ts'
+import { SERVICE_ACTIVITY } from '../service-activity.ts'
+import { TRAFFIC } from '../traffic/service-traffic.ts'
+import { ROUND_STATE } from '../workload/round-state.ts'
+import { Expectations, type Habits, habitsOf } from './habits.ts'
+import { Injection } from './inject.ts'
+import { type Round, roundText } from './round.ts'
+import type { Batch } from './session-plan.ts'
+import { isForFailures } from '../verdict/rejected-feeds.ts'
+import type { Passed } from './ways.ts'
+import { patient, type Stage } from './stage.ts'
+
+/** All times are those of a free machine. A build tool may compile before it starts the service. */
+const START_MS = 60_000
+/** From then on the user is shown what a command writes that has not connected. */
+const SILENCE_MS = 10_000
+/** A client that has connected asks for its topics within this time. */
+const SUBSCRIBE_MS = 20_000
+/** Longer than the timeouts and pauses of the clients, after which they try again. */
+const STALL_MS = 45_000
+/** Longer than `commit.interval.ms` of Kafka Streams. */
+const FIRST_COMMIT_MS = 35_000
+/** Rounds do not wait for the commits of a service that commits more rarely. */
+const RARE_COMMITS_MS = 8_000
+/** How long the first write of a service is waited for, and that of a record whose offset is committed. */
+const FIRST_WRITE_MS = 12_000
+const LATE_MS = 1_500
+/** For a service that keeps asking its database: longer than the period of a job that runs every minute. */
+const POLLED_MS = 65_000
+/** A write that comes so long after the message before it is made by a timer. */
+const DETACHED_MS = 150
+/** A response has no further message as its consequence after this time. */
+const SETTLE_MS = 100
+const MAX_FAILED_STARTS = 2
+const MAX_GRACE_MS = 130_000
+/** Ends a wait for quiet that never comes, as when each retry of a call has another path. */
+const MAX_WAIT_MS = 180_000
+/** From then on the user is told what is waited for. */
+const LONG_WAIT_MS = 15_000
+
+export interface PlayedRound {
+  readonly round: Round
+  readonly ids: readonly number[]
+  readonly isInjected: boolean
+  /** What the wire suggests. Only the check at the end of the session decides. */
+  readonly suspicion: 'lacking' | 'repeated' | undefined
+  readonly seconds: number
+}
+
+export class Conductor {
+  /** Why the work of the service cannot be waited for. */
+  doubt: string | undefined = undefined
+  /** Why the service must run as a single instance. */
+  whyAlone: string | undefined = undefined
+  private readonly stage: Stage
+  private readonly definition: ServiceDefinition
+  private readonly unchecked: ReadonlySet<string>
+  private readonly calm: number[] = []
+  private readonly expected: Expectations
+  private readonly note: ((sentence: string) => void) | undefined
+  private knownLateMs: Millis = 0
+
+  constructor(stage: Stage, definition: ServiceDefinition, note?: (sentence: string) => void) {
+    this.note = note
+    this.stage = stage
+    this.definition = definition
+    this.unchecked = new Set(definition.feeds.flatMap(({ name, checked }) => (checked === false ? [name] : [])))
+    this.expected = new Expectations(stage.ways, this.calm)
+  }
+
+  get canGoOn(): boolean {
+    return this.doubt === undefined && !this.isInLoop
+  }
+
+  /** Whether any record without faults has led to a write. */
+  private get hasWrites(): boolean {
+    return this.calm.some(id => this.expected.hasWrites(id))
+  }
+
+  /** Whether each checked feed has a record that has led to more than a dead letter. A user's check may expect none. */
+  get isAtWork(): boolean {
+    const { ways } = this.stage
+    const isResult = ({ kind, moment }: Passed): boolean => kind === 'write' && !isForFailures(moment)
+    const busy = new Set(this.calm.filter(id => ways.passed(id).some(isResult)).map(id => ways.feedOf(id)))
+    return busy.size > 0 && (this.definition.check !== undefined || this.calm.every(id => busy.has(ways.feedOf(id))))
+  }
+
+  /** @param feeds without any, the topics do not exist, so the service may get no further than to ask for them */
+  async start(feeds: readonly string[], onSilence: () => void): Promise<void> {
+    const { stage } = this
+    const all = () => [...stage.instances.values()]
+    const hasFailed = (): boolean => all().every(({ ends }) => ends >= MAX_FAILED_STARTS)
+    const hasConnected = (): boolean => all().some(one => one.hasConnected) || hasFailed()
+    if (!(await stage.until(hasConnected, patient(SILENCE_MS)))) onSilence()
+    if (!(await stage.until(hasConnected, patient(START_MS - SILENCE_MS))))
+      return this.giveUp('the command never connected to Kafka; does it take its brokers from KAFKA_BOOTSTRAP_SERVERS?')
+    if (feeds.length === 0) {
+      await stage.until(
+        () => stage.topics.reads.size + stage.topics.lookedUp.size > 0 || hasFailed(),
+        patient(SUBSCRIBE_MS),
+      )
+      await stage.until(() => this.isReady || hasFailed(), patient(2 * LATE_MS))
+      await stage.until(hasFailed, patient(LATE_MS))
+      return
+    }
+    const hasOneFailed = (): boolean =>
+      all().some(one => one.isReading) && all().some(one => one.ends >= MAX_FAILED_STARTS)
+    const isDecided = (): boolean => this.isReady || hasFailed() || hasOneFailed()
+    const asksForFeed = (): boolean =>
+      feeds.some(name => stage.topics.lookedUp.has(name) || stage.topics.reads.has(name))
+    if (!(await stage.until(isDecided, patient(SUBSCRIBE_MS))) && asksForFeed())
+      await this.wait('all instances to read', isDecided, patient(STALL_MS))
+    if (hasFailed()) this.giveUp('the command ends as soon as it has started')
+    else if (hasOneFailed()) this.goAlone('a second instance ends as soon as it has started')
+    else if (!all().some(one => one.isReading) && !stage.endsWhenIdle)
+      this.giveUp(
+        `the command connected to Kafka, but read no topic; it asks for ${[...stage.topics.lookedUp].join(', ') || 'none'}`,
+      )
+  }
+
+  /** A round without faults. @param known from an earlier session */
+  async playCalm(batch: Batch, known: Habits | undefined): Promise<Habits> {
+    const { stage, expected } = this
+    const { ways } = stage
+    const isFirst = this.calm.length === 0
+    // Without a group, a consumer that fetches one partition may still look for the end of the others.
+    if (isFirst && ways.readers.size === 0) await stage.until(() => false, patient(LATE_MS))
+    const usual = known?.usualWrites ?? expected.usualWrites
+    const ids = this.feed(batch.records, true)
+    this.calm.push(...ids)
+    await this.awaitFetches(ids)
+    const ends = (): number => Math.max(...[...stage.instances.values()].map(one => one.ends))
+    const endsBefore = ends()
+    const isOver = (ms: Millis): boolean =>
+      !this.canGoOn || stage.isQuietFor(ms) || (!this.hasWrites && ends() >= endsBefore + MAX_FAILED_STARTS)
+    const haveWrites = (): boolean =>
+      ids.every(id => !expected.isLacking(id) && expected.hasAll(id, usual)) &&
+      (known !== undefined || (this.hasDeclaredWrites && !(isFirst && ids.some(id => expected.isInOutbox(id)))))
+    const writeMs = Math.max(FIRST_WRITE_MS, 2 * (known?.lateMs ?? expected.lateMs))
+    await this.wait('the writes for records without faults', () => haveWrites() || isOver(writeMs))
+    const firstCommitMs =
+      !this.hasWrites || !(isFirst || ways.hasCommits) ? 0 : ways.readers.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS
+    const commitMs = known === undefined ? firstCommitMs : this.commitWaitMs(known)
+    await this.wait('a commit of offsets', () => ids.every(id => ways.isCommitted(id)) || isOver(commitMs))
+    await this.awaitQuiet(known === undefined && isFirst ? LATE_MS / 3 : SETTLE_MS)
+    if (isFirst && stage.instances.size > 1 && this.definition.services === undefined) this.checkSharing(ids)
+    this.knownLateMs = known?.lateMs ?? 0
+    return known ?? habitsOf(ways, batch.targets, expected.lateMs)
+  }
+
+  /** @param waitsLate false: missing writes are waited for at the end of the session only */
+  async play(round: Round, batch: Batch, habits: Habits, waitsLate: boolean): Promise<PlayedRound> {
+    const { stage, expected } = this
+    const began = performance.now()
+    await this.wait('all instances to read', () => this.isReady || this.isInLoop, patient(STALL_MS))
+    const injection = new Injection(stage, round, batch.targets, habits)
+    stage.aim = injection.aim
+    const ids = this.feed(batch.records, false)
+    const isSettled = async (): Promise<boolean> => {
+      await this.wait(
+        'the records of the round to be written and committed',
+        () => !injection.isBusy && (this.isDone(ids, habits) || this.isInLoop || stage.isQuietFor(STALL_MS)),
+      )
+      return ids.every(id => stage.ways.isCommitted(id))
+    }
+    if (!(await isSettled()) && this.commitWaitMs(habits) > 0 && !stage.isQuietFor(STALL_MS)) {
+      ids.push(...this.feed(batch.trailers, false))
+      await isSettled()
+    }
+    if (injection.count === 0 && this.isDone(ids, habits)) {
+      await this.awaitLateMoment(round, injection, ids, habits)
+      await isSettled()
+    }
+    stage.aim = () => undefined
+    if (!this.isDone(ids, habits) && !this.isInLoop)
+      this.giveUp(`after '${roundText(round)}' the service made no progress for ${timeSpan(patient(STALL_MS))}`)
+    // The process that was paused may still write.
+    const isPause = round.some(({ fault }) => fault === 'pause')
+    await this.awaitQuiet(isPause ? 5 * SETTLE_MS : SETTLE_MS)
+    if (waitsLate) await this.awaitWrites(ids)
+    const isRepeated = !this.definition.allowed?.includes('handled-twice') && ids.some(id => expected.isRepeated(id))
+    return {
+      round,
+      ids,
+      isInjected: injection.count === round.length,
+      suspicion: ids.some(id => expected.isLacking(id)) ? 'lacking' : isRepeated ? 'repeated' : undefined,
+      seconds: Math.round(performance.now() - began) / 1_000,
+    }
+  }
+
+  /** Only what is still missing after an orderly stop is lost. */
+  async stop(): Promise<void> {
+    const { stage } = this
+    const { ways, instances, trial } = stage
+    const ids = ways.ids.filter(id => !this.unchecked.has(ways.feedOf(id)))
+    if (this.canGoOn && this.hasWrites) await this.awaitWrites(ids)
+    // A user's check may look at what the wire does not show as missing.
+    if (this.canGoOn && this.definition.check !== undefined) await this.awaitQuiet(this.lateMs)
+    stage.enter(['heal'])
+    stage.tell({ stop: true })
+    const haveEnded = (): boolean => [...instances.values()].every(one => !one.isRunning)
+    await this.wait('the processes to end after SIGTERM', haveEnded, MAX_GRACE_MS)
+    const { stored } = ROUND_STATE.in(trial.outside)
+    for (const [id, { partition, offset }] of stored) ways.liesAt(id, partition, offset)
+    const uncommitted = ids.filter(id => !ways.isCommitted(id))
+    const waiting = uncommitted.filter(id => this.expected.isLacking(id))
+    if (this.definition.check !== undefined && this.hasWrites && waiting.length > 0)
+      this.giveUp(`${count(waiting.length, 'record')} had neither all writes nor a committed offset at the end`)
+    stage.tell({ uncommitted, ...(this.doubt === undefined ? {} : { doubt: this.doubt }) })
+  }
+
+  private get isReady(): boolean {
+    const { instances, ways, trial } = this.stage
+    const all = [...instances.values()]
+    // Such processes come and go, and may never all be there at once.
+    if (this.stage.endsWhenIdle) return all.some(one => one.isReading) && !ways.isRebalancing && isIdle(trial)
+    // A program beside the main one may be a server that reads no topic.
+    const areReading =
+      this.definition.services === undefined ? all.every(one => one.isReading) : all.some(one => one.isReading)
+    return areReading && all.every(one => one.isRunning) && !ways.isRebalancing && isIdle(trial)
+  }
+
+  private get isInLoop(): boolean {
+    return TRAFFIC.in(this.stage.trial.outside)?.livelock !== undefined
+  }
+
+  private get hasDeclaredWrites(): boolean {
+    const { writes = [] } = this.definition
+    return writes.length === 0 || writes.some(({ name }) => this.stage.topics.writes.has(name))
+  }
+
+  private get lateMs(): Millis {
+    return LATE_MS + 2 * Math.max(this.expected.lateMs, this.knownLateMs)
+  }
+
+  private commitWaitMs({ commitMs }: Habits): Millis {
+    return commitMs === undefined || commitMs > RARE_COMMITS_MS ? 0 : commitMs + LATE_MS
+  }
+
+  /** A record without a commit is done if it has all its writes, and the commit is overdue. */
+  private isDone(ids: readonly number[], habits: Habits): boolean {
+    const { stage, expected } = this
+    const open = ids.filter(id => !stage.ways.isCommitted(id))
+    if (open.length === 0) return true
+    if (!this.isReady) return false
+    if (!open.some(id => expected.isLacking(id))) return stage.isQuietFor(this.commitWaitMs(habits))
+    // The service may have skipped it, and only the commit of a later record would show that.
+    const isFetched = (id: number): boolean => stage.ways.passed(id).length > 0
+    return open.every(isFetched) && stage.isQuietFor(Math.max(FIRST_WRITE_MS, (habits.commitMs ?? 0) + this.lateMs))
+  }
+
+  private async awaitFetches(ids: readonly number[]): Promise<void> {
+    const { stage } = this
+    const { ways } = stage
+    const isFetched = (id: number): boolean => ways.passed(id).length > 0
+    const limitMs = (): Millis =>
+      ids.some(isFetched)
+        ? FIRST_WRITE_MS
+        : ids.some(id => stage.topics.reads.has(ways.feedOf(id)))
+          ? STALL_MS
+          : SUBSCRIBE_MS / 4
+    await this.wait(
+      'the service to fetch its records',
+      () => ids.every(isFetched) || this.isInLoop || stage.isQuietFor(limitMs()),
+    )
+    const read = new Set(ids.filter(isFetched).map(id => ways.feedOf(id)))
+    const unread = [...new Set(ids.map(id => ways.feedOf(id)))].filter(feed => !read.has(feed))
+    const others = [...stage.topics.reads].join(', ') || 'no topic'
+    if (unread.length > 0) this.giveUp(`the service fetched no record of ${unread.join(' or ')}; it asks for ${others}`)
+  }
+
+  /** A round is done before a rare commit, or before the relay of an outbox has its turn, unless it aims at them. */
+  private async awaitLateMoment(round: Round, injection: Injection, ids: readonly number[], habits: Habits) {
+    const { stage } = this
+    const kind = habits.moments.find(({ name }) => name === round[0]?.moment)?.kind
+    const hasCome = (): boolean => injection.isBusy || injection.count > 0
+    if (kind === 'write' || kind === 'read') await this.awaitWrites(ids, hasCome)
+    if (kind !== 'commit' || (habits.commitMs ?? 0) <= RARE_COMMITS_MS) return
+    const isOver = (): boolean => ids.every(id => stage.ways.isCommitted(id)) || stage.isQuietFor(FIRST_COMMIT_MS)
+    await this.wait('a commit of offsets', () => hasCome() || this.isInLoop || isOver())
+  }
+
+  private async awaitWrites(ids: readonly number[], isNeedless = (): boolean => false): Promise<void> {
+    const { stage, expected } = this
+    const lacking = (): readonly number[] => (isNeedless() ? [] : ids.filter(id => expected.isLacking(id)))
+    // The relay of an outbox may wait for its next turn, or for the lease of a dead process.
+    const isPolled = (): boolean =>
+      lacking().some(id => expected.isHandedOver(id)) &&
+      (stage.queriedAt > stage.ways.progressAt + msToUs(LATE_MS / 3) || this.lateMs > LATE_MS + 2 * DETACHED_MS)
+    // A successor may find work that its predecessor has left.
+    await this.wait(
+      'all instances to read',
+      () => lacking().length === 0 || this.isReady || !this.canGoOn,
+      patient(STALL_MS),
+    )
+    const readyAt = stage.now
+    const isOverdue = (ms: Millis): boolean => stage.isQuietFor(ms) && stage.now - readyAt >= msToUs(LATE_MS / 3)
+    await this.wait(
+      'writes that are missing',
+      () => lacking().length === 0 || !this.canGoOn || isOverdue(isPolled() ? POLLED_MS : this.lateMs),
+    )
+  }
+
+  private awaitQuiet(ms: Millis): Promise<void> {
+    return this.wait('the service to come to rest', () => this.doubt !== undefined || this.stage.isQuietFor(ms))
+  }
+
+  /** @param limitMs absent: the condition has a limit of its own, and the session has no verdict if that fails */
+  private async wait(what: string, condition: () => boolean, limitMs?: Millis): Promise<void> {
+    const { stage } = this
+    const allMs = limitMs ?? patient(MAX_WAIT_MS)
+    if (await stage.until(condition, Math.min(allMs, LONG_WAIT_MS))) return
+    this.note?.(`waiting for ${what}${limitMs === undefined ? '' : `, for at most ${timeSpan(limitMs)}`}`)
+    if (!(await stage.until(condition, allMs - LONG_WAIT_MS)) && limitMs === undefined)
+      this.giveUp(`the trial waited ${timeSpan(allMs)} for ${what}`)
+  }
+
+  /** @returns the ids of those that must have side effects */
+  private feed(records: Batch['records'], isCalm: boolean): number[] {
+    for (const { id, feed } of records) this.stage.ways.add(id, feed)
+    this.stage.tell({ feed: records.map(({ id }) => id), isCalm })
+    return records.flatMap(({ id, feed }) => (this.unchecked.has(feed) ? [] : [id]))
+  }
+
+  /** Instances that assign their partitions themselves, or have a group each, would do all work twice. */
+  private checkSharing(ids: readonly number[]): void {
+    const { ways, instances } = this.stage
+    const readersOf = (id: number) => new Set(ways.passed(id).flatMap(one => (one.kind === 'fetch' ? [one.host] : [])))
+    const isInOneGroup =
+      ids.every(id => ways.readers.get(ways.feedOf(id))?.size === 1) && this.stage.topics.groups.size === 1
+    if (
+      this.definition.instances === undefined &&
+      !isInOneGroup &&
+      ids.every(id => readersOf(id).size === instances.size)
+    )
+      this.goAlone('each instance reads all records, since they share no group')
+    const ends = [...instances.values()].map(one => one.ends)
+    if (ends.includes(0) && ends.some(one => one >= MAX_FAILED_STARTS))
+      this.goAlone('a second instance does not stay up')
+  }
+
+  private goAlone(reason: string): void {
+    this.whyAlone ??= reason
+    this.giveUp(reason)
+  }
+
+  private giveUp(reason: string): void {
+    this.doubt ??= `${reason} (${SERVICE_ACTIVITY.in(this.stage.trial.outside).lastWords})`
+  }
+}

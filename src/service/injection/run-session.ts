@@ -1,0 +1,154 @@
+/** One session: a new cluster and new processes, rounds without faults, rounds with faults, and the check. */
+import { MechanismRecorder } from '../../../checkers/known-issues/mechanism-recorder.ts'
+import type { Workload } from '../../../workloads/contract.ts'
+import { masked } from '../../base/secrets.ts'
+import { brokersOf } from '../../config/cluster.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { attributeRun } from '../../trial/attribution/attribute-findings.ts'
+import { runServed } from '../../trial/run-plan.ts'
+import type { TrialResult } from '../../trial/trial-result.ts'
+import { runMasked } from '../../trial/users/masked-run.ts'
+import type { Connections } from '../runtime/process/contract.ts'
+import type { NetworkChoice } from '../runtime/process/network/choose-network.ts'
+import { realProcesses } from '../runtime/process/real-processes.ts'
+import { projectSecrets } from '../runtime/process/secrets/project-secrets.ts'
+import type { FedTopicDefinition } from '../definition/definition.ts'
+import type { RequestedTopics } from '../traffic/requested-topics.ts'
+import { failedIds, rejectedIn } from '../verdict/judge-rounds.ts'
+import { commandOf, LEARNED } from '../workload/command-workload.ts'
+import { ROUND_STATE } from '../workload/round-state.ts'
+import { Conductor, type PlayedRound } from './conductor.ts'
+import type { Habits } from './habits.ts'
+import { limitsMet } from './recording-warnings.ts'
+import type { Round } from './round.ts'
+import { type Batch, sessionPlan } from './session-plan.ts'
+import { Stage } from './stage.ts'
+import type { Outside } from '../../../workloads/outside.ts'
+
+export interface SessionOptions {
+  readonly seed: string
+  /** Empty: the session only learns which topics the service asks for. */
+  readonly feeds: readonly FedTopicDefinition[]
+  readonly instances: number
+  readonly network: NetworkChoice
+  /** From an earlier session; undefined: this one learns them. */
+  readonly habits: Habits | undefined
+  readonly maxRounds: number
+  /** @returns undefined: the session ends */
+  next(habits: Habits, played: readonly PlayedRound[]): Round | undefined
+  /** True: `next` does not look at suspicions. */
+  readonly isBlind?: boolean
+  readonly signal?: AbortSignal | undefined
+  readonly note?: ((sentence: string) => void) | undefined
+}
+
+export interface Session {
+  /** With the recording. */
+  readonly plan: Plan
+  readonly result: TrialResult
+  readonly habits: Habits | undefined
+  readonly played: readonly PlayedRound[]
+  readonly topics: RequestedTopics
+  readonly whyAlone: string | undefined
+  /** The last lines of the process that has written most, and the statements that have failed. */
+  readonly output: readonly string[]
+  readonly outside: Outside
+  readonly connections: Connections
+  /** Those of which a record has led to a write. */
+  readonly busyFeeds: ReadonlySet<string>
+  /** The feeds whose records take the failure path without any fault. */
+  rejectedFeeds(): readonly string[]
+  /** The records of the findings of the default check with this anomaly. */
+  failedIds(anomaly: string): readonly number[]
+}
+
+/** The first warms the service up; the second shows what is usual. */
+const CALM_ROUNDS = 2
+/** A second round without faults would only wait for the next commit. */
+const SLOW_COMMIT_MS = 8_000
+
+export async function runSession(workload: Workload, options: SessionOptions): Promise<Session> {
+  const service = commandOf(workload)!
+  const { plan: empty, batches, hosts } = sessionPlan(service, { ...options, rounds: CALM_ROUNDS + options.maxRounds })
+  const stage = new Stage(hosts, projectSecrets(service.definition, service.folder).masks)
+  const conductor = new Conductor(stage, service.definition, options.note)
+  const programs = service.programs.map(one => ({ ...one, hosts: one.hosts.filter(host => hosts.includes(host)) }))
+  const real = realProcesses(
+    { ...service, programs, brokers: brokersOf(empty.cluster), network: options.network },
+    stage,
+  )
+  const plan = { ...empty, served: { ...empty.served!, inputs: stage.inputs } }
+  const mechanisms = new MechanismRecorder()
+  const lastOutput = () =>
+    masked(hosts.map(host => [...real.output(host)]).sort((a, b) => b.length - a.length)[0] ?? [])
+  const state: Progress = { habits: options.habits, played: [] }
+  let output: readonly string[] = []
+  let connections: Connections = { used: new Set(), refused: [] }
+  const serve: Parameters<typeof runServed>[2] = async trial => {
+    stage.attach(trial)
+    const interrupt = (): void => stage.fail(INTERRUPTED)
+    options.signal?.addEventListener('abort', interrupt)
+    try {
+      await real.open(trial.outside)
+      stage.begin(() => real.turned())
+      if (options.signal?.aborted === true) interrupt()
+      await conductor.start(
+        options.feeds.map(({ name }) => name),
+        () => options.note?.(['the command has not connected to Kafka yet', ...lastOutput().slice(-5)].join('\n  | ')),
+      )
+      if (options.feeds.length > 0) await playAll(conductor, batches, options, state)
+      await conductor.stop()
+    } finally {
+      options.signal?.removeEventListener('abort', interrupt)
+      stage.end()
+      output = [...lastOutput(), ...masked([...stage.failedStatements])]
+      connections = await real.close()
+    }
+  }
+  const result = await runMasked(plan, workload, {}, async () => {
+    await workload.prepare?.()
+    const observers = [stage, stage.ways, real.observer, mechanisms]
+    const live = await runServed(empty, workload, serve, { observers }).finally(() => workload.ended?.())
+    return attributeRun({ plan, result: live, seen: mechanisms.seen }, workload)
+  })
+  const { outside } = stage.trial
+  const { ways } = stage
+  const ended = { history: result.history, outside, ...ROUND_STATE.in(outside) }
+  return {
+    ...state,
+    plan,
+    result,
+    topics: stage.topics,
+    whyAlone: conductor.whyAlone,
+    output: [...output, ...limitsMet(plan).filter(line => line !== output.at(-1))],
+    outside,
+    connections,
+    busyFeeds: new Set(
+      ways.ids.filter(id => ways.passed(id).some(({ kind }) => kind === 'write')).map(id => ways.feedOf(id)),
+    ),
+    rejectedFeeds: () => rejectedIn(LEARNED.in(outside) ?? service.definition, ended),
+    failedIds: anomaly => failedIds(LEARNED.in(outside)!, ended, anomaly),
+  }
+}
+
+/** Thrown by a session that its signal has ended. */
+export const INTERRUPTED = new Error('interrupted')
+
+interface Progress {
+  habits: Habits | undefined
+  readonly played: PlayedRound[]
+}
+
+async function playAll(conductor: Conductor, batches: readonly Batch[], options: SessionOptions, state: Progress) {
+  if (!conductor.canGoOn) return
+  let habits = await conductor.playCalm(batches[0]!, options.habits)
+  if (!conductor.canGoOn || !conductor.isAtWork) return
+  if (options.habits === undefined && (habits.commitMs ?? 0) < SLOW_COMMIT_MS)
+    habits = await conductor.playCalm(batches[1]!, undefined)
+  state.habits = habits
+  for (const batch of batches.slice(CALM_ROUNDS)) {
+    const round = conductor.canGoOn ? options.next(habits, state.played) : undefined
+    if (round === undefined) return
+    state.played.push(await conductor.play(round, batch, habits, options.isBlind !== true))
+  }
+}

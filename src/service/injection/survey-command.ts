@@ -1,0 +1,50 @@
+/** Runs a service with a `command` without faults, and tells what it did. `trial init` writes a definition from that. */
+import { placeCountsOf } from '../../trial/users/place-counts.ts'
+import { canIsolate } from '../runtime/process/network/choose-network.ts'
+import { knowsCallers } from '../runtime/process/network/fixed-ports.ts'
+import type { ServiceOptions } from '../definition/definition.ts'
+import { isOwnTopic } from '../workload/command-workload.ts'
+import { serviceIn } from '../workload/define-service.ts'
+import { failureOf } from './confirm.ts'
+import type { CommandSurvey, NetworkAbilities } from './round.ts'
+import { type PassOptions, readTopics, runPass } from './run-pass.ts'
+
+export const networkAbilities = async (): Promise<NetworkAbilities> => ({
+  canIsolate: await canIsolate(),
+  canSharePorts: knowsCallers(),
+})
+
+/** @throws TrialError('config') for a definition that cannot be used, or a program that does not exist */
+export async function surveyCommand(
+  options: ServiceOptions,
+  folder: string,
+  more: Pick<PassOptions, 'allowRealServers' | 'warn'> = {},
+): Promise<CommandSurvey> {
+  const { verdict, reason, pass, sessions, instances, feeds, warnings } = await runPass(serviceIn(folder, options), {
+    ...more,
+    isolate: true,
+    seed: 'init',
+    faults: [],
+    only: { rounds: [], instances: options.instances ?? 2 },
+  })
+  const session = sessions.at(-1)
+  const { places = [] } = (session && placeCountsOf(session.result.results)) ?? {}
+  const { reads = new Set<string>(), writes = [] } = session?.topics ?? {}
+  const rejected = session?.rejectedFeeds() ?? []
+  const idle = feeds.filter(name => session?.busyFeeds.has(name) !== true || rejected.includes(name))
+  const isRejected = rejected.length > 0 && idle.length === feeds.length
+  return {
+    verdict,
+    reason: reason ?? (session && failureOf(session)?.title),
+    anomaly: session && failureOf(session)?.anomaly,
+    idle,
+    reads: session === undefined ? [] : readTopics(session.topics),
+    writes: [...writes].filter(name => !reads.has(name) && !isOwnTopic(name)),
+    places: places.flatMap(({ place, reached }) => (reached > 0 && !isRejected ? [place] : [])),
+    moments: pass.moments,
+    instances,
+    output: session?.output ?? [],
+    refused: pass.network!.refused,
+    warnings,
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * Stands between a socket and its pipe like a proxy, and makes the HTTP calls fail that a fault hits. It works on
+ * bytes, so it is the same for all HTTP clients, and for hosts outside and programs of the trial. A call without an
+ * effect never arrives whole.
+ */
+import { STATUS_CODES } from 'node:http'
+import type { CloseReason } from '../../../../../env/network.ts'
+import { RequestReader } from '../../../../dependencies/http-requests.ts'
+import type { Address, CallFate } from '../../../runtime.ts'
+import type { Incarnation } from '../../incarnation.ts'
+import { originOf, type OwnedEnd } from './outside.ts'
+import type { Pipe, PipeEnd } from './pipe.ts'
+
+const RESPONDS_AFTER_US = 5_000
+const RETRY_AFTER_SECONDS = 1
+
+export class FailingCalls implements Pipe, PipeEnd {
+  private readonly incarnation: Incarnation
+  private readonly address: Address
+  private readonly end: OwnedEnd
+  private readonly inner: Pipe
+  private readonly reader = new RequestReader()
+  /** Of the call that waits for its response. */
+  private fate: CallFate | undefined = undefined
+  /** What has come for a call whose response is late. */
+  private held: (() => void)[] | undefined = undefined
+  /** The connection to the server is closed, and the client does not know it. */
+  private isCut = false
+  private isClosed = false
+
+  /** @param address as the service gave it */
+  constructor(incarnation: Incarnation, address: Address, end: OwnedEnd, open: (end: OwnedEnd) => Pipe) {
+    this.incarnation = incarnation
+    this.address = address
+    this.end = end
+    this.inner = open(this)
+  }
+
+  get owner(): object | undefined {
+    return this.end.owner
+  }
+
+  get id(): number | undefined {
+    return this.inner.id
+  }
+
+  get isOpen(): boolean {
+    return this.isCut ? !this.isClosed : this.inner.isOpen
+  }
+
+  write(bytes: Uint8Array): void {
+    if (this.isCut) return
+    for (const { path, ...request } of this.reader.read(bytes)) {
+      const url = originOf(this.address, this.end) + path
+      this.fate ??= this.incarnation.surroundings.calls?.({ ...request, url, body: request.bytes.toString() })
+    }
+    const { fate } = this
+    if (fate?.error === 'late' && this.held === undefined) this.hold(fate)
+    if (fate === undefined || fate.error === 'late' || fate.error === 'reset-after') return this.inner.write(bytes)
+    this.cut()
+    if (fate.error !== 'no-response') this.incarnation.env.timer(RESPONDS_AFTER_US, () => this.refuse(fate))
+  }
+
+  finish(): void {
+    if (!this.isCut) this.inner.finish()
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.fate?.ended()
+    this.inner.close()
+  }
+
+  keepAlive(idleUs: number): void {
+    this.inner.keepAlive?.(idleUs)
+  }
+
+  opened(): void {
+    this.end.opened()
+  }
+
+  received(bytes: Uint8Array): void {
+    if (this.fate?.error !== 'reset-after' || this.isCut) return this.pass(() => this.end.received(bytes))
+    this.cut()
+    this.end.ended('reset')
+  }
+
+  finished(): void {
+    this.pass(() => this.end.finished())
+  }
+
+  ended(reason: CloseReason): void {
+    this.pass(() => this.end.ended(reason))
+  }
+
+  private pass(event: () => void): void {
+    if (this.held !== undefined) this.held.push(event)
+    else if (!this.isCut) event()
+  }
+
+  private cut(): void {
+    this.isCut = true
+    this.inner.close()
+  }
+
+  private hold(fate: CallFate): void {
+    const held = (this.held = [] as (() => void)[])
+    this.incarnation.env.timer(fate.delayUs ?? 0, () => {
+      this.fate = this.held = undefined
+      fate.ended()
+      for (const event of held) if (!this.isClosed) event()
+    })
+  }
+
+  private refuse({ error }: CallFate): void {
+    if (this.isClosed) return
+    if (error === 'reset-before') return this.end.ended('reset')
+    const body = JSON.stringify({ message: STATUS_CODES[error] })
+    const head = [
+      `HTTP/1.1 ${error} ${STATUS_CODES[error]}`,
+      'content-type: application/json',
+      `content-length: ${body.length}`,
+      `retry-after: ${RETRY_AFTER_SECONDS}`,
+      'connection: close',
+    ]
+    this.end.received(Buffer.from(`${head.join('\r\n')}\r\n\r\n${body}`))
+    if (!this.isClosed) this.end.finished()
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * Carries the bytes of a service's socket through the simulation: to a broker as Kafka's requests, to all others as
+ * they are.
+ */
+import type { Micros } from '../../../../../base/time.ts'
+import { type Chunk, chunkFrame, type CloseReason, type Connection } from '../../../../../env/network.ts'
+import { GatewayConnection, isBadRequest } from '../../../../../kafka/wire/gateway-connection.ts'
+import { Authentication, SCRAM_PASSWORD } from '../../../../../kafka/wire/sasl/authentication.ts'
+import type { Incarnation } from '../../incarnation.ts'
+import type { Address, ByteTap } from '../../../runtime.ts'
+
+export interface Pipe {
+  readonly isOpen: boolean
+  /** Of the connection, if its other end may be a socket of a service. */
+  readonly id?: number | undefined
+  write(bytes: Uint8Array): void
+  /** Ends this direction. The peer may still send. */
+  finish(): void
+  close(): void
+  /** See `Connection`. */
+  keepAlive?(idleUs: Micros): void
+}
+
+/** The socket's side. */
+export interface PipeEnd {
+  opened(): void
+  received(bytes: Uint8Array): void
+  /** The peer has ended its direction. */
+  finished(): void
+  /** The connection is gone. */
+  ended(reason: CloseReason): void
+}
+
+export function openPipe(incarnation: Incarnation, { host, port }: Address, end: PipeEnd): Pipe {
+  const { env, surroundings } = incarnation
+  const tap = surroundings.followBroker(host, port)
+  const connection = env.network.connect(host, port)
+  if (tap === undefined) return new ChunkPipe(connection, end, surroundings.followBytes?.({ host, port }))
+  const gateway = new GatewayConnection({
+    connect: () => ({ connection, tap }),
+    addressOf: () => undefined,
+    readsOldVersions: surroundings.hasOldVersions === true,
+    socket: {
+      opened: () => end.opened(),
+      write: bytes => end.received(bytes),
+      // Without a reason of the network, the broker's end refused a request that it could not read.
+      end: reason => end.ended(isCloseReason(reason) ? reason : 'closed-by-peer'),
+    },
+  })
+  gateway.open(null)
+  const hangUp = (): void => {
+    gateway.close()
+    env.timer(0, () => end.ended('closed-by-peer'))
+  }
+  const authentication = authenticationOf(incarnation, end, hangUp)
+  return {
+    get isOpen() {
+      return connection.isOpen
+    },
+    write(bytes) {
+      try {
+        for (const request of authentication.push(new Uint8Array(bytes))) gateway.push(request)
+      } catch (error) {
+        if (!isBadRequest(error)) throw error
+        hangUp()
+      }
+    },
+    // A broker closes a connection at once when its client ends it.
+    finish: hangUp,
+    close: () => gateway.close(),
+    keepAlive: idleUs => connection.keepAlive?.(idleUs),
+  }
+}
+
+/** Lets a service log in to a broker under any name. */
+const authenticationOf = ({ env, surroundings }: Incarnation, end: PipeEnd, hangUp: () => void): Authentication =>
+  new Authentication({
+    users: undefined,
+    scramPasswords: [SCRAM_PASSWORD],
+    randomBytes: length => Buffer.alloc(length, 1),
+    write: bytes => void env.timer(0, () => end.received(bytes)),
+    end(reason) {
+      surroundings.wrote(`the broker refused to log the service in: ${reason}`)
+      hangUp()
+    },
+  })
+
+/** Bytes as they are. A piece without bytes ends its direction; the side that gets the second end closes. */
+export class ChunkPipe implements Pipe {
+  private readonly connection: Connection
+  private readonly tap: ByteTap | undefined
+  private hasFinished = false
+  private hasPeerFinished = false
+
+  constructor(connection: Connection, end: PipeEnd, tap?: ByteTap) {
+    this.connection = connection
+    this.tap = tap
+    connection.onOpen = () => end.opened()
+    connection.onFrame = ({ body }) => {
+      const { bytes } = body as Chunk
+      if (bytes.length > 0) {
+        tap?.received(bytes)
+        return end.received(bytes)
+      }
+      this.hasPeerFinished = true
+      if (this.hasFinished) connection.close()
+      end.finished()
+    }
+    connection.onClose = reason => end.ended(reason)
+  }
+
+  get isOpen(): boolean {
+    return this.connection.isOpen
+  }
+
+  get id(): number {
+    return this.connection.id
+  }
+
+  write(bytes: Uint8Array): void {
+    if (bytes.length === 0) return
+    const send = (): void => void this.connection.send(chunkFrame(bytes))
+    if (this.tap === undefined) send()
+    else this.tap.sends(bytes, send)
+  }
+
+  finish(): void {
+    if (this.hasFinished) return
+    this.hasFinished = true
+    if (this.hasPeerFinished) this.connection.close()
+    else this.connection.send(chunkFrame(new Uint8Array(0)))
+  }
+
+  close(): void {
+    this.connection.close()
+  }
+
+  keepAlive(idleUs: Micros): void {
+    this.connection.keepAlive?.(idleUs)
+  }
+}
+
+const REASONS: readonly string[] = ['refused', 'reset', 'timed-out', 'closed-by-peer'] satisfies CloseReason[]
+
+const isCloseReason = (reason: string): reason is CloseReason => REASONS.includes(reason)

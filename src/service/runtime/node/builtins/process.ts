@@ -1,0 +1,215 @@
+/** `process` for a service. Each property is decided here: nothing falls through to the process of the harness. */
+import { constants } from 'node:os'
+import util, { format } from 'node:util'
+import { resolve } from 'node:path'
+import { decodeLeniently } from '../../../../base/file-text.ts'
+import { noteGiven, noteVariable, readForService } from '../../../env-files.ts'
+import type { Incarnation } from '../incarnation.ts'
+import type { Surroundings } from '../../runtime.ts'
+import type { clocksOf } from './clock.ts'
+import type { Output } from './output.ts'
+import { refuse } from './refuse.ts'
+import { systemError } from './system-error.ts'
+
+const PID = 4242
+const MEMORY = { rss: 2 ** 26, heapTotal: 2 ** 25, heapUsed: 2 ** 24, external: 2 ** 20, arrayBuffers: 2 ** 16 }
+const LIMIT = 2 ** 30
+const NO_TIME = { user: 0, system: 0 }
+const USER = 1_000
+
+/** What the harness and the service have in common. */
+const SHARED = ['version', 'versions', 'release', 'features', 'config', 'allowedNodeEnvironmentFlags'] as const
+/** They would change or show the process of the harness. */
+const REFUSED = [
+  'binding',
+  '_linkedBinding',
+  'dlopen',
+  'execve',
+  'initgroups',
+  'setgroups',
+  '_debugProcess',
+  '_debugEnd',
+]
+
+export interface ProcessOptions {
+  readonly entry: string
+  readonly args: readonly string[]
+  readonly environment: Readonly<Record<string, string>>
+  readonly folder: string
+}
+
+export interface ProcessParts {
+  readonly clocks: ReturnType<typeof clocksOf>
+  readonly output: Output
+  /** A module of Node by its name. */
+  readonly builtin: (name: string) => unknown
+}
+
+export function processOf(incarnation: Incarnation, parts: ProcessParts, options: ProcessOptions): NodeJS.Process {
+  const { signals } = incarnation
+  const properties = {
+    ...identityOf(incarnation, parts, options),
+    ...controlsOf(incarnation, parts),
+    ...figuresOf(parts),
+  }
+  for (const name of SHARED) Object.assign(properties, { [name]: process[name] })
+  for (const name of REFUSED) Object.assign(properties, { [name]: () => refuse(incarnation, `process.${name}`) })
+  Object.defineProperties(signals, Object.getOwnPropertyDescriptors(properties))
+  Object.defineProperties(signals, {
+    exitCode: {
+      enumerable: true,
+      get: () => incarnation.exitCode,
+      set(code: number | string | undefined) {
+        if (code !== undefined && code !== null && (code === '' || !Number.isInteger(Number(code))))
+          throw Object.assign(new TypeError(`The "code" argument must be an integer. Received ${format(code)}`), {
+            code: typeof code === 'number' ? 'ERR_OUT_OF_RANGE' : 'ERR_INVALID_ARG_TYPE',
+          })
+        incarnation.exitCode = code === undefined || code === null ? undefined : Number(code)
+      },
+    },
+    _exiting: { get: () => incarnation.isExiting },
+    // Libraries recognize Node by it.
+    [Symbol.toStringTag]: { value: 'process' },
+  })
+  return signals as unknown as NodeJS.Process
+}
+
+function identityOf({ surroundings }: Incarnation, { output, builtin }: ProcessParts, options: ProcessOptions) {
+  let folder = options.folder
+  noteGiven([...Object.values(options.environment), ...options.args], folder)
+  const env = environmentOf({ NODE_ENV: 'production', ...options.environment }, surroundings.readsVariable)
+  return {
+    env,
+    pid: PID,
+    ppid: 1,
+    title: 'node',
+    arch: 'x64',
+    platform: 'linux',
+    argv: [process.execPath, options.entry, ...options.args],
+    argv0: 'node',
+    execArgv: [],
+    execPath: process.execPath,
+    debugPort: 9229,
+    cwd: () => folder,
+    chdir: (to: string) => void (folder = resolve(folder, to)),
+    umask: () => 0o022,
+    getuid: () => USER,
+    geteuid: () => USER,
+    getgid: () => USER,
+    getegid: () => USER,
+    getgroups: () => [USER],
+    setuid() {},
+    seteuid() {},
+    setgid() {},
+    setegid() {},
+    loadEnvFile(file = '.env') {
+      const found = util.parseEnv(decodeLeniently(readForService(resolve(folder, file), true))) as Record<
+        string,
+        string
+      >
+      for (const [name, value] of Object.entries(found)) env[name] ??= value
+    },
+    stdout: output.stdout,
+    stderr: output.stderr,
+    stdin: output.stdin,
+    openStdin: () => output.stdin,
+    connected: false,
+    send: undefined,
+    domain: null,
+    moduleLoadList: [],
+    getBuiltinModule: (name: string) => builtin(name.replace(/^node:/, '')),
+    report: { getReport: () => ({ header: {}, sharedObjects: [] }), writeReport: () => '' },
+  }
+}
+
+/** As Node does, it turns all values into texts. */
+function environmentOf(given: Record<string, string>, reads: Surroundings['readsVariable']): Record<string, string> {
+  const noted = (name: string | symbol, value: unknown): string => {
+    const text = String(value)
+    noteVariable(String(name), text)
+    return text
+  }
+  const get = (target: Record<string, string>, name: string | symbol): unknown => {
+    if (typeof name === 'string') reads?.(name, Object.hasOwn(target, name))
+    return Reflect.get(target, name)
+  }
+  return new Proxy(given, {
+    ...(reads === undefined ? {} : { get }),
+    set: (target, name, value) => Reflect.set(target, name, noted(name, value)),
+    defineProperty: (target, name, { value, ...rest }) =>
+      Reflect.defineProperty(target, name, { ...rest, value: noted(name, value) }),
+  })
+}
+
+function controlsOf(incarnation: Incarnation, { output }: ProcessParts) {
+  return {
+    exit: (code?: number | string | null): never => incarnation.exit(code),
+    reallyExit: (code?: number): never => incarnation.exit(code),
+    abort: (): never => incarnation.die('aborted'),
+    kill(pid: number, signal: string | number = 'SIGTERM'): boolean {
+      incarnation.requireAlive()
+      if (Math.abs(pid) !== PID && pid !== 0) throw systemError('ESRCH', 'kill')
+      if (signal !== 0) incarnation.kill(typeof signal === 'number' ? signalOf(signal) : signal)
+      return true
+    },
+    nextTick(code: (...given: readonly unknown[]) => void, ...given: readonly unknown[]): void {
+      process.nextTick(guarded(incarnation, code), ...given)
+    },
+    emitWarning: (warning: string | Error, ...given: readonly unknown[]) => warn(incarnation, output, warning, given),
+    setUncaughtExceptionCaptureCallback: (code: ((error: unknown) => void) | null) => void (incarnation.capture = code),
+    hasUncaughtExceptionCaptureCallback: () => incarnation.capture !== null,
+    setSourceMapsEnabled() {},
+    sourceMapsEnabled: false,
+    ref: (handle: { ref?(): void }) => handle.ref?.(),
+    unref: (handle: { unref?(): void }) => handle.unref?.(),
+    finalization: { register() {}, registerBeforeExit() {}, unregister() {} },
+  }
+}
+
+function signalOf(number: number): string {
+  const found = Object.entries(constants.signals).find(([, value]) => value === number)
+  if (found === undefined) throw systemError('EINVAL', 'kill')
+  return found[0]
+}
+
+function figuresOf({ clocks: { hrtime, uptime } }: ProcessParts) {
+  return {
+    hrtime,
+    uptime,
+    memoryUsage: Object.assign(() => ({ ...MEMORY }), { rss: () => MEMORY.rss }),
+    constrainedMemory: () => LIMIT,
+    availableMemory: () => LIMIT - MEMORY.rss,
+    cpuUsage: () => ({ ...NO_TIME }),
+    threadCpuUsage: () => ({ ...NO_TIME }),
+    resourceUsage: () => ({ userCPUTime: 0, systemCPUTime: 0, maxRSS: MEMORY.rss / 1_024 }),
+    getActiveResourcesInfo: () => [],
+    _getActiveHandles: () => [],
+    _getActiveRequests: () => [],
+  }
+}
+
+/** The function does nothing after the end of the process, and its errors end the process. */
+export const guarded =
+  <T extends readonly unknown[]>(incarnation: Incarnation, code: (...given: T) => void) =>
+  (...given: T): void => {
+    if (incarnation.isOver) return
+    try {
+      code(...given)
+    } catch (error) {
+      incarnation.fail(error)
+    }
+  }
+
+function warn(
+  incarnation: Incarnation,
+  { stderr }: Output,
+  warning: string | Error,
+  [type, code]: readonly unknown[],
+): void {
+  const options = (typeof type === 'object' && type !== null ? type : { type, code }) as Record<string, unknown>
+  const error = typeof warning === 'string' ? new Error(warning) : warning
+  if (typeof warning === 'string') error.name = typeof options['type'] === 'string' ? options['type'] : 'Warning'
+  if (typeof options['code'] === 'string') Object.assign(error, { code: options['code'] })
+  stderr.write(`(node:${PID}) ${format(`${error.name}: ${error.message}`)}\n`)
+  process.nextTick(guarded(incarnation, () => void incarnation.signals.emit('warning', error)))
+}

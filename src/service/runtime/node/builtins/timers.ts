@@ -1,0 +1,275 @@
+/** Timers of a service, in virtual time: `setTimeout`, `setInterval`, `setImmediate`, and `node:timers/promises`. */
+import { inspect, promisify } from 'node:util'
+import { msToUs, US_PER_MS } from '../../../../base/time.ts'
+import type { Timer } from '../../../../env/env.ts'
+import type { Incarnation } from '../incarnation.ts'
+import { type Chain, immediateDelay, isIdle, NO_CHAIN, shortDelay, TimerOrder } from '../pace.ts'
+import { lineOfTimer } from '../user-lines.ts'
+
+/** Node takes longer delays, and those below 1, as 1. */
+const LONGEST_MS = 2 ** 31 - 1
+
+type Callback = (this: unknown, ...args: readonly unknown[]) => void
+
+interface Signalled {
+  readonly signal?: AbortSignal
+  readonly ref?: boolean
+}
+
+/** What the timers of one process share. */
+interface Clockwork {
+  readonly incarnation: Incarnation
+  readonly order: TimerOrder
+}
+
+export class Timeout {
+  private readonly incarnation: Incarnation
+  private readonly order: TimerOrder
+  /** As the program gave it. */
+  private readonly ms: number
+  private readonly callback: () => void
+  private readonly repeats: boolean
+  private timer: Timer | undefined = undefined
+  private fires: (() => void) | undefined = undefined
+  private release: (() => void) | undefined = undefined
+  private isReferenced = true
+  private isCleared = false
+
+  constructor({ incarnation, order }: Clockwork, callback: (self: unknown) => void, ms: unknown, repeats: boolean) {
+    this.incarnation = incarnation
+    this.order = order
+    this.callback = incarnation.inContext(() => callback(this))
+    this.ms = Number(ms)
+    this.repeats = repeats
+    const line = incarnation.env.isTraced ? lineOfTimer() : undefined
+    if (line !== undefined) incarnation.userTimers.set(this, line)
+    this.start()
+  }
+
+  private start(): void {
+    const { incarnation, order } = this
+    this.cancel()
+    const ms = this.ms >= 1 && this.ms <= LONGEST_MS ? Math.trunc(this.ms) : 1
+    const isShort = ms === 1 && !this.repeats
+    const chain = isShort ? { timers: incarnation.chain.timers + 1, immediates: 0 } : NO_CHAIN
+    const delay = isShort ? shortDelay(this.ms, chain) : msToUs(ms)
+    const fires = (): void => void (this.fires === fires && this.fire(chain))
+    this.fires = fires
+    this.timer = incarnation.env.timer(delay, () => order.due(fires))
+    if (isShort && delay > US_PER_MS && !isIdle(this.ms)) order.slows(fires)
+    if (this.isReferenced) this.release ??= incarnation.handles.hold()
+  }
+
+  private fire(chain: Chain): void {
+    const fired = this.timer
+    if (!this.repeats) this.incarnation.userTimers.delete(this)
+    this.incarnation.enter(this.callback, chain)
+    // The callback may have refreshed or closed this timer.
+    if (this.timer !== fired) return
+    if (this.repeats) this.start()
+    else this.stop()
+  }
+
+  private cancel(): void {
+    this.timer?.cancel()
+    if (this.fires !== undefined) this.order.forget(this.fires)
+    this.timer = this.fires = undefined
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
+  ref(): this {
+    this.isReferenced = true
+    if (this.timer !== undefined) this.release ??= this.incarnation.handles.hold()
+    return this
+  }
+
+  unref(): this {
+    this.isReferenced = false
+    this.letGo()
+    return this
+  }
+
+  hasRef(): boolean {
+    return this.isReferenced
+  }
+
+  /** Starts a timer again that has fired, but not one that was cleared. */
+  refresh(): this {
+    if (!this.isCleared) this.start()
+    return this
+  }
+
+  close(): this {
+    this.isCleared = true
+    this.incarnation.userTimers.delete(this)
+    this.stop()
+    return this
+  }
+
+  private stop(): void {
+    this.cancel()
+    this.letGo()
+  }
+
+  private letGo(): void {
+    this.release?.()
+    this.release = undefined
+  }
+}
+
+/** Some libraries keep timers as numbers. */
+class TimerNumbers {
+  private readonly used = new Map<number, Timeout>()
+  private last = 0
+
+  give(timeout: Timeout): void {
+    const number = ++this.last
+    const value = (): number => {
+      this.used.set(number, timeout)
+      return number
+    }
+    Object.defineProperty(timeout, Symbol.toPrimitive, { value })
+  }
+
+  find(number: unknown): Timeout | undefined {
+    return this.used.get(Number(number))
+  }
+}
+
+/** The functions that a service finds as globals, in `node:timers` and in `node:timers/promises`. */
+export function timersOf(incarnation: Incarnation) {
+  const numbers = new TimerNumbers()
+  const clockwork = { incarnation, order: new TimerOrder(incarnation.env) }
+  const start = (callback: (self: unknown) => void, ms: unknown, repeats: boolean): Timeout => {
+    const timeout = new Timeout(clockwork, callback, ms, repeats)
+    numbers.give(timeout)
+    return timeout
+  }
+  const clear = (timer: unknown): void => {
+    if (timer instanceof Timeout) timer.close()
+    else if (timer !== undefined && timer !== null) numbers.find(timer)?.close()
+  }
+  const setTimeout = (callback: Callback, ms?: number, ...args: readonly unknown[]): Timeout =>
+    start(called(callback, args), ms, false)
+  const setInterval = (callback: Callback, ms?: number, ...args: readonly unknown[]): Timeout =>
+    start(called(callback, args), ms, true)
+  const setImmediate = (callback: Callback, ...args: readonly unknown[]): Immediate =>
+    new Immediate(incarnation, called(callback, args))
+
+  /** Resolves with `value`, or rejects when the signal aborts. */
+  const wait = <T>(
+    begin: (done: () => void) => { close(): unknown; unref(): unknown },
+    value: T,
+    given: Signalled = {},
+  ) =>
+    new Promise<T>((resolve, reject) => {
+      const { signal, ref = true } = given
+      const abort = (): void => {
+        timer.close()
+        reject(abortError(signal!))
+      }
+      const timer = begin(() => {
+        signal?.removeEventListener('abort', abort)
+        resolve(value)
+      })
+      if (!ref) timer.unref()
+      if (signal?.aborted === true) abort()
+      else signal?.addEventListener('abort', abort, { once: true })
+    })
+  const promises = {
+    setTimeout: <T>(ms?: number, value?: T, given?: Signalled) => wait(done => setTimeout(done, ms), value, given),
+    setImmediate: <T>(value?: T, given?: Signalled) => wait(done => setImmediate(done), value, given),
+    setInterval: <T>(ms?: number, value?: T, given?: Signalled) => ticks(tick => setInterval(tick, ms), value, given),
+    scheduler: {
+      wait: (ms: number, given?: Signalled) => promises.setTimeout(ms, undefined, given),
+      yield: () => promises.setImmediate(),
+    },
+  }
+  Object.defineProperty(setTimeout, promisify.custom, { value: promises.setTimeout })
+  Object.defineProperty(setImmediate, promisify.custom, { value: promises.setImmediate })
+  return {
+    globals: {
+      setTimeout,
+      setInterval,
+      setImmediate,
+      clearTimeout: clear,
+      clearInterval: clear,
+      clearImmediate: (immediate: unknown): void => void (immediate instanceof Immediate && immediate.close()),
+    },
+    promises,
+  }
+}
+
+/** Callbacks get their timer as `this`. */
+function called(callback: Callback, args: readonly unknown[]): (self: unknown) => void {
+  if (typeof callback === 'function') return self => callback.call(self, ...args)
+  const received = callback == null ? String(callback) : `type ${typeof callback} (${inspect(callback)})`
+  const message = `The "callback" argument must be of type function. Received ${received}`
+  throw Object.assign(new TypeError(message), { code: 'ERR_INVALID_ARG_TYPE' })
+}
+
+const abortError = ({ reason }: AbortSignal): Error =>
+  Object.assign(new Error('The operation was aborted', { cause: reason }), { name: 'AbortError', code: 'ABORT_ERR' })
+
+/** At a fixed rate: ticks that come while the loop works are kept for it. */
+async function* ticks<T>(begin: (tick: () => void) => Timeout, value: T, { signal, ref = true }: Signalled = {}) {
+  let [missed, wake] = [0, (): void => {}]
+  const timer = begin(() => (missed++, wake()))
+  const abort = (): void => (timer.close(), wake())
+  if (!ref) timer.unref()
+  signal?.addEventListener('abort', abort, { once: true })
+  try {
+    while (signal?.aborted !== true) {
+      if (missed === 0) await new Promise<void>(resolve => void (wake = resolve))
+      for (; missed > 0; missed--) yield value
+    }
+    throw abortError(signal)
+  } finally {
+    timer.close()
+    signal?.removeEventListener('abort', abort)
+  }
+}
+
+class Immediate {
+  private readonly timer: Timer
+  private release: (() => void) | undefined
+
+  constructor(incarnation: Incarnation, callback: (self: unknown) => void) {
+    this.release = incarnation.handles.hold()
+    const chain = { timers: incarnation.chain.timers, immediates: incarnation.chain.immediates + 1 }
+    const bound = incarnation.inContext(() => callback(this))
+    this.timer = incarnation.env.timer(immediateDelay(chain), () => {
+      incarnation.enter(bound, chain)
+      this.unref()
+    })
+  }
+
+  ref(): this {
+    return this
+  }
+
+  unref(): this {
+    this.release?.()
+    this.release = undefined
+    return this
+  }
+
+  hasRef(): boolean {
+    return this.release !== undefined
+  }
+
+  [Symbol.dispose](): void {
+    this.close()
+  }
+
+  close(): void {
+    this.timer.cancel()
+    this.unref()
+  }
+}
+
+/** `setTimeout` and its kin, in virtual time. */
+export type Timers = ReturnType<typeof timersOf>['globals']

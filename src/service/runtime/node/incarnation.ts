@@ -1,0 +1,223 @@
+/**
+ * One incarnation of a service: from the start of its process until it exits or is killed. All parts of Node that the
+ * service uses reach the simulation through it.
+ */
+import { AsyncResource } from 'node:async_hooks'
+import { EventEmitter } from 'node:events'
+import { inspect } from 'node:util'
+import type { Micros } from '../../../base/time.ts'
+import type { Env } from '../../../env/env.ts'
+import { Handles } from './handles.ts'
+import { NO_CHAIN } from './pace.ts'
+import { noteDrained, noteRunning, type Runner } from './thread.ts'
+import type { CodeLine, Surroundings } from '../runtime.ts'
+
+/** Signals that do nothing in a process without a listener. */
+const IGNORED: ReadonlySet<string> = new Set(['SIGCHLD', 'SIGCONT', 'SIGURG', 'SIGWINCH'])
+
+/** Exit code of Node when nothing can end an `await` outside of functions. */
+const UNSETTLED_AWAIT = 13
+
+/** Such a resource needs no hook of the garbage collector. */
+const MANUAL = { requireManualDestroy: true }
+
+/** Ends the code that called `process.exit`, which never returns. */
+export class ExitSignal extends Error {
+  override readonly name = 'ExitSignal'
+}
+
+export class Incarnation implements Runner {
+  readonly surroundings: Surroundings
+  readonly env: Env
+  readonly handles: Handles
+  /** The `process` of the service, with its listeners. */
+  readonly signals = new EventEmitter({ captureRejections: false }).setMaxListeners(0)
+  /** Callbacks keep the context of `AsyncLocalStorage`. This takes time, so only programs that load it get it. */
+  keepsContext = false
+  private hasEnded = false
+  private isFailing = false
+  /** An orchestrator has asked the service to stop, so its end is in order. */
+  isStopping = false
+  scope: Record<PropertyKey, unknown> | undefined = undefined
+  /** Undo what the process has changed in the thread of the harness. */
+  readonly cleanups: (() => void)[] = []
+  /** Only with a trace: the running timers that the user's code has set, with their lines. */
+  readonly userTimers = new Map<object, CodeLine>()
+  /** Its modules have not run to their ends: they may wait in an `await` outside of functions. */
+  isStarting = false
+  /** The listeners of `exit` have been called. */
+  isExiting = false
+  /** See `process.setUncaughtExceptionCaptureCallback`. */
+  capture: ((error: unknown) => void) | null = null
+  /** Writes what the service has written without the end of a line. */
+  flush: () => void = () => {}
+  /** `process.exitCode` */
+  exitCode: number | undefined = undefined
+  /** Of the code that runs now, see `enter`. */
+  chain = NO_CHAIN
+  private draws = 0
+
+  constructor(surroundings: Surroundings) {
+    this.surroundings = surroundings
+    this.env = surroundings.env
+    this.handles = new Handles(this.env, () => this.endIdle())
+  }
+
+  /** Nothing that a process does after its end may have an effect, even if promise jobs still run. */
+  get isOver(): boolean {
+    return this.hasEnded || !this.env.isAlive
+  }
+
+  /** Calls code of the service after some virtual time. Until then the process does not end by itself. */
+  later(code: () => void, delay: Micros = 0): void {
+    const bound = this.inContext(code)
+    const release = this.handles.hold()
+    this.env.timer(delay, () => {
+      this.enter(bound)
+      release()
+    })
+  }
+
+  /** The function runs in the asynchronous context of now. */
+  inContext<T extends (...args: never[]) => unknown>(code: T): T {
+    if (!this.keepsContext) return code
+    // `AsyncResource.bind` also defines properties of its function, which takes several times as long.
+    const resource = new AsyncResource('bound-anonymous-fn', MANUAL)
+    return function (this: unknown, ...given: never[]) {
+      return resource.runInAsyncScope(code as () => unknown, this, ...given)
+    } as T
+  }
+
+  /** Ends code that still runs after the end of its process, and that wants to do something. */
+  requireAlive(): void {
+    if (this.isOver) throw new ExitSignal()
+  }
+
+  /**
+   * Runs code of the service as a callback of the event loop.
+   * @param chain the short timers that led to it, see `pace.ts`
+   */
+  enter(code: () => void, chain = NO_CHAIN): void {
+    if (this.isOver) return
+    this.chain = chain
+    noteRunning(this)
+    this.surroundings.touched(noteDrained)
+    try {
+      code()
+    } catch (error) {
+      this.fail(error)
+    }
+  }
+
+  /** Virtual time is paused until Node has finished this work, see `Surroundings`. */
+  hold<T>(work: Promise<T>): Promise<T> {
+    return this.surroundings.hold(work).then(
+      value => {
+        noteRunning(this)
+        return value
+      },
+      (error: unknown) => {
+        noteRunning(this)
+        throw error
+      },
+    )
+  }
+
+  /** A number of 32 bits that depends on the plan only. */
+  draw(): number {
+    return this.env.draw('service', this.env.incarnation, ++this.draws)
+  }
+
+  /** `process.exit` */
+  exit(code?: number | string | null): never {
+    if (code !== undefined && code !== null) this.exitCode = Number(code)
+    if (!this.isOver && !this.isExiting) {
+      this.isExiting = true
+      this.signals.emit('exit', this.exitCode ?? 0)
+    }
+    this.end(`exit code ${this.exitCode ?? 0}`)
+    throw new ExitSignal()
+  }
+
+  /** Ends the process without a word to its listeners. */
+  die(reason: string): never {
+    this.end(reason)
+    throw new ExitSignal()
+  }
+
+  /** A rejection that the service did not handle. */
+  failRejected(reason: unknown, promise: Promise<unknown>): void {
+    if (this.signals.listenerCount('unhandledRejection') === 0) this.fail(asError(reason), 'unhandledRejection')
+    else this.enter(() => void this.signals.emit('unhandledRejection', reason, promise))
+  }
+
+  /** An error that the service did not catch. */
+  fail(error: unknown, origin = 'uncaughtException'): void {
+    if (this.isOver || error instanceof ExitSignal) return
+    const { signals } = this
+    // An error of the handler itself ends the process.
+    if (!this.isFailing && !this.isExiting) {
+      signals.emit('uncaughtExceptionMonitor', error, origin)
+      const { capture } = this
+      if (capture !== null || signals.listenerCount('uncaughtException') > 0) {
+        this.isFailing = true
+        this.enter(() => void (capture === null ? signals.emit('uncaughtException', error, origin) : capture(error)))
+        this.isFailing = false
+        return
+      }
+    }
+    this.endFailed(error)
+  }
+
+  private endFailed(error: unknown): void {
+    const { signals, surroundings } = this
+    surroundings.wrote(`Uncaught ${error instanceof Error ? (error.stack ?? error.message) : inspect(error)}`)
+    const text = error instanceof Error ? `${error.name}: ${error.message}` : inspect(error)
+    this.exitCode = 1
+    if (!this.isExiting) {
+      this.isExiting = true
+      this.enter(() => void signals.emit('exit', 1))
+    }
+    this.end(`exit code 1, ${text}`)
+  }
+
+  /** Sends a signal, as `kill` does. */
+  kill(signal: string): void {
+    if (signal === 'SIGKILL' || (this.signals.listenerCount(signal) === 0 && !IGNORED.has(signal)))
+      this.end(`killed by ${signal}`)
+    else this.enter(() => void this.signals.emit(signal, signal))
+  }
+
+  /** Nothing keeps the process alive any more. */
+  private endIdle(): void {
+    if (this.isOver) return
+    this.enter(() => void this.signals.emit('beforeExit', this.exitCode ?? 0))
+    this.env.timer(0, () => {
+      if (this.isOver || !this.handles.isIdle) return
+      if (this.isStarting) {
+        this.surroundings.wrote('Warning: Detected unsettled top-level await')
+        this.exitCode ??= UNSETTLED_AWAIT
+      }
+      this.enter(() => this.exit())
+    })
+  }
+
+  private end(reason: string): void {
+    if (this.isOver) return
+    this.flush()
+    this.hasEnded = true
+    if (this.isStopping) this.surroundings.stopped?.(reason)
+    else this.surroundings.ended?.(reason)
+    this.env.halt(this.isStopping ? 'shutdown' : reason)
+  }
+}
+
+/** As Node reports a rejection with something else than an error. */
+function asError(reason: unknown): unknown {
+  if (typeof reason === 'object' && reason !== null && Object.hasOwn(reason, 'stack')) return reason
+  const message =
+    'This error originated either by throwing inside of an async function without a catch block, or by rejecting a ' +
+    'promise which was not handled with .catch(). The promise rejected with the reason ' +
+    `"${typeof reason === 'string' ? reason : inspect(reason)}".`
+  return Object.assign(new Error(message), { name: 'UnhandledPromiseRejection', code: 'ERR_UNHANDLED_REJECTION' })
+}

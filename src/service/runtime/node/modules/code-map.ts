@@ -1,0 +1,74 @@
+/** Leads from a position in the code that runs for a module back to its source. */
+import { readFileSync } from 'node:fs'
+import { SourceMap } from 'node:module'
+import { decodeLeniently } from '../../../../base/file-text.ts'
+import { eachChild, isFunction, type Node, offsetBeforeEdits, parseLeniently, type Shifts } from './module-syntax.ts'
+import type { Transformed } from './typescript/transform.ts'
+
+/** Both count from 1. */
+export interface SourcePlace {
+  readonly line: number
+  readonly column: number
+}
+
+export class CodeMap {
+  private readonly file: string
+  private readonly prefix: number
+  private readonly shifts: Shifts
+  private readonly transformed: Transformed | undefined
+  private map: SourceMap | undefined = undefined
+  private places: Map<number, SourcePlace | undefined> | undefined = undefined
+  private guarded: Map<number, boolean> | undefined = undefined
+
+  /** @param prefix the number of characters before the module's text */
+  constructor(file: string, prefix: number, shifts: Shifts, transformed: Transformed | undefined) {
+    this.file = file
+    this.prefix = prefix
+    this.shifts = shifts
+    this.transformed = transformed
+  }
+
+  /** Undefined: the code has the lines of the source. */
+  placeOf(position: number): SourcePlace | undefined {
+    if (this.transformed === undefined) return undefined
+    this.places ??= new Map()
+    if (!this.places.has(position)) {
+      const lines = this.transformed.code.slice(0, this.offsetOf(position)).split('\n')
+      this.map ??= new SourceMap(this.transformed.map)
+      const entry = this.map.findEntry(lines.length - 1, lines.at(-1)!.length)
+      const isKnown = 'originalLine' in entry
+      this.places.set(position, {
+        line: isKnown ? entry.originalLine + 1 : 1,
+        column: isKnown ? entry.originalColumn + 1 : 1,
+      })
+    }
+    return this.places.get(position)
+  }
+
+  /** Whether the function that runs there catches what is thrown: by `try`, or by `catch` of a promise. */
+  catchesAt(position: number): boolean {
+    this.guarded ??= new Map()
+    if (!this.guarded.has(position)) {
+      const text = this.transformed?.code ?? decodeLeniently(readFileSync(this.file))
+      const program = parseLeniently(this.file, text, { lang: 'js', sourceType: 'unambiguous' })
+      this.guarded.set(position, isCaught(program, this.offsetOf(position), false))
+    }
+    return this.guarded.get(position)!
+  }
+
+  private offsetOf(position: number): number {
+    return offsetBeforeEdits(this.shifts, Math.max(0, position - this.prefix))
+  }
+}
+
+function isCaught(node: Node, offset: number, isInside: boolean): boolean {
+  let result = isInside
+  eachChild(node, (child, key) => {
+    if (offset < child.start || offset >= child.end) return
+    const catches =
+      (node.type === 'TryStatement' && key === 'block' && node.handler !== null) ||
+      (node.type === 'MemberExpression' && key === 'object' && Reflect.get(node.property, 'name') === 'catch')
+    result = isCaught(child, offset, !isFunction(child) && (isInside || catches))
+  })
+  return result
+}

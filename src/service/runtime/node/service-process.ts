@@ -1,0 +1,62 @@
+/**
+ * Runs a program for Node as it is, as one process of the simulation: its modules, in CommonJS, ES modules or
+ * TypeScript, are loaded anew for every incarnation of the process, and see virtual time, timers, randomness, network
+ * and disk.
+ */
+import { builtinsOf } from './builtins/builtins.ts'
+import { dynamicCodeOf } from './builtins/dynamic-code.ts'
+import { globalsOf } from './builtins/globals.ts'
+import { threadStreamOf } from './builtins/log-thread.ts'
+import { lazy, partsOf } from './builtins/parts.ts'
+import { refuseAddOn } from './builtins/refuse.ts'
+import { scopeOf } from './builtins/scope.ts'
+import { Incarnation } from './incarnation.ts'
+import { ModuleLoader } from './modules/module-loader.ts'
+import { ModuleResolver } from './modules/module-resolver.ts'
+import { ModuleSources } from './modules/module-source.ts'
+import { sqliteOf } from './sqlite/modules.ts'
+import { enlist } from './thread.ts'
+import type { StartOptions } from '../../definition/programs.ts'
+import type { Surroundings } from '../runtime.ts'
+
+const resolver = new ModuleResolver()
+let sources: ModuleSources | undefined
+
+/** Starts the service. It ends with the process of `surroundings.env`. */
+export function startService(surroundings: Surroundings, options: StartOptions): Incarnation {
+  const incarnation = new Incarnation(surroundings)
+  // Traces name the lines that began what runs.
+  incarnation.keepsContext = surroundings.env.isTraced
+  enlist(incarnation, options.environment['TZ'] ?? 'UTC')
+  const builtin = (name: string): unknown => builtins(name)
+  const parts = partsOf(incarnation, { ...options, builtin, loader: () => loader })
+  const sqlite = sqliteOf(incarnation, parts.process.cwd)
+  const builtins = builtinsOf(incarnation, parts, sqlite.builtin)
+  const globals = globalsOf(incarnation, parts)
+  const scope = scopeOf(incarnation, globals, (id, from) => loader.import(id, from))
+  const names = ['global', 'globalThis', 'Function', ...Object.keys(globals)]
+  sources ??= new ModuleSources(names, resolver)
+  sources.rewriterOf = surroundings.rewriterOf
+  const loader: ModuleLoader = new ModuleLoader({
+    sources,
+    resolver,
+    globals: names.map(name => scope[name]),
+    importerAt: file => dynamicCodeOf(scope).importerAt(file),
+    builtin,
+    addOn: sqlite.addOn,
+    refuse: (name, member) => refuseAddOn(incarnation, name, member),
+    cwd: parts.process.cwd,
+    standIns: options.standIns ?? new Map(),
+    replaced: new Map([['thread-stream', lazy(() => threadStreamOf(parts.output))]]),
+  })
+  // In an event of its own: promise jobs of services that start together would all run as those of the last one.
+  incarnation.later(() => {
+    incarnation.isStarting = true
+    const started = (): void => void (incarnation.isStarting = false)
+    loader.run(options.entry, options.preload, options.folder).then(started, (error: unknown) => {
+      started()
+      incarnation.fail(error)
+    })
+  })
+  return incarnation
+}

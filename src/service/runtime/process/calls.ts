@@ -1,0 +1,164 @@
+/**
+ * Takes the HTTP calls of a real process, as the host that they are meant for or as its proxy. None leaves the trial:
+ * the simulation responds, as it does to a service for Node, or another program of the definition.
+ */
+import { createServer, type IncomingMessage, request as send, type Server, type ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import { TLSSocket } from 'node:tls'
+import { LOOPBACK } from '../../../backend/served/broker-port.ts'
+import type { Responses } from '../../feeds/responses.ts'
+import { parseAddress } from '../../definition/isolation.ts'
+import { portOf, REGISTRY_URL } from '../../registry/addresses.ts'
+import type { Address, OutsideAnswer } from '../runtime.ts'
+import { type Authority, NEEDS_HTTP2 } from './certificates.ts'
+import { SECOND_LOOPBACK } from './network/bare-hosts.ts'
+import { joinSockets } from './network/sockets.ts'
+import { type Caller, reset } from './relay.ts'
+import { type Call, maskedCall } from './secrets/masked-call.ts'
+
+/** They describe one connection, or would differ between instances. */
+const HOP_HEADERS = /^(?:host|connection|keep-alive|proxy-.*|upgrade|http2-settings|transfer-encoding)$/
+
+export const NO_HTTP2 =
+  'the service has tried a call with HTTP/2, as gRPC does. ' +
+  'A trial only responds to HTTP/1.1, so that call fails and is not checked'
+
+export interface Hosts {
+  readonly authority: Authority
+  readonly responses: Responses
+  isRegistry(url: URL): boolean
+  isPassedThrough(address: Address): boolean
+  /** Connects to a program of the trial, or to a real server of `passThrough`. Undefined for other addresses. */
+  connectToServer(address: Address): Promise<Socket> | undefined
+}
+
+export class Calls {
+  private readonly caller: Caller
+  private readonly nextId: () => number
+  private readonly hosts: Hosts
+  private readonly origins = new WeakMap<Socket, string>()
+  private readonly waiting = new Map<number, (response: OutsideAnswer | undefined) => void>()
+  /** It never listens. */
+  private readonly server: Server
+
+  constructor(caller: Caller, nextId: () => number, hosts: Hosts) {
+    this.caller = caller
+    this.nextId = nextId
+    this.hosts = hosts
+    // A paused process must not lose its idle connections.
+    this.server = createServer({ keepAliveTimeout: 0, requestTimeout: 0 }, (request, response) => {
+      const pieces: Buffer[] = []
+      request.on('data', (piece: Buffer) => pieces.push(piece))
+      request.on('end', () => {
+        this.call(request, response, Buffer.concat(pieces)).catch((error: unknown) => caller.session.fail(error))
+      })
+    })
+    this.server.on('clientError', ({ code }: NodeJS.ErrnoException, socket: Socket) => {
+      if (code === 'HPE_PAUSED_H2_UPGRADE') caller.tell(NO_HTTP2)
+      if (socket.writable) socket.write('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n')
+      socket.destroy()
+    })
+    this.server.on('connect', (request: IncomingMessage, socket: Socket, head: Buffer) =>
+      this.tunnel(request.url!, socket, head),
+    )
+  }
+
+  /** @param origin stands for this port in the URLs of calls */
+  accept(socket: Socket, origin: string): void {
+    this.origins.set(socket, origin)
+    socket.once(NEEDS_HTTP2, () => this.caller.tell(NO_HTTP2))
+    this.server.emit('connection', socket)
+  }
+
+  /** @param response undefined: the connection is reset instead */
+  respond(id: number, response: OutsideAnswer | undefined): void {
+    this.waiting.get(id)?.(response)
+  }
+
+  private tunnel(address: string, socket: Socket, head: Buffer): void {
+    socket.write('HTTP/1.1 200 OK\r\n\r\n')
+    socket.unshift(head)
+    const target = parseAddress(address)
+    if (target !== undefined && this.hosts.isPassedThrough(target))
+      return joinSockets(socket, this.hosts.connectToServer(target)!)
+    this.hosts.authority.unwrap(socket, address.replace(/:\d+$/, ''), plain => this.accept(plain, `http://${address}`))
+    socket.resume()
+  }
+
+  private urlOf({ socket, url = '/', headers: { host = LOOPBACK } }: IncomingMessage): string {
+    if (!url.startsWith('/')) return url
+    const isForPort =
+      host === LOOPBACK || [LOOPBACK, SECOND_LOOPBACK].some(one => host === `${one}:${socket.localPort}`)
+    return isForPort
+      ? this.origins.get(socket) + url
+      : `${socket instanceof TLSSocket ? 'https' : 'http'}://${host}${url}`
+  }
+
+  /**
+   * `responses` gets the call as it was sent, and all else gets it masked.
+   * @returns no `answer` if the schema registry responds, whose state is in the simulation
+   */
+  private admit(sent: Call): { readonly call: Call; readonly answer?: OutsideAnswer } {
+    const url = new URL(sent.url)
+    const answer = this.hosts.responses.to(sent, url)
+    const call = maskedCall(sent, this.caller.secrets.masks)
+    if (answer !== undefined || !this.hosts.isRegistry(url)) return { call, answer: answer ?? {} }
+    // The service reads its schemas and subjects back, so they stay as they are.
+    return { call: { ...sent, url: REGISTRY_URL + url.pathname + url.search, headers: call.headers } }
+  }
+
+  private async call(request: IncomingMessage, response: ServerResponse, sent: Buffer): Promise<void> {
+    const { caller } = this
+    const { socket, method = 'GET' } = request
+    const target = this.urlOf(request)
+    if (!URL.canParse(target)) return void response.writeHead(400).end()
+    const parsed = new URL(target)
+    const server = this.hosts.connectToServer({ host: parsed.hostname, port: portOf(parsed) })
+    if (server !== undefined)
+      return server.then(
+        connected => forward(request, response, sent, parsed, connected),
+        () => reset(socket),
+      )
+    const kept = Object.entries(request.headers).filter(([name]) => !HOP_HEADERS.test(name))
+    const headers = Object.fromEntries(kept.map(([name, value]) => [name, String(value)]))
+    const { call, answer } = this.admit({ method, url: target, headers, bytes: sent, body: sent.toString() })
+    const cut = (): void => reset(socket)
+    const gate = this.hosts.isRegistry(parsed) ? undefined : caller.session.callGate(caller.host, call, cut)
+    await gate?.request()
+    if (socket.destroyed) return
+    const id = this.nextId()
+    const responded = new Promise<OutsideAnswer | undefined>(resolve => this.waiting.set(id, resolve))
+    response.on('close', () => {
+      if (this.waiting.delete(id)) caller.enter({ kind: 'close', id })
+    })
+    caller.enter({
+      kind: 'call',
+      id,
+      method,
+      url: call.url,
+      headers: call.headers,
+      bytes: call.bytes.toString('base64'),
+      ...(answer && { status: answer.status ?? 200 }),
+    })
+    const simulated = await responded
+    this.waiting.delete(id)
+    if (simulated === undefined) return cut()
+    // A fault may have replaced the response by an error.
+    const given = answer !== undefined && simulated.status === (answer.status ?? 200) ? answer : simulated
+    await gate?.response()
+    const { status = 200, body = '{}' } = given
+    const length = Buffer.byteLength(body)
+    response.writeHead(status, { 'content-type': 'application/json', 'content-length': length, ...given.headers })
+    response.end(body)
+  }
+}
+
+function forward(request: IncomingMessage, response: ServerResponse, body: Buffer, url: URL, server: Socket): void {
+  const { method, headers, socket } = request
+  const options = { method, headers, path: url.pathname + url.search, createConnection: () => server }
+  const forwarded = send(options, got =>
+    got.on('error', () => reset(socket)).pipe(response.writeHead(got.statusCode!, got.headers)),
+  )
+  forwarded.on('error', () => reset(socket)).end(body)
+  response.on('close', () => server.destroy())
+}

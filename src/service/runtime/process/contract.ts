@@ -1,0 +1,82 @@
+/**
+ * What the runtime for a `command` and the session that drives it know of each other.
+ *
+ * The simulation leads: a real process runs as long as its simulated process does, and is paused with it. Whatever the
+ * real process does enters the simulation as a recorded input, so a replay gives the same events without it.
+ */
+import type { Outside } from '../../../../workloads/outside.ts'
+import type { RefusedConnection } from '../../../base/pass.ts'
+import type { Observer } from '../../../env/observation.ts'
+import type { Json } from '../../../history/operation.ts'
+import type { PortProtocol } from '../../definition/definition.ts'
+import type { HttpRequest, ServiceRuntime } from '../runtime.ts'
+
+/** The deterministic half, which also runs in a replay. */
+export interface CommandRuntime extends ServiceRuntime {
+  /** Applies what `LiveSession#input` has recorded. It is called between two events of the simulation. */
+  receive(outside: Outside, host: string, event: Json): void
+}
+
+/** A connection of a real process. */
+export interface Wire {
+  /** The simulated machine of the process. */
+  readonly host: string
+  readonly protocol: Exclude<PortProtocol, 'http'>
+  /** The simulated machine at the other end, such as `broker-2` or `postgres`. */
+  readonly peer: string
+}
+
+/**
+ * A message is held until the promise settles, and so are those behind it in its direction. It is dropped if its
+ * connection has ended by then. Undefined: it goes on at once.
+ */
+export type Hold = Promise<void> | undefined
+
+/** Sees the messages of one connection: of Kafka whole frames with their length, without SASL; otherwise chunks. */
+export interface WireGate {
+  /** Before the bytes enter the simulation. */
+  request(bytes: Uint8Array): Hold
+  /** Before the bytes are written to the process. */
+  response(bytes: Uint8Array): Hold
+}
+
+/** For one HTTP call to a host outside. Requests to the schema registry have none. */
+export interface CallGate {
+  /** Before the call enters the simulation. */
+  request(): Hold
+  /** The call has had its effect, and the process does not know. */
+  response(): Hold
+}
+
+/** What the real half gets from the session. */
+export interface LiveSession {
+  /** Records the event and passes it to `CommandRuntime#receive`. Never call it from an event of the simulation. */
+  input(host: string, event: Json): void
+  /** Whether a connection to this port of a simulated machine would not be refused. */
+  accepts(host: string, port: number): boolean
+  /** `cut` resets the connection at both ends, and drops what is held. */
+  gate(wire: Wire, cut: () => void): WireGate
+  callGate(host: string, call: HttpRequest, cut: () => void): CallGate
+  /** Ends the session with this error, such as a TrialError for a program that does not exist. */
+  fail(error: unknown): void
+}
+
+/** The real half: the processes of one session, with their ports. */
+export interface RealProcesses {
+  /** Gets the observations of the simulation, such as those of pauses and of processes that end. */
+  readonly observer: Observer
+  /** Opens the ports, and leaves in `outside` what the runtime needs to start processes. Called before any starts. */
+  open(outside: Outside): Promise<void>
+  /** Virtual time has advanced: ports follow the simulated servers. */
+  turned(): void
+  /** The last lines that the processes of this machine have written. */
+  output(host: string): readonly string[]
+  /** Kills what still runs, waits for its end, closes the ports and removes the folders. */
+  close(): Promise<Connections>
+}
+
+/** What the processes of one session have connected to. */
+export interface Connections {
+  readonly used: ReadonlySet<Wire['protocol']>
+  readonly refused: readonly RefusedConnection[]
+}

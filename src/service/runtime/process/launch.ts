@@ -1,0 +1,193 @@
+/** Decides with which words and variables the processes of a program start, once their ports are known. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { LOOPBACK } from '../../../backend/served/broker-port.ts'
+import { PACKAGE } from '../../../base/package-folder.ts'
+import type { ProgramDefinition, ServiceDefinition } from '../../definition/definition.ts'
+import { variablesOfFolder } from '../../env-files.ts'
+import { addressText, passThroughOf } from '../../definition/isolation.ts'
+import type { Authority } from './certificates.ts'
+import { DATABASE_NAMES, type DatabaseName, DATABASES, URL_OPTIONS } from './databases.ts'
+import { type BareHosts, NO_HOST, SECOND_LOOPBACK } from './network/bare-hosts.ts'
+import { usualPorts } from './network/usual-addresses.ts'
+import type { Routes } from './node-preload.ts'
+import type { CommandOptions } from '../../../backend/processes/process-group.ts'
+import { redirected, type Target, targetAt } from './redirect.ts'
+import {
+  datasource,
+  inheritedVariables,
+  jvmOptions,
+  noProxy,
+  usualVariables,
+  type Variables,
+} from './usual-variables.ts'
+
+/** What one instance has for itself. Its ports follow each other, from `brokers` to `registry`. */
+export interface InstanceAddresses {
+  /** From 1. */
+  readonly instance: number
+  readonly disk: string
+  readonly authority: Pick<Authority, 'file' | 'trustStore'>
+  readonly brokers: readonly number[]
+  readonly databases: Readonly<Record<DatabaseName, number>>
+  readonly http: number
+  readonly registry: number
+  /** For the server of the service. */
+  readonly own: number
+  /** Nothing listens there. */
+  readonly nowhere: number
+  /** In the order of `Launch#origins`. */
+  readonly origins: readonly number[]
+}
+
+/** Nothing is looked up or connected to for it: it only names the calls to `{http}` in verdicts and `responses`. */
+export const HTTP_ORIGIN = 'http://outside'
+
+const PRELOAD = pathToFileURL(join(PACKAGE, 'dist/src/service/runtime/process/node-preload.js'))
+
+export interface LaunchOptions {
+  readonly isIsolated?: boolean
+  readonly bareHosts?: BareHosts | undefined
+  readonly shell?: NodeJS.ProcessEnv
+}
+
+export class Launch {
+  /** Hosts that variables name by an HTTP URL. Each gets a port, which also serves clients that know no proxy. */
+  readonly origins: string[] = []
+  /** With placeholders. */
+  readonly variables: Variables
+  /** The words of the command, and `env` as `NAME=VALUE` with the addresses replaced that the trial knows. */
+  readonly givenSettings: readonly string[]
+  private readonly cwd: string
+  private readonly command: readonly string[]
+  private readonly passThrough: readonly string[]
+  /** What the usual ports stand for. */
+  private readonly targets = new Map<number, Target>()
+
+  /** @param folder that of the file with the definition */
+  constructor(definition: ServiceDefinition, program: ProgramDefinition, folder: string, given: LaunchOptions = {}) {
+    const { isIsolated = false, bareHosts, shell = process.env } = given
+    const { command = [], env = {}, cwd = '.', ports = {} } = program
+    const origin = (named: string): string => {
+      if (!this.origins.includes(named)) this.origins.push(named)
+      return `{origin.${this.origins.indexOf(named)}}`
+    }
+    const passThrough = passThroughOf(definition)
+    const database = DATABASE_NAMES.find(name => definition[name] !== undefined)
+    const options = { ports, origin, database, passThrough, isIsolated }
+    this.passThrough = passThrough.map(addressText)
+    this.cwd = resolve(folder, cwd)
+    this.command = bareHosts?.inCommand(command) ?? command
+    for (const port of [...usualPorts().keys(), ...Object.keys(ports).map(Number)]) {
+      const target = targetAt(port, options)
+      if (target !== undefined) this.targets.set(port, target)
+    }
+    const [usual, ofFiles] = [usualVariables(definition), variablesOfFolder(this.cwd)]
+    // In a namespace, `localhost` is the instance itself. Elsewhere the proxy keeps calls away from the user's servers.
+    const direct = [
+      LOOPBACK,
+      ...(isIsolated ? ['localhost'] : bareHosts?.usesSecondLoopback === true ? [SECOND_LOOPBACK] : []),
+    ]
+    const variables: Variables = {
+      ...noProxy(direct),
+      ...inheritedVariables(shell),
+      ...datasourceOfResources(this.cwd),
+      ...withOneMongoAddress(usual, env, this.cwd),
+      ...redirected(ofFiles, options),
+      ...env,
+      ...redirected(env, options),
+      ...(!isIsolated && {
+        NODE_OPTIONS: `--import=${PRELOAD.href} ${env['NODE_OPTIONS'] ?? ''}`.trim(),
+        KAFKA_TRIAL_ROUTES: '{routes}',
+      }),
+      JAVA_TOOL_OPTIONS: jvmOptions(env['JAVA_TOOL_OPTIONS'] ?? shell['JAVA_TOOL_OPTIONS'], direct),
+    }
+    this.variables = bareHosts?.inVariables(variables) ?? variables
+    const ofEnv = Object.entries({ ...env, ...redirected(env, options) })
+    this.givenSettings = [...command, ...ofEnv.map(([name, value]) => `${name}=${value}`)]
+  }
+
+  optionsFor(addresses: InstanceAddresses): CommandOptions {
+    const { brokers, databases, http, registry } = addresses
+    const known = [...this.targets].map(([port, to]) => [port, to === 'kafka' ? brokers[0]! : databases[to]] as const)
+    const routes: Routes = {
+      known: Object.fromEntries(known),
+      http,
+      own: [brokers[0]!, registry],
+      hosts: [SECOND_LOOPBACK, NO_HOST],
+      passThrough: this.passThrough,
+    }
+    const values = placeholders(addresses).set('routes', JSON.stringify(routes))
+    const fill = (text: string): string => text.replace(/\{([\w.]+)\}/g, (all, name: string) => values.get(name) ?? all)
+    const env = Object.entries(this.variables).map(([name, value]) => [name, fill(value)] as const)
+    return { cwd: this.cwd, command: this.command.map(fill), env: { ...Object.fromEntries(env), PWD: this.cwd } }
+  }
+}
+
+function placeholders(addresses: InstanceAddresses): Map<string, string> {
+  const { brokers, databases, http, origins } = addresses
+  const at = (port: number): string => `${LOOPBACK}:${port}`
+  const values: Record<string, string | number> = {
+    kafka: brokers.map(at).join(),
+    registry: `http://${at(addresses.registry)}`,
+    http: `http://${at(http)}`,
+    proxy: `http://${at(http)}`,
+    'trust.pem': addresses.authority.file,
+    'trust.jks': addresses.authority.trustStore,
+    port: addresses.own,
+    disk: addresses.disk,
+    instance: addresses.instance,
+    nowhere: at(addresses.nowhere),
+    ...Object.fromEntries(origins.map((port, index) => [`origin.${index}`, `http://${at(port)}`])),
+  }
+  for (const [name, port] of Object.entries({ ...databases, kafka: brokers[0]!, http, proxy: http }))
+    Object.assign(values, { [`${name}.host`]: LOOPBACK, [`${name}.port`]: port })
+  for (const name of DATABASE_NAMES) {
+    const { user, password, database } = DATABASES[name]
+    const place = `${at(databases[name])}/${database}`
+    // PGSSLMODE says it for PostgreSQL: some drivers refuse options that they do not know.
+    const query = name === 'mongodb' ? `?${URL_OPTIONS[name]}` : ''
+    const scheme = name === 'postgres' ? 'postgresql' : name
+    values[name] = `${scheme}://${user === '' ? '' : `${user}:${password}@`}${place}${query}`
+    // On a busy machine, the driver would give up waiting for the refusal of TLS.
+    const ofJdbc = name === 'postgres' ? `?${URL_OPTIONS[name]}` : ''
+    if (user !== '') values[`${name}.jdbc`] = `jdbc:${scheme}://${place}${ofJdbc}`
+    Object.assign(values, { [`${name}.user`]: user, [`${name}.password`]: password, [`${name}.database`]: database })
+  }
+  return new Map(Object.entries(values).map(([name, value]) => [name, String(value)]))
+}
+
+/** The text of Spring's files whose names match. */
+function resourcesIn(cwd: string, names: RegExp): string {
+  const texts = ['.', 'config', 'src/main/resources'].flatMap(name => {
+    const folder = join(cwd, name)
+    try {
+      return readdirSync(folder).flatMap(one => (names.test(one) ? readFileSync(join(folder, one), 'utf8') : []))
+    } catch {
+      // It is no project for the JVM.
+      return []
+    }
+  })
+  return texts.join('\n')
+}
+
+/** Without a database in the definition the datasource is left alone, as it may be embedded, unless it is a server. */
+function datasourceOfResources(cwd: string): Variables {
+  const text = resourcesIn(cwd, /^application\.(?:properties|ya?ml)$/)
+  const [, kind] = /^[^#\n]*jdbc:(postgres|mysql)/m.exec(text) ?? []
+  return kind === undefined ? {} : datasource(kind as 'postgres' | 'mysql')
+}
+
+/** Spring Boot 2 refuses a URI beside a host. A URI in its files must still be overridden: it leads to a real server. */
+function withOneMongoAddress(usual: Variables, env: Variables, cwd: string): Variables {
+  const text = resourcesIn(cwd, /^application.*\.(?:properties|ya?ml)$/)
+  const hasHost = /^spring\.data\.mongodb\.host\b|^( *)mongodb: *\r?\n(?:\1 .*\r?\n)*?\1 +host:/m.test(text)
+  if (
+    !(hasHost || 'SPRING_DATA_MONGODB_HOST' in env) ||
+    /^[^#\n]*(?:mongodb(?:\+srv)?:\/\/|mongodb\.uri|\suri:)/m.test(text)
+  )
+    return usual
+  const { SPRING_DATA_MONGODB_URI: _uri, ...others } = usual
+  return { ...others, SPRING_DATA_MONGODB_PORT: '{mongodb.port}', SPRING_DATA_MONGODB_HOST: '{mongodb.host}' }
+}

@@ -1,0 +1,63 @@
+/** Ports that stand in the code of a service, such as 9092 of `localhost`. All instances share them. */
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { createServer, type Server, type Socket } from 'node:net'
+import { processesOf } from '../../../../backend/processes/process-table.ts'
+
+/** The machine has no IPv6. */
+const NO_ADDRESS = ['EADDRNOTAVAIL', 'EAFNOSUPPORT']
+
+/** Only Linux tells which process has the other end of a connection. */
+export const knowsCallers = (): boolean => process.platform === 'linux'
+
+export class FixedPorts {
+  private readonly servers: Server[] = []
+
+  /** Listens at these addresses and at that of IPv6. @returns the code of the error if it cannot */
+  async open(
+    port: number,
+    addresses: readonly string[],
+    accept: (socket: Socket) => void,
+  ): Promise<string | undefined> {
+    for (const address of [...addresses, '::1']) {
+      const server = createServer({ noDelay: true }, accept)
+      const error = await new Promise<NodeJS.ErrnoException | void>(resolve =>
+        server.on('error', resolve).listen(port, address, resolve),
+      )
+      if (error === undefined) this.servers.push(server)
+      else if (address !== '::1' || !NO_ADDRESS.includes(error.code ?? '')) return error.code ?? error.message
+    }
+    return undefined
+  }
+
+  close(): void {
+    for (const server of this.servers.splice(0)) server.close()
+  }
+
+  /** Which of the candidates has the other end of the connection. */
+  static ownerOf<T extends { readonly groups: ReadonlySet<number> }>(
+    socket: Socket,
+    candidates: readonly T[],
+  ): T | undefined {
+    const hex = (port = 0): string => port.toString(16).toUpperCase().padStart(4, '0')
+    const row = new RegExp(
+      `^ *\\d+: \\w+:${hex(socket.remotePort)} \\w+:${hex(socket.localPort)}(?: +\\S+){6} +([1-9]\\d*)`,
+      'm',
+    )
+    const tables = ['tcp', 'tcp6'].map(name => attempt(() => readFileSync(`/proc/net/${name}`, 'latin1')))
+    const [, inode] = row.exec(tables.join('\n')) ?? []
+    const has = (pid: number): boolean =>
+      (attempt(() => readdirSync(`/proc/${pid}/fd`)) ?? []).some(
+        fd => attempt(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) === `socket:[${inode}]`,
+      )
+    return candidates.find(({ groups }) => processesOf(groups).some(has))
+  }
+}
+
+/** Processes and their files come and go. */
+function attempt<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,51 @@
+/** Tells the user which connections were refused and which databases were not used, with the lines that change that. */
+import type { NetworkKind, NetworkReport, RefusedConnection } from '../../../../base/pass.ts'
+import { masked } from '../../../../base/secrets.ts'
+import type { ServiceDefinition } from '../../../definition/definition.ts'
+import { addressText, passThroughOf } from '../../../definition/isolation.ts'
+import { OTHER_PROTOCOLS } from '../../routes.ts'
+import type { Connections } from '../contract.ts'
+import { DATABASE_NAMES, type DatabaseName, DATABASES } from '../databases.ts'
+
+export function networkReport(
+  kind: NetworkKind,
+  runs: readonly Connections[],
+  definition: ServiceDefinition,
+): NetworkReport {
+  const refused = new Map(runs.flatMap(run => run.refused).map(one => [`${one.host}:${one.port}`, one]))
+  const unusedDatabases = DATABASE_NAMES.filter(
+    name => definition[name] !== undefined && runs.length > 0 && !runs.some(({ used }) => used.has(name)),
+  )
+  return { kind, refused: masked([...refused.values()]), unusedDatabases }
+}
+
+export function networkWarnings(report: NetworkReport, definition: ServiceDefinition): readonly string[] {
+  const elsewhere = report.kind === 'isolated' ? '' : '; the service may have used a real one instead'
+  return [
+    ...report.refused.map(connection => refusalText(connection, definition)),
+    ...report.unusedDatabases.map(
+      name =>
+        `the definition has \`${name}\`, but no process connected to the trial's ` +
+        `${DATABASES[name as DatabaseName].title}${elsewhere}`,
+    ),
+  ]
+}
+
+function refusalText({ host, port, protocol }: RefusedConnection, definition: ServiceDefinition): string {
+  const address = `${host}:${port ?? 'PORT'}`
+  const list = [...passThroughOf(definition).map(addressText), address].map(text => `'${text}'`).join(', ')
+  const toReal = `To let it through to the real server, set \`isolate: { passThrough: [${list}] }\``
+  if (port === undefined)
+    return `a process looked up ${host}, but reached no port there. List its port in \`ports\`. ${toReal}`
+  const refused = `a connection to ${address} was refused`
+  if (protocol !== undefined) {
+    const isMissing = protocol !== 'kafka' && definition[protocol as DatabaseName] === undefined
+    const line = isMissing ? `${protocol}: true` : `ports: { ${port}: '${protocol}' }, instances: 1`
+    return `${refused}. To lead it to the trial, add \`${line}\`. ${toReal}`
+  }
+  const other = OTHER_PROTOCOLS.get(port)
+  if (other !== undefined) return `${refused}, because a trial has no ${other}. ${toReal}`
+  // At other hosts, every protocol of a trial but that of MySQL would have been detected.
+  const likely = host === 'localhost' ? 'http' : 'mysql'
+  return `${refused}. If the trial has such a server, name it, as in \`ports: { ${port}: '${likely}' }\`. ${toReal}`
+}

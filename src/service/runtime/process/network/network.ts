@@ -1,0 +1,58 @@
+/** How the connections of real processes reach a trial: from a network namespace, or through this machine's ports. */
+import type { Socket } from 'node:net'
+import type { RefusedConnection } from '../../../../base/pass.ts'
+import type { PortProtocol, ServiceDefinition } from '../../../definition/definition.ts'
+import type { Program } from '../../../definition/programs.ts'
+import type { Address } from '../../runtime.ts'
+import type { Authority } from '../certificates.ts'
+import type { Destination, RealProcess } from '../real-process.ts'
+
+/** What a network needs of the trial. */
+export interface NetworkContext {
+  readonly definition: ServiceDefinition
+  readonly programs: readonly Program[]
+  readonly authority: Authority
+  /** The latest process of a simulated machine. */
+  processOn(host: string): RealProcess | undefined
+  /** The server of the trial that stands in for one at this address. */
+  destinationOf(protocol: PortProtocol, address: Address): Destination
+  /** @returns undefined if no program of the trial has this host name */
+  connectToProgram(address: Address): Promise<Socket> | undefined
+  fail(error: unknown): void
+}
+
+/** The network as one instance sees it. */
+export interface InstanceNetwork {
+  /** A port for each destination, in their order. They ascend, and `own` and `nowhere` lie between them. */
+  readonly ports: readonly number[]
+  /** For the server of the service. */
+  readonly own: number
+  /** Nothing listens there. */
+  readonly nowhere: number
+  /** The port of a destination that is down refuses connections. */
+  follow(isUp: (destination: Destination) => boolean): void
+  /** Prepares the start of a process. @returns the words that go before its command */
+  wrapper(cwd: string): Promise<readonly string[]>
+  /** Connects to the server of the instance, which a caller expects at this port. */
+  connect(port: number): Promise<Socket>
+}
+
+export interface Network {
+  /** @throws TrialError if the processes must not start */
+  open(): Promise<void>
+  addInstance(program: Program, host: string, destinations: readonly Destination[]): Promise<InstanceNetwork>
+  /** Call it after the processes have ended. */
+  close(): Promise<readonly RefusedConnection[]>
+}
+
+/** The two ports without a listener come before the last one, so that no other harness finds a free block there. */
+export const splitPorts = (block: readonly number[]): Pick<InstanceNetwork, 'ports' | 'own' | 'nowhere'> => ({
+  ports: block.toSpliced(-3, 2),
+  own: block.at(-3)!,
+  nowhere: block.at(-2)!,
+})
+
+export function deliver(process: RealProcess | undefined, socket: Socket, destination: Destination): void {
+  if (process === undefined) socket.destroy()
+  else process.accept(socket, destination)
+}

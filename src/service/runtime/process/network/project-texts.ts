@@ -1,0 +1,50 @@
+/** The settings and sources of a project, for the checks that precede a run without isolation. */
+import { basename, dirname, relative, resolve } from 'node:path'
+import { isEnvFile, isExampleFile } from '../../../../base/env-file.ts'
+import type { ProgramDefinition } from '../../../definition/definition.ts'
+import { entriesOf, listFiles, readText, repositoryOf } from '../../../project-files.ts'
+
+export interface ProjectText {
+  /** Relative to the folder of the definition. */
+  readonly file: string
+  readonly kind: 'env' | 'settings' | 'source'
+  /** Lines with nothing but a comment are empty. */
+  readonly text: string
+}
+
+const SETTINGS = /\.(?:properties|ya?ml|toml|ini|cfg|conf|json)$/
+/** XML counts as source, because most of its URLs only name schemas. */
+const SOURCE = /\.(?:xml|py|go|java|kt|scala|clj|[cm]?[jt]s|rb|rs|cs|php|exs?|c|cc|cpp|sh)$/
+/** Tests, and the files of other tools, do not decide where the service connects. */
+const TESTS = /(?:^|\/)(?:tests?|__tests__|testdata)\/|[._](?:test|spec)\.\w+$/
+const OF_OTHER_TOOLS = /^(?:(?:docker-)?compose\b|trial\.config\.|package\.json$|pom\.xml$)|-lock\.\w+$/
+const COMMENT = /^[ \t]*(?:#|\/\/|\/?\*|;).*/gm
+
+const kindOf = (path: string): ProjectText['kind'] | undefined =>
+  SOURCE.test(path) ? 'source' : SETTINGS.test(path) ? 'settings' : isEnvFile(path) ? 'env' : undefined
+
+/** @param folder that of the file with the definition */
+export function projectTexts(program: ProgramDefinition, folder: string): readonly ProjectText[] {
+  const { command = [], env = {} } = program
+  const cwd = resolve(folder, program.cwd ?? '.')
+  const found = [...listFiles(cwd).filter(file => !TESTS.test(file)), ...envFilesAbove(cwd)].filter(
+    file => !OF_OTHER_TOOLS.test(basename(file)) && !(isEnvFile(file) && isExampleFile(file)),
+  )
+  // As in `--config=../shop.yml`.
+  const named = [...command, ...Object.values(env)].flatMap(word => word.split(/[\s=:,]/))
+  return [...new Set([...found, ...named].map(file => resolve(cwd, file)))].flatMap(path => {
+    const kind = kindOf(path)
+    const text = kind && readText(path)?.replace(/\r\n?/g, '\n').replace(COMMENT, '')
+    return kind === undefined || text === undefined ? [] : { file: relative(folder, path), kind, text }
+  })
+}
+
+/** python-dotenv and others search the folders above, too. */
+function envFilesAbove(cwd: string): readonly string[] {
+  const files: string[] = []
+  for (let [folder, top] = [cwd, repositoryOf(cwd)]; folder !== top;) {
+    folder = dirname(folder)
+    for (const { name } of entriesOf(folder)) if (isEnvFile(name)) files.push(resolve(folder, name))
+  }
+  return files
+}

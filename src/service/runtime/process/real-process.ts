@@ -1,0 +1,165 @@
+/** The real process behind one simulated process: it follows that one's fate, and reports all that it does. */
+import type { Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Env } from '../../../env/env.ts'
+import type { Json } from '../../../history/operation.ts'
+import type { AddressOf } from '../../../kafka/wire/addresses.ts'
+import type { OutsideAnswer } from '../runtime.ts'
+import { Calls, type Hosts } from './calls.ts'
+import type { ClassArchive } from './class-archive.ts'
+import type { LiveSession, Wire } from './contract.ts'
+import type { ProcessEvent, RealHalf, RecordedEvent } from './events.ts'
+import type { InstanceNetwork } from './network/network.ts'
+import type { CommandOptions, Processes, ProcessGroup } from '../../../backend/processes/process-group.ts'
+import { type Caller, Relay, reset } from './relay.ts'
+import type { ProjectSecrets } from './secrets/project-secrets.ts'
+
+/** Where a port leads. `origin`: to that host outside. */
+export type Destination = Omit<Wire, 'host'> | { readonly origin: string }
+
+/** What the processes of one machine share. */
+export interface Machine extends Hosts {
+  readonly session: LiveSession
+  readonly secrets: ProjectSecrets
+  readonly processes: Processes
+  readonly addressOf: AddressOf
+  readonly options: CommandOptions
+  readonly archive: ClassArchive | undefined
+  readonly network: InstanceNetwork
+  wrote(line: string): void
+  /** A process has spoken to Kafka or to a database. */
+  used(protocol: Wire['protocol']): void
+}
+
+/** The JVM repeats the options of the harness. */
+const NOISE = /^Picked up JAVA_TOOL_OPTIONS: |Option NeverActAsServerClassMachine was deprecated/
+/** A service that logs in a loop must not fill the recording. */
+const MAX_RECORDED_LINES = 20_000
+/** The sockets of a process close with it, unless a daemon has inherited them. */
+const MAX_CLOSE_WAIT_MS = 500
+
+export class RealProcess implements RealHalf, Caller {
+  readonly host: string
+  readonly session: LiveSession
+  readonly addressOf: AddressOf
+  readonly secrets: ProjectSecrets
+  /** Resolves when nothing is left of it. */
+  readonly ended: Promise<void>
+  private readonly env: Env
+  private readonly machine: Machine
+  private readonly calls: Calls
+  private readonly relays = new Map<number, Relay>()
+  private readonly sockets = new Set<Socket>()
+  private readonly told = new Set<string>()
+  private group: ProcessGroup | undefined = undefined
+  /** It may come before the process has started. */
+  private stopSignal: string | undefined = undefined
+  private isKilled = false
+  private isPaused = false
+  private ids = 0
+  private lines = 0
+
+  /** @param predecessor it may still have the port and the files */
+  constructor(env: Env, machine: Machine, predecessor: RealProcess | undefined) {
+    this.env = env
+    this.host = env.node
+    this.machine = machine
+    this.session = machine.session
+    this.addressOf = machine.addressOf
+    this.secrets = machine.secrets
+    this.calls = new Calls(this, () => ++this.ids, machine)
+    this.ended = this.run(predecessor).catch((error: unknown) => this.session.fail(error))
+  }
+
+  /** Of the system. */
+  get groups(): ReadonlySet<number> {
+    return this.group?.groups ?? new Set()
+  }
+
+  /** Kills, pauses or resumes the process as the simulation has done. */
+  follow(): void {
+    const { isAlive, isPaused = false } = this.env
+    if (!isAlive) return this.kill()
+    if (this.group === undefined || isPaused === this.isPaused) return
+    this.isPaused = isPaused
+    this.group.signal(isPaused ? 'SIGSTOP' : 'SIGCONT')
+  }
+
+  kill(): void {
+    if (this.isKilled) return
+    this.isKilled = true
+    this.group?.signal('SIGKILL')
+    for (const relay of this.relays.values()) relay.cut()
+    for (const socket of this.sockets) socket.destroy()
+  }
+
+  accept(socket: Socket, destination: Destination): void {
+    if (this.isKilled || this.group === undefined) return reset(socket.on('error', () => {}))
+    this.sockets.add(socket.on('close', () => this.sockets.delete(socket)))
+    // MySQL's server speaks first.
+    if ('protocol' in destination && destination.protocol === 'mysql') this.serve(socket, destination)
+    else this.machine.authority.unwrap(socket, 'localhost', plain => this.serve(plain, destination))
+  }
+
+  enter(event: ProcessEvent): void {
+    const recorded: RecordedEvent = { ...event, incarnation: this.env.incarnation }
+    if (!this.isKilled) this.session.input(this.host, recorded as Json)
+  }
+
+  tell(text: string): void {
+    if (!this.told.has(text)) this.wrote(text)
+    this.told.add(text)
+  }
+
+  signal(signal: string): void {
+    this.stopSignal = signal
+    this.group?.signal(signal as NodeJS.Signals)
+  }
+
+  write(id: number, bytes: Uint8Array): void {
+    this.relays.get(id)?.write(bytes)
+  }
+
+  end(id: number): void {
+    this.relays.get(id)?.end()
+    this.calls.respond(id, undefined)
+  }
+
+  respond(id: number, response: OutsideAnswer): void {
+    this.calls.respond(id, response)
+  }
+
+  private serve(socket: Socket, destination: Destination): void {
+    if ('origin' in destination) return this.calls.accept(socket, destination.origin)
+    this.machine.used(destination.protocol)
+    const id = ++this.ids
+    const relay = new Relay(this, id, socket, destination)
+    this.relays.set(id, relay)
+    void relay.closed.then(() => this.relays.delete(id))
+  }
+
+  private wrote(text: string): void {
+    if (NOISE.test(text)) return
+    this.machine.wrote(text)
+    if (++this.lines <= MAX_RECORDED_LINES) this.enter({ kind: 'line', text })
+  }
+
+  private async run(predecessor: RealProcess | undefined): Promise<void> {
+    const { processes, options, archive, network } = this.machine
+    await predecessor?.ended
+    const wrapper = await network.wrapper(options.cwd)
+    // Connections that the predecessor has left in the backlog of a port are refused first.
+    await sleep(1)
+    if (this.isKilled) return
+    if (this.stopSignal !== undefined) return this.enter({ kind: 'exit', reason: this.stopSignal })
+    const archiving = archive?.use(options)
+    this.group = processes.start({ ...(archiving?.options ?? options), wrapper, onLine: line => this.wrote(line) })
+    this.follow()
+    const { reason, error } = await this.group.ended
+    archiving?.ended(reason, this.stopSignal !== undefined)
+    if (error !== undefined) throw error
+    const closed = Promise.all([...this.relays.values()].map(relay => relay.closed))
+    await Promise.race([closed, sleep(MAX_CLOSE_WAIT_MS, undefined, { ref: false })])
+    this.enter({ kind: 'exit', reason })
+  }
+}

@@ -1,0 +1,204 @@
+/** The real half of the runtime for a `command`: for each machine its ports, its folder and its current process. */
+import { mkdirSync } from 'node:fs'
+import type { Socket } from 'node:net'
+import { join } from 'node:path'
+import type { Outside } from '../../../../workloads/outside.ts'
+import { LOOPBACK } from '../../../backend/served/broker-port.ts'
+import { observeUnsupported } from '../../../backend/served/unsupported-protocols.ts'
+import { BROKER_PORT } from '../../../config/cluster.ts'
+import type { Observer } from '../../../env/observation.ts'
+import type { PortProtocol, ServiceDefinition } from '../../definition/definition.ts'
+import { Responses } from '../../feeds/responses.ts'
+import { addressText, includesAddress, passThroughOf } from '../../definition/isolation.ts'
+import type { Program } from '../../definition/programs.ts'
+import { portOf, REGISTRY_URL, registryAddresses } from '../../registry/addresses.ts'
+import type { Address } from '../runtime.ts'
+import { Authority } from './certificates.ts'
+import { ClassArchive } from './class-archive.ts'
+import type { Connections, LiveSession, RealProcesses, Wire } from './contract.ts'
+import { DATABASE_NAMES, type DatabaseName, DATABASES } from './databases.ts'
+import { START_REAL } from './events.ts'
+import { HTTP_ORIGIN, type InstanceAddresses, Launch } from './launch.ts'
+import type { NetworkChoice } from './network/choose-network.ts'
+import { HostNetwork } from './network/host-network.ts'
+import { IsolatedNetwork } from './network/isolated-network.ts'
+import type { Network, NetworkContext } from './network/network.ts'
+import { connectTo } from './network/sockets.ts'
+import { Processes } from '../../../backend/processes/process-group.ts'
+import { type Destination, type Machine, RealProcess } from './real-process.ts'
+import { projectSecrets } from './secrets/project-secrets.ts'
+
+export interface RealProcessesOptions {
+  readonly definition: ServiceDefinition
+  readonly programs: readonly Program[]
+  /** That of the file with the definition. */
+  readonly folder: string
+  readonly brokers: readonly { readonly nodeId: number; readonly host: string }[]
+  readonly network: NetworkChoice
+}
+
+const MAX_KEPT_LINES = 200
+
+interface Instance {
+  readonly machine: Machine
+  readonly output: string[]
+  process: RealProcess | undefined
+}
+
+export const realProcesses = (options: RealProcessesOptions, session: LiveSession): RealProcesses =>
+  new Instances(options, session)
+
+class Instances implements RealProcesses {
+  private readonly options: RealProcessesOptions
+  private readonly session: LiveSession
+  private readonly instances = new Map<string, Instance>()
+  private readonly used = new Set<Wire['protocol']>()
+  private network: Network | undefined = undefined
+  private processes: Processes | undefined = undefined
+  private authority: Authority | undefined = undefined
+  private turns = 0
+  private isClosed = false
+
+  private readonly unsupported = observeUnsupported(problem => this.session.fail(problem))
+
+  readonly observer: Observer = {
+    wants: kind => kind === 'process-stopped' || kind === 'fault' || kind === 'mark',
+    observe: (event, ...rest) => {
+      if (event.kind === 'mark') this.unsupported.observe(event, ...rest)
+      else for (const { process } of this.instances.values()) process?.follow()
+    },
+  }
+
+  constructor(options: RealProcessesOptions, session: LiveSession) {
+    this.options = options
+    this.session = session
+  }
+
+  async open(outside: Outside): Promise<void> {
+    const { definition, programs, folder, network } = this.options
+    const isIsolated = network.kind === 'isolated'
+    try {
+      this.processes = await Processes.open()
+      this.authority = new Authority(this.processes.folder, passThroughOf(definition).length > 0)
+      const context: NetworkContext = {
+        definition,
+        programs,
+        authority: this.authority,
+        processOn: host => this.instances.get(host)?.process,
+        destinationOf: (protocol, address) => this.destinationOf(protocol, address),
+        connectToProgram: address => this.connectToProgram(address),
+        fail: error => this.session.fail(error),
+      }
+      this.network = isIsolated ? new IsolatedNetwork(context) : new HostNetwork(context, network)
+      await this.network.open()
+      for (const program of programs) {
+        const bareHosts = network.bareHosts.get(program.name)
+        const launch = new Launch(definition, program.definition, folder, { isIsolated, bareHosts })
+        for (const host of program.hosts) await this.addInstance(program, launch, host)
+      }
+    } catch (error) {
+      await this.close()
+      throw error
+    }
+    START_REAL.set(outside, env => {
+      const instance = this.instances.get(env.node)!
+      const process = (instance.process = new RealProcess(env, instance.machine, instance.process))
+      if (this.isClosed) process.kill()
+      return process
+    })
+  }
+
+  turned(): void {
+    if (this.isClosed) return
+    for (const { machine, process } of this.instances.values()) {
+      process?.follow()
+      machine.network.follow(destination => this.isReachable(destination))
+    }
+  }
+
+  output(host: string): readonly string[] {
+    return this.instances.get(host)?.output ?? []
+  }
+
+  async close(): Promise<Connections> {
+    this.isClosed = true
+    for (const { process } of this.instances.values()) process?.kill()
+    await this.processes?.close()
+    return { used: this.used, refused: (await this.network?.close()) ?? [] }
+  }
+
+  private destinationOf(protocol: PortProtocol, address: Address): Destination {
+    if (protocol === 'http') return { origin: `http://${addressText(address)}` }
+    if (protocol !== 'kafka') return { protocol, peer: protocol }
+    // Such an address only serves the bootstrap, so any broker that is up will do.
+    const { brokers } = this.options
+    return { protocol, peer: (brokers.find(({ host }) => this.session.accepts(host, BROKER_PORT)) ?? brokers[0]!).host }
+  }
+
+  private isReachable(destination: Destination): boolean {
+    if ('origin' in destination) return true
+    const { protocol, peer } = destination
+    if (protocol === 'kafka') return this.session.accepts(peer, BROKER_PORT)
+    // A connection to a database that the definition lacks is accepted, in order to tell the user of it.
+    return this.options.definition[protocol] === undefined || this.session.accepts(peer, DATABASES[protocol].port)
+  }
+
+  /** Instances take turns, as behind a load balancer. */
+  private connectToProgram({ host: name, port }: Address): Promise<Socket> | undefined {
+    const { hosts = [] } = this.options.programs.find(program => program.name === name) ?? {}
+    const all = hosts.map(host => this.instances.get(host)!)
+    const running = all.filter(({ process }) => (process?.groups.size ?? 0) > 0)
+    if (all.length === 0) return undefined
+    return (running[this.turns++ % running.length] ?? all[0]!).machine.network.connect(port)
+  }
+
+  private async addInstance(program: Program, launch: Launch, host: string): Promise<void> {
+    const { brokers, definition } = this.options
+    const destinations: readonly Destination[] = [
+      ...brokers.map(broker => ({ protocol: 'kafka', peer: broker.host }) as const),
+      ...DATABASE_NAMES.map(name => ({ protocol: name, peer: name })),
+      ...[HTTP_ORIGIN, ...launch.origins, REGISTRY_URL].map(origin => ({ origin })),
+    ]
+    const network = await this.network!.addInstance(program, host, destinations)
+    const numbers = [...network.ports]
+    const take = (count: number): number[] => numbers.splice(0, count)
+    const addresses: InstanceAddresses = {
+      authority: this.authority!,
+      instance: program.hosts.indexOf(host) + 1,
+      disk: join(this.processes!.folder, host),
+      brokers: take(brokers.length),
+      databases: Object.fromEntries(DATABASE_NAMES.map(name => [name, take(1)[0]])) as Record<DatabaseName, number>,
+      http: take(1)[0]!,
+      origins: take(launch.origins.length),
+      own: network.own,
+      nowhere: network.nowhere,
+      registry: take(1)[0]!,
+    }
+    mkdirSync(addresses.disk)
+    const options = launch.optionsFor(addresses)
+    const output: string[] = []
+    const isRegistry = registryAddresses(definition)
+    const passThrough = passThroughOf(definition)
+    const isPassedThrough = (address: Address): boolean => includesAddress(passThrough, address.host, address.port)
+    const machine: Machine = {
+      network,
+      session: this.session,
+      processes: this.processes!,
+      options,
+      archive: await ClassArchive.for(program.definition.command!, options),
+      secrets: projectSecrets(definition, this.options.folder),
+      responses: new Responses(definition.responses),
+      addressOf(nodeId) {
+        const port = addresses.brokers[brokers.findIndex(broker => broker.nodeId === nodeId)]
+        return port === undefined ? undefined : { host: LOOPBACK, port }
+      },
+      authority: this.authority!,
+      isPassedThrough,
+      connectToServer: address => (isPassedThrough(address) ? connectTo(address) : this.connectToProgram(address)),
+      used: protocol => void this.used.add(protocol),
+      isRegistry: url => isRegistry(url.hostname, portOf(url)),
+      wrote: line => void (output.push(line) > MAX_KEPT_LINES && output.shift()),
+    }
+    this.instances.set(host, { machine, output, process: undefined })
+  }
+}

@@ -1,0 +1,90 @@
+/** Makes of an HTTP call what may be recorded. Sinks and injection points are named after the result. */
+import { createHmac, randomBytes } from 'node:crypto'
+import zlib from 'node:zlib'
+import { declaredCredentialsIn } from '../../../../base/credentials.ts'
+import { isHarmless } from '../../../../base/env-file.ts'
+import { IDEMPOTENCY_HEADER, idsIn, withIdsUnescaped } from '../../../traces.ts'
+import type { Masks } from './masks.ts'
+
+export interface Call {
+  readonly method: string
+  readonly url: string
+  readonly headers: Readonly<Record<string, string>>
+  readonly bytes: Buffer
+  readonly body: string
+}
+
+/** These describe the message. Any other header may be a credential, since every API has its own name for one. */
+const OPEN_HEADER = /^(?:content-(?:type|length|encoding|language)|accept(?:-\w+)?|user-agent|expect|date)$/
+/** It is never stored, so nobody can test a guessed password against a fingerprint. */
+const KEY = randomBytes(32)
+
+const CODINGS = new Map([
+  ['gzip', [zlib.gunzipSync, zlib.gzipSync]],
+  ['deflate', [zlib.inflateSync, zlib.deflateSync]],
+  ['br', [zlib.brotliDecompressSync, zlib.brotliCompressSync]],
+])
+
+/** The calls that this process has masked, by their masked headers, which a recording in memory shares. */
+const originals = new WeakMap<Call['headers'], Call>()
+
+export function maskedCall(call: Call, masks: Masks): Call {
+  const hide = (text: string): string => masks.hide(text)
+  const hideUnknown = (value: string): string => (/^\[[^[\]]+\]$/.test(hide(value)) ? hide(value) : fingerprint(value))
+  const headers = mapHeaders(call, (value, name) => {
+    if (OPEN_HEADER.test(name) || IDEMPOTENCY_HEADER.test(name)) return hide(value)
+    if (name !== 'authorization' && isHarmless(name, value)) return hide(value)
+    const [scheme = ''] = /^(?:Bearer|Basic) /i.exec(value) ?? []
+    return scheme + hideUnknown(value.slice(scheme.length))
+  })
+  // Each part is masked by itself, because a sink is named without the query and an injection point without the host.
+  const [, scheme = '', host = '', path = '', query = ''] = /^(\w+:\/\/)?(?:[^/?]*@)?([^/?]*)([^?]*)(.*)$/s.exec(
+    call.url,
+  )!
+  const parameters = hide(query).replace(/([^?&=]+)=([^&[]+)(?=&|$)/g, (all, name: string, value: string) =>
+    declaredCredentialsIn(name, value).length > 0 ? `${name}=${fingerprint(value)}` : all,
+  )
+  originals.set(headers, call)
+  return { ...withBody(call, hide), url: scheme + hide(host) + hide(path) + parameters, headers }
+}
+
+export const isFromStoredRecording = (call: Call): boolean => !originals.has(call.headers)
+
+/** The call as it was sent, for the user's own `check`. In a stored recording, fingerprints stay as they are. */
+export function originalCall(call: Call, masks: Masks): Call {
+  const reveal = (text: string): string => masks.reveal(text)
+  return (
+    originals.get(call.headers) ?? {
+      ...withBody(call, reveal),
+      url: reveal(call.url),
+      headers: mapHeaders(call, reveal),
+    }
+  )
+}
+
+const mapHeaders = ({ headers }: Call, map: (value: string, name: string) => string): Call['headers'] =>
+  Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, map(value, name)]))
+
+/** It has no digits of its own, which could look like an id. */
+function fingerprint(value: string): string {
+  const digest = createHmac('sha256', KEY).update(value).digest().subarray(0, 12)
+  const letters = String.fromCharCode(...digest.map(byte => 97 + (byte % 26)))
+  return `[${['masked', letters, ...idsIn(withIdsUnescaped(value))].join(':')}]`
+}
+
+function withBody(call: Call, change: (text: string) => string): Call {
+  const { plain, pack } = unpacked(call)
+  const changed = Buffer.from(change(plain.toString('latin1')), 'latin1')
+  const bytes = changed.equals(plain) ? call.bytes : (pack?.(changed) ?? changed)
+  return { ...call, bytes, body: bytes.toString() }
+}
+
+function unpacked({ headers, bytes }: Call) {
+  const [unpack, pack] = CODINGS.get(headers['content-encoding']?.toLowerCase() ?? '') ?? []
+  try {
+    return { plain: unpack?.(bytes) ?? bytes, pack }
+  } catch {
+    // The body is not what its header says.
+    return { plain: bytes, pack: undefined }
+  }
+}

@@ -1,0 +1,122 @@
+/**
+ * Replaces known secrets in what is recorded and then checked. Unlike the masks of output, these keep all that a
+ * verdict depends on: different texts stay different, ids stay, and a dead-letter sink is still named like one. A mask
+ * is named after its setting, so a token also works for a colleague who has other secrets.
+ */
+import { formsOf, MIN_LENGTH, type SecretForm } from '../../../../base/secret-forms.ts'
+import { followsWord, isInWord, type Spelled, SpellingSearch, withSpelling } from '../../../../base/spellings.ts'
+import { idsIn, withoutIds } from '../../../traces.ts'
+import { FOR_FAILURES } from '../../../traffic/parked-records.ts'
+
+interface Form extends SecretForm {
+  /** What its mask has after the name of the setting. */
+  readonly part: string
+}
+
+interface Secret extends SecretForm {
+  /** What its mask begins with. */
+  readonly label: string
+}
+
+/** An id, and the character beside it that shows where it ends. */
+const ID_CONTEXT = 8
+const FAILURE_WORDS = new RegExp(FOR_FAILURES, 'gi')
+
+/** All texts here have one character for each byte, as Node reads HTTP, so that binary bodies stay intact. */
+export class Masks {
+  private readonly masks = new Map<string, string>()
+  private readonly texts = new Map<string, string>()
+  private readonly secrets: Secret[] = []
+  private readonly search: SpellingSearch<Secret>
+
+  /** @param visible names such as those of topics, which are no secrets even if a setting has them */
+  constructor(secrets: readonly (readonly [name: string, value: string])[], visible: readonly string[] = []) {
+    const labels = new Set<string>()
+    for (const [name, value] of secrets)
+      for (const form of namedForms(value)) {
+        const text = Buffer.from(form.text).toString('latin1')
+        if (text.length < MIN_LENGTH || this.masks.has(text) || visible.includes(text.replace(/^\//, ''))) continue
+        let label = name + form.part
+        for (let count = 2; this.texts.has(maskOf(label, text)); count++) label = `${name}${form.part}~${count}`
+        const mask = maskOf(label, text)
+        this.masks.set(text, mask)
+        this.texts.set(mask, text)
+        // Masks that differ only in an id or a leading slash share a label, but those of other spellings cannot.
+        while (labels.has(label)) label += '_'
+        labels.add(label)
+        this.secrets.push({ ...form, label })
+      }
+    this.search = new SpellingSearch(this.secrets)
+  }
+
+  hide(text: string): string {
+    let [shown, end] = ['', 0]
+    for (let found = this.search.next(text, 0); found; found = this.search.next(text, Math.max(end, found.at + 1))) {
+      const { at, matches } = found
+      const [match] = matches.filter(one => isWhole(text, at, one)).sort((a, b) => b.end - a.end)
+      if (match === undefined) continue
+      const secret = text.slice(at, match.end)
+      const mask = this.masks.get(secret) ?? spelledMask(match, match.spelling)
+      const before = text.slice(Math.max(0, at - ID_CONTEXT), at)
+      const after = text.slice(match.end, match.end + ID_CONTEXT)
+      // A setting `order-1` is not what stands in `order-1000001`.
+      const kept = idsIn(before + mask + after)
+      shown += text.slice(end, at) + ([...idsIn(before + secret + after)].every(id => kept.has(id)) ? mask : secret)
+      end = match.end
+    }
+    return shown + text.slice(end)
+  }
+
+  /** For the name of an injection point, in which `{id}` has replaced all that looks like an id. */
+  hideInName(name: string): string {
+    const withIds = [...this.masks.keys()].filter(text => idsIn(text).size > 0)
+    const whole = withIds.reduce(
+      (rest, text) => (withoutIds(text) === '{id}' ? rest : rest.replaceAll(withoutIds(text), () => text)),
+      Buffer.from(name).toString('latin1'),
+    )
+    return Buffer.from(this.hide(whole).replace(/\[[^[\]]+\]/g, withoutIds), 'latin1').toString()
+  }
+
+  /** Puts back the secrets that the project still has. */
+  reveal(text: string): string {
+    return text.replace(
+      /(\/?)(\[[^[\]]+\])/g,
+      (all, slash: string, mask: string) => this.textOf(all) ?? slash + (this.textOf(mask) ?? mask),
+    )
+  }
+
+  private textOf(mask: string): string | undefined {
+    const spelling = /~([a-z-]+)[:\]]/.exec(mask)?.[1]?.replaceAll('-', '')
+    if (spelling === undefined) return this.texts.get(mask)
+    const secret = this.secrets.find(one => spelledMask(one, spelling) === mask)
+    return secret && withSpelling(secret.text, spelling)
+  }
+}
+
+function namedForms(value: string): readonly Form[] {
+  const url = /^https?:/i.test(value) ? URL.parse(value) : null
+  const path = url?.pathname.replace(/\/$/, '') ?? ''
+  const parts = new Map([
+    [url?.hostname, '.host'],
+    [path, '.path'],
+    [value, ''],
+  ])
+  return [...formsOf(value), { text: path, isEmbedded: false }]
+    .filter(({ text }) => text !== `${path}/`)
+    .map(form => ({ ...form, part: parts.get(form.text) ?? '.part' }))
+}
+
+const isWhole = (text: string, at: number, match: Secret & Spelled): boolean =>
+  match.covered === match.text.length &&
+  (match.isEmbedded || ((match.text.startsWith('/') || !followsWord(text, at)) && !isInWord(text[match.end])))
+
+/** The mask says how the secret was escaped, so that a later process can restore the same bytes. */
+const spelledMask = ({ label, text }: Secret, spelling: string): string =>
+  maskOf(`${label}~${spelling}`, withSpelling(text, spelling))
+
+function maskOf(name: string, text: string): string {
+  // The last word of a sink decides whether it is one for dead letters, and the name of a setting must not.
+  const label = name.replace(/[^\w.~-]/g, '_').replace(FAILURE_WORDS, word => `${word[0]}-${word.slice(1)}`)
+  const failure = FOR_FAILURES.exec(text.split(/[ /]/).at(-1)!) ?? []
+  return `${text.startsWith('/') ? '/' : ''}[${[label, ...failure, ...idsIn(text)].join(':')}]`
+}

@@ -1,0 +1,34 @@
+/**
+ * A stored recording lacks the values behind its fingerprints, and the secrets that the project no longer has. A user's
+ * check that reads such a value could pass a run that failed, so its verdict is unknown.
+ */
+import type { CheckResult } from '../../../../../checkers/contract.ts'
+import { optionalKey, type ReadonlyOutside } from '../../../../../workloads/outside.ts'
+import { SERVICE_CALLS } from '../../../../../workloads/user/scripts/service-calls.ts'
+
+/** Set in a trial whose calls were masked by another process. */
+export const HAS_STORED_CALLS = optionalKey<true>('service-has-stored-calls')
+
+const MASK = /\[[a-z_][\w.~:-]*\]/i
+
+export function checkWithMissingValues(
+  outside: ReadonlyOutside,
+  check: (outside: ReadonlyOutside) => CheckResult,
+): CheckResult {
+  if (HAS_STORED_CALLS.in(outside) !== true) return check(outside)
+  const missing = new Set<string>()
+  const watched = <T extends object>(object: T): T =>
+    new Proxy(object, {
+      get(target, field) {
+        const value: unknown = Reflect.get(target, field)
+        if (typeof value === 'string' && MASK.test(value)) missing.add(`\`${String(field)}\``)
+        return typeof value === 'object' && value !== null ? watched(value) : value
+      },
+    })
+  const result = check(new Map([...outside, ...SERVICE_CALLS.given(SERVICE_CALLS.in(outside).map(watched))]))
+  if (missing.size === 0) return result
+  const reason =
+    `\`check\` reads ${[...missing].join(', ')} of an HTTP call, where the recording has only a mask. ` +
+    'Replay the token instead, which runs the service again'
+  return { ...result, verdict: 'unknown', findings: [], bad: {}, reason }
+}

@@ -1,0 +1,19 @@
+/** The settings with which a cluster keeps real processes waiting as little as Kafka allows. */
+import type { ServerConfig } from '../../../config/cluster.ts'
+
+export const COMMAND_SERVER: Partial<ServerConfig> = {
+  numPartitions: 3,
+  offsetsTopicNumPartitions: 3,
+  transactionStateLogNumPartitions: 3,
+  brokerSessionTimeoutMs: 2_000,
+  groupInitialRebalanceDelayMs: 0,
+  // With KIP-848 the broker decides how soon members learn of a rebalance. A classic member has its own interval.
+  groupConsumerHeartbeatIntervalMs: 200,
+  groupConsumerAssignmentIntervalMs: 0,
+}
+
+/**
+ * A fetch is parked for at most this long. Some clients join a group again only when their fetches have ended, and
+ * most fetch a new partition only then.
+ */
+export const MAX_FETCH_WAIT_MS = 250

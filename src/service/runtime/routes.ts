@@ -1,0 +1,68 @@
+/** Where a connection of a service leads. */
+import { BROKER_PORT } from '../../config/cluster.ts'
+import type { HostNames } from '../definition/programs.ts'
+import type { Address } from './runtime.ts'
+import { storeAt, type StoreName, STORES } from '../definition/stores.ts'
+
+const LOCAL: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1', '0.0.0.0'])
+const HOSTS = /^(?:broker|controller|client)-\d+$|^postgres$/
+/** On which developers have Kafka, by its own documentation and the images of containers. */
+export const isKafkaPort = (port: number): boolean => /^[1-4]?909[2-4]$/.test(String(port))
+/** Also those of a second server on one machine, of PgBouncer, and of Supabase. */
+export const isPostgresPort = (port: number): boolean => /^(?:[12]?543[2-9]|5432\d|6432|6543)$/.test(String(port))
+export const POSTGRES: Address = { host: 'postgres', port: 5432 }
+
+/** Ports on which services expect another protocol. */
+export const OTHER_PROTOCOLS = new Map([
+  [22, 'SSH'],
+  [25, 'SMTP'],
+  [465, 'SMTP'],
+  [587, 'SMTP'],
+  [1433, 'SQL Server'],
+  [1521, 'Oracle'],
+  [2181, 'ZooKeeper'],
+  [3306, 'MySQL'],
+  [4222, 'NATS'],
+  [5432, 'PostgreSQL'],
+  [5672, 'RabbitMQ'],
+  [6379, 'Redis'],
+  [9042, 'Cassandra'],
+  [9092, 'Kafka'],
+  [11211, 'memcached'],
+  [27017, 'MongoDB'],
+])
+
+interface Places {
+  readonly node: string
+  readonly programs: HostNames
+  readonly brokers: readonly string[]
+  readonly stores?: readonly StoreName[]
+}
+
+/**
+ * Where a connection to this host name and port leads; undefined: to the world outside. An address in the code of a
+ * service, such as `kafka:9092` or `localhost:5432`, stands for the cluster and the database of the trial.
+ */
+export function routeOf(
+  name: string,
+  port: number,
+  { node, programs, brokers, stores = [] }: Places,
+): Address | undefined {
+  const [broker] = brokers
+  const protocol = programs.protocolAt(node, port)
+  if (protocol === 'postgres') return POSTGRES
+  if (protocol === 'kafka' && broker !== undefined) return { host: broker, port: BROKER_PORT }
+  if (protocol === 'http' && LOCAL.has(name)) return undefined
+  // Compose files often give their containers these names, too, but other ports.
+  if (name === POSTGRES.host && isPostgresPort(port)) return POSTGRES
+  if (brokers.includes(name) && isKafkaPort(port)) return { host: name, port: BROKER_PORT }
+  const store = stores.find(one => one === (protocol ?? storeAt(port)))
+  if (store !== undefined && (protocol !== undefined || !programs.has(name)))
+    return { host: store, port: STORES[store].port }
+  if (HOSTS.test(name)) return { host: name, port }
+  const program = programs.find(name)
+  if (program !== undefined) return { host: program, port }
+  if (isKafkaPort(port) && broker !== undefined) return { host: broker, port: BROKER_PORT }
+  if (isPostgresPort(port)) return POSTGRES
+  return LOCAL.has(name) ? { host: node, port } : undefined
+}

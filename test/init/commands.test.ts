@@ -1,0 +1,231 @@
+/** Tests what `trial init` reads from projects in other languages, and what it makes of its tries. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { inspect } from 'node:util'
+import { afterAll, afterEach, expect, it } from 'vitest'
+import { forgetSecrets } from '../../src/base/secrets.ts'
+import { findCommands } from '../../src/init/command/find-commands.ts'
+import { CommandLearner } from '../../src/init/command/learn-command.ts'
+import { configText } from '../../src/init/config-text.ts'
+import type { Draft } from '../../src/init/draft.ts'
+import { openProject } from '../../src/init/project.ts'
+import type { CommandSurvey } from '../../src/service/injection/round.ts'
+import { emptyFolder, removeFolders } from '../cli/run-cli.ts'
+import { DJANGO, FASTAPI, GO, PLAIN_JAVA, SCRIPT, SPRING } from './other-languages.ts'
+import type { Files } from './projects.ts'
+
+afterEach(forgetSecrets)
+afterAll(removeFolders)
+
+function foundIn(files: Files) {
+  const root = emptyFolder()
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, file)), { recursive: true })
+    writeFileSync(join(root, file), text, { mode: file.startsWith('bin/') ? 0o755 : 0o644 })
+  }
+  return findCommands({ root, project: openProject(root) })[0]!
+}
+
+const learnerOf = (files: Files, canIsolate = true, canSharePorts = true): CommandLearner =>
+  new CommandLearner(foundIn(files), { canIsolate, canSharePorts })
+const draftOf = (files: Files): Draft => learnerOf(files).surmise().draft
+
+const recordOf = ({ feeds: [feed] }: Draft): unknown =>
+  new Function('uuidOf', `return (${feed!.fields['value']})(7)`)((id: number) => `uuid-${id}`)
+
+it.each<[string, Files, string]>([
+  ['a jar of Spring Boot', SPRING, 'java -jar target/stock-1.jar'],
+  ['the consumer among the main classes', PLAIN_JAVA, 'java -cp build/install/audit/lib/* audit.Auditor'],
+  ['an application of uvicorn', FASTAPI, '.venv/bin/python -m uvicorn mails.main:app --port {port}'],
+  ['the consumer among the scripts', SCRIPT, 'venv/bin/python consumer.py'],
+  ['a command of Django', DJANGO, 'python3 manage.py consume'],
+  [
+    'a binary of any name',
+    { ...GO, 'bin/a': 'path\texample.com/ledger/cmd/worker\n', 'bin/b': 'path\texample.com/ledger/cmd/api\n' },
+    './bin/a',
+  ],
+])('starts %s', (_, files, command) => {
+  expect(foundIn(files)).toMatchObject({ command: command.split(' '), isBuilt: true })
+})
+
+it.each<[Files, string]>([
+  [GO, 'go build -o bin/worker ./cmd/worker'],
+  [{ ...SPRING, 'stock/target/stock-1.jar': 'a jar without its dependencies' }, 'mvn -DskipTests package'],
+])('names the command that builds what is not built (%#)', (files, command) => {
+  expect(foundIn(files)).toMatchObject({ isBuilt: false, build: expect.stringContaining(command) })
+})
+
+it.each<[string, Files, Partial<Draft>]>([
+  [
+    "Spring's properties and Flyway's files",
+    SPRING,
+    {
+      env: { APP_BROKERS: '{kafka}', APP_PRICES_URL: 'http://prices:8080/api', SPRING_FLYWAY_ENABLED: 'false' },
+      postgres: { migrations: ['stock/src/main/resources/db/migration'], extensions: [] },
+    },
+  ],
+  [
+    "pydantic's settings",
+    FASTAPI,
+    {
+      env: {
+        KAFKA_SERVERS: '["{kafka.host}:{kafka.port}"]',
+        DATABASE_DSN: 'postgresql+asyncpg://postgres/{postgres.database}',
+      },
+    },
+  ],
+  [
+    "Django's settings",
+    DJANGO,
+    { env: { SQL_HOST: '{postgres.host}', SQL_PORT: '{postgres.port}', BROKER_URL: '{kafka}' } },
+  ],
+  [
+    "Go's tags",
+    GO,
+    {
+      env: {
+        PG_DSN: '{postgres}',
+        KAFKA_ADDR: '{kafka.host}:{kafka.port}',
+        HTTP_ADDR: '127.0.0.1:0',
+        CONFIG_PATH: 'config/local.yaml',
+      },
+    },
+  ],
+])('leads %s to the trial, without a fixed port or a secret', (_, files, expected) => {
+  const draft = draftOf(files)
+  expect(draft).toMatchObject(expected)
+  expect(draft.ports).toEqual({})
+  expect(configText(draft, './')).not.toContain('hunter2')
+})
+
+it('listens at the addresses in the code, and knows one that is not local', () => {
+  expect(draftOf(SCRIPT).ports).toEqual({ 9092: 'kafka', 5433: 'postgres' })
+  const remote = { ...SCRIPT, 'consumer.py': SCRIPT['consumer.py']!.replace('localhost:9092', 'kafka.example:9092') }
+  expect([SCRIPT, remote].map(files => learnerOf(files, false).foreignAddress?.host)).toEqual([
+    undefined,
+    'kafka.example',
+  ])
+})
+
+it.each<[string, Files, object]>([
+  [
+    'orders.placed',
+    SPRING,
+    {
+      eventId: 'uuid-7',
+      order_id: 7,
+      lines: [{ sku: 'sku-7', price: 12 }],
+      placedAt: '2026-01-01T00:00:00',
+      status: 'NEW',
+    },
+  ],
+  ['logins', PLAIN_JAVA, { userId: 7, device: { name: 'name-7' } }],
+  ['signups', FASTAPI, { user_id: 'uuid-7', email: 'user7@example.com', plan: 'free', tags: ['tag-7'], age: 12 }],
+  ['orders', SCRIPT, { type: 'order.paid', sale: { order_id: 7, lines: [{ sku: 'sku-7', net: 12 }] } }],
+  ['payments', GO, { type: 'payment.made', at: '2026-01-01T00:00:00.000Z', payload: { id: 'uuid-7', cents: 12 } }],
+])('makes the records of %s', (topic, files, record) => {
+  const draft = draftOf(files)
+  expect([draft.feeds[0]!.topic, recordOf(draft)]).toEqual([topic, record])
+})
+
+it("names a record's class as Spring's mapping does", () => {
+  expect(draftOf(SPRING).feeds[0]!.fields['headers']).toBe("{ __TypeId__: 'placed' }")
+})
+
+const idle: CommandSurvey = {
+  verdict: 'unknown',
+  reason: '',
+  anomaly: undefined,
+  idle: [],
+  reads: ['sales'],
+  writes: [],
+  places: [],
+  moments: [],
+  instances: 2,
+  output: [],
+}
+
+it('corrects topic, tables and records by what its tries show', async () => {
+  const files = {
+    ...SCRIPT,
+    'consumer.py': `${SCRIPT['consumer.py']}\ncursor.execute("CREATE TABLE log (line text)")`,
+    'init.sql': 'CREATE TABLE lines (sku TEXT)',
+  }
+  const { draft, survey } = await learnerOf(files).learn(async tried => {
+    if (tried.feeds[0]!.topic !== 'sales') return idle
+    if (tried.postgres!.migrations.length === 0) return { ...idle, output: ['relation "lines" does not exist'] }
+    if (!JSON.stringify(recordOf(tried)).includes('uuid-7')) return idle
+    return { ...idle, verdict: 'valid', writes: ['receipts'], places: ['table lines', 'topic receipts'] }
+  })
+  expect(survey!.verdict).toBe('valid')
+  expect(draft).toMatchObject({ writes: ['receipts'], postgres: { migrations: ['init.sql'] } })
+  expect(recordOf(draft)).toMatchObject({ sale: { order_id: 'uuid-7' } })
+})
+
+it('gives a record the columns of the model that gets it whole', () => {
+  const draft = draftOf({
+    ...DJANGO,
+    'shop/models.py': `class Cart(models.Model):
+    source = models.BigIntegerField(unique=True)
+    owner = models.CharField(unique=True)
+    seen = models.DateTimeField(auto_now=True)\n`,
+    'shop/management/commands/consume.py': `${DJANGO['shop/management/commands/consume.py']}
+    cart = json.loads(msg.value())
+    number = cart.pop("id")
+    Cart.objects.update_or_create(source=number, defaults=cart)`,
+  })
+  expect(recordOf(draft)).toEqual({ id: 7, owner: 'owner-7' })
+})
+
+it('keeps a text within the width of its column', () => {
+  const draft = draftOf({ ...SCRIPT, 'init.sql': 'CREATE TABLE lines (sku VARCHAR(8))' })
+  expect(recordOf(draft)).toMatchObject({ sale: { lines: [{ sku: '7' }] } })
+})
+
+it('starts the subcommand that the source or the usage text names', async () => {
+  const declared = { ...SCRIPT, 'consumer.py': `${SCRIPT['consumer.py']}\nparsers.add_parser("consumer")` }
+  expect(draftOf(declared).command!.at(-1)).toBe('consumer')
+  const { draft } = await learnerOf(SCRIPT).learn(async ({ command }) =>
+    command!.includes('worker')
+      ? { ...idle, reads: ['orders'], verdict: 'valid', places: ['table lines'] }
+      : { ...idle, reads: [], output: ['usage: shop [-h] {serve,worker} ...'] },
+  )
+  expect(draft.command!.at(-1)).toBe('worker')
+})
+
+it('corrects a record by the errors that a validator prints', async () => {
+  const issuesOf = ({ event }: { event?: { verdict?: string } }): readonly object[] => {
+    if (event === undefined) return [{ code: 'invalid_type', expected: 'object', path: ['event'] }]
+    if (event.verdict === undefined)
+      return [{ code: 'invalid_type', expected: "'yes' | 'no'", path: ['event', 'verdict'] }]
+    return event.verdict === 'yes' ? [{ code: 'custom', path: ['event'] }] : []
+  }
+  const { draft } = await learnerOf(SCRIPT).learn(async tried => {
+    const issues = issuesOf(recordOf(tried) as object)
+    const output = inspect({ message: `invalid: ${JSON.stringify(issues, null, 2)}` }).split('\n')
+    const outcome =
+      issues.length > 0 ? { idle: ['orders'], output } : { verdict: 'valid' as const, places: ['table a'] }
+    return { ...idle, reads: ['orders'], ...outcome }
+  })
+  expect(recordOf(draft)).toMatchObject({ event: { verdict: 'no' } })
+})
+
+it('keeps one instance where instances cannot share a port', () => {
+  const fields = [true, false].map(canShare => learnerOf(SCRIPT, false, canShare).surmise().draft.fields)
+  expect(fields).toEqual([{}, { instances: '1' }])
+})
+
+it('guesses a migration command only with isolation', () => {
+  const migrates = (canIsolate: boolean): boolean =>
+    learnerOf({ ...SCRIPT, 'alembic.ini': '' }, canIsolate)
+      .surmise()
+      .draft.command!.join()
+      .includes('alembic')
+  expect([true, false].map(migrates)).toEqual([true, false])
+})
+
+it('offers HTTP at a refused port of localhost, unless that port has another protocol', async () => {
+  const refused = [4000, 5672].map(port => ({ host: 'localhost', port }))
+  const { draft } = await learnerOf(SCRIPT).learn(async () => ({ ...idle, reads: ['orders'], refused }))
+  expect(draft.ports).toEqual({ 9092: 'kafka', 5433: 'postgres', 4000: 'http' })
+})

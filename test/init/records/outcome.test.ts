@@ -1,0 +1,10 @@
+/** Which of two records without a side effect is the better one. */
+import { expect, it } from 'vitest'
+import { type Outcome, rankOf } from '../../../src/init/records/outcome.ts'
+
+const rank = (error?: string): number => rankOf('orders', { sideEffects: [], writes: 0, error } as unknown as Outcome)
+
+it('prefers a record that reaches a missing table to one that the handler drops or refuses', () => {
+  expect(rank('relation "payments.processed_events" does not exist')).toBeGreaterThan(rank())
+  expect(rank('Missing order id')).toBe(rank())
+})

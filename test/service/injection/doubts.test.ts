@@ -1,0 +1,32 @@
+/** What keeps a pass of real processes from being valid. */
+import { expect, it } from 'vitest'
+import { whyTooFew } from '../../../src/service/injection/run-pass.ts'
+import { type Trace, traceOfRow } from '../../../src/service/traces.ts'
+import { rejectedFeeds } from '../../../src/service/verdict/rejected-feeds.ts'
+
+const IDS = [1_000_001, 1_000_002, 1_000_003]
+const record = (topic: string, id: number): Trace => ({ place: `topic ${topic}`, text: String(id) })
+const log = (id: number, columns: object): Trace => traceOfRow('table log', { id, ...columns })
+
+it.each<[string, boolean, (id: number) => readonly Trace[]]>([
+  ['a row with an error', true, id => [log(id, { error_message: 'no number' })]],
+  ['rows without success, but for the first', true, id => [log(id, { is_success: id === IDS[0] })]],
+  ['retries and a dead letter', true, id => [record('orders-retry-0', id), record('orders-dlt', id)]],
+  ['an inbox and a dead letter', true, id => [log(id, {}), record('orders.DLT', id)]],
+  ['retries alone', true, id => [record('orders-retry-0', id)]],
+  ['one dead letter among results', false, id => [record(id === IDS[0] ? 'orders.DLT' : 'bills', id)]],
+  ['a row without an error', false, id => [log(id, { error_message: null, is_success: true })]],
+  ['a result beside a row with an error', false, id => [log(id, { error: 'no mail' }), record('bills', id)]],
+  ['a payment that was declined', false, id => [log(id, { status: 'FAILED' })]],
+])('takes %s for a rejected feed: %s', (_, isRejected, tracesOf) => {
+  const calm = IDS.map(id => ({ id, topic: 'orders' }))
+  expect(rejectedFeeds(calm, IDS.flatMap(tracesOf)).has('orders')).toBe(isRejected)
+})
+
+it('doubts a pass in which most moments never came, also at their second try', () => {
+  const doubts = (...rounds: readonly string[]) =>
+    whyTooFew(
+      rounds.map(text => ({ round: text[0]!, faults: 1, isInjected: text[1] === '+', verdict: 'valid', seconds: 1 })),
+    ).length
+  expect([doubts('a+', 'b-', 'c-'), doubts('a+', 'b-', 'c-', 'b+', 'c-'), doubts()]).toEqual([1, 0, 0])
+})

@@ -1,0 +1,108 @@
+/** Runs small programs for Node on the machines of a small simulation, and collects what they write. */
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { PACKAGE } from '../../../../src/base/package-folder.ts'
+import type { Env } from '../../../../src/env/env.ts'
+import { objectFrameCodec } from '../../../../src/kafka/protocol/frame-codec.ts'
+import { startService } from '../../../../src/service/runtime/node/service-process.ts'
+import type { ConnectionObserver } from '../../../../src/service/databases/sqlite/connection.ts'
+import type { SimulationOptions } from '../../../../src/sim/options.ts'
+import type { Simulation } from '../../../../src/sim/simulation.ts'
+import { world } from '../../../sim/world.ts'
+import type { OutsideAnswer, OutsideCall } from '../../../../src/service/runtime/runtime.ts'
+
+export const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-node-'))
+// For programs that need packages. Made before the first program runs, because resolved names are remembered.
+symlinkSync(join(PACKAGE, 'node_modules'), join(folder, 'node_modules'))
+// Several files of tests may share this module.
+process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+
+const SECOND = 1_000_000
+
+export interface Trial {
+  readonly simulation: Simulation
+  /** Lines by host. */
+  readonly lines: Readonly<Record<string, string[]>>
+  readonly calls: readonly OutsideCall[]
+  /** Starts the program of this host again. */
+  start(host: string): void
+  /** Runs for so many seconds of virtual time. */
+  run(seconds?: number): Promise<void>
+  /** Why the process of the host ended. */
+  end(host: string): string | undefined
+}
+
+export interface TrialOptions {
+  readonly answer?: (call: OutsideCall) => OutsideAnswer
+  readonly environment?: Readonly<Record<string, string>>
+  readonly simulation?: Partial<SimulationOptions>
+  readonly followSqlite?: (env: Env) => ConnectionObserver
+}
+
+let programs = 0
+
+/** `sources`: the program of each host. It finds `print`, which writes a line of JSON. */
+export function trial(sources: Readonly<Record<string, string>>, options: TrialOptions = {}): Trial {
+  const hosts = Object.keys(sources)
+  const ends: Record<string, string> = {}
+  const observer = {
+    observe(event: { readonly kind: string; readonly reason?: string }, host: string) {
+      if (event.kind === 'process-stopped') ends[host] = event.reason!
+    },
+  }
+  const simulation = world(hosts, { codec: objectFrameCodec, observers: [observer], ...options.simulation })
+  const lines = Object.fromEntries(hosts.map(host => [host, [] as string[]]))
+  const calls: OutsideCall[] = []
+  const entries = Object.fromEntries(
+    hosts.map(host => {
+      const isModule = /^(?:import|export) /m.test(sources[host]!)
+      const file = join(folder, `${host}-${++programs}.${isModule ? 'mjs' : 'cjs'}`)
+      const print =
+        'function print(...all) { console.log(all.map(one => typeof one === "string" ? one : JSON.stringify(one)).join(" ")) }\n'
+      writeFileSync(file, isModule ? `${sources[host]}\n${print}` : `${print}${sources[host]}`)
+      return [host, file]
+    }),
+  )
+  const start = (host: string): void =>
+    simulation.machine(host).start(env => {
+      startService(
+        {
+          env,
+          trial: simulation,
+          touched: drained => simulation.edge.touched(drained),
+          hold: work => simulation.edge.hold(work),
+          route: (name, port) =>
+            hosts.includes(name) || name === 'nowhere'
+              ? { host: name, port }
+              : ['localhost', '127.0.0.1'].includes(name)
+                ? { host, port }
+                : undefined,
+          followBroker: () => undefined,
+          followSqlite: () => options.followSqlite?.(env),
+          wrote: line => void lines[host]!.push(line),
+          called(call) {
+            calls.push(call)
+            return options.answer?.(call)
+          },
+        },
+        { entry: entries[host]!, args: [], preload: [], folder, environment: options.environment ?? {} },
+      )
+    })
+  for (const host of hosts) start(host)
+  return {
+    simulation,
+    lines,
+    calls,
+    start,
+    run: (seconds = 10) => simulation.runAsync(simulation.now + seconds * SECOND),
+    end: host => ends[host],
+  }
+}
+
+/** The lines that one program writes. */
+export async function output(source: string, options?: TrialOptions): Promise<readonly string[]> {
+  const { lines, run } = trial({ alone: source }, options)
+  await run()
+  return lines['alone']!
+}

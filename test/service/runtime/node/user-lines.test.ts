@@ -1,0 +1,47 @@
+/**
+ * Tests which line of users' code is named for an asynchronous operation, and that nothing is watched after a trial.
+ */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { runInThisContext } from 'node:vm'
+import { afterAll, expect, it } from 'vitest'
+import { defineService } from '../../../../src/index.ts'
+import { runTrials } from '../../../../src/vitest/index.ts'
+import { lineOfOperation, unwatchLines, watchLines } from '../../../../src/service/runtime/node/user-lines.ts'
+import { LONG } from '../../../long.ts'
+
+const out = mkdtempSync(join(tmpdir(), 'kafka-trial-'))
+afterAll(() => rmSync(out, { recursive: true, force: true }))
+
+/** Code of a service, in a file that is not there. */
+const path = join(out, 'generated.js')
+const later = runInThisContext('(code) => setImmediate(code)', { filename: path }) as (code: () => void) => void
+const lineLater = (call?: RegExp): Promise<unknown> =>
+  new Promise(resolve => {
+    later(() => resolve(lineOfOperation(call)))
+  })
+
+it('names the line that began an operation, also of code without a file', async () => {
+  watchLines()
+  expect(await lineLater()).toEqual({ path, line: 1 })
+  expect(await lineLater(/commit/)).toBeUndefined()
+  unwatchLines()
+  expect(await lineLater()).toBeUndefined()
+})
+
+it('watches nothing after a trial with a trace', LONG, async () => {
+  const workload = defineService({
+    name: 'copier',
+    entry: '../../programs/copier.cjs',
+    instances: 1,
+    feeds: [{ name: 'orders', partitions: 1 }],
+    writes: [{ name: 'bills', partitions: 1 }],
+    records: [8, 8],
+    env: { MOODS: 'drops' },
+  })
+  // The report of a failure needs a trace.
+  const trials = runTrials({ workload, seed: 'x', seeds: 1, shrinkBudget: 0, families: [], out })
+  await expect(trials).rejects.toThrow('never-handled')
+  expect(await lineLater()).toBeUndefined()
+})

@@ -1,0 +1,47 @@
+/**
+ * Runs the command line on a machine that is set up like a developer's. That machine is a network namespace, so its
+ * decoy servers have their default ports, and a connection that escapes from a trial arrives at the test.
+ */
+import { writeFileSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { NamespacePool } from '../../../../src/backend/processes/namespace/namespace-pool.ts'
+import { Processes } from '../../../../src/backend/processes/process-group.ts'
+import { databaseSockets, SOCKET_FOLDERS } from '../../../../src/service/runtime/process/network/usual-addresses.ts'
+import { emptyFolder, MAIN } from '../../../cli/run-cli.ts'
+
+const machines = new NamespacePool({ redirectedPorts: [], hiddenFolders: SOCKET_FOLDERS })
+const support = await machines.support()
+/** CI must not skip these tests, so there they fail without namespaces or nft. */
+export const lacksNamespaces = !(support.isAvailable && support.acceptsAnyPort) && process.env['CI'] === undefined
+
+export interface Machine {
+  /** Ports with a decoy, which listens on all addresses, as a port that Docker has published does. */
+  readonly decoys: readonly number[]
+  /** A tool that fails there. */
+  readonly without?: 'unshare' | 'nft' | undefined
+  /** Words before the command. */
+  readonly prefix?: readonly string[]
+}
+
+export async function trialOn({ decoys, without, prefix = [] }: Machine, cwd: string, ...args: readonly string[]) {
+  const [machine, processes, tools] = [await machines.take(), await Processes.open(), emptyFolder()]
+  const [reached, lines] = [[] as string[], [] as string[]]
+  if (without !== undefined) writeFileSync(join(tools, without), '#!/bin/sh\nexit 1\n', { mode: 0o755 })
+  machine.listener = {
+    lost: error => void reached.push(error.message),
+    connection(socket, { host, port }) {
+      reached.push(`${host}:${port}`)
+      socket.destroy()
+    },
+  }
+  await machine.listen(decoys)
+  const { reason } = await processes.start({
+    wrapper: await machine.wrapper(cwd, databaseSockets()),
+    command: [...prefix, process.execPath, MAIN, ...args],
+    cwd,
+    env: { PATH: tools + delimiter + process.env['PATH'] },
+    onLine: line => void lines.push(line),
+  }).ended
+  await Promise.all([processes.close(), machines.release(machine)])
+  return { code: Number(reason.split(' ').at(-1)), output: lines.join('\n'), reached }
+}

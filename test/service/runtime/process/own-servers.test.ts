@@ -1,0 +1,121 @@
+/** `trial init` and `trial run` beside the user's own servers: with isolation, with the fallback, and as released. */
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { PACKAGE } from '../../../../src/base/package-folder.ts'
+import type { Pass } from '../../../../src/base/pass.ts'
+import { emptyFolder, ENTRY, removeFolders } from '../../../cli/run-cli.ts'
+import { LONG } from '../../../long.ts'
+import { lacksNamespaces, type Machine, trialOn } from './decoys.ts'
+
+afterAll(removeFolders)
+
+const LAPTOP = [5432, 6379, 8080]
+/** Without the trial's preload, Node connects as a program in any other language does. */
+const COMMAND = ['env', '-u', 'NODE_OPTIONS', process.execPath, 'main.cjs']
+
+/** A consumer that first flushes the cache at this address. */
+function project(cache: string, brokers = 'process.env.KAFKA_BROKERS'): string {
+  const folder = emptyFolder()
+  symlinkSync(join(PACKAGE, 'node_modules'), join(folder, 'node_modules'))
+  writeFileSync(
+    join(folder, 'main.cjs'),
+    `require('fs').writeFileSync('started', '')
+    require('net').connect(${cache}).on('error', () => {}).resume().end('*1\\r\\n$7\\r\\nFLUSHDB\\r\\n')
+    const consumer = new (require('kafkajs').Kafka)({ brokers: ${brokers}.split(',') }).consumer({ groupId: 'a' })
+    const eachMessage = ({ message }) => fetch(process.env.HOOK, { method: 'PUT', body: message.value })
+    consumer.subscribe({ topic: 'orders', fromBeginning: true }).then(() => consumer.run({ eachMessage }))`,
+  )
+  return folder
+}
+
+async function run(machine: Machine, cwd: string, ...flags: readonly string[]) {
+  const usual =
+    '--feed orders --instances 1 --faults none --add-reporter json=result --env HOOK={http} REDIS_HOST=cache'
+  const outcome = await trialOn(machine, cwd, 'run', ...usual.split(' '), ...flags, '--', ...COMMAND)
+  const passes: readonly Pass[] = outcome.code > 2 ? [] : JSON.parse(readFileSync(join(cwd, 'result'), 'utf8')).passes
+  return { ...outcome, network: passes[0]?.network, hasStarted: existsSync(join(cwd, 'started')) }
+}
+
+const REFUSED = [{ host: 'localhost', port: 6379, protocol: 'redis' }]
+const HOST_ONLY = '6379, process.env.REDIS_HOST'
+
+describe.skipIf(lacksNamespaces)("beside the user's servers", LONG, () => {
+  it.each<[string, Partial<Machine>]>([
+    ['as the user of the tests', {}],
+    ['as an ordinary user', { prefix: ['unshare', '--map-user=1000', '--map-group=1000'] }],
+    ['without nft', { without: 'nft' }],
+  ])('an isolated service works with its own addresses, %s', async (_, machine) => {
+    const outcome = await run({ decoys: LAPTOP, ...machine }, project(HOST_ONLY, "'kafka:9092'"), '--isolate')
+    expect(outcome, outcome.output).toMatchObject({
+      code: 0,
+      reached: [],
+      network: { kind: 'isolated', refused: REFUSED },
+    })
+    expect(outcome.output).toContain("isolate: { passThrough: ['localhost:6379'] }")
+  })
+
+  it.each([
+    ['localhost:6379', [6379], ''],
+    ['localhost:6380', [6380], ''],
+    ['shop.rds.test', [], 'endpoint = shop.rds.test'],
+    ['localhost:8080', [8080], 'payments = http://localhost:8080/charges'],
+    ['db.example.test', [], 'sqlalchemy.url = postgresql://app@db.example.test/app'],
+  ])('without namespaces nothing starts if it could reach %s', async (server, decoys, setting) => {
+    const cwd = project(HOST_ONLY)
+    writeFileSync(join(cwd, 'app.ini'), setting)
+    const outcome = await run({ decoys, without: 'unshare' }, cwd, '--isolate')
+    expect(outcome).toMatchObject({ code: 64, reached: [], hasStarted: false, output: expect.stringContaining(server) })
+  })
+
+  it('without namespaces, `passThrough` does not open other HTTPS hosts', async () => {
+    const cwd = project(HOST_ONLY)
+    const service = { name: 'a', command: COMMAND, isolate: { passThrough: ['localhost:5672'] } }
+    writeFileSync(join(cwd, 'app.ini'), 'payments = https://pay.test/charges')
+    writeFileSync(
+      join(cwd, 'trial.config.mjs'),
+      `import { defineService } from ${JSON.stringify(ENTRY)}
+      export default { workloads: [defineService(${JSON.stringify(service)})] }`,
+    )
+    const outcome = await trialOn({ decoys: [], without: 'unshare' }, cwd, 'run')
+    expect(outcome).toMatchObject({ code: 64, output: expect.stringContaining('pay.test:443') })
+  })
+
+  it('the flag starts it all the same, the free default ports are held, and an unused database is told', async () => {
+    const cwd = project(HOST_ONLY, "'localhost:9092'")
+    const flags = ['--isolate', '--allow-real-servers', '--postgres']
+    const outcome = await run({ decoys: [3306], without: 'unshare' }, cwd, ...flags)
+    const network = { kind: 'fallback', refused: REFUSED, unusedDatabases: ['postgres'] }
+    expect(outcome, outcome.output).toMatchObject({ code: 0, reached: [], network })
+  })
+
+  it.each([
+    [HOST_ONLY, []],
+    ["6379, 'localhost'", ['localhost:6379']],
+  ])('a definition without `isolate` runs after a warning, and connect(%s) reaches %j', async (cache, reached) => {
+    const outcome = await run({ decoys: LAPTOP }, project(cache))
+    expect(outcome, outcome.output).toMatchObject({ code: 0, reached, network: { kind: 'open' } })
+    expect(outcome.output).toMatch(/^warning: .*localhost:5432.*localhost:6379/m)
+  })
+
+  it.each([undefined, 'unshare'] as const)('`init` migrates no real database (failing tool: %s)', async without => {
+    const cwd = emptyFolder()
+    mkdirSync(join(cwd, '.venv/bin'), { recursive: true })
+    const files = {
+      'requirements.txt': 'confluent-kafka\npsycopg2\nalembic\n',
+      'main.py':
+        'import psycopg2\nfrom confluent_kafka import Consumer\nConsumer({}).subscribe(["orders"])\nwhile True: pass\n',
+      'alembic.ini': 'sqlalchemy.url = postgresql://app@localhost:5432/app\n',
+      '.venv/pyvenv.cfg': '',
+      // The tests need only Node, so this interpreter only makes the connection that alembic would.
+      '.venv/bin/python': `#!/bin/sh\n[ "$2" = alembic ] || exit 1\nNODE_OPTIONS= exec '${process.execPath}' -e "
+        net.connect(5432, 'localhost', () => { fs.writeFileSync('migrated', ''); process.exit() })"`,
+    }
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text, { mode: 0o755 })
+    const { reached, output } = await trialOn({ decoys: LAPTOP, without }, cwd, 'init')
+    const config = readFileSync(join(cwd, 'trial.config.ts'), 'utf8')
+    expect(reached).toEqual([])
+    expect(config).toContain('isolate: true')
+    expect([existsSync(join(cwd, 'migrated')), config.includes('alembic')], output).toEqual([!without, !without])
+  })
+})
