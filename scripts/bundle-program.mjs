@@ -30,7 +30,6 @@ const ENTRIES = [
   'bench/detect/trial-process',
   'bench/checkers/main',
   'bench/for-scripts',
-  'bench/conform/main',
 ]
 const NOTES = 'dist/.build'
 

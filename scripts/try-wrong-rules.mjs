@@ -9,8 +9,8 @@ import { fileURLToPath } from 'node:url'
 import { rolldown } from 'rolldown'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
-const PROGRAM = join(ROOT, 'dist/bench/conform/with-wrong-rule.js')
-const RECORDING = process.argv[2] ?? join(ROOT, 'test/conform/kafka-4.3.1.json.gz')
+const PROGRAM = join(ROOT, 'dist/bench/with-wrong-rule.js')
+const RECORDING = process.argv[2] ?? join(ROOT, 'test/conformance/recorded/kafka-4.3.1.json.gz')
 const CONVERSATIONS = '500'
 const LEAST_FOUND = 27
 
@@ -19,7 +19,7 @@ async function compareWith(rule) {
   const transform = (code, path) =>
     rule !== undefined && path === join(ROOT, rule.file) ? code.replace(rule.find, () => rule.replace) : undefined
   const bundle = await rolldown({
-    input: join(ROOT, 'bench/conform/main.ts'),
+    input: join(ROOT, 'test/conformance/main.ts'),
     platform: 'node',
     tsconfig: false,
     external: /^[^./](?!:)/,

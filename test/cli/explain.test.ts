@@ -1,6 +1,6 @@
 /** Tests `trial explain`: it describes every anomaly of the catalogue in the same four parts, and known issues. */
 import { describe, expect, it } from 'vitest'
-import { SCENES } from '../../bench/scenes/index.ts'
+import { SCENES } from '../real-kafka/index.ts'
 import { ANOMALIES } from '../../checkers/anomalies.ts'
 import { explainName } from '../../src/cli/commands/explain.ts'
 import { KNOWN_ISSUES } from '../../src/config/known-issues/known-issues.ts'

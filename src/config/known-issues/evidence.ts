@@ -1,7 +1,7 @@
 /** Says whether a known issue was seen on real Kafka, or only read in its source. */
 import type { KnownIssue } from './known-issue.ts'
 
-/** What a scene of bench/scenes says of itself. */
+/** What a scene of test/real-kafka says of itself. */
 export interface SceneText {
   readonly id: string
   readonly does: string

@@ -64,7 +64,7 @@ const EXPLANATIONS: readonly Explanation[] = [
     only: 'zookeeper',
     api: /^ApiVersions$/,
     path: /^apiKeys\.minVersion$/,
-    // test/conform/conform.test.ts names them.
+    // test/conformance/recorded/conform.test.ts names them.
     when: ({ kafka }) => kafka === 0,
   },
   {

@@ -1,6 +1,6 @@
 /** The options of `trial run` give the same answers on a fleet, also when several campaigns share it or are resumed. */
 import assert from 'node:assert/strict'
-import { LocalFleet, until } from '../../bench/fleet/local-fleet.ts'
+import { LocalFleet, until } from '../../../bench/fleet/local-fleet.ts'
 import { answersOf, assertNothingLeft, CHEAP, DEFECT, killStarter, REPORTERS, trialsOf } from './answers.ts'
 
 const CAMPAIGNS = {

@@ -1,5 +1,5 @@
 /** Services on the packages mysql2 and mysql, and on the layers above them. */
-import type { JudgedTrial, UserFinding } from '../../workloads/user/scripts/finished-trial.ts'
+import type { JudgedTrial, UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { FEW, READINGS, type StoreCases } from './cases.ts'
 
 const common = { feeds: READINGS, records: FEW }

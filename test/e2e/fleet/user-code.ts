@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { LocalFleet, until } from '../../bench/fleet/local-fleet.ts'
-import { PACKAGE } from '../../src/base/package-folder.ts'
+import { LocalFleet, until } from '../../../bench/fleet/local-fleet.ts'
+import { PACKAGE } from '../../../src/base/package-folder.ts'
 import { activeJobs, answersOf, assertNothingLeft, assertPages, REPORTERS } from './answers.ts'
 
 function project(fleet: LocalFleet, machine: string, files: Readonly<Record<string, string>>): void {

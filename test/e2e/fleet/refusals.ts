@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { freePort, LocalFleet } from '../../bench/fleet/local-fleet.ts'
+import { freePort, LocalFleet } from '../../../bench/fleet/local-fleet.ts'
 import { assertNothingLeft, CHEAP } from './answers.ts'
 
 async function assertRefused(fleet: LocalFleet, args: readonly string[], reason: RegExp): Promise<void> {

@@ -4,28 +4,28 @@
  */
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { compare, kindOf } from '../../bench/conform/compare.ts'
-import { ask } from '../../bench/conform/connection.ts'
-import { Coverage } from '../../bench/conform/coverage.ts'
-import type { Exchange, Transcript } from '../../bench/conform/dialogue.ts'
-import { createInternalTopics } from '../../bench/conform/internal-topics.ts'
-import { Memory } from '../../bench/conform/memory.ts'
-import { MODES } from '../../bench/conform/modes.ts'
-import { type Plain, withPlaceholders } from '../../bench/conform/placeholders.ts'
-import { readRecording } from '../../bench/conform/recording.ts'
-import { SimulatedCluster } from '../../bench/conform/simulated-cluster.ts'
-import { simulate } from '../../bench/conform/simulated-side.ts'
-import { conversationOf, THEMES, THEMES_OF } from '../../bench/conform/themes.ts'
-import { SERVED_VERSIONS } from '../../src/kafka/broker/control-plane/zookeeper/zookeeper-apis.ts'
-import { ApiKey, apiName } from '../../src/kafka/protocol/api-keys.ts'
-import { ErrorCode } from '../../src/kafka/protocol/errors.ts'
+import { compare, kindOf } from '../compare.ts'
+import { ask } from '../connection.ts'
+import { Coverage } from '../coverage.ts'
+import type { Exchange, Transcript } from '../dialogue.ts'
+import { createInternalTopics } from '../internal-topics.ts'
+import { Memory } from '../memory.ts'
+import { MODES } from '../modes.ts'
+import { type Plain, withPlaceholders } from '../placeholders.ts'
+import { readRecording } from '../recording.ts'
+import { SimulatedCluster } from '../simulated-cluster.ts'
+import { simulate } from '../simulated-side.ts'
+import { conversationOf, THEMES, THEMES_OF } from '../themes.ts'
+import { SERVED_VERSIONS } from '../../../src/kafka/broker/control-plane/zookeeper/zookeeper-apis.ts'
+import { ApiKey, apiName } from '../../../src/kafka/protocol/api-keys.ts'
+import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import type {
   ApiVersionsResponse,
   CreateTopicsResponse,
   DescribeTransactionsResponse,
   InitProducerIdResponse,
-} from '../../src/kafka/protocol/generated/types.ts'
-import { LONG, oneIn } from '../long.ts'
+} from '../../../src/kafka/protocol/generated/types.ts'
+import { LONG, oneIn } from '../../long.ts'
 
 const recorded = (file: string) => [...readRecording(fileURLToPath(new URL(file, import.meta.url)))]
 const RECORDED = recorded('kafka-4.3.1.json.gz')

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { readdirSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { LocalFleet, until } from '../../bench/fleet/local-fleet.ts'
+import { LocalFleet, until } from '../../../bench/fleet/local-fleet.ts'
 import {
   activeJobs,
   answersOf,

@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { Command, Option } from 'commander'
-import { check, counts } from '../check-report.ts'
+import { check, counts } from '../../../scripts/check-report.ts'
 import type { StoreCase, StoreCases } from './cases.ts'
 import { campaign, expectValid, install, type Outcome, project, trial } from './projects.ts'
 import { STORES } from './stores.ts'

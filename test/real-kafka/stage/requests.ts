@@ -5,7 +5,7 @@ import { LOOPBACK } from '../../../src/backend/kafka/jvm/jvm-group.ts'
 import { apiDescription, ApiKey, type ApiName, type KeyOf } from '../../../src/kafka/protocol/api-keys.ts'
 import type { RequestOf, ResponseOf } from '../../../src/kafka/protocol/api-keys.ts'
 import type { Draft } from '../../../src/kafka/protocol/codec.ts'
-import { Connection, type Sockets } from '../../conform/connection.ts'
+import { Connection, type Sockets } from '../../conformance/connection.ts'
 
 const RESPONSE_MS = 60_000
 

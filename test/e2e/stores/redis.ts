@@ -1,5 +1,5 @@
 /** Services on ioredis, node-redis and BullMQ. */
-import type { JudgedTrial, UserFinding } from '../../workloads/user/scripts/finished-trial.ts'
+import type { JudgedTrial, UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { FEW, READINGS, type StoreCases } from './cases.ts'
 
 /** The journal has `enters TOKEN` and `writes TOKEN`. */

@@ -10,10 +10,10 @@ import { dirname, join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { Command, Option } from 'commander'
-import { check, counts } from '../check-report.ts'
+import { check, counts } from '../../../scripts/check-report.ts'
 import { campaign, expectValid, trial } from '../stores/projects.ts'
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const PARTS = ['witnesses', 'defect', 'billing', 'campaign', 'signals'] as const
 /** Of all 13 witnesses; of fewer, each must be seen. */
 const MIN_SEEN = 8

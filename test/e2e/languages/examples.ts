@@ -87,7 +87,7 @@ export const EXAMPLES: readonly Example[] = [
   },
 ]
 
-const SOURCES = fileURLToPath(new URL('../../examples', import.meta.url))
+const SOURCES = fileURLToPath(new URL('../../../examples', import.meta.url))
 /** What a user may have added by trying an example in its own folder. */
 const NOT_COPIED = ['.venv', '__pycache__', 'target', 'webhooks', 'reports', 'trial.config.ts']
 

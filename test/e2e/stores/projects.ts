@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
 const HERE = fileURLToPath(new URL('.', import.meta.url))
-const ROOT = join(HERE, '../..')
+const ROOT = join(HERE, '../../..')
 const TRIAL = join(ROOT, 'dist/src/cli/main.js')
 const MAX_COMMAND_MS = 3_600_000
 

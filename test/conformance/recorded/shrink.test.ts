@@ -1,13 +1,13 @@
 /** A conversation that differs shrinks to the requests that the difference needs. */
 import { expect, it } from 'vitest'
-import { compare } from '../../bench/conform/compare.ts'
-import type { Conversation } from '../../bench/conform/conversation.ts'
-import type { Transcript } from '../../bench/conform/dialogue.ts'
-import { shrink } from '../../bench/conform/findings.ts'
-import { APPEND, CREATE_FIRST, DELETE_FIRST } from '../../bench/conform/moves/names.ts'
-import { OFFSET_FETCH } from '../../bench/conform/moves/offsets.ts'
-import { simulate } from '../../bench/conform/simulated-side.ts'
-import { LONG } from '../long.ts'
+import { compare } from '../compare.ts'
+import type { Conversation } from '../conversation.ts'
+import type { Transcript } from '../dialogue.ts'
+import { shrink } from '../findings.ts'
+import { APPEND, CREATE_FIRST, DELETE_FIRST } from '../moves/names.ts'
+import { OFFSET_FETCH } from '../moves/offsets.ts'
+import { simulate } from '../simulated-side.ts'
+import { LONG } from '../../long.ts'
 
 /** A cluster that deletes no topic with records. */
 async function answersOf(conversation: Conversation): Promise<Transcript> {

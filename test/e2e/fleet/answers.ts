@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { type LocalFleet, type Running, until } from '../../bench/fleet/local-fleet.ts'
+import { type LocalFleet, type Running, until } from '../../../bench/fleet/local-fleet.ts'
 
 export const REPORTERS = ['--reporter', 'json=result.json,jsonl=trials.jsonl']
 export const CHEAP = 'produce-consume --seed fleet --nodes 3 --sim-time 1s --ops 20 --configuration safe'.split(' ')

@@ -1,9 +1,9 @@
 /** How scenes are checked, repeated and shared out, without a JVM. */
 import { describe, expect, it } from 'vitest'
-import { SCENES } from '../../bench/scenes/index.ts'
-import { runScenes, sharesOf } from '../../bench/scenes/run-scenes.ts'
-import { checkScene, type Scene } from '../../bench/scenes/scene.ts'
-import { ONE_BROKER, THREE_BROKERS } from '../../bench/scenes/stage/shapes.ts'
+import { SCENES } from './index.ts'
+import { runScenes, sharesOf } from './run-scenes.ts'
+import { checkScene, type Scene } from './scene.ts'
+import { ONE_BROKER, THREE_BROKERS } from './stage/shapes.ts'
 import { isKnownIssueId } from '../../src/config/known-issues/known-issues.ts'
 
 const OUTCOMES = { harm: { lost: 1 }, harmless: { lost: 0 } }

@@ -1,5 +1,5 @@
 /** Services on the packages mongodb and mongoose. */
-import type { JudgedTrial, UserFinding } from '../../workloads/user/scripts/finished-trial.ts'
+import type { JudgedTrial, UserFinding } from '../../../workloads/user/scripts/finished-trial.ts'
 import { FEW, READINGS, type StoreCases } from './cases.ts'
 
 const common = { feeds: READINGS, records: FEW, mongodb: true } as const

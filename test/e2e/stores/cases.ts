@@ -1,5 +1,5 @@
 /** What `npm run check:stores` and `npm run bench:stores` know of a store. */
-import type { ServiceOptions } from '../../src/service/definition/definition.ts'
+import type { ServiceOptions } from '../../../src/service/definition/definition.ts'
 
 /** A service that is right, and one mistake in it. */
 export interface StoreCase {
@@ -22,7 +22,7 @@ export interface StoreCase {
 }
 
 export interface StoreCases {
-  /** Below `scripts/stores`. It has a package.json, and its lock as `lock.json`. */
+  /** Below `test/e2e/stores`. It has a package.json, and its lock as `lock.json`. */
   readonly folder: string
   readonly cases: readonly StoreCase[]
   /** By name, programs that assert how the store behaves, or use it through a layer. They run without faults. */
