@@ -191,7 +191,7 @@ function faultsOf(chaosUs: number, firstMinute: number): Fault[] {
 
 /**
  * A configuration change that was sent twice may take effect again after it was undone, and stay in force
- * (docs/reference/known-issues.md). So that no minute runs with the segment size of an earlier minute, the
+ * (docs/kafka/known-issues.md). So that no minute runs with the segment size of an earlier minute, the
  * administrator sets the size again at the start of `minute`.
  */
 function segmentsRestored(minute: number): Fault {

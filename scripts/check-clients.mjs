@@ -20,7 +20,7 @@ const LOSE_RECORD = join(ROOT, 'scripts/clients/kafkajs/lose-record.mjs')
 const LONGEST_MS = 400_000
 /** A broker that is down for 3 s loses its partitions to others. */
 const SETTINGS = ['broker.session.timeout.ms=2000']
-/** The example of docs/guides/real-clients.md, with kafkajs. */
+/** The example of docs/kafka/serve.md, with kafkajs. */
 const LOSS = 'acks=1'
 
 const names = [...CLIENTS.map(({ name }) => name), LOSS]

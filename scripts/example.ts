@@ -46,4 +46,4 @@ if (trial('.', run, [ExitCode.Valid, ExitCode.Invalid]) === ExitCode.Valid) {
   process.exit(1)
 }
 if (process.stdout.isTTY) trial('.', ['report', '--open'])
-console.log('\nThis failure is the point of the example. To fix it and keep it fixed: docs/getting-started.md')
+console.log('\nThis failure is the point of the example. To fix it and keep it fixed: docs/start/node.md')

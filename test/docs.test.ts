@@ -20,8 +20,8 @@ const PAGES: ReadonlyMap<string, string> = new Map(markdownFiles().map(path => [
 describe('Markdown files', () => {
   it('have only links that lead somewhere', () => {
     expect([...PAGES].flatMap(([path, page]) => brokenLinks(path, page).map(link => `${path}: ${link}`))).toEqual([])
-    const wrong = ['nowhere.md', 'guides/histories.md#nothing', '#nothing', '../package.json#name']
-    const page = [...wrong, 'guides/histories.md#bounds', '#checkers'].map(link => `[a](${link})`).join(' ')
+    const wrong = ['nowhere.md', 'kafka/histories.md#nothing', '#nothing', '../package.json#name']
+    const page = [...wrong, 'kafka/histories.md#bounds', '#checkers'].map(link => `[a](${link})`).join(' ')
     expect(brokenLinks('docs/benchmarks.md', page)).toEqual(wrong)
   })
 
@@ -53,7 +53,7 @@ describe('the reference', () => {
   })
 
   it('has reports to file only of issues that a scene has shown, and of which no report was found', () => {
-    const ids = PAGES.get('docs/reference/upstream-reports.md')!.match(/(?<=^## ).*/gm)!
+    const ids = PAGES.get('docs/kafka/upstream-reports.md')!.match(/(?<=^## ).*/gm)!
     const unreported = KNOWN_ISSUES.filter(({ upstream }) => upstream.status === 'not-found').map(({ id }) => id)
     expect(ids.filter(id => !unreported.includes(id) || !SCENES.some(scene => scene.id === id))).toEqual([])
   })
@@ -139,7 +139,7 @@ describe('the README and the manual', () => {
 
   it('show the files that `trial init` writes', () => {
     for (const [page, name] of [
-      ['docs/guides/your-own-workload.md', 'billing.config.ts'],
+      ['docs/kafka/your-own-workload.md', 'billing.config.ts'],
       ['docs/guides/ci.md', 'kafka-trial.yml'],
     ] as const)
       expect(PAGES.get(page)).toContain(`\n${readFileSync(join(ROOT, 'examples', name), 'utf8')}\`\`\`\n`)

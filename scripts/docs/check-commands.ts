@@ -12,7 +12,7 @@ import { Command } from 'commander'
 import { type Execute, followPage, type Outcome, runInShell } from './follow-page.ts'
 import { readPage, ROOT } from './markdown.ts'
 
-const PAGES = ['docs/getting-started.md', 'README.md']
+const PAGES = ['docs/start/node.md', 'README.md']
 const RECORD = join(ROOT, 'reports/runs/docs-output.json')
 
 const flags = new Command('check-docs')

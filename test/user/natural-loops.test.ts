@@ -200,7 +200,7 @@ describe('a right consumer', () => {
 
   it('is shown in the manual', LONG, async () => {
     const [, code] = /```ts\n([\s\S]*?)```/.exec(
-      readFileSync(new URL('../../docs/guides/your-own-workload.md', import.meta.url), 'utf8'),
+      readFileSync(new URL('../../docs/kafka/your-own-workload.md', import.meta.url), 'utf8'),
     )!
     const config = join(out, 'trial.config.ts')
     writeFileSync(

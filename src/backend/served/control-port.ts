@@ -1,6 +1,6 @@
 /**
  * A small HTTP server on the loopback interface, with which a test in any language looks at the cluster, injects
- * faults and heals them. docs/guides/real-clients.md lists its requests.
+ * faults and heals them. docs/kafka/serve.md lists its requests.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { closest } from '../../base/closest.ts'

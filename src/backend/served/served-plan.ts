@@ -88,7 +88,7 @@ function clusterOf(request: ClusterRequest): ClusterConfig {
   return inZooKeeperMode(brokers, CONTROLLERS.length, { ...server.zookeeper, tickTimeMs })
 }
 
-/** Kafka's defaults, but for what tests need. docs/guides/real-clients.md lists the differences. */
+/** Kafka's defaults, but for what tests need. docs/kafka/serve.md lists the differences. */
 function serverConfigOf({ brokers, server }: ClusterRequest): ServerConfig {
   const replicas = Math.min(REPLICAS, brokers)
   const minIsr = Math.min(2, replicas)

@@ -1,7 +1,7 @@
 /**
  * Known issues of Kafka that break a guarantee, each with a switch (`--fix`) that corrects it. A finding
  * counts as `known` only if it depends on a harm that the issue did in the run, and a replay with the fix removes it.
- * `npm run docs` writes docs/reference/known-issues.md from this list. Its order decides ties between suspects.
+ * `npm run docs` writes docs/kafka/known-issues.md from this list. Its order decides ties between suspects.
  */
 import type { MetadataMode } from '../cluster.ts'
 import { belongsTo } from '../metadata-modes.ts'

@@ -1,5 +1,5 @@
 /**
- * What the project that owns the code knows of an issue, and the words for it. docs/reference/known-issues.md says how
+ * What the project that owns the code knows of an issue, and the words for it. docs/kafka/known-issues.md says how
  * and when this was searched.
  */
 
