@@ -96,7 +96,7 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
     },
   })
   const { isWitness } = reproduction
-  const { plan, result } = run
+  const { result } = run
   const diverged = fixes.length === 0 && (await hasDiverged(reproduction, result, output))
   if (isLook) {
     const { timeline } = run
@@ -104,21 +104,7 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
     if (flags.step === true) await stepThrough(timeline, until, output)
     return diverged ? ExitCode.Determinism : ExitCode.Valid
   }
-  output.note(
-    `${plan.workload}, seed ${plan.seed}: ${result.verdict}; event digest ${result.digests.events}, history digest ` +
-      `${result.digests.history}, ${count(result.digests.eventCount, 'event')}, ` +
-      `${timeSpan(result.virtualUs / 1000)} of virtual time`,
-  )
-  const reason = result.verdict === 'unknown' ? whyUnknown(result) : undefined
-  if (reason !== undefined) output.note(`  ${reason}`)
-  const sideEffects = placeCountsOf(result.results)
-  if (sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(`  ${line}`)
-  // A failure has them in its verdict.
-  if (run.finding === undefined) for (const note of notesOf(result.results)) output.note(`  note: ${noteText(note)}`)
-  for (const finding of result.findings.filter(({ status }) => status !== 'bad').slice(0, 8))
-    output.note(
-      `  ${finding.status}: ${finding.anomaly}: ${finding.title}${finding.known === undefined ? '' : ` (${finding.known.link})`}`,
-    )
+  printResult(run, output)
   const prepared = flags.report
     ? prepareReport(run, flags.out, { trace: flags.trace !== 'off', isReplay: true, isRenewed: runs !== undefined })
     : undefined
@@ -145,6 +131,25 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
         : ExitCode.Valid
   // When the run differs from the recorded run, that matters more than its verdict.
   return diverged ? ExitCode.Determinism : verdict
+}
+
+function printResult(run: Awaited<ReturnType<typeof rerun>>['run'], output: Output): void {
+  const { plan, result } = run
+  output.note(
+    `${plan.workload}, seed ${plan.seed}: ${result.verdict}; event digest ${result.digests.events}, history digest ` +
+      `${result.digests.history}, ${count(result.digests.eventCount, 'event')}, ` +
+      `${timeSpan(result.virtualUs / 1000)} of virtual time`,
+  )
+  const reason = result.verdict === 'unknown' ? whyUnknown(result) : undefined
+  if (reason !== undefined) output.note(`  ${reason}`)
+  const sideEffects = placeCountsOf(result.results)
+  if (sideEffects !== undefined) for (const line of placeLines(sideEffects)) output.note(`  ${line}`)
+  // A failure has them in its verdict.
+  if (run.finding === undefined) for (const note of notesOf(result.results)) output.note(`  note: ${noteText(note)}`)
+  for (const finding of result.findings.filter(({ status }) => status !== 'bad').slice(0, 8))
+    output.note(
+      `  ${finding.status}: ${finding.anomaly}: ${finding.title}${finding.known === undefined ? '' : ` (${finding.known.link})`}`,
+    )
 }
 
 /** A number that the user gives is not cut short for long runs. */

@@ -1,5 +1,6 @@
 /**
- * Compares producer sequence numbers, which wrap around to 0 after 2^31 - 1. The arithmetic is in src/kafka/protocol/records.
+ * Compares producer sequence numbers, which wrap around to 0 after 2^31 - 1. The arithmetic is in
+ * src/kafka/protocol/records.
  */
 import { decrementSequence } from '../protocol/records/record-batch.ts'
 
