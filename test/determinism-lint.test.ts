@@ -1,0 +1,43 @@
+/** The lint must reject the real clock in every folder of simulated code, also in one that is added later. */
+import { spawnSync } from 'node:child_process'
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { PACKAGE } from '../src/base/package-folder.ts'
+import { emptyFolder, removeFolders } from './cli/run-cli.ts'
+
+afterAll(removeFolders)
+
+/** These run around a simulation, or in real time. */
+const REAL = [
+  'artifacts',
+  'campaign',
+  'cli',
+  'init',
+  'vitest',
+  'backend/kafka',
+  'backend/processes',
+  'backend/served',
+  'service/injection',
+  'service/runtime/process',
+].map(name => `src/${name}/`)
+
+it('rejects Date.now() in each folder of simulated code', () => {
+  const sources = ['src', 'checkers', 'workloads'].flatMap(top =>
+    readdirSync(join(PACKAGE, top), { recursive: true, encoding: 'utf8' }).map(path => `${top}/${path}`),
+  )
+  const planted = [...new Set(sources.map(path => `${dirname(path)}/planted.ts`))].filter(
+    path => path !== 'src/planted.ts' && !path.includes('/generated/') && !REAL.some(start => path.startsWith(start)),
+  )
+  const cwd = emptyFolder()
+  cpSync(join(PACKAGE, '.oxlintrc.json'), join(cwd, '.oxlintrc.json'))
+  for (const path of planted) {
+    mkdirSync(join(cwd, dirname(path)), { recursive: true })
+    writeFileSync(join(cwd, path), 'export const now = Date.now()\n')
+  }
+  const oxlint = join(PACKAGE, 'node_modules/oxlint/bin/oxlint')
+  const { stdout } = spawnSync(process.execPath, [oxlint, '--format=json'], { cwd, encoding: 'utf8' })
+  const { diagnostics } = JSON.parse(stdout) as { diagnostics: readonly { filename: string }[] }
+  expect(planted).toContain('src/kafka/zookeeper/controller/planted.ts')
+  expect(planted.filter(path => !diagnostics.some(({ filename }) => filename === path))).toEqual([])
+})
