@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { LONG } from '../../long.ts'
 
 // KAFKA_SCHEMAS names the folder with messages/ and records/ of Kafka 4.3.1, which is not part of this repository.
-// `.ci/run` sets it, and fails without the folder.
+// `.ci/run` sets it to what scripts/kafka-schemas.ts extracts from Kafka's jars.
 const schemas = process.env['KAFKA_SCHEMAS']
 
 it.skipIf(schemas === undefined)('is what the generator makes of the schemas', LONG, () => {

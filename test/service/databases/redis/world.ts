@@ -11,7 +11,8 @@ import { StoreMachine } from '../../../../src/service/databases/stores/store-mac
 import type { RedisDefinition } from '../../../../src/service/definition/definition.ts'
 import { Simulation } from '../../../../src/sim/simulation.ts'
 
-export const HAS_REDIS = onPath(REDIS.program.names) !== undefined
+/** CI must not skip these tests, so there they fail without the server. */
+export const HAS_REDIS = onPath(REDIS.program.names) !== undefined || process.env['CI'] !== undefined
 export const redisProgram = () => findProgram('redis', REDIS.program, undefined, '.')
 export const startRedis = () => REDIS.start(redisProgram())
 export const EPOCH_MS = 1_800_000_000_000

@@ -1,0 +1,91 @@
+# What .ci/run and .ci/nightly share: installing tools, timing checks, and counting their results.
+set -u
+# With this variable, a test whose tool is missing fails instead of being skipped.
+export CI=true
+passed=0
+failed=0
+tools="${XDG_CACHE_HOME:-$HOME/.cache}/kafka-trial/tools"
+PATH="$PATH:/usr/sbin:$tools/bin"
+
+finish() {
+  echo "$passed passed, $failed failed"
+  [ "$failed" -eq 0 ]
+  exit
+}
+
+give_up() {
+  echo "FAILED: $*"
+  failed=$((failed + 1))
+  finish
+}
+
+timed() {
+  echo "== $*"
+  start=$(date +%s)
+  "$@"
+  code=$?
+  echo "-- $(($(date +%s) - start)) s: $*"
+  return "$code"
+}
+
+# check SCRIPT [FLAG...]: runs a script of package.json, and counts it as one test.
+check() {
+  script=$1
+  shift
+  if timed npm run --silent "$script" -- "$@"; then
+    passed=$((passed + 1))
+  else
+    failed=$((failed + 1))
+    echo "FAILED: $script $*"
+  fi
+}
+
+# tests SCRIPT: runs a script of vitest, and counts each of its tests.
+tests() {
+  results=$(mktemp)
+  timed npm run "$1" -- --reporter=json --outputFile.json="$results"
+  status=$?
+  count() { node -p "String(JSON.parse(fs.readFileSync(0, 'utf8')).$1)" < "$results" 2> /dev/null || echo 0; }
+  failures=$(count numFailedTests)
+  passed=$((passed + $(count numPassedTests)))
+  rm -f "$results"
+  # Types, lint and the build fail without any failed test.
+  if [ "$status" -ne 0 ] && [ "$failures" -eq 0 ]; then failures=1; fi
+  failed=$((failed + failures))
+}
+
+# Only root and GitHub's runners install packages. On a developer's machine, the check names what is missing.
+install_packages() {
+  [ "$(id -u)" -eq 0 ] || [ -n "${GITHUB_ACTIONS:-}" ] || return
+  ${GITHUB_ACTIONS:+sudo} sh -c "apt-get update -qq && apt-get install -y -qq $*" > /dev/null
+}
+
+# need PROGRAM PACKAGE...
+need() {
+  program=$1
+  shift
+  command -v "$program" > /dev/null || install_packages "$@"
+  command -v "$program" > /dev/null || give_up "the program $program is missing; Debian has it in: $*"
+}
+
+need_java() {
+  need javac default-jdk-headless
+  need mvn maven
+}
+
+need_python() {
+  python3 -c 'import ensurepip' 2> /dev/null || install_packages python3-venv || give_up 'Python 3 with venv is missing'
+}
+
+need_namespaces() {
+  need ip iproute2
+  need nft nftables
+}
+
+# Debian has no MongoDB. Only its server is put on the PATH, since its environment has other programs too.
+need_mongodb() {
+  command -v mongod > /dev/null && return
+  micromamba create -qy -p "$tools/mongodb" -c conda-forge mongodb=8.3.7 > /dev/null ||
+    give_up 'the program mongod is missing; install MongoDB, or micromamba to fetch it'
+  mkdir -p "$tools/bin" && ln -sf "$tools/mongodb/bin/mongod" "$tools/bin/"
+}
