@@ -83,7 +83,7 @@ export interface ReproduceSection {
 }
 
 /** A size of the plan, such as its number of faults, before and after shrinking. */
-export interface SizeRow {
+interface SizeRow {
   readonly what: string
   readonly before: string
   readonly after: string
@@ -190,7 +190,7 @@ export interface OperationRow {
 }
 
 /** The servers of a run on real Kafka. */
-export interface RealKafkaSection {
+interface RealKafkaSection {
   readonly version: string
   /** The time of day in their logs at virtual time 0. */
   readonly startedAt: string

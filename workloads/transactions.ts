@@ -232,7 +232,7 @@ type Following = Extract<OperationDraft, { f: 'transact' }> & { readonly follows
  * Gives a transaction that `follows` the time and the application of the transaction before it. The application then
  * begins it at once, when the markers of the previous transaction may not be written yet.
  */
-export function inBursts(drafts: readonly Following[]): OperationDraft[] {
+function inBursts(drafts: readonly Following[]): OperationDraft[] {
   let before: OperationDraft | undefined
   return [...drafts]
     .sort((a, b) => a.at - b.at)

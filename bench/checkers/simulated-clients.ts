@@ -114,7 +114,7 @@ export function* simulate({
 }
 
 /** Returned by `apply` if the operation definitely did not happen. */
-export const REFUSED = ':refused'
+const REFUSED = ':refused'
 
 /** A register with distinct values; half of the operations are reads. */
 export function uniqueRegister(): SimulatedObject {

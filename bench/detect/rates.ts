@@ -13,7 +13,7 @@ export const FREQUENT_DEFECTS: readonly DefectId[] = ['KAFKA-5494', 'KIP-497', '
 /** A build that needs more trials for each detection is given up. */
 const MAX_TRIALS_PER_DETECTION = 100
 
-export type Start = 'warm' | 'cold'
+type Start = 'warm' | 'cold'
 type Contender = Pick<MeasuredBuild, 'name' | 'id' | Start>
 
 export interface RateOptions {

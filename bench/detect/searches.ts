@@ -14,7 +14,7 @@ import type { Failure } from '../../src/trial/shrink-failure.ts'
 import { processorSeconds, sumOf } from './processor-time.ts'
 import type { SavedResults } from './saved-results.ts'
 
-export const ORACLES = { 'black-box': ['black-box'], 'white-box': ['invariants'], campaign: ['all'] } as const
+const ORACLES = { 'black-box': ['black-box'], 'white-box': ['invariants'], campaign: ['all'] } as const
 export type Oracle = keyof typeof ORACLES
 
 export const DEFAULT_BASE_SEED = 'detect'

@@ -10,7 +10,7 @@ export interface Limits {
 }
 
 /** About 20 seconds of search: more than any history needs that was not built to be hard. */
-export const DEFAULT_STEPS = 4_000_000_000
+const DEFAULT_STEPS = 4_000_000_000
 /** Steps between two calls of `expired`. */
 const ASK_EVERY = 1 << 18
 

@@ -145,7 +145,7 @@ export function findModel(name: string): string {
 }
 
 /** `items`: the cycles concern single keys, so a G-single is also a G2-item. */
-export function impliedBy(anomalies: Iterable<string>, items: boolean): Set<string> {
+function impliedBy(anomalies: Iterable<string>, items: boolean): Set<string> {
   const all = new Set<string>()
   const waiting = [...anomalies].map(name =>
     items ? name.replace(/^(G-single|G-nonadjacent)(?!-item)/, '$1-item') : name,

@@ -14,7 +14,7 @@ import { ListAppendGraph } from './list-append-graph.ts'
 import { hasSerialOrder } from './list-append-serial-order.ts'
 import { isTransaction, ListAppendHistory } from './list-append-history.ts'
 
-export const LIST_APPEND = 'list-append'
+const LIST_APPEND = 'list-append'
 
 /** Checks a history operation by operation. */
 export class ListAppendCheck implements HistoryCheck {

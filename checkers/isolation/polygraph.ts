@@ -24,7 +24,7 @@ import { OrderedGraph } from './ordered-graph.ts'
  *   atomic     no version older than a write of a transaction that it depends on directly
  *   monotonic  no version older than a write of a transaction that it has read from before
  */
-export type ReadRule = 'serial' | 'snapshot' | 'prefix' | 'cursor' | 'causal' | 'atomic' | 'monotonic'
+type ReadRule = 'serial' | 'snapshot' | 'prefix' | 'cursor' | 'causal' | 'atomic' | 'monotonic'
 
 export interface Rules {
   readonly reads: ReadRule

@@ -15,10 +15,10 @@ import { RegisterGraph } from './register-graph.ts'
 import { isTransaction, RegisterHistory } from './register-history.ts'
 import { orderVersions, type Versions } from './register-versions.ts'
 
-export const RW_REGISTER = 'rw-register'
+const RW_REGISTER = 'rw-register'
 
 /** Checks a history operation by operation. */
-export class RwRegisterCheck implements HistoryCheck {
+class RwRegisterCheck implements HistoryCheck {
   private readonly context: CheckContext
   private readonly report: IsolationReport
   private readonly history = new RegisterHistory()

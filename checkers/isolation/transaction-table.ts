@@ -17,8 +17,7 @@ import { NumberColumn } from '../number-column.ts'
 import { type GraphBuilder, PROCESS, REALTIME } from './dependency-graph.ts'
 import { ProcessIndex } from './process-index.ts'
 
-/** Status of a transaction. OPEN: no completion, or one of unknown outcome (`info`). */
-export const OPEN = 0
+/** Status of a transaction. It is 0 without a completion, or with one of unknown outcome (`info`). */
 export const OK = 1
 export const FAILED = 2
 

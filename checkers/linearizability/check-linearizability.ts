@@ -44,7 +44,7 @@ export interface LinearizabilityOptions {
   readonly initial?: Json
 }
 
-export const DEFAULT_BUDGET = 100_000_000
+const DEFAULT_BUDGET = 100_000_000
 const COUNTEREXAMPLES_KEPT = 8
 const OPERATIONS_BETWEEN_LOOKS = 16_384
 

@@ -76,7 +76,7 @@ export function linearizabilityChecker(model: Model, options: Omit<Linearizabili
 }
 
 /** Why the verdict is unknown, and how far the check got. */
-export function reasonOf({ exhausted, explored }: LinearizabilityResult): string {
+function reasonOf({ exhausted, explored }: LinearizabilityResult): string {
   const { steps, configurations, partitions, decidedPartitions, stoppedAt } = explored
   const what =
     exhausted === 'time'

@@ -16,7 +16,7 @@ import { ValueCodes } from './value-codes.ts'
 /** Return of an operation of unknown outcome: it stays open. */
 export const NEVER = 0x7fffffff
 /** In `returns`: the operation is left out. */
-export const DROPPED = -1
+const DROPPED = -1
 /** New place of a row that `arrange` removes. */
 const NOWHERE = -1
 /** In `output`: the result is unknown. */

@@ -13,7 +13,7 @@ import type { Transitions } from './transitions.ts'
  * The value that the state must have before the operation (absent: any), and the value that the operation writes
  * (absent: none).
  */
-export interface Effect {
+interface Effect {
   readonly needs?: Json
   readonly leaves?: Json
 }

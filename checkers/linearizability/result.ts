@@ -43,7 +43,7 @@ export interface Counterexample {
 }
 
 /** The operations of one key in an order that explains all results; null: none was found within the budget. */
-export interface ExplainedKey {
+interface ExplainedKey {
   readonly key: Json
   readonly order: readonly OperationInfo[] | null
 }
@@ -55,7 +55,7 @@ export interface Witness {
   readonly order: Int32Array | Float64Array
 }
 
-export interface Explored {
+interface Explored {
   readonly steps: number
   /** Number of configurations (the operations placed so far, and the state) that the searches have visited. */
   readonly configurations: number

@@ -15,7 +15,7 @@ import type { Transitions } from './transitions.ts'
  * Operations of one class that may take effect. Equal operations can replace each other, so the search uses the
  * earliest first.
  */
-export interface OptionalKind {
+interface OptionalKind {
   readonly cls: number
   /** In ascending order of calls. */
   readonly rows: number[]

@@ -3,7 +3,7 @@ import type { Finding } from '../../checkers/contract.ts'
 import type { Json } from '../../src/history/operation.ts'
 import { valueText } from '../page/value-text.ts'
 
-export interface CycleEdge {
+interface CycleEdge {
   readonly from: string
   readonly to: string
   /** ww, wr, rw, process or realtime. */
@@ -19,7 +19,7 @@ export interface Cycle {
   readonly omitted: number
 }
 
-export interface CycleTransaction {
+interface CycleTransaction {
   readonly name: string
   readonly process: string
   /** Index of its invocation; null: not recorded. */

@@ -22,7 +22,7 @@ export interface HistoryReport {
   readonly ruledOut: readonly string[]
 }
 
-export interface AnomalyCount {
+interface AnomalyCount {
   readonly anomaly: string
   readonly title: string
   readonly count: number

@@ -37,7 +37,7 @@ export interface CampaignPage {
   readonly build: string
 }
 
-export interface ResultCounts {
+interface ResultCounts {
   readonly trials: number
   readonly valid: number
   readonly invalid: number
@@ -65,7 +65,7 @@ export interface CampaignFailure {
   readonly faults: string
 }
 
-export type Reached = readonly [name: string, count: number]
+type Reached = readonly [name: string, count: number]
 
 const STYLE = `
 main { max-width: 1100px; }

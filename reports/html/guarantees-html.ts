@@ -36,7 +36,7 @@ export interface MatrixRow {
   readonly knownIssues: readonly MatrixIssue[]
 }
 
-export interface MatrixWitness {
+interface MatrixWitness {
   readonly faults: number
   readonly operations: number
   /** Address of its report, relative to the page; undefined: none was written. */

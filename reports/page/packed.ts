@@ -12,7 +12,7 @@
 export const BODIES_PER_LINE = 256
 
 /** The items. */
-export const LIST = 0
+const LIST = 0
 /** Whole numbers, each as its difference from the previous number. */
 export const DIFFERENCES = 1
 /** Differences, too, but of a typed array, which `unpack` gives back as a Float64Array. */

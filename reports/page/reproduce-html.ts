@@ -23,7 +23,7 @@ ${vitest === '' ? '' : `<details><summary>As a test that pins it</summary><pre i
 }
 
 /** The verdict as plain text, to be pasted into a ticket or a chat. */
-export function summaryText({ verdict, reproduce }: ReportModel): string {
+function summaryText({ verdict, reproduce }: ReportModel): string {
   const { anomaly, whatBroke, promise, whatHappened, whyImpossible, whichFaults } = verdict
   const steps = whatHappened.map(({ text, time, source }) =>
     [

@@ -234,7 +234,7 @@ export const FAULTS = {
 }
 export const LOGS = { name: 'logs that are longer than the page', run: checkScrolledLogs, broken: deafTo(['click']) }
 export const PANELS = { name: 'partitions and their logs', run: checkPanels, broken: deafTo(['click']) }
-export const SCALE = { name: 'to scale', run: checkScale, broken: deafTo(['change']), kinds: ['run', 'history'] }
+const SCALE = { name: 'to scale', run: checkScale, broken: deafTo(['change']), kinds: ['run', 'history'] }
 export const DIAGRAM = [
   { name: 'filters', run: checkFilters, broken: deafTo(['change']) },
   { name: 'pointing at events and messages', run: checkPointer, broken: deafTo(['pointermove']) },

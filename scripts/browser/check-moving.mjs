@@ -5,7 +5,7 @@ import { distanceToNext } from './drawing.mjs'
 import { eventually, settle } from './open-page.mjs'
 
 /** Where the reader is. */
-export const placeOf = page =>
+const placeOf = page =>
   page.evaluate(() => ({
     moment: Number(document.querySelector('.slider input').value),
     last: Number(document.querySelector('.slider input').max),

@@ -19,7 +19,7 @@ export interface Branch {
   readonly decision: number
 }
 
-export interface Reason {
+interface Reason {
   readonly line: number
   readonly why: string
 }

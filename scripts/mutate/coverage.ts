@@ -6,7 +6,7 @@ import { partOf, PARTS } from './scope.ts'
 /** The parts whose error branches are summed up: those that respond to requests, and those that send them. */
 const OF_REQUESTS: readonly string[] = ['broker', 'controller', 'coordinator', 'client']
 
-export interface Counts {
+interface Counts {
   readonly branches: number
   readonly branchesRun: number
   readonly errorBranches: number

@@ -24,7 +24,7 @@ export interface Fate {
 }
 
 /** A failure that needs all these mutants. It notices none of them. */
-export interface Combination extends Notice {
+interface Combination extends Notice {
   readonly mutants: readonly number[]
 }
 

@@ -4,7 +4,7 @@ import type { Node } from 'oxc-parser'
 import { readsSwitch, type Scope } from './scope.ts'
 import { around, bare, below, between, type Edit, isFunction, lastName, type Source } from './syntax.ts'
 
-export type Kind = 'condition-forced' | 'operand-left-out' | 'comparison-shifted' | 'check-left-out' | 'write-left-out'
+type Kind = 'condition-forced' | 'operand-left-out' | 'comparison-shifted' | 'check-left-out' | 'write-left-out'
 
 export interface Mutant {
   readonly path: string

@@ -3,7 +3,7 @@ import { actedIn, countOf, type Hunt, type Notice } from './hunt.ts'
 import type { Mutant } from './mutants.ts'
 import type { Failed } from './trials.ts'
 
-export interface Tried extends Mutant {
+interface Tried extends Mutant {
   /** Place in the draw. */
   readonly id: number
   /** Trials in which it would act alone; of a left-out operand, at most so many. */

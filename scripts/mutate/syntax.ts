@@ -100,7 +100,7 @@ export class Source {
   }
 }
 
-export function childrenOf(node: Node): Node[] {
+function childrenOf(node: Node): Node[] {
   const fields = node as unknown as Record<string, Node | readonly (Node | null)[] | null | undefined>
   return (visitorKeys[node.type] ?? []).flatMap(key => fields[key] ?? []).filter(child => child !== null)
 }

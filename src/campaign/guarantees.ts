@@ -31,7 +31,7 @@ const MORE_TRIALS = 4
 /** Without its mechanism a row must break for clients, not only for invariants inside the cluster. */
 export const BREAKING_CHECKERS: readonly string[] = ['black-box']
 
-export type RowVerdict =
+type RowVerdict =
   /** As expected. Known issues of Kafka may have broken a row that holds: see `knownIssues`. */
   | 'holds'
   | 'witnessed'

@@ -32,7 +32,7 @@ export interface Operation {
 /** What clients saw, in order. */
 export type History = readonly Operation[]
 
-/**
+/*
  * Kafka operations by `f`. Micro-operations have Jepsen's form.
  *
  * send    value: [['send', key, v]] on invoke, [['send', key, [offset, v]]] on ok (offset null under acks=0).
@@ -54,6 +54,3 @@ export type History = readonly Operation[]
  *                      a topic `topic@id`; operations on other ids are not judged.
  * Polls of the drain, which reads everything at the end of a trial, have `drain: true`.
  */
-export type MicroOp =
-  | readonly ['send', string, Json]
-  | readonly ['poll', { readonly [key: string]: readonly (readonly [number, Json])[] }?]

@@ -66,7 +66,7 @@ export interface DraftPostgres {
   readonly fields?: Code
 }
 
-export interface DraftStore {
+interface DraftStore {
   readonly migrations: readonly DraftMigration[]
   /** Its further fields. */
   readonly fields: Code

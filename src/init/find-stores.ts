@@ -4,7 +4,7 @@ import { usesPostgres } from './find-database.ts'
 import { dependenciesOf, type FoundService, textOf } from './survey.ts'
 
 /** Clients, and packages that load one. */
-export const STORE_PACKAGES: Readonly<Record<StoreName, RegExp>> = {
+const STORE_PACKAGES: Readonly<Record<StoreName, RegExp>> = {
   redis:
     /^(?:ioredis|iovalkey|redis|@redis\/client|bull|bullmq|bee-queue|redlock|@keyv\/(?:redis|valkey)|@nestjs\/bull(?:mq)?|(?:@[\w-]+\/)?(?:nestjs-|cache-manager-)?(?:io)?redis(?:-store|-yet)?|@[\w-]+\/nestjs-(?:io)?redis)$/,
   mongodb: /^(?:mongodb|mongoose|monk|@nestjs\/mongoose|@typegoose\/typegoose|@mikro-orm\/mongodb|@fastify\/mongodb)$/,

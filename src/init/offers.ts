@@ -38,7 +38,7 @@ function ofFeeds({ feeds }: Draft): readonly Offer[] {
 }
 
 /** One for each field that the draft has not set. */
-export function offersOf(draft: Draft): readonly Offer[] {
+function offersOf(draft: Draft): readonly Offer[] {
   const all = OFFERINGS.flatMap(offering => offering(draft)).filter(
     ({ field }) => draft.command === undefined || OF_COMMANDS.includes(field),
   )

@@ -56,7 +56,7 @@ const weighted = <T>(...parts: readonly (readonly [number, Arbitrary<T>])[]): Ar
   fc.oneof(...parts.map(([weight, arbitrary]) => ({ weight, arbitrary })))
 
 /** The pause points that the threads of a plan may reach. */
-export const pointsOf = ({ has }: Pick<CoincidenceBounds, 'has'>): Arbitrary<StallPoint> =>
+const pointsOf = ({ has }: Pick<CoincidenceBounds, 'has'>): Arbitrary<StallPoint> =>
   fc.constantFrom(...has.flatMap(pointsThatNeed))
 
 /** The first fault, and the event that shows that its window is open. */

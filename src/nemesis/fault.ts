@@ -18,7 +18,7 @@ import { isTarget, type Target } from './target.ts'
 import { isOccurrence, isTrigger, type Occurrence, type Trigger, type TriggerEvent } from './trigger.ts'
 
 export { CLUSTER_FAMILIES, type FaultFamily, SERVICE_FAMILIES, UNTIL_HEALED } from './faults/define-fault.ts'
-export type { IndexName } from '../env/disk.ts'
+
 export type { StallPoint } from '../env/pause-points.ts'
 export type { QuotaName } from './ports.ts'
 export type { Role, Target } from './target.ts'

@@ -61,7 +61,7 @@ export interface DiskPort {
   spoil(path: string): void
 }
 
-export interface ProcessState {
+interface ProcessState {
   readonly isRunning: boolean
   readonly isPaused: boolean
 }
@@ -172,7 +172,7 @@ export type Capability = (typeof CAPABILITIES)[number]
 export type WorldPort<C extends Capability = Capability> = CommonPort & Pick<Ports, C>
 
 /** What every backend has. */
-export interface CommonPort {
+interface CommonPort {
   readonly capabilities: readonly Capability[]
   /** Virtual time. */
   readonly now: Micros

@@ -26,7 +26,7 @@ export interface LatencyModel {
 /**
  * Probabilities of the random choices of the kernel; `explicit` replays a list instead. See `ChoiceModel` in src/sim.
  */
-export type PlanChoices =
+type PlanChoices =
   | {
       readonly mode: 'drawn'
       readonly delay: number

@@ -8,7 +8,7 @@ import { usToMs, type Micros, type Millis } from '../base/time.ts'
 
 const PPM = 1_000_000
 
-export interface Clock {
+interface Clock {
   /** Sum of all steps of the wall clock. */
   readonly offsetMs: Millis
   readonly driftPpm: number

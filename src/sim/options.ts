@@ -19,7 +19,7 @@ export interface NetworkModel {
 }
 
 /** Duration of an fsync of a file or directory, drawn from [fsyncMinUs, fsyncMaxUs] by file name and count. */
-export interface DiskModel {
+interface DiskModel {
   readonly fsyncMinUs: Micros
   readonly fsyncMaxUs: Micros
 }
@@ -30,7 +30,7 @@ export interface DiskModel {
  * point has a label, and a quarter of a node's labels are slow. The slow labels are drawn again `depth` times (see
  * interleaver.ts).
  */
-export interface InterleavingModel {
+interface InterleavingModel {
   readonly kind: 'off' | 'random' | 'pct'
   readonly probability: number
   readonly depth: number

@@ -12,7 +12,7 @@ type Request = ObservationOf<'control-request'>
 
 export const ORDERS = { topic: 'orders', topicId: 'id', partition: 0 }
 export const STATE = '/brokers/topics/orders/partitions/0/state'
-export const BROKERS = [1, 2, 3]
+const BROKERS = [1, 2, 3]
 
 const hostOf = (id: number): string => (id > 200 ? `zookeeper-${id}` : `broker-${id}`)
 

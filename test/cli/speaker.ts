@@ -1,7 +1,7 @@
 /** A config file with a small workload of a user: its client reports a word, and its check rejects the word `wrong`. */
 import { fileURLToPath } from 'node:url'
 
-export const LIBRARY = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url))
+const LIBRARY = fileURLToPath(new URL('../../dist/src/index.js', import.meta.url))
 
 /** @param word an expression in the user's code */
 export const speakerConfig = (word: string, library = LIBRARY): string => `

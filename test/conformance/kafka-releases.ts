@@ -7,7 +7,7 @@ export const LOOPBACK = '127.0.0.1'
 
 type Settings = Readonly<Record<string, string | number>>
 
-export interface Placement {
+interface Placement {
   readonly spec: ServerSpec
   readonly port: number
   /** That of the controller, or of ZooKeeper. */

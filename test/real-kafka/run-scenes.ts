@@ -19,7 +19,7 @@ export interface Run {
 const SHARE_SECONDS = 120
 
 /** Scenes of one shape follow each other, and those that spoil their cluster come last among them. */
-export function inPlayingOrder(scenes: readonly Scene[]): Scene[] {
+function inPlayingOrder(scenes: readonly Scene[]): Scene[] {
   const shapes = [...new Set(scenes.map(scene => scene.shape))]
   const rank = (scene: Scene): number => 2 * shapes.indexOf(scene.shape) + Number(scene.spoils !== undefined)
   return scenes.toSorted((a, b) => rank(a) - rank(b))

@@ -6,7 +6,7 @@ import type { Observation, Observer } from '../../src/env/observation.ts'
 import type { FrameCodec, SimulationOptions } from '../../src/sim/options.ts'
 import { Simulation } from '../../src/sim/simulation.ts'
 
-export const CODEC: FrameCodec = {
+const CODEC: FrameCodec = {
   transfer(frame) {
     const text = textOf(frame)
     return { body: { text }, size: text.length, hash: mixString(0, text) }

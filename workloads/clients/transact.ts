@@ -22,7 +22,7 @@ import type { ClientContext, OpenOperation } from '../contract.ts'
 import { recordIfFenced, recordInit } from './recorded-fencing.ts'
 import { encodeRecord, type PayloadOf } from './records.ts'
 
-export type TransactOperation = Extract<PlanOperation, { f: 'transact' }>
+type TransactOperation = Extract<PlanOperation, { f: 'transact' }>
 
 const RETRY_MS = 50
 /** Delay before a fenced instance restarts, which in turn fences the other instance. */

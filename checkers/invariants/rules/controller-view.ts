@@ -7,7 +7,7 @@ import { entry, type Watch } from './watch.ts'
 
 export type Registered = ObservationOf<'partition-registered'>
 
-export interface BrokerView {
+interface BrokerView {
   /** Of a registration by this controller; -1: none. */
   epoch: number
   registeredAt: Micros
@@ -16,7 +16,7 @@ export interface BrokerView {
   fencedAt: Micros
 }
 
-export interface Reign {
+interface Reign {
   /** Infinity while the controller is not active. */
   since: Micros
   readonly brokers: Map<number, BrokerView>

@@ -19,9 +19,7 @@ interface Claim extends Pick<Asked<'Heartbeat'>, 'server' | 'arrivedAt'> {
 }
 
 /** NONE if any partition has succeeded, otherwise the first error. */
-export function resultOf(
-  topics: readonly { readonly partitions: readonly { readonly errorCode: number }[] }[],
-): number {
+function resultOf(topics: readonly { readonly partitions: readonly { readonly errorCode: number }[] }[]): number {
   if (topics.some(({ partitions }) => partitions.some(({ errorCode }) => errorCode === NONE))) return NONE
   return topics[0]?.partitions[0]?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
 }

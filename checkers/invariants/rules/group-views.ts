@@ -3,7 +3,7 @@ import type { Micros } from '../../../src/base/time.ts'
 import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import { entry, type Watch } from './watch.ts'
 
-export interface MemberView {
+interface MemberView {
   /** The arrival of the latest heartbeat that has extended the session; -1: none since the member joined. */
   heardAt: Micros
   /** When the coordinator removed it; -1: it did not, or the member may be back. */
@@ -14,7 +14,7 @@ export interface MemberView {
   syncedIn: number
 }
 
-export interface GroupView {
+interface GroupView {
   /** Of a classic group; empty: not known. */
   state: string
   generation: number

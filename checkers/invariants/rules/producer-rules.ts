@@ -14,7 +14,7 @@ import { type Asked, entry, type Watch } from './watch.ts'
 
 const { NONE } = ErrorCode
 
-export interface Batch {
+interface Batch {
   readonly producerId: number
   /** Producer id and epoch. */
   readonly producer: string

@@ -10,7 +10,7 @@ import { replicaIdOf } from './replica-views.ts'
 import type { Rule } from './rule-monitor.ts'
 import type { Watch } from './watch.ts'
 
-export interface MemberView {
+interface MemberView {
   /** Undefined before the first role of the process. */
   role: RaftRole | undefined
   epoch: number

@@ -45,7 +45,7 @@ export function acknowledgementsOf({ request }: Asked<'ShareFetch' | 'ShareAckno
 export const SHARE_REQUESTS = ['ShareFetch', 'ShareAcknowledge'] as const
 
 /** Calls `each` for every offset of a change, with the latest acquisition of that offset in the same loaded state. */
-export function onShareRecord(
+function onShareRecord(
   watch: Watch,
   each: (event: Records, offset: number, acquired: { event: Records; at: Micros } | undefined, node: string) => void,
 ): void {

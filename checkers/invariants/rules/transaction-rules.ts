@@ -11,14 +11,14 @@ const { NONE } = ErrorCode
 
 type State = ObservationOf<'transaction-state'>
 
-export interface TransactionViews {
+interface TransactionViews {
   /** The states that this process has had for the id, the oldest first. */
   of(host: string, transactionalId: string): readonly { readonly state: State; readonly at: Micros }[]
   /** The states from the arrival of a request until now. */
   during(exchange: Pick<Asked<'EndTxn'>, 'server' | 'arrivedAt'>, transactionalId: string): State[]
 }
 
-export function transactionViews(watch: Watch): TransactionViews {
+function transactionViews(watch: Watch): TransactionViews {
   const hosts = watch.perProcess(() => new Map<string, { state: State; at: Micros }[]>())
   const of = (host: string, id: string): { state: State; at: Micros }[] => entry(hosts(host), id, () => [])
   watch.on('transaction-state', (state, node) => of(node, state.transactionalId).push({ state, at: watch.now }))

@@ -31,7 +31,7 @@ export type Znodes = ReadonlyMap<string, Znode>
 const EPOCH_UNIT = 2 ** 32
 const NOTHING: readonly never[] = []
 
-export const epochOf = (zxid: number): number => Math.floor(zxid / EPOCH_UNIT)
+const epochOf = (zxid: number): number => Math.floor(zxid / EPOCH_UNIT)
 
 /** As in ZooKeeper's logs. */
 export const zxidText = (zxid: number): string => `0x${zxid.toString(16)}`

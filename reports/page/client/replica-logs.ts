@@ -19,7 +19,7 @@ export interface LogCell {
   readonly title: string
 }
 
-export interface LogRow {
+interface LogRow {
   readonly host: string
   readonly isLeader: boolean
   readonly isInSync: boolean

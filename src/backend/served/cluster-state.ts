@@ -2,7 +2,7 @@
 import { brokersOf, controllersOf, ensembleOf } from '../../config/cluster.ts'
 import type { DrivenTrial } from '../backend.ts'
 
-export type MachineState = 'up' | 'starting' | 'paused' | 'down'
+type MachineState = 'up' | 'starting' | 'paused' | 'down'
 
 export interface ClusterState {
   /** All servers are up, and every partition has a leader and all of its replicas in sync. */

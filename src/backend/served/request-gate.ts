@@ -12,7 +12,7 @@ import { isBadRequest } from '../../kafka/wire/gateway-connection.ts'
  * Requests that may be in the simulated network or await their response, as many as Java's producer pipelines. With
  * only one, no fault could hit several requests in flight.
  */
-export const MAX_IN_FLIGHT = 5
+const MAX_IN_FLIGHT = 5
 
 /** Behind the length of a request. */
 const API_KEY_AT = 4

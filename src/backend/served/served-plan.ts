@@ -39,7 +39,7 @@ const CLIENT_MS = 30_000
 /**
  * The clocks of the cluster begin this long ago: it starts within this time, and then they are set to the real time.
  */
-export const BEFORE_START_MS = 60_000
+const BEFORE_START_MS = 60_000
 
 export function servedPlan(cluster: ClusterRequest, nowMs: number): Plan {
   const { seed, beyondBudget } = cluster

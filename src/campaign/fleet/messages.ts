@@ -21,7 +21,7 @@ import { SEARCHES } from '../search/blocks.ts'
 import { checked } from './packing.ts'
 
 export const MAX_BATCH_TRIALS = 200
-export const MAX_THREADS = 1_024
+const MAX_THREADS = 1_024
 
 /** The data of a job for a worker. */
 export interface Batch {
@@ -80,7 +80,7 @@ const OPTIONS = {
 const isBatch = isShaped({ options: isShaped(OPTIONS), trials: isListOf(isShaped(JOB)), shrinks: isFlag })
 
 /** Only the fields that `shape` names. */
-export const fieldsOf = <T extends object>(value: T, shape: object): T =>
+const fieldsOf = <T extends object>(value: T, shape: object): T =>
   Object.fromEntries(Object.entries(value).filter(([name]) => Object.hasOwn(shape, name))) as T
 
 /** The options without those that name files. */

@@ -5,7 +5,7 @@ import type { RowOutcome } from '../../campaign/guarantees.ts'
 import type { Output, Style } from '../output.ts'
 import { wrapped } from '../wrap.ts'
 
-export const MAX_COLUMNS = 120
+const MAX_COLUMNS = 120
 /** In a narrower terminal the last column would be too narrow to read. */
 const MIN_SEEN_COLUMNS = 20
 const GAP = '  '

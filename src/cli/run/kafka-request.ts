@@ -7,7 +7,7 @@ import type { Output } from '../output.ts'
 import { oneOf } from '../suggest.ts'
 import type { RunRequest } from './run-request.ts'
 
-export const BACKENDS = ['simulated', 'kafka'] as const
+const BACKENDS = ['simulated', 'kafka'] as const
 export const KAFKA_HOME_HELP = 'a distribution or a built checkout of Kafka; default: 4.3.1, through Maven'
 /** A trial takes a minute or two. */
 const DEFAULT_TRIALS = 10

@@ -12,7 +12,7 @@ import { eventLine, messageLine } from './event-lines.ts'
 /** Events from this weight on are key events. */
 const KEY = 2
 
-export const STEP_HELP = [
+const STEP_HELP = [
   'n, Enter        next event',
   'p               previous event',
   'a               step through all events, or again through key events only',

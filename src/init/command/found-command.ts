@@ -34,8 +34,7 @@ export interface FoundCommand {
   readonly project: Project
 }
 
-export const TESTS =
-  /(?:^|\/)(?:tests?|e2e|testdata|mocks?|src\/\w*[tT]est\w*)\/|_test\.\w+$|(?:^|\/)(?:test_|conftest)[^/]*$/
+const TESTS = /(?:^|\/)(?:tests?|e2e|testdata|mocks?|src\/\w*[tT]est\w*)\/|_test\.\w+$|(?:^|\/)(?:test_|conftest)[^/]*$/
 
 export const folderOf = (file: string): string => posix.dirname(file).replace(/^\.$/, '')
 

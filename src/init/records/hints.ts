@@ -4,7 +4,7 @@
  */
 import type { Project } from '../project.ts'
 
-export interface Hint {
+interface Hint {
   /** The most frequent one, as JSON Schema names it. */
   readonly type: string | undefined
   /** Strings that stand there, the most frequent first. */

@@ -48,7 +48,7 @@ export function deleteRecordsOnLeader(partition: Partition, offset: number, clea
  * The smallest log start offset among the leader and the live followers. Fenced followers are ignored, because they
  * could delay the response until the timeout. A live follower that has not fetched yet counts with offset -1.
  */
-export function lowWatermark(image: MetadataImage, partition: Partition): number {
+function lowWatermark(image: MetadataImage, partition: Partition): number {
   let lowest = partition.log.logStartOffset
   for (const { brokerId, state } of partition.remoteReplicas) {
     if (state.logStartOffset < lowest && image.brokers.get(brokerId)?.fenced === false) lowest = state.logStartOffset

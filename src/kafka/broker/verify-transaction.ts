@@ -31,7 +31,7 @@ export interface TransactionalBatches {
 }
 
 /** With NONE, the append must present `guard`. With an error, the batch is rejected, and `guard` has no effect. */
-export interface Verified {
+interface Verified {
   readonly errorCode: number
   readonly guard: VerificationGuard | undefined
 }

@@ -40,7 +40,7 @@ export interface LogDirDescription {
   readonly partitions: readonly StoredPartition[]
 }
 
-export interface StoredPartition {
+interface StoredPartition {
   readonly topic: string
   readonly partition: number
   readonly sizeInBytes: number

@@ -20,7 +20,7 @@ export interface FetchPosition {
   readonly leader: LeaderAndEpoch
 }
 
-export type ResetReason = 'out-of-range' | 'truncation' | 'initial'
+type ResetReason = 'out-of-range' | 'truncation' | 'initial'
 
 /**
  * The position moved without a seek. Checkers need this to accept the jump. `from` is -1 when there was no position.

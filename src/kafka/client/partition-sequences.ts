@@ -8,7 +8,7 @@ import { invariant } from '../../base/assert.ts'
 import { incrementSequence } from '../protocol/records/record-batch.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 
-export const NO_SEQUENCE = -1
+const NO_SEQUENCE = -1
 
 function precedes(a: ProducerBatch, b: ProducerBatch): boolean {
   if (a.producerId !== b.producerId) return a.producerId < b.producerId

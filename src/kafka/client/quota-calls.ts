@@ -11,7 +11,7 @@ import type { ClusterMetadata } from './cluster-metadata.ts'
  * The clients that a quota limits, by `user`, `client-id` or `ip`; null is the default for clients without a quota of
  * their own.
  */
-export type QuotaEntity = Readonly<Record<string, string | null>>
+type QuotaEntity = Readonly<Record<string, string | null>>
 
 export interface QuotaAlteration {
   readonly entity: QuotaEntity

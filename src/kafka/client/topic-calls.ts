@@ -48,7 +48,7 @@ export interface ListedOffset {
   readonly leaderEpoch: number
 }
 
-export interface PartitionDescription {
+interface PartitionDescription {
   readonly partition: number
   /** -1: none. */
   readonly leaderId: number

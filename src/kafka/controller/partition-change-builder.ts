@@ -31,9 +31,9 @@ import type { MetadataRecord } from '../protocol/metadata-records.ts'
 import { completeReassignment } from './partition-reassignment.ts'
 import type { ReassignmentState } from './partition-reassignment.ts'
 
-export type ElectionKind = 'online' | 'preferred' | 'unclean'
+type ElectionKind = 'online' | 'preferred' | 'unclean'
 /** The rule by which the leader was elected; `kept`: the leader is the same, in a new leader epoch. */
-export type ElectionReason = 'isr' | 'elr' | 'last-known-leader' | 'unclean' | 'preferred' | 'none' | 'kept'
+type ElectionReason = 'isr' | 'elr' | 'last-known-leader' | 'unclean' | 'preferred' | 'none' | 'kept'
 
 /** The wanted state of a partition. Absent fields stay as they are. */
 export interface PartitionTarget {

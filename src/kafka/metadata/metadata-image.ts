@@ -22,7 +22,7 @@ import { mergePartition, partitionFromRecord, withoutElr } from './partition-ima
 import type { PartitionImage } from './partition-image.ts'
 
 export type { BrokerRegistration } from './broker-registration.ts'
-export type { LeaderRecoveryState, PartitionImage } from './partition-image.ts'
+export type { PartitionImage } from './partition-image.ts'
 
 export interface TopicImage {
   readonly id: string

@@ -15,7 +15,7 @@ import { type FieldTable, type MessageTable, within } from './schema.ts'
 import { DecodeError, type Reader, utf8Length, uvarintSize, type Writer } from './wire.ts'
 
 /** Size and hash of the last `transfer`. Each compiled message has one tally; read it right after the call. */
-export interface Tally {
+interface Tally {
   size: number
   hash: number
 }

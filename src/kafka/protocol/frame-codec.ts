@@ -13,7 +13,7 @@ import { utf8Length } from './wire.ts'
 import { decodeValue, encodeValue, hashValue, measured } from './zookeeper/json-value.ts'
 import { isZkKey } from './zookeeper/keys.ts'
 
-export interface TransferredFrame {
+interface TransferredFrame {
   readonly body: object
   /** Bytes on the wire, including the four bytes of length and the header. */
   readonly size: number

@@ -25,7 +25,7 @@ import type { LeaderProgress } from './leader-progress.ts'
 import type { SnapshotWriter } from './snapshot-store.ts'
 import type { ReplicaKey } from './voter-set.ts'
 
-export interface Unattached {
+interface Unattached {
   readonly kind: 'unattached'
   readonly votedFor: ReplicaKey | undefined
   /** Always -1 (unknown): a node that knows the leader becomes a follower. */
@@ -70,7 +70,7 @@ export interface Leader {
   readonly granting: readonly number[]
 }
 
-export interface Resigned {
+interface Resigned {
   readonly kind: 'resigned'
   readonly deadline: Micros
   /** Ids of the other voters, in the order in which they should start an election. */

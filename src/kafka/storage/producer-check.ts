@@ -28,7 +28,7 @@ export interface ProducerChanges {
   readonly markers: readonly WrittenMarker[]
 }
 
-export interface WrittenMarker {
+interface WrittenMarker {
   readonly header: BatchHeader
   readonly marker: EndMarker
   /** First offset of the transaction that the marker ends; NO_OFFSET when none is open. */

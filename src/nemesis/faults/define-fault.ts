@@ -45,11 +45,11 @@ export type ActionFor<K extends string, F extends FieldChecks> = Flat<
 type Flat<T> = { [N in keyof T]: T[N] }
 
 /** A generator for each field of an action. */
-export type DrawnFields<F extends FieldChecks> = {
+type DrawnFields<F extends FieldChecks> = {
   readonly [N in Exclude<keyof F, OptionalNames<F>>]: Arbitrary<Checked<F[N]>>
 } & { readonly [N in OptionalNames<F>]?: Arbitrary<Exclude<Checked<F[N]>, undefined>> }
 
-export interface Words {
+interface Words {
   /** Name of the part that was hit; undefined while the fault is only planned. */
   readonly affected?: string
   /**

@@ -15,7 +15,7 @@ export interface AimBounds extends ServiceBounds {
   readonly draft: WorkloadDraft
 }
 
-export interface Aim {
+interface Aim {
   /** Among the aims that apply to a plan, and that have the same `kills`. */
   readonly weight: number
   /**
@@ -29,7 +29,7 @@ export interface Aim {
   readonly chains: (bounds: AimBounds) => Arbitrary<readonly Chain[]>
 }
 
-export const AIMS: readonly Aim[] = [
+const AIMS: readonly Aim[] = [
   { weight: 8, kills: true, chains: aimedChains },
   {
     weight: 2,

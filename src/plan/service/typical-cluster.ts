@@ -73,7 +73,7 @@ const AS_IN_KAFKA = [
   'transactionAbortTimedOutTransactionCleanupIntervalMs',
 ] as const satisfies readonly (keyof ServerConfig)[]
 
-export const TYPICAL_SETTINGS: Partial<ServerConfig> = {
+const TYPICAL_SETTINGS: Partial<ServerConfig> = {
   ...Object.fromEntries(AS_IN_KAFKA.map(name => [name, DEFAULT_SERVER_CONFIG[name]])),
   // A fetch returns as soon as there is a record, so long waits delay only a partition that has just got a new leader.
   quorumFetchMaxWaitMs: 5_000,

@@ -22,7 +22,7 @@ const TABLES = `SELECT name FROM pragma_table_list
 /** Without those that are computed when they are read: they may need functions of the service. */
 const STORED_COLUMNS = 'SELECT name, pk FROM pragma_table_xinfo(?) WHERE hidden IN (0, 3)'
 
-export class SqliteDatabases {
+class SqliteDatabases {
   /** The file with the seeded rows, as every machine has got it. */
   seeded: { readonly path: string; readonly files: DatabaseFiles; readonly ids: ReadonlySet<number> } | undefined
   private readonly opened = new Map<string, OpenedFile>()

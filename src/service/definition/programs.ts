@@ -6,7 +6,7 @@ import { REGISTRY_URL } from '../registry/addresses.ts'
 import { isStoreName, STORES } from './stores.ts'
 
 /** Host, user and name of the database that stands for `{postgres}`. */
-export const POSTGRES_URL = 'postgres://postgres:postgres@postgres:5432/postgres'
+const POSTGRES_URL = 'postgres://postgres:postgres@postgres:5432/postgres'
 const DEFAULT_INSTANCES = 2
 const MAX_SPARES = 2
 

@@ -22,7 +22,7 @@ interface DelayedCall {
 
 export const DELAYED_CALLS = new OutsideKey('service-delayed-calls', () => new DelayedCalls())
 
-export class DelayedCalls {
+class DelayedCalls {
   private readonly calls: DelayedCall[] = []
 
   /** @returns what is called when the service has its response, or gives up */

@@ -26,7 +26,7 @@ export interface Seeds {
   readonly ids: ReadonlySet<number>
 }
 
-export const stepsOf = (seed: Seed, source: string): readonly SeedStep[] =>
+const stepsOf = (seed: Seed, source: string): readonly SeedStep[] =>
   typeof seed === 'string'
     ? [{ source, sql: seed }]
     : Object.entries(seed).flatMap(([table, rows]) => [rows].flat().map(row => ({ source, table, row })))

@@ -36,7 +36,7 @@ interface Way {
 
 const KINDS: readonly ObservationKind[] = ['offset-committed', 'transaction-state', 'group-state']
 const SETTLED_GROUP = /^(?:stable|empty|dead)$/i
-export const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
+const topicOf = (partition: string): string => partition.slice(0, partition.lastIndexOf('-'))
 
 export class Ways implements Observer {
   /** When something last happened to a record for the first time. */

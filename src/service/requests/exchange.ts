@@ -7,7 +7,7 @@ import { decodeResponse, encodeRequest, type RequestMessage, type ResponseMessag
 import type { Listener } from './load-balancer.ts'
 
 /** As long as many proxies wait. */
-export const RESPONSE_TIMEOUT_MS = 30_000
+const RESPONSE_TIMEOUT_MS = 30_000
 const HEALTH_CHECK_MS = 1_000
 
 /** A response, or why there was none. */

@@ -12,7 +12,7 @@ export interface Listener {
 
 export const LOAD_BALANCER = new OutsideKey('service-load-balancer', () => new LoadBalancer())
 
-export class LoadBalancer {
+class LoadBalancer {
   /** By program, all ports at which it has ever listened, the first first. */
   readonly ports = new Map<string, Set<number>>()
   private readonly listeners = new Set<Listener>()

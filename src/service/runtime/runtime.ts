@@ -40,7 +40,7 @@ export interface CodeLine {
   readonly line: number
 }
 
-export interface OpenedDatabase {
+interface OpenedDatabase {
   /** Undefined: it is in memory. */
   readonly path: string | undefined
   /** Of the machine. It can be read after the end of the process. */

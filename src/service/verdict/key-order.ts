@@ -11,7 +11,7 @@ import { orderedFeedsOf, type WithFeeds } from '../feeds/options.ts'
 import { ROW_WRITES, type RowWrite, tableOf } from '../row-writes.ts'
 import { FIRST_ID, idsIn, isStored, type Trace, TRACES } from '../traces.ts'
 
-export const OUT_OF_ORDER = 'out-of-order'
+const OUT_OF_ORDER = 'out-of-order'
 const ADVICE =
   'Process the records of a key one after the other: await each before the next begins, and retry it in place.'
 const GUARD = `${ADVICE} An instance that has lost its partition may still write: let only newer records replace rows.`

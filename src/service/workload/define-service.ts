@@ -255,7 +255,7 @@ function runProgram(
 }
 
 /** Topics that only the services write. */
-export function writtenTopics({ feeds, writes = [] }: ServiceDefinition): readonly UserTopic[] {
+function writtenTopics({ feeds, writes = [] }: ServiceDefinition): readonly UserTopic[] {
   return writes.filter(({ name }) => !feeds.some(fed => fed.name === name))
 }
 

@@ -46,9 +46,10 @@ export function observeService(
   }
   const threw = (error: string, at: CodeLine): void =>
     void env.observe({ kind: 'service-threw', error: error.split('\n', 1)[0]!.slice(0, LONGEST), source: shown(at) })
+  const watched: Partial<Surroundings> = { ...(watch && watching(watch)), ...(env.isTraced && { threw }) }
   let statements = 0
   return {
-    watched: { ...(watch && watching(watch)), ...(env.isTraced && { threw }) },
+    watched,
     follow(broker: string, tap: ConnectionTap): ConnectionTap {
       service.follow(broker, tap)
       if (probe !== undefined) tap.subscribe(undefined, noteProduced(probe, topicOf))

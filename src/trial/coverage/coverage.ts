@@ -32,7 +32,7 @@ export const CORE_MARKS = [
   'timestamp-minutes-off',
   'retention-at-skewed-clock',
 ] as const
-export type CoreMark = (typeof CORE_MARKS)[number]
+type CoreMark = (typeof CORE_MARKS)[number]
 
 const KRAFT_MARKS: readonly string[] = ['elr-election', 'raft-leader-change'] satisfies CoreMark[]
 

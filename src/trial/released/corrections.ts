@@ -7,7 +7,7 @@ import { DEFAULT_SERVER_CONFIG } from '../../config/cluster.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { type Release, RELEASES } from './releases.ts'
 
-export interface Correction {
+interface Correction {
   /** The anomaly that the wrong rule showed; absent: any. */
   readonly anomaly?: string
   /** Whether the rule can act in a run of the plan; absent: in every run. */

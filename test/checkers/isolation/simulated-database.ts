@@ -13,7 +13,7 @@ import type { Json, Operation, OperationType } from '../../../src/history/operat
 import type { KeyedRandom } from './seeded.ts'
 
 export type Level = 'strict' | 'serializable' | 'snapshot' | 'read-committed' | 'broken'
-export type Data = 'list' | 'register'
+type Data = 'list' | 'register'
 
 export interface Run {
   readonly data: Data

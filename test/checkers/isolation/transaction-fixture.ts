@@ -47,7 +47,7 @@ export function together(...transactions: readonly Transaction[]): Part {
   return transactions
 }
 
-export function historyOf(parts: readonly Part[]): Operation[] {
+function historyOf(parts: readonly Part[]): Operation[] {
   const operations: Operation[] = []
   let fresh = 100
   const add = (process: number, type: OperationType, micros: readonly (readonly [string, Json, Json])[]): void => {

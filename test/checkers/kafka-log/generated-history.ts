@@ -7,7 +7,7 @@ import { below, draw32 } from '../../../src/base/random.ts'
 import { HistoryRecorder, type RecordedOperation } from '../../../src/history/history-recorder.ts'
 import type { Json, Operation } from '../../../src/history/operation.ts'
 
-export interface Stored {
+interface Stored {
   readonly value: string
   readonly producer: string
   /** False: the outcome is unknown. */

@@ -21,7 +21,7 @@ import { FakeCluster, TOPIC_ID } from './fake-cluster.ts'
 import type { FakeRequest } from './fake-cluster.ts'
 import { FakeEnv } from './fake-env.ts'
 
-export const GROUP: GroupMetadata = { groupId: 'g', generationId: 4, memberId: 'm-1', groupInstanceId: null }
+const GROUP: GroupMetadata = { groupId: 'g', generationId: 4, memberId: 'm-1', groupInstanceId: null }
 
 export class TransactionBench {
   readonly env = new FakeEnv()

@@ -39,7 +39,7 @@ import { ErrorCode } from '../../../src/kafka/protocol/errors.ts'
 import type { MetadataRecord } from '../../../src/kafka/protocol/metadata-records.ts'
 import { uuidFromDraws } from '../../../src/kafka/protocol/uuid.ts'
 
-export class FakeRaft implements ControllerRaft {
+class FakeRaft implements ControllerRaft {
   leaderAndEpoch = { leaderId: -1, epoch: 0 }
   nextWriteOffset = 0
   holdCommits = false

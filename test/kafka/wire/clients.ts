@@ -19,7 +19,7 @@ import { type BatchInput, buildBatch } from '../../../src/kafka/protocol/records
 import type { Session, WireClient } from './served-session.ts'
 
 /** The time in a session's plan. */
-export const TIMESTAMP = 1_790_000_000_000
+const TIMESTAMP = 1_790_000_000_000
 
 export function createTopic(
   session: Session,
@@ -80,7 +80,7 @@ export function sendBatch(
   })
 }
 
-export function produced(client: WireClient, answer: number): ProduceResponsePartitionProduceResponse {
+function produced(client: WireClient, answer: number): ProduceResponsePartitionProduceResponse {
   return client.answer<ProduceResponse>(answer).responses[0]!.partitionResponses[0]!
 }
 

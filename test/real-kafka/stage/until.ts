@@ -4,7 +4,7 @@ import { NoResponse } from './requests.ts'
 
 const POLL_MS = 100
 /** Only a scene that has gone wrong waits so long. */
-export const PATIENCE_MS = 120_000
+const PATIENCE_MS = 120_000
 
 type Pending = undefined | false
 /** Repeats `attempt` while it gives undefined or false, or gets no response. `what` names the condition in an error. */

@@ -7,7 +7,7 @@ import { type JvmGroup, type JvmOptions, writeHosts } from './jvm-group.ts'
 
 export type Settings = Readonly<Record<string, string | number | boolean>>
 
-export const CLUSTER_ID = 'kafkaTrialClusterAAAAA'
+const CLUSTER_ID = 'kafkaTrialClusterAAAAA'
 /** With these Kafka needs less of the machine. */
 const SMALL: Settings = {
   'log.cleaner.dedupe.buffer.size': 4_194_304,

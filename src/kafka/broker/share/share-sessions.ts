@@ -14,7 +14,7 @@ import { nextSessionEpoch } from '../fetch-session-cache.ts'
 export const OPENING_EPOCH = 0
 export const FINAL_EPOCH = -1
 
-export interface SessionPartition {
+interface SessionPartition {
   readonly topicId: string
   readonly partition: number
   /** The next response names the partition even without records: it is new in the session, or had an error. */

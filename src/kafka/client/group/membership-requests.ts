@@ -5,7 +5,7 @@ import type { RpcResult } from '../../rpc/rpc-client.ts'
 /** Under KIP-848, heartbeats also join and leave. */
 export type MembershipRequest = 'join-group' | 'sync-group' | 'heartbeat' | 'leave-group'
 
-export type MembershipOutcome =
+type MembershipOutcome =
   /** `isRebalancing`: the coordinator waits for the member to join again, or to take over an assignment. */
   | { readonly kind: 'accepted'; readonly isRebalancing: boolean }
   | { readonly kind: 'rejected'; readonly error: string }

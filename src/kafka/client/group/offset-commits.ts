@@ -33,7 +33,7 @@ export type CommitOutcome =
       readonly definite: boolean
     }
 
-export const COMMITTED: CommitOutcome = Object.freeze({ ok: true })
+const COMMITTED: CommitOutcome = Object.freeze({ ok: true })
 /** Identity of a consumer that commits without being a member (Generation.NO_GENERATION). */
 export function noMember(groupId: string): GroupMetadata {
   return { groupId, generationId: -1, memberId: '', groupInstanceId: null }

@@ -17,7 +17,7 @@ export interface SharedPartition {
 }
 
 /** By offset. `gap`: the offset was acquired, but the log has no record there. */
-export type PendingAcknowledgements = Map<number, Acknowledgement | 'gap'>
+type PendingAcknowledgements = Map<number, Acknowledgement | 'gap'>
 
 export interface SentAcknowledgements {
   readonly of: SharedPartition

@@ -363,7 +363,7 @@ function* awaitSettled(future: Future<unknown>): Task<void> {
   yield* settled.wait()
 }
 
-export function errorCodeOf(future: Future<unknown>): number {
+function errorCodeOf(future: Future<unknown>): number {
   try {
     future.result()
     return ErrorCode.NONE

@@ -17,7 +17,7 @@ import type { TransactionState } from './transaction-state.ts'
 
 export const NO_PRODUCER_ID = -1
 export const NO_EPOCH = -1
-export const NO_TIME = -1
+const NO_TIME = -1
 /** The highest epoch, Short.MAX_VALUE. */
 export const LAST_EPOCH = 32_767
 /**
@@ -34,7 +34,7 @@ export interface TopicPartition {
 /** By partition name, in order of arrival. */
 export type PartitionSet = ReadonlyMap<string, TopicPartition>
 
-export const NO_PARTITIONS: PartitionSet = new Map()
+const NO_PARTITIONS: PartitionSet = new Map()
 
 /** One state of a transactional id, as in the log. */
 export interface TransactionFields {

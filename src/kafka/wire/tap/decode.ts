@@ -20,7 +20,7 @@ export interface Member {
   readonly groupInstanceId: string | null
 }
 
-export interface Commit extends Member {
+interface Commit extends Member {
   readonly generationId: number
   readonly offsets: readonly Offset[]
   /** The producer in whose transaction the offsets count. */

@@ -10,7 +10,7 @@ import { RequestBatch } from './request-batch.ts'
 import { createStates, inNewEpoch, readStates, type StateChange, writeStates } from './state-znodes.ts'
 
 /** For each state, the states from which a partition may enter it. */
-export const PARTITION_TRANSITIONS: Readonly<Record<PartitionState, readonly PartitionState[]>> = {
+const PARTITION_TRANSITIONS: Readonly<Record<PartitionState, readonly PartitionState[]>> = {
   New: ['NonExistent'],
   Online: ['New', 'Online', 'Offline'],
   Offline: ['New', 'Online', 'Offline'],

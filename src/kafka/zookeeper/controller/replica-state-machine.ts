@@ -18,7 +18,7 @@ import { RequestBatch } from './request-batch.ts'
 import { inNewEpoch, readStates, type StateChange, writeStates } from './state-znodes.ts'
 
 /** For each state, the states from which a replica may enter it. */
-export const REPLICA_TRANSITIONS: Readonly<Record<ReplicaState, readonly ReplicaState[]>> = {
+const REPLICA_TRANSITIONS: Readonly<Record<ReplicaState, readonly ReplicaState[]>> = {
   New: ['NonExistent'],
   Online: ['New', 'Online', 'Offline', 'DeletionIneligible'],
   Offline: ['New', 'Online', 'Offline', 'DeletionIneligible'],

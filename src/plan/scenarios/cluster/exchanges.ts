@@ -10,7 +10,7 @@ import { ApiKey } from '../../../kafka/protocol/api-keys.ts'
 export type Need = 'partitions' | 'readers' | 'transactions' | 'groups' | 'shares'
 
 /** What brings about an exchange that is otherwise rare. */
-export type Occasion = 'isr-change' | 'new-leader' | 'divergence' | 'loading' | 'registration' | 'election' | 'start'
+type Occasion = 'isr-change' | 'new-leader' | 'divergence' | 'loading' | 'registration' | 'election' | 'start'
 
 export interface Exchange {
   readonly apiKeys: readonly ApiKey[]

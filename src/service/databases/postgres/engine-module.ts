@@ -13,7 +13,7 @@ export interface FileNode {
   stream_ops: StreamOperations
 }
 
-export interface StreamOperations {
+interface StreamOperations {
   read?(stream: FileStream, buffer: Uint8Array, offset: number, length: number, position: number): number
   write?(stream: FileStream, buffer: Uint8Array, offset: number, length: number, position: number): number
 }

@@ -15,7 +15,7 @@ const NAME = '@electric-sql/pglite'
 const TRIED = '0.6.3'
 
 /** The options of `PGlite.create` that are used here. */
-export interface PgliteOptions {
+interface PgliteOptions {
   readonly fs?: object
   /** Archives with the files of extensions. */
   readonly extensions?: Readonly<Record<string, URL>>
@@ -26,7 +26,7 @@ export interface PgliteOptions {
   readonly onStderr?: (line: string) => boolean
 }
 
-export interface Pglite {
+interface Pglite {
   readonly Module: EngineModule
   close(): Promise<void>
 }

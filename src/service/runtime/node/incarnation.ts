@@ -22,7 +22,7 @@ const UNSETTLED_AWAIT = 13
 const MANUAL = { requireManualDestroy: true }
 
 /** Ends the code that called `process.exit`, which never returns. */
-export class ExitSignal extends Error {
+class ExitSignal extends Error {
   override readonly name = 'ExitSignal'
 }
 

@@ -23,7 +23,7 @@ import { openSession } from '../../../../src/kafka/zookeeper/ensemble/client/ope
 import { create, Ensemble, read, SETTINGS, type TestClient } from '../ensemble/ensemble.ts'
 
 export const TOPIC = 'orders'
-export const TOPIC_ID = uuidFromDraws(1, 2, 3, 4)
+const TOPIC_ID = uuidFromDraws(1, 2, 3, 4)
 export const hostOf = (id: number): string => `broker-${id}`
 
 export interface Options {

@@ -103,7 +103,7 @@ export class ClassicGroups {
 }
 
 /** Restores a group from its record, as a new coordinator does. */
-export function fromRecord(groupId: string, value: GroupMetadataValue, hooks?: GroupHooks): ClassicGroup {
+function fromRecord(groupId: string, value: GroupMetadataValue, hooks?: GroupHooks): ClassicGroup {
   const group = new ClassicGroup(
     groupId,
     {

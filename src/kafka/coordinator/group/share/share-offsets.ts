@@ -47,7 +47,7 @@ export function beginDeletingGroup(scope: GroupScope, groupId: string): Decision
 }
 
 /** A topic that the request cannot be applied to, with the reason. */
-export interface RefusedTopic {
+interface RefusedTopic {
   readonly topicName: string
   readonly errorCode: number
   readonly errorMessage: string | null
@@ -109,7 +109,7 @@ export function offsetsDeleted(scope: GroupScope, groupId: string, topicIds: rea
   ]
 }
 
-export interface AlteredTopic {
+interface AlteredTopic {
   readonly topicName: string
   /** Undefined: there is no topic with this name. */
   readonly topicId: string | undefined

@@ -12,7 +12,7 @@ import { replacedModules } from './replaced-modules.ts'
 const real = createRequire(import.meta.url)
 
 /** These only compute, or work with streams that they get. */
-export const PURE: ReadonlySet<string> = new Set([
+const PURE: ReadonlySet<string> = new Set([
   '_http_common',
   '_http_incoming',
   '_http_outgoing',
@@ -45,7 +45,7 @@ export const PURE: ReadonlySet<string> = new Set([
 const RUN_ALONE = 'run that program beside the service (`services` in the definition), or give a stub for the module'
 
 /** Modules that are refused on use, with what the user can do instead. */
-export const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
+const REFUSED: ReadonlyMap<string, string | undefined> = new Map([
   ['_stream_wrap', undefined],
   ['child_process', RUN_ALONE],
   ['cluster', "name the workers' program as `entry`, and set `instances` in the definition of the service"],

@@ -45,7 +45,7 @@ export function globalsOf(incarnation: Incarnation, parts: Parts): Record<string
   return globals
 }
 
-export const REFUSED_GLOBALS = ['EventSource', 'WebSocket'] as const
+const REFUSED_GLOBALS = ['EventSource', 'WebSocket'] as const
 
 /** Garbage collection comes at other times in each run, so services do not notice it. */
 class SilentRegistry {

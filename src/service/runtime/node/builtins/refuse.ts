@@ -19,7 +19,7 @@ function asker(except?: string): string {
   return owners.find(owner => owner !== except) ?? 'The service'
 }
 
-export class RefusedError extends Error {
+class RefusedError extends Error {
   override readonly name = 'RefusedError'
   readonly code = 'ERR_NOT_SIMULATED'
 }

@@ -14,7 +14,7 @@ const SEARCHES = /^(?:default|glob|globSync|sync|async|stream|globStream|iterate
 const SCRIPT_ENDING = /(?:\.js|\.?\{(?:\.?\w+,)*\.?js(?:,\.?\w+)*\})$/
 
 /** @param folder relative patterns begin here */
-export function sourcePattern(pattern: string, program: string, folder: string): string {
+function sourcePattern(pattern: string, program: string, folder: string): string {
   if (!SCRIPT_ENDING.test(pattern) || pattern.startsWith('!')) return pattern
   const { built, sources } = buildFoldersOf(program)
   const path = resolve(folder, pattern)
