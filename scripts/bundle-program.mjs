@@ -3,39 +3,27 @@
  * ones. Part of `npm run build`. Modules that several entries share come into files of their own, so that a command
  * loads little that it does not need. Source maps lead back to the sources.
  */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { decode, encode } from '@jridgewell/sourcemap-codec'
 import { rolldown } from 'rolldown'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 /** Everything that is started, imported by users or loaded by its file name. Paths in `dist` are the same. */
-const ENTRIES = [
-  'src/index',
-  'src/vitest/index',
-  'src/cli/main',
-  'src/cli/check/check-worker',
-  'src/campaign/executors/campaign-worker',
-  'src/campaign/fleet/trial-process',
-  'src/trial/write-build-id',
-  'src/service/databases/run-migrations',
-  'src/service/databases/synchronize',
-  'src/service/runtime/process/node-preload',
-  'src/backend/processes/namespace/agent',
-  'src/service/databases/stores/bridge-thread',
-  'reports/page/shown-time',
-  'bench/main',
-  'bench/fleet/instant-worker',
-  'bench/detection',
-  'bench/detect/trial-process',
-  'bench/checkers/main',
-  'bench/for-scripts',
-]
+const ENTRIES = JSON.parse(readFileSync(join(ROOT, 'scripts/program-entries.json'), 'utf8'))
 const NOTES = 'dist/.build'
 
 /** Parts with code of `bench` only are not in the package, as `bench` itself. */
 const folderOf = ({ moduleIds }) =>
   moduleIds.length > 0 && moduleIds.every(id => id.startsWith(join(ROOT, 'bench'))) ? 'bench/parts' : 'src/parts'
+
+/** Drops the positions within a source line. They are most of a map, and a stack trace needs only the line. */
+function withLinesOnly(map) {
+  const beginsLine = ([, file, line], index, all) =>
+    index === 0 || file !== all[index - 1][1] || line !== all[index - 1][2]
+  return { ...map, mappings: encode(decode(map.mappings).map(segments => segments.filter(beginsLine))) }
+}
 
 const program = await rolldown({
   input: Object.fromEntries(
@@ -57,7 +45,11 @@ const { output } = await program.write({
   keepNames: true,
   comments: false,
   sourcemap: true,
+  // Stack traces need only the positions, and a debugger in a clone reads the sources from their files.
+  sourcemapExcludeSources: true,
 })
 await program.close()
+for (const { fileName, source } of output.filter(file => file.fileName.endsWith('.map')))
+  writeFileSync(join(ROOT, 'dist', fileName), JSON.stringify(withLinesOnly(JSON.parse(source))))
 mkdirSync(join(ROOT, NOTES), { recursive: true })
 writeFileSync(join(ROOT, NOTES, 'program.json'), JSON.stringify({ files: output.map(({ fileName }) => fileName) }))

@@ -2,13 +2,23 @@
  * `npm run check:install`: checks that the package works after installation. Takes clean clones of a commit and
  * installs them into empty projects by git URL, as a package file and by link. The projects then use the commands, a
  * config with its own workload, a test suite and the types. A git URL must give the same files as the package file, so
- * only its commands are called.
+ * only its commands and the example are run.
  *
  *   npm run check:install -- [--commit REV]     default: HEAD
  */
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -31,9 +41,12 @@ const TOOLS = [
   '@types/node@20',
   'vitest@4',
 ]
+const { devDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
+const EXAMPLE_PACKAGES = ['kafkajs', 'pg', '@electric-sql/pglite'].map(name => `${name}@${devDependencies[name]}`)
 /** `moduleResolution` -> `module` */
 const MODULES = { nodenext: 'nodenext', node16: 'node16', bundler: 'esnext', node10: 'esnext' }
 const LONGEST_COMMAND_MS = 600_000
+const MAX_UNPACKED_BYTES = 14_000_000
 
 const folder = mkdtempSync(join(tmpdir(), 'kafka-trial-install-'))
 // npm starts this check and describes that start in environment variables. They would mislead npm in other folders.
@@ -89,7 +102,7 @@ async function project(name, ...install) {
   return path
 }
 
-/** Checks that the package holds every file that it names, and no files that only its developers need. */
+/** Checks that the package holds every file that it names, no files that only its developers need, and is small. */
 function checkContents(path) {
   const root = join(path, 'node_modules/kafka-trial')
   const { bin, main, types, exports, typesVersions } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
@@ -107,16 +120,14 @@ function checkContents(path) {
       )
   const links = namedIn('README.md', /\]\((?!https?:|#)([^)#\s]+)/g)
   const maps = namedIn('.js', /^\/\/# sourceMappingURL=(?!data:)(.+)$/gm)
-  const sources = maps
-    .filter(map => existsSync(join(root, map)))
-    .flatMap(map => {
-      const content = JSON.parse(readFileSync(join(root, map), 'utf8'))
-      return content.sourcesContent === undefined ? content.sources.map(source => join(dirname(map), source)) : []
-    })
-  const missing = [...named, ...links, ...maps, ...sources].filter(file => !existsSync(join(root, file)))
+  const missing = [...named, ...links, ...maps].filter(file => !existsSync(join(root, file)))
   expect(missing.length === 0, `${missing.length} files are missing: ${missing.slice(0, 10).join(', ')}`)
   const needless = files.filter(file => /^(dist\/)?(test|bench|scripts|\.build)(\/|$)|\.test\.|tsbuildinfo/.test(file))
   expect(needless.length === 0, `needless: ${needless.slice(0, 10).join(', ')}`)
+  const sizes = files.map(file => statSync(join(root, file))).flatMap(entry => (entry.isFile() ? [entry.size] : []))
+  const bytes = sizes.reduce((sum, size) => sum + size, 0)
+  console.log(`The package unpacks to ${bytes} bytes in ${sizes.length} files.`)
+  expect(bytes <= MAX_UNPACKED_BYTES, `the package is larger than ${MAX_UNPACKED_BYTES} bytes`)
 }
 
 /**
@@ -153,6 +164,20 @@ async function call(name, path) {
   })
 }
 
+/** Takes the package's own copy of examples/billing from `trial init` to the failure that it is meant to show. */
+function runExample(name, path) {
+  return part(`${name}: finds the bug of examples/billing`, async () => {
+    const [root, copy] = [join(path, 'node_modules/kafka-trial'), join(path, 'billing')]
+    cpSync(join(root, 'examples/billing'), copy, { recursive: true })
+    const trial = (...args) => run(copy, process.execPath, join(root, 'bin/trial.js'), ...args)
+    await trial('init')
+    const search = ['--seed', '1', '--jobs', '1', '--seeds', '500', '--until-failure', '--no-shrink']
+    const result = await trial('run', ...search).catch(error => error)
+    // A crash of Node has exit code 1 too, but prints no replay command.
+    expect(result.cause?.code === 1 && result.cause.stdout.includes(' replay '), String(result))
+  })
+}
+
 /** Uses the package like a new user. */
 async function use(name, path) {
   cpSync(join(ROOT, 'scripts/user-project'), path, { recursive: true })
@@ -170,8 +195,10 @@ async function installFromGit(origin, sha) {
   // From npm 12 on, installing from git needs a flag.
   const allowed = Number.parseInt(await run(folder, 'npm', '--version'), 10) >= 12 ? ['--allow-git=root'] : []
   const url = `git+${pathToFileURL(origin).href}#${sha}`
-  const path = await part('git URL: npm install', () => project('from-git', ...allowed, url))
-  if (path !== undefined) await call('git URL', path)
+  const path = await part('git URL: npm install', () => project('from-git', ...allowed, url, ...EXAMPLE_PACKAGES))
+  if (path === undefined) return undefined
+  await call('git URL', path)
+  await runExample('git URL', path)
   return path
 }
 
@@ -204,9 +231,11 @@ function checkSameFiles(one, other) {
 async function installFromClone(origin) {
   const pack = async () => join(origin, await run(origin, 'npm', 'pack', '--silent'))
   const packed = await part('package file: npm pack', pack)
-  const path = packed && (await part('package file: npm install', () => project('from-file', packed)))
+  const path =
+    packed && (await part('package file: npm install', () => project('from-file', packed, ...EXAMPLE_PACKAGES)))
   if (path !== undefined) {
     await part('package file: holds what it names and nothing else', () => checkContents(path))
+    await runExample('package file', path)
     await use('package file', path)
     await checkTypes('package file', path, 'oldest', ['nodenext', 'node16', 'bundler'])
   }

@@ -309,7 +309,7 @@ it('compiled code is bundled: sources ask `programFile` for a place, and scripts
       ),
   )
   expect(placed).toEqual(['src/base/package-folder.ts'])
-  const entries = readFileSync(join(ROOT, 'scripts/bundle-program.mjs'), 'utf8')
+  const entries = JSON.parse(readFileSync(join(ROOT, 'scripts/program-entries.json'), 'utf8')) as string[]
   const imported = ['scripts', 'test'].flatMap(folder =>
     readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
       .filter(path => /\.(?:mjs|ts)$/.test(path))
@@ -319,5 +319,5 @@ it('compiled code is bundled: sources ask `programFile` for a place, and scripts
       .map(([, entry]) => entry!),
   )
   expect(imported.length).toBeGreaterThan(3)
-  expect(imported.filter(entry => !entries.includes(`'${entry}'`))).toEqual([])
+  expect(imported.filter(entry => !entries.includes(entry))).toEqual([])
 })

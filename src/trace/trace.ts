@@ -25,7 +25,7 @@ export interface TracedFrame {
 }
 
 /** Gets the events of a trace, in order. */
-export interface TraceListener {
+interface TraceListener {
   frame(kind: FrameEventKind, time: Micros, traced: TracedFrame): void
   /** `node`: the end at which the event happened; `peer`: the other end. */
   connection(kind: ConnectionEventKind, time: Micros, connection: number, node: string, peer: string): void

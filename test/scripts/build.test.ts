@@ -3,6 +3,7 @@
  * of removed sources.
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { SourceMap } from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -25,7 +26,8 @@ beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'kafka-trial-build-'))
   folders.push(root)
   symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'))
-  for (const name of ['tsconfig.json', 'tsconfig.build.json', 'scripts/build.mjs', 'scripts/bundle-program.mjs']) {
+  const scripts = ['build.mjs', 'bundle-program.mjs', 'program-entries.json'].map(name => `scripts/${name}`)
+  for (const name of ['tsconfig.json', 'tsconfig.build.json', ...scripts]) {
     write(name, readFileSync(join(ROOT, name), 'utf8'))
   }
   write('package.json', '{ "type": "module" }')
@@ -41,6 +43,15 @@ it('writes declarations that TypeScript 5.0 reads', () => {
   expect(read('dist/src/index.d.ts')).toBe('export declare const one: Uint8Array;\n')
 })
 
+it('keeps only the declarations that public types refer to', LONG, () => {
+  write('src/shape.ts', 'export interface Shape { size: number }\n')
+  write('src/inner.ts', `import type { Shape } from './shape.ts'\nexport const make = (): Shape => ({ size: 1 })\n`)
+  write('src/index.ts', `import { make } from './inner.ts'\nexport const one = make()\n`)
+  expect(build(root)).toBe(0)
+  const kept = ['index', 'inner', 'shape', 'two'].filter(name => existsSync(join(root, `dist/src/${name}.d.ts`)))
+  expect(kept).toEqual(['index', 'shape', 'two'])
+})
+
 it('declares NoInfer where a declaration uses it, once', LONG, () => {
   write('src/two.ts', 'export const two = <T>(value: T, _other: NoInfer<T>): T => value\n')
   expect(build(root)).toBe(0)
@@ -49,11 +60,21 @@ it('declares NoInfer where a declaration uses it, once', LONG, () => {
   expect(read('dist/src/two.d.ts').match(/^type NoInfer<T>/gm)).toHaveLength(1)
 })
 
-it('bundles what entries share into one file, with a source map', () => {
+it('bundles what entries share into one file, with a source map that embeds no source', () => {
   expect(read('dist/src/index.js')).toContain('from "./parts/two.js"')
   expect(read('dist/src/vitest/index.js')).toContain('from "../parts/two.js"')
   const { sources, sourcesContent } = JSON.parse(read('dist/src/parts/two.js.map')) as Record<string, string[]>
-  expect([sources, sourcesContent]).toEqual([['../../../src/two.ts'], ['export const two = new Uint8Array(2)\n']])
+  expect([sources, sourcesContent]).toEqual([['../../../src/two.ts'], undefined])
+})
+
+it('maps a call to its own line when the bundler has joined several lines', LONG, () => {
+  write('src/two.ts', 'export const two = (text: string) =>\n  text\n    .trim()\n    .repeat(2)\n')
+  expect(build(root)).toBe(0)
+  const lines = read('dist/src/parts/two.js').split('\n')
+  const joined = lines.findIndex(line => line.includes('text.trim().repeat(2)'))
+  const map = new SourceMap(JSON.parse(read('dist/src/parts/two.js.map')))
+  const entries = ['trim', 'repeat'].map(call => map.findEntry(joined, lines[joined]!.indexOf(call)))
+  expect(entries).toMatchObject([{ originalLine: 2 }, { originalLine: 3 }])
 })
 
 it('leaves alone what is up to date', () => {
@@ -80,8 +101,8 @@ it('fixes a file of dist that was edited or deleted', LONG, () => {
   expect(read('dist/src/parts/two.js')).toContain('new Uint8Array(2)')
 })
 
-it('fails again and again while a type is wrong', LONG, () => {
-  write('src/index.ts', 'export const one: string = 1\n')
+it('fails again and again while a source cannot be parsed', LONG, () => {
+  write('src/index.ts', 'export const one = (\n')
   expect([build(root), build(root)]).not.toContain(0)
   write('src/index.ts', 'export const one = 1\n')
   expect(build(root)).toBe(0)

@@ -18,7 +18,7 @@ export interface KnownBatches {
 /** Batches that compaction has emptied may have equal checksums, so the offset is part of the key. */
 export const batchKey = (firstOffset: number, crc: number): string => `${firstOffset} ${crc}`
 
-export interface Rewritten {
+interface Rewritten {
   /** Checksum of the batch as a leader had appended it. */
   readonly writtenCrc: number
   /** Offsets of the records that compaction has removed from it. */

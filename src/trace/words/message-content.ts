@@ -11,7 +11,7 @@ import type { Names } from './event-words.ts'
 export type Fields = Readonly<Record<string, unknown>>
 
 /** A partition in a message. `fields` is what the message says of it; empty in a plain list of indexes. */
-export interface MessagePartition {
+interface MessagePartition {
   readonly place: string
   readonly fields: Fields
   readonly errorCode: number

@@ -84,7 +84,7 @@ function registered({ registration }: PartitionTimeline, time: number): string {
   return `${leader === null ? 'no leader' : `leader ${leader}`}, epoch ${epoch}, ISR ${isr.join(', ') || 'empty'}${eligible}`
 }
 
-export function heldAt({ batches, logStart }: ReplicaTimeline, time: number): BatchCell[] {
+function heldAt({ batches, logStart }: ReplicaTimeline, time: number): BatchCell[] {
   const start = valueAt(logStart, time) ?? 0
   return batches
     .filter(({ from, gone, lastOffset }) => from <= time && (gone === null || gone.time > time) && lastOffset >= start)

@@ -1,0 +1,24 @@
+/** Tells knip, which `npm run lint` runs, where the search for unused files and exports begins. */
+import { readFileSync } from 'node:fs'
+
+const bundled = JSON.parse(readFileSync('scripts/program-entries.json', 'utf8')) as string[]
+
+export default {
+  entry: [
+    ...bundled.map(name => `${name}.ts`),
+    'reports/page/client/main.tsx',
+    'scripts/*.{ts,mjs}',
+    'scripts/browser/{check-matrix.ts,long-plan.mjs}',
+    'scripts/mutate/{trial-worker,switches}.ts',
+    'test/released/**/{program,trial.config}.ts',
+    'test/**/*.test.ts',
+  ],
+  project: [
+    '{src,checkers,workloads,reports,bench,test,scripts}/**/*.{ts,tsx,mjs}',
+    // These files are loaded by name, or are programs of users that the checks copy and run.
+    '!src/trial/released/engine.mjs',
+    '!scripts/{clients,services,user-project}/**',
+  ],
+  include: ['files', 'exports', 'types'],
+  ignoreIssues: { '**/generated/**': ['types'] },
+}
