@@ -166,7 +166,7 @@ function badgeOf(finding: Finding | undefined): VerdictSection['badge'] {
 
 function howSure({ finding, reproduced, digests }: ReportInput): string[] {
   const sentences = [
-    `${finding?.checker ?? 'every checker'} judged the whole history; no operation was excluded.`,
+    `${finding?.checker ?? 'every checker'} checked the whole history; no operation was excluded.`,
     reproduced === 1
       ? `The plan was run once, with event digest ${digests.events}.`
       : `The plan was run ${reproduced} times and gave the same event digest ${digests.events} each time.`,

@@ -12,7 +12,7 @@ export const served: Workload = {
   name: 'served',
   describes: 'a cluster for clients outside the simulation',
   draw() {
-    throw new InvariantError('a served cluster is not drawn')
+    throw new InvariantError('no plan is generated for a served cluster')
   },
   *client() {
     // Its clients are outside.

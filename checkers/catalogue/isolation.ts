@@ -228,7 +228,7 @@ const OTHERS: readonly Entry[] = [
     title: 'An element occurs twice in a list',
     definition: 'A read returned a list in which an element occurs twice, although it was appended once.',
     example: ['T1: append x 1               ok', 'T2: read x [1 1]             ok'],
-    falseAlarm: 'Elements that were appended twice: then the history cannot be judged, and the verdict is unknown.',
+    falseAlarm: 'Elements that were appended twice: then the history cannot be checked, and the verdict is unknown.',
     link: ELLE,
   },
   {

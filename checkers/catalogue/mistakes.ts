@@ -31,7 +31,7 @@ export const MISTAKES = {
     fix: 'A commit covers all earlier records of its partition. Commit only up to the first record that is not done, or await all records of a batch before its commit.',
   },
   'begins-at-end': {
-    evidence: 'The group had no committed offset in the partition, and the service began to read behind the record.',
+    evidence: 'The group had no committed offset in the partition, and the service started after the record.',
     fix: "Begin at the earliest offset (kafkajs: `fromBeginning: true`; @platformatic/kafka: `fallbackMode: 'earliest'`).",
   },
   'dropped-at-sigterm': {

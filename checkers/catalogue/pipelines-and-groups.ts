@@ -264,8 +264,8 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     title: 'Service lost a record or its result',
     checker: 'defineService',
     definition:
-      'An acknowledged record was fed to a service, and no row, record or call that the service left carries its id. ' +
-      'Or its id is missing in a table, topic or called address that all records reach without faults.',
+      'An acknowledged record was fed to a service, and no row, output record or HTTP call contains its id. ' +
+      'Or its id is missing in a sink (a table, topic or HTTP endpoint) that all records reach in the baseline run.',
     forbiddenBy: ['read-stays'],
     promise: 'A service handles each record that it gets.',
     example: ['poll    ok, order 1000007', 'commit  ok', 'the process is killed before it writes the row'],
@@ -277,7 +277,7 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     checker: 'defineService',
     definition:
       'A record was never handled, because the group of the service had no committed offset for its partition and ' +
-      'began to read behind it. This happens at a first deployment, to a new partition, and to a service that makes ' +
+      'started after it. This happens at a first deployment, to a new partition, and to a service that makes ' +
       'up a group id at each start. Begin at the earliest offset: `fromBeginning: true` in kafkajs, ' +
       "`fallbackMode: 'earliest'` in @platformatic/kafka.",
     forbiddenBy: ['read-stays'],
@@ -296,7 +296,7 @@ export const PIPELINE_AND_GROUP_ANOMALIES = defineAnomalies([
     id: 'handled-twice',
     title: 'Service handled a record twice',
     checker: 'defineService',
-    definition: 'One place, such as a table or a topic, has the id of a record more than once.',
+    definition: 'One sink, such as a table or a topic, has the id of a record more than once.',
     forbiddenBy: ['read-stays'],
     promise: 'A service handles each record once.',
     example: ['write the row  ok, order 1000007', 'the process is killed', 'write the row  ok, order 1000007'],

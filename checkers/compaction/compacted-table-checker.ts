@@ -60,7 +60,7 @@ export const compactedTableChecker: Checker = {
     const { repeated } = scan.sends
     if (repeated !== undefined)
       return found.result(
-        `Value ${show(repeated)} was sent twice: values must be unique, otherwise the history cannot be judged.`,
+        `Value ${show(repeated)} was sent twice: values must be unique, otherwise the history cannot be checked.`,
       )
     const report: Report = { story: new Story(scan), context, found }
     const tables = tablesOf(scan, history)

@@ -45,7 +45,7 @@ function findOrders(history: ListAppendHistory, report: IsolationReport): void {
         ],
         contradiction:
           'A list only grows at its end, so the shorter of two reads is a prefix of the longer; however, these ' +
-          `differ at place ${place}.`,
+          `differ at position ${place}.`,
       }
     })
   }

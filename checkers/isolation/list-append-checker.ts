@@ -37,7 +37,7 @@ export class ListAppendCheck implements HistoryCheck {
     if (repeated !== undefined)
       return report.result(
         `${show(repeated.value)} was appended to ${show(repeated.key)} twice: elements of a key must be unique, ` +
-          'otherwise the history cannot be judged.',
+          'otherwise the history cannot be checked.',
       )
     history.finish()
     // A serial order proves that there is no anomaly. It is collected only if the caller wants to show it.

@@ -40,7 +40,7 @@ class RwRegisterCheck implements HistoryCheck {
     if (repeated !== undefined)
       return report.result(
         `${show(repeated.value)} was written to ${show(repeated.key)} twice: values of a key must be unique, ` +
-          'otherwise the history cannot be judged.',
+          'otherwise the history cannot be checked.',
       )
     /** Why a part of the history was not judged; undefined: everything was. */
     const doubt = findRegisterAnomalies(history, report)

@@ -65,7 +65,7 @@ export class KafkaLogCheck implements HistoryCheck {
     const { repeated } = scan.sends
     if (repeated !== undefined)
       return found.result(
-        `Value ${show(repeated)} was sent twice: values must be unique, otherwise the history cannot be judged. ` +
+        `Value ${show(repeated)} was sent twice: values must be unique, otherwise the history cannot be checked. ` +
           'If clients sent equal values, use --equal-values.',
       )
     const story = new Story(scan)
@@ -84,7 +84,7 @@ export class KafkaLogCheck implements HistoryCheck {
       ...(unjudged === undefined ? [] : [unjudged]),
       ...(isOneSided(scan, context)
         ? [
-            'The history contains no sends, so the checker cannot judge whether the records that were read had been ' +
+            'The history contains no sends, so the checker cannot tell whether the records that were read had been ' +
               'sent.',
           ]
         : []),

@@ -59,7 +59,7 @@ export class UnjudgedLoss {
         ? `record ${show(value)} ${where}`
         : `${this.count} acknowledged records, first ${show(value)} ${where}`
     return (
-      `The checker cannot judge the loss of ${which}: no poll returned ${this.count === 1 ? 'it' : 'them'}, ` +
+      `The checker cannot rule out the loss of ${which}: no poll returned ${this.count === 1 ? 'it' : 'them'}, ` +
       'and the history does not show that a reader reached the end. If the last polls read everything, use ' +
       '--drained or mark them with "drain": true.'
     )

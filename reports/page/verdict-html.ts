@@ -83,7 +83,7 @@ function promiseHtml({ badge, anomaly, excuse, promise, isClientBug, knownIssue 
   if (badge === 'UNKNOWN') return 'The run could not be checked completely, so it does not count as valid.'
   if (isClientBug === true) return 'This is a known bug of your client library; the trial counts as valid.'
   if (isAllowed({ badge, excuse })) {
-    const text = 'The settings of this session allow it, so it counts as valid.'
+    const text = 'The settings of this run allow it, so it counts as valid.'
     return promise === null
       ? text
       : `<b>Not guaranteed here:</b> ${escapeHtml(promise.text)} ${link(promise.link, 'source')} ${text}`

@@ -39,7 +39,7 @@ export function describeKafkaRun(run: KafkaRun, workload: Workload, options: Kaf
   const howSure = [
     ...verdict.howSure.slice(0, 1),
     `The servers were JVMs of Apache Kafka ${version}. Clients, network and faults were simulated, in real time.`,
-    'What the page shows of logs, leaders and ISRs was read from their files and messages.',
+    'What the report shows of logs, leaders and ISRs was read from their files and messages.',
     'Another run of the same plan has another timing, and may end otherwise.',
   ]
   const faults = result.faults.map(({ text }) => text)

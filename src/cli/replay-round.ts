@@ -72,7 +72,7 @@ export async function replayRound(token: string, flags: Flags, output: Output): 
   }
   const missed = pass!.tried.find(({ isInjected }) => !isInjected)
   if (verdict === 'unknown' || missed !== undefined) {
-    const never = `the moment of '${missed?.round}' never came; a record now has: ${pass!.moments.join(', ')}`
+    const never = `'${missed?.round}' was never reached; the injection points are now: ${pass!.moments.join(', ')}`
     output.line(`unknown: ${missed === undefined ? reason : never}`)
     return ExitCode.Unknown
   }

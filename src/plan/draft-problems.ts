@@ -13,7 +13,7 @@ export function checkDraft(workload: string, { topics }: WorkloadDraft, brokers:
     if (problem !== undefined)
       throw new TrialError(
         'config',
-        `workload '${workload}' draws a topic that cannot be created: ${problem}`,
+        `workload '${workload}' generates a topic that cannot be created: ${problem}`,
         'what its `draw` returns must be what Kafka accepts',
       )
   }
@@ -21,7 +21,7 @@ export function checkDraft(workload: string, { topics }: WorkloadDraft, brokers:
   if (twice !== undefined)
     throw new TrialError(
       'config',
-      `workload '${workload}' draws the topic '${twice.name}' twice`,
+      `workload '${workload}' generates the topic '${twice.name}' twice`,
       'each topic is listed once',
     )
 }

@@ -56,7 +56,7 @@ describe('trial check', () => {
     expect(code).toBe(130)
     const told = JSON.parse(stdout)
     expect(told).toMatchObject({ verdict: 'unknown', operations: 185, interrupted: { why: 'interrupt' } })
-    expect(told.interrupted.doing).toMatch(/linearizable: judging 185 operations|explained/)
+    expect(told.interrupted.doing).toMatch(/linearizable: checking 185 operations|explained/)
   })
 
   it('takes a million processes, in little memory', LONG, async () => {

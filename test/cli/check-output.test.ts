@@ -35,7 +35,7 @@ describe('trial check', () => {
     expect(await trial(cwd, 'check', 'open.edn', '--model', 'cas-register')).toMatchObject({
       code: 0,
       stdout: 'valid: 3 operations, model cas-register\n',
-      stderr: expect.stringContaining('An order that explains every answer:'),
+      stderr: expect.stringContaining('An order that explains every response:'),
     })
   })
 })

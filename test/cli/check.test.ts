@@ -85,7 +85,7 @@ const CASES: Readonly<Record<string, Case>> = {
     args: ['--model', 'register'],
     code: 1,
   },
-  'independent keys': { file: TUPLES(1), args: ['--model', 'register'], code: 0, says: /keys judged apart/ },
+  'independent keys': { file: TUPLES(1), args: ['--model', 'register'], code: 0, says: /keys checked separately/ },
   'a stale read of one key': { file: TUPLES(2), args: ['--model', 'register'], code: 1 },
   'a set of EDN': {
     file: '{:process 0 :type :invoke :f :add :value 1}{:process 0 :type :ok :f :add :value 1}{:process 0 :type :invoke :f :read :value nil}{:process 0 :type :ok :f :read :value #{1}}',
@@ -126,7 +126,12 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'many processes': { file: MANY(59_999), args: ['--model', 'register'], code: 0 },
   'many processes, and a value from nowhere': { file: MANY(60_000), args: ['--model', 'register'], code: 1 },
-  'keys named like properties': { file: PROTO('1'), args: ['--model', 'register'], code: 0, says: /keys judged apart/ },
+  'keys named like properties': {
+    file: PROTO('1'),
+    args: ['--model', 'register'],
+    code: 0,
+    says: /keys checked separately/,
+  },
   'keys named like properties, a stale read': { file: PROTO('2'), args: ['--model', 'register'], code: 1 },
   'a field named __proto__': {
     file: GOOD.replaceAll('"index"', '"__proto__":{"type":"fail"},"index"'),
@@ -149,7 +154,7 @@ const CASES: Readonly<Record<string, Case>> = {
     file: UNREAD,
     args: [],
     code: 2,
-    says: /^unknown: 3 operations, guarantees owed: [^\n]*no-loss[^\n]*\n {2}unknown: The checker cannot judge the loss of 2 acknowledged records/,
+    says: /^unknown: 3 operations, guarantees required: [^\n]*no-loss[^\n]*\n {2}unknown: The checker cannot rule out the loss of 2 acknowledged records/,
   },
   'the same, where the last polls have read everything': {
     file: UNREAD,
@@ -162,13 +167,13 @@ const CASES: Readonly<Record<string, Case>> = {
     file: GOOD,
     args: [],
     code: 2,
-    says: /unknown: Nothing was judged: kafka-log knows none of the completed operations \(write, read\)/,
+    says: /unknown: Nothing was checked: kafka-log knows none of the completed operations \(write, read\)/,
   },
   'operations that all failed': {
     file: jsonl([0, 'invoke', 'write', 1], [0, 'fail', 'write', 1]),
     args: ['--model', 'register'],
     code: 2,
-    says: /unknown: Nothing was judged: no operation completed with ok/,
+    says: /unknown: Nothing was checked: no operation completed with ok/,
   },
   'a value that nobody wrote, after one that was': {
     file: jsonl(
@@ -234,13 +239,13 @@ const CASES: Readonly<Record<string, Case>> = {
     ),
     args: ['--model', 'register', '--initial', '0', '--explain'],
     code: 0,
-    says: /An order that explains every answer:\n {2}1\. at the start: write 0\n {2}2\. process 0: read -> 0[^\n]*\n {2}3\. process 1: write 5 \(outcome unknown\)/,
+    says: /An order that explains every response:\n {2}1\. at the start: write 0\n {2}2\. process 0: read -> 0[^\n]*\n {2}3\. process 1: write 5 \(outcome unknown\)/,
   },
   'the order of a short history with an unknown outcome, unasked': {
     file: jsonl([1, 'invoke', 'write', 5], [1, 'info', 'write', 5], ...did(0, 'read', null, 5)),
     args: ['--model', 'register'],
     code: 0,
-    says: /An order that explains every answer:\n {2}1\. process 1: write 5 \(outcome unknown\)/,
+    says: /An order that explains every response:\n {2}1\. process 1: write 5 \(outcome unknown\)/,
   },
   'the write that replaced a stale value, which returns only later': {
     file: jsonl(
@@ -258,7 +263,7 @@ const CASES: Readonly<Record<string, Case>> = {
     file: CYCLE.replace('[2 1]', '[1 2]'),
     args: ['--checker', 'list-append', '--explain'],
     code: 0,
-    says: /An order that explains every answer:\n {2}1\. \[\["append","~:x",1\]/,
+    says: /An order that explains every response:\n {2}1\. \[\["append","~:x",1\]/,
   },
   "names of Elle's": {
     file: jsonl(

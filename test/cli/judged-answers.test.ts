@@ -124,7 +124,7 @@ describe('a history of other operations', () => {
   ]
 
   it.each([
-    ['kafka', other('write', 1), /^Nothing was judged: kafka-log knows none of the completed operations \(write\)/],
+    ['kafka', other('write', 1), /^Nothing was checked: kafka-log knows none of the completed operations \(write\)/],
     ['kafka', other('txn', [['append', 'x', 1]]), /\(txn\)/],
     ['kafka', other('create-topic', { topic: 'a' }), /\(create-topic\)/],
     ['kafka', other('poll', [['poll', {}]]), /\(poll\)/],

@@ -43,7 +43,7 @@ it('runs a command with the addresses, passes its output and exit code on, and k
   // Its history is that of a cluster without clients, which proves nothing.
   expect((await trial(folder, 'check', 'reports/runs/seed-x')).code).toBe(2)
   expect((await trial(folder, 'trace', 'latest')).stdout).toContain('broker-1 crashes')
-  expect((await trial(folder, 'shrink', 'latest')).stderr).toContain('a session of real clients cannot be shrunk')
+  expect((await trial(folder, 'shrink', 'latest')).stderr).toContain('a recording of real clients cannot be shrunk')
 })
 
 it('warns of a client with the group protocol of Streams', LONG, async () => {
@@ -137,5 +137,5 @@ it('keeps the only copy of a session when the disk is too full for its report', 
   })
   const [whole, cut] = await Promise.all(outcomes)
   expect(whole).not.toContain('incomplete')
-  expect(cut).toContain('the record of the session is incomplete')
+  expect(cut).toContain('the recording is incomplete')
 })

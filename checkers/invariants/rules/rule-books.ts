@@ -69,7 +69,8 @@ const BOOKS: readonly RuleBook[] = [
   },
   {
     name: 'request-rules',
-    describes: 'requests are answered in full, in time and not taken for malformed, and their senders heed the answers',
+    describes:
+      'requests are answered in full, in time and not taken for malformed, and their senders heed the responses',
     anomaly: 'request-breaks-rule',
     rules: [...EXCHANGE_RULES, ...REQUEST_RULES],
   },

@@ -56,7 +56,7 @@ export function drawFaults(
   { server, voters, topics }: Situation,
 ): readonly Fault[] {
   const kinds = families.flatMap(kindsOf)
-  if (kinds.length === 0) throw new TrialError('usage', `no faults are drawn from ${families.join(', ')}`)
+  if (kinds.length === 0) throw new TrialError('usage', `no faults are generated from ${families.join(', ')}`)
   const { random } = rootOf(`${seed}/part-${part}`)
   // As in a trial, each part leaves some kinds out, so that rare combinations get their turn.
   const chosen = drawOne(fc.subarray(kinds, { minLength: Math.ceil(kinds.length / 2) }), random)

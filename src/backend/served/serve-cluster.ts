@@ -110,7 +110,7 @@ export class ServedCluster implements Controlled {
     this.input(['fault', action])
     const injected = nemesis!.fired.find(({ id }) => id === asked)
     if (injected !== undefined) return { struck: injected.hosts, text: injected.text }
-    return { refused: nemesis!.skipped.find(({ id }) => id === asked)?.why ?? 'the session is over' }
+    return { refused: nemesis!.skipped.find(({ id }) => id === asked)?.why ?? 'the run is over' }
   }
 
   heal(host?: string): void {

@@ -87,7 +87,7 @@ export class StoredSession implements Iterable<SessionInput> {
     } catch (error) {
       throw new TrialError(
         'input',
-        `cannot read the session '${this.#path}': ${error instanceof Error ? error.message : String(error)}`,
+        `cannot read the recording '${this.#path}': ${error instanceof Error ? error.message : String(error)}`,
         'it belongs beside its plan file: copy both',
       )
     }

@@ -21,7 +21,7 @@ interface JobLoop {
 }
 
 /**
- * When virtual time has stood still for this long, the trial hangs and is stopped together with its worker. The total
+ * When virtual time has not advanced for this long, the trial hangs and is stopped together with its worker. The total
  * duration of a trial has no limit, because a busy machine may slow it down. Virtual time is also paused while the
  * history is judged, so a trial that ran for longer than this may be judged for as long as it ran.
  */
@@ -145,7 +145,7 @@ class WorkerLoop {
     if (Atomics.load(this.loop.interrupted, 0) === 0) {
       if (this.job !== undefined && stillMs >= Math.max(HANGS_AFTER_MS, this.progress.ranMs))
         this.giveUp(
-          `virtual time has stood still for ${Math.floor(stillMs / 1000)} s: does a client run in a loop that ` +
+          `virtual time has not advanced for ${Math.floor(stillMs / 1000)} s: does a client run in a loop that ` +
             'awaits nothing?',
         )
       return

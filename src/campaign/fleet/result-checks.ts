@@ -94,7 +94,7 @@ const isToken = check('a token', value => isText(value) && /^[\w-]+$/.test(value
 const isPlan = check(
   'a plan',
   value => planProblem(value) === undefined && isShaped({ served: isAbsent })(value),
-  value => ({ place: '', value, accepted: `a plan that can run (${planProblem(value) ?? 'it is a session'})` }),
+  value => ({ place: '', value, accepted: `a plan that can run (${planProblem(value) ?? 'it is a recording'})` }),
 )
 
 const isFailure = isShaped({

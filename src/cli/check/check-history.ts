@@ -71,7 +71,7 @@ export function checkHistory(
     results,
   })
   for (const check of checks) {
-    const doing = `${check.name}: judging ${count(operations, 'operation')}`
+    const doing = `${check.name}: checking ${count(operations, 'operation')}`
     report({ operations, doing, results })
     if (expired())
       return {

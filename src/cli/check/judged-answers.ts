@@ -33,9 +33,9 @@ export class JudgedAnswers {
   resultOf(check: RunningCheck, result: CheckResult): CheckResult {
     if (result.verdict !== 'valid' || !this.idle.has(check)) return result
     const reason = this.answered
-      ? `Nothing was judged: ${check.name} knows none of the completed operations ` +
+      ? `Nothing was checked: ${check.name} knows none of the completed operations ` +
         `(${[...this.functions].join(', ')}). Select a checker or model that does: --checker, --model.`
-      : 'Nothing was judged: no operation completed with ok.'
+      : 'Nothing was checked: no operation completed with ok.'
     return { ...result, verdict: 'unknown', reason }
   }
 }

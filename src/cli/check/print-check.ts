@@ -36,7 +36,7 @@ export function printCheck(request: CheckRequest, outcome: CheckOutcome, json: b
   output.line(
     `${output.style(verdict === 'valid' ? 'green' : verdict === 'invalid' ? 'red' : 'yellow', verdict)}: ` +
       `${count(operations, 'operation')}, ` +
-      `${ofKafka ? `guarantees ${verdict === 'unknown' ? 'owed' : 'enforced'}: ${owed.join(', ')}` : judged}${outcome.independent ? ', keys judged apart' : ''}`,
+      `${ofKafka ? `guarantees ${verdict === 'unknown' ? 'required' : 'enforced'}: ${owed.join(', ')}` : judged}${outcome.independent ? ', keys checked separately' : ''}`,
   )
   if (cut !== undefined)
     output.line(
@@ -55,7 +55,7 @@ function orderLines({ checker, verdict, orders }: CheckResult): readonly string[
   return orders.flatMap(({ key, steps }) => {
     const where = key === null ? '' : ` of key ${show(key)}`
     if (steps === null) return [`\nNo order${where} was found within the budget; it exists all the same.`]
-    return [`\nAn order${where} that explains every answer:`, ...steps.map(stepLine)]
+    return [`\nAn order${where} that explains every response:`, ...steps.map(stepLine)]
   })
 }
 

@@ -47,7 +47,7 @@ export function defineConfirm(command: Command): void {
     .option('--tries <N>', 'runs on real brokers, at most; one more runs without faults', String(MAX_TRIES))
     .option('--out <DIR>', 'where reports go', DEFAULT_OUT)
     .option('--no-report', 'write no report')
-    .option('--json', 'print the answer as JSON')
+    .option('--json', 'print the result as JSON')
     .addHelpText(
       'after',
       '\nNeeds a JDK 17 or newer. Exit code 1: seen. 0: not seen, which refutes nothing. 2: unknown.\n',
@@ -174,7 +174,7 @@ class Confirming {
     const report = this.writeReport(
       subject,
       confirmation,
-      `By trial confirm on ${where}. Its answer is '${answer}'${when}: ${reason}.`,
+      `By trial confirm on ${where}. Its result is '${answer}'${when}: ${reason}.`,
     )
     if (flags.json === true) {
       const { anomaly, guarantee, key = null } = wanted

@@ -215,6 +215,6 @@ async function explainRun(name: string, flags: ExplainFlags): Promise<string[]> 
     ...plan.faults.map(fault => `fault: ${describeFault(fault)}`),
     ...(plan.choices.mode === 'explicit'
       ? plan.choices.fired.map(choice => `randomness: ${describeChoice(choice)}`)
-      : ['randomness: drawn']),
+      : ['randomness: generated']),
   ]
 }

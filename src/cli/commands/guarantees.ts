@@ -60,7 +60,7 @@ export function defineGuarantees(command: Command): void {
     .option('--row <ID...>', `run only these rows: ${ROW_IDS.join(', ')}`)
     .option('--jobs <N>', `threads; default: all processors, without --time at most ${MAX_DEFAULT_JOBS}`)
     .option('--json [FILE]', 'print or write the results as JSON')
-    .option('--out <DIR>', 'where the page and its reports go', DEFAULT_OUT)
+    .option('--out <DIR>', 'where the HTML table and its reports go', DEFAULT_OUT)
     .option('--without-mechanism', 'disable the mechanism behind each row that holds, to show that the row then breaks')
     .addHelpText(
       'after',

@@ -51,7 +51,7 @@ export function defineReplay(command: Command): void {
     .addOption(fixOption('correct known issues of Kafka, to see whether the anomaly disappears'))
     .option(
       '--what-if <N>',
-      'runs without one fault or operation that the page compares, at most; default: 8, and fewer of long runs',
+      'runs without one fault or operation that the report compares, at most; default: 8, and fewer of long runs',
     )
     .option('--write <FILE>', 'write the plan with its digests as a .trial.json file')
     .addOption(clusterBugOption())
@@ -85,7 +85,7 @@ async function replay(name: string, flags: ReplayFlags, output: Output): Promise
   if (runs !== undefined && (isLook || !flags.report))
     throw new TrialError(
       'usage',
-      '--what-if is for the page, which this replay does not write',
+      '--what-if is for the HTML report, which this replay does not write',
       `leave out ${isLook ? '--until and --step' : '--no-report'}`,
     )
   const { reproduction, run, config } = await rerun(name, flags, output, {

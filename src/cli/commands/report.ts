@@ -35,7 +35,7 @@ export function defineReport(command: Command): void {
   takesRuns(command)
     .option('--format <FORMAT>', FORMATS.join(', '), 'text')
     .option('--write <FILE>', 'write to a file instead of standard output')
-    .option('--open', 'show the page of the report in the browser')
+    .option('--open', 'show the HTML report in the browser')
     .option('--out <DIR>', 'where reports are kept', DEFAULT_OUT)
     .action((run: string | undefined, flags: ReportFlags) =>
       runAction(flags, async output => {

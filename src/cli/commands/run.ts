@@ -73,7 +73,7 @@ export function defineRun(command: Command): void {
   command.registeredArguments[0]!.description =
     'what to run, or all; default: the workloads of the config file, or else those that ship'
   withServiceFlags(withGenerateFlags(command))
-    .option('--rounds <N>', 'rounds with faults for a command; default: each fault at each moment, and a few pairs')
+    .option('--rounds <N>', 'experiments for a command; default: each fault at each injection point, and a few pairs')
     .option('--seeds <N>', 'number of trials', '100')
     .option('--seed <SEED>', 'base seed: any text, or @git for the commit of this folder; default: random, and printed')
     .option('--time <TIME>', 'start no more trials after this time, such as 10m')
@@ -237,7 +237,9 @@ async function runCommands(
     isolate: flags.isolate,
     allowRealServers: flags.allowRealServers,
   }
-  output.note(`base seed ${seed}; real processes of ${real.map(({ name }) => name).join(', ')}, in rounds`)
+  output.note(
+    `base seed ${seed}; real processes of ${real.map(({ name }) => name).join(', ')}, one experiment at a time`,
+  )
   for (const [at, workload] of real.entries())
     if (!signal.aborted) record.add({ ...(await runCommand(workload, run, output)), index: -1 - at })
 }

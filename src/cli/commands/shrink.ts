@@ -68,7 +68,7 @@ async function shrinkPlan(input: string, flags: ShrinkFlags, output: Output): Pr
   if (backendOf(plan).hasRealClients)
     throw new TrialError(
       'usage',
-      'a session of real clients cannot be shrunk: they would have sent other requests',
+      'a recording of real clients cannot be shrunk: they would have sent other requests',
       '`trial why` shows the events that led to the failure',
     )
   const file = flags.write

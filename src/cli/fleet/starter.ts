@@ -71,7 +71,7 @@ export class Starter {
         else return this.read(redis, id, request, out)
       }
       if (running === undefined) return undefined
-      throw new TrialError('usage', `campaign ${running} still has its starter`, 'stop that one, or omit --resume')
+      throw new TrialError('usage', `campaign ${running} still has its coordinator`, 'stop that one, or omit --resume')
     })
   }
 
@@ -92,7 +92,7 @@ export class Starter {
       if (writesReports) output.attempt(() => writeLocalFlags(out, id, toResume.flags))
       let showWorkers = (_text: string): void => {}
       let interrupt: AbortSignal | undefined
-      const fenced = new TrialError('usage', `another starter has resumed campaign ${id}`, 'it reports the results')
+      const fenced = new TrialError('usage', `another coordinator has resumed campaign ${id}`, 'it reports the results')
       const queue = new StarterQueue(
         redis,
         { name: `${id}-${incarnation}`, baseSeed: request.baseSeed, fingerprint: hashOf(fingerprint) },

@@ -71,7 +71,7 @@ export async function initCommand(
   else if (survey?.isRejected === true) tell(output, [`could not try it: ${survey.reason}`])
   else if (survey !== undefined)
     tell(output, [
-      `tried it without faults, and it does not work yet: ${survey.reason ?? 'records only reach a place for failures'}`,
+      `tried it without faults, and it does not work yet: ${survey.reason ?? 'records only reach a dead-letter sink'}`,
       ...logLines(lastLinesOf(masked([...survey.output]))),
     ])
   for (const sentence of survey?.warnings ?? []) output.warn(`warning: ${found.name}: ${sentence}`)

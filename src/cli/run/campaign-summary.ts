@@ -80,7 +80,7 @@ export function sideEffectLines({ workloads, passes = [] }: CampaignOutcome): re
   ])
 }
 
-/** A line for each moment of a record, with the faults that were injected there. */
+/** A line for each injection point, with the faults that were injected there. */
 function passLines(name: string, { moments, planned, tried, isComplete }: Pass): string[] {
   if (moments.length === 0) return []
   const injected = tried.filter(({ isInjected }) => isInjected)
@@ -91,10 +91,10 @@ function passLines(name: string, { moments, planned, tried, isComplete }: Pass):
   const missed = new Set(tried.flatMap(one => (one.faults > 1 || singles.includes(one.round) ? [] : [one.round])))
   const pairs = injected.length - singles.length
   return [
-    `faults at the moments of a record in ${name}, ${isComplete ? 'all' : `${tried.length} of`} ${count(planned, 'round')}:`,
+    `${name}: faults by injection point (${isComplete ? planned : tried.length} of ${count(planned, 'experiment')})`,
     ...moments.map(moment => `  ${moment}: ${faultsAt(moment).join(', ') || 'not tried'}`),
     ...(pairs === 0 ? [] : [`  and ${count(pairs, 'pair')} of them`]),
-    ...(missed.size === 0 ? [] : [`  the moment never came: ${[...missed].join(', ')}`]),
+    ...(missed.size === 0 ? [] : [`  injection point never reached: ${[...missed].join(', ')}`]),
   ]
 }
 

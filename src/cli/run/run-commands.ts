@@ -148,7 +148,7 @@ async function report(
           : `${repetition.faults === 1 ? 'One fault' : `${repetition.faults} faults`}: ${repetition.round}.`,
       howFound:
         `With ${count(instances, 'real process', 'real processes')}, it failed again in ${failed} of ` +
-        `${count(repetition.runs, 'run')}. The token runs that round again; the folder of the report replays this run exactly.`,
+        `${count(repetition.runs, 'run')}. The token repeats that experiment; the folder of the report replays this run exactly.`,
     },
   })
   const isWritten = output.attempt(write)

@@ -42,7 +42,7 @@ export async function runSession(request: SessionRequest, plan: Plan, output: Ou
   const trace = new LimitedTrace(MAX_TRACE)
   let code: number = ExitCode.Valid
   let isServed = false
-  const tellKept = (): void => output.warn(`the session is kept: ${trialCommand('replay', recorder.folder)}`)
+  const tellKept = (): void => output.warn(`the recording is kept: ${trialCommand('replay', recorder.folder)}`)
   try {
     const result = await runServed(
       plan,
@@ -69,7 +69,7 @@ export async function runSession(request: SessionRequest, plan: Plan, output: Ou
     throw error
   } finally {
     if (recorder.failure !== undefined)
-      output.warn(`the record of the session is incomplete, so a replay ends early: ${reasonOf(recorder.failure)}`)
+      output.warn(`the recording is incomplete, so a replay ends early: ${reasonOf(recorder.failure)}`)
   }
 }
 
@@ -89,7 +89,7 @@ async function serveClients(
   const control = new ControlPort(cluster)
   const interrupt = onInterrupt(
     output,
-    'the session ends and is judged; once more to stop at once, and judge it later: ' +
+    'the run ends and is checked; once more to stop at once, and check it later: ' +
       trialCommand('replay', recorder.folder),
   )
   try {
@@ -97,8 +97,8 @@ async function serveClients(
     const servers = cluster.addresses.join(',')
     const address = `http://${LOOPBACK}:${controlPort}`
     output.note(`Kafka is at ${servers}, requests of tests go to ${address}`)
-    if (faults !== undefined) output.note(`faults are drawn from seed ${faults.seed}`)
-    if (words.length === 0) output.note('Ctrl-C ends the session and judges it')
+    if (faults !== undefined) output.note(`faults are generated from seed ${faults.seed}`)
+    if (words.length === 0) output.note('Ctrl-C ends the run and checks it')
     const environment = { KAFKA_BOOTSTRAP_SERVERS: servers, KAFKA_TRIAL_CONTROL: address }
     const isStopped = new Promise<number>(resolve => {
       interrupt.signal.addEventListener('abort', () => resolve(ExitCode.Valid))
@@ -112,7 +112,7 @@ async function serveClients(
     if (interrupt.code !== undefined) await setTimeout(SAME_KEY_MS)
     interrupt.done()
     if (cluster.slippedUs > TOLD_SLIP_US)
-      output.note(`this machine was busy: the cluster stood still for ${timeSpan(cluster.slippedUs / 1000)} in all`)
+      output.note(`this machine was busy: the cluster was paused for ${timeSpan(cluster.slippedUs / 1000)} in all`)
   }
 }
 

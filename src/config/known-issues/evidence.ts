@@ -11,6 +11,6 @@ export interface SceneText {
 export function describeEvidence({ id }: KnownIssue, scenes: readonly SceneText[]): string {
   const own = scenes.filter(scene => scene.id === id)
   if (own.length === 0) return 'only read in the source.'
-  const texts = own.map(({ does, control }) => `Scene: ${does} Control: ${control}`)
+  const texts = own.map(({ does, control }) => `Reproducer: ${does} Control: ${control}`)
   return `seen on 4.3.1, by \`npm run scenes -- ${id}\`. ${texts.join(' ')}`
 }

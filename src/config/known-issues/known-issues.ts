@@ -216,7 +216,7 @@ const issues = [
       'A request handler appends a record and is held up before its request waits in the purgatory. Meanwhile the ' +
       'broker becomes a follower, truncates the record, and becomes leader again. The request then checks only that ' +
       'the broker leads and that the high watermark has passed the offset, and succeeds.',
-    notes: 'One thread must stand still during two changes of the leader, while the others go on.',
+    notes: 'One thread must be paused during two changes of the leader, while the others go on.',
     link: 'https://github.com/apache/kafka/blob/4.3.1/core/src/main/scala/kafka/cluster/Partition.scala',
     methods: ['ReplicaManager#appendRecords', 'Partition#checkEnoughReplicasReachOffset'],
     plans: ['known-truncated-append-acknowledged'],

@@ -100,7 +100,7 @@ export class ChecksLearner implements Learner {
       names.length > 0 ? [`unchecked ${names.join(', ')}: ${text}`] : []
     return {
       assumes: [
-        ...line(unchecked, 'without faults, not all records have a side effect'),
+        ...line(unchecked, 'in the baseline run, not all records have a side effect'),
         ...line(this.unfed, 'gets no records, since the service fails on those that were tried'),
         ...[...times].flatMap(([topic, counts]) =>
           [...counts].map(

@@ -21,7 +21,7 @@ export interface ProgramDefinition {
   readonly entry?: string
   /**
    * In place of `entry`: a program in any language, with its arguments. Each instance is then a real process, and
-   * faults are aimed at the moments of a record. Its words may have the placeholders of `env`.
+   * faults are aimed at the injection points of a record. Its words may have the placeholders of `env`.
    * @example ['java', '-jar', 'target/app.jar']
    */
   readonly command?: readonly string[]

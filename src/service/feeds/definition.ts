@@ -95,7 +95,7 @@ export interface FedTopicDefinition extends WrittenTopicDefinition {
    */
   readonly checked?: boolean
   /**
-   * How many side effects each record has in a place, if not one. Fewer are `never-handled`, more `handled-twice`.
+   * How many side effects each record has in a sink, if not one. Fewer are `never-handled`, more `handled-twice`.
    * @example { 'table entries': 2 }
    */
   readonly times?: Readonly<Record<string, number>>

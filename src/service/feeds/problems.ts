@@ -60,7 +60,7 @@ export function checkSurroundings(definition: ServiceDefinition, folder: string,
     if (typeof checked !== 'boolean') refuse(`has checked: ${shown(checked)} for topic '${name}'`, 'true or false')
   for (const { name, times = {} } of feeds)
     if (!isObject(times) || !Object.values(times).every(count => Number.isInteger(count) && count > 0))
-      refuse(`has times: ${shown(times)} for topic '${name}'`, "give counts by place: { 'table entries': 2 }")
+      refuse(`has times: ${shown(times)} for topic '${name}'`, "give counts by sink: { 'table entries': 2 }")
   // Without any, those of a command are learned.
   const inputs = [...feeds, ...(definition.requests ?? [])]
   if (definition.check === undefined && inputs.length > 0 && inputs.every(one => one.checked === false))

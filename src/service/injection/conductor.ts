@@ -141,7 +141,7 @@ export class Conductor {
       ids.every(id => !expected.isLacking(id) && expected.hasAll(id, usual)) &&
       (known !== undefined || (this.hasDeclaredWrites && !(isFirst && ids.some(id => expected.isInOutbox(id)))))
     const writeMs = Math.max(FIRST_WRITE_MS, 2 * (known?.lateMs ?? expected.lateMs))
-    await this.wait('the writes for records without faults', () => haveWrites() || isOver(writeMs))
+    await this.wait('the writes for the baseline records', () => haveWrites() || isOver(writeMs))
     const firstCommitMs =
       !this.hasWrites || !(isFirst || ways.hasCommits) ? 0 : ways.readers.size > 0 ? FIRST_COMMIT_MS : RARE_COMMITS_MS
     const commitMs = known === undefined ? firstCommitMs : this.commitWaitMs(known)
@@ -162,7 +162,7 @@ export class Conductor {
     const ids = this.feed(batch.records, false)
     const isSettled = async (): Promise<boolean> => {
       await this.wait(
-        'the records of the round to be written and committed',
+        'the records of the experiment to be written and committed',
         () => !injection.isBusy && (this.isDone(ids, habits) || this.isInLoop || stage.isQuietFor(STALL_MS)),
       )
       return ids.every(id => stage.ways.isCommitted(id))

@@ -33,5 +33,5 @@ export function readRoundToken(token: string): GuiltyRounds {
   } catch {
     // The error below says all that a user can act on.
   }
-  throw new TrialError('token', 'this token of a round is damaged or cut off', 'copy it again, as one word')
+  throw new TrialError('token', 'this token of an experiment is damaged or cut off', 'copy it again, as one word')
 }

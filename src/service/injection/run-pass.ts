@@ -108,7 +108,7 @@ class RunningPass {
       if (this.feeds.length > 0) while (await this.search());
     } catch (error) {
       if (error !== INTERRUPTED) throw error
-      this.doubts.unshift('interrupted before all rounds were checked')
+      this.doubts.unshift('interrupted before all experiments were checked')
     }
     const { failure, tried, planned, sessions, instances } = this
     const hasAims = this.habits?.moments.some(({ kind }) => kind === 'write') === true
@@ -118,12 +118,12 @@ class RunningPass {
       (wantsFaults || planned?.some(round => round.length > 0) === true) &&
       !tried.some(({ isInjected }) => isInjected)
     )
-      this.doubts.push('no fault was injected, since none of those asked for had its moment, or the time was over')
+      this.doubts.push('no fault was injected, since no injection point of the chosen faults was reached in time')
     if (!hasAims && this.options.faults.length + (this.options.only?.rounds.length ?? 0) > 0)
       this.doubts.push('no write that carries the id of a record was seen on the wire, so no fault could be aimed')
     this.doubts.push(...whyTooFew(tried))
     if (this.waiting.length > 0 && !this.isTimeOver)
-      this.doubts.push(`${count(this.waiting.length, 'round')} could not be played, since the service did no work`)
+      this.doubts.push(`${count(this.waiting.length, 'experiment')} could not run, since the service did no work`)
     const reason = failure === undefined ? this.doubts[0] : undefined
     const moments = (this.habits?.moments ?? []).map(({ name }) => name)
     const isComplete = planned !== undefined && this.waiting.length === 0 && tried.length >= planned.length
@@ -217,7 +217,7 @@ class RunningPass {
     this.waiting.push(...this.planned)
     if (only === undefined && length > 0)
       this.options.note?.(
-        `${count(length, 'round')} for the moments of a record: ${habits.moments.map(({ name }) => name).join(', ')}`,
+        `${count(length, 'experiment')} at these injection points: ${habits.moments.map(({ name }) => name).join(', ')}`,
       )
   }
 
@@ -233,7 +233,8 @@ class RunningPass {
     if (this.isTimeOver || (suspicion !== undefined && this.vain[suspicion] < MAX_VAIN[suspicion])) return undefined
     const round = this.waiting.shift()
     const number = this.tried.length + played.length + 1
-    if (round !== undefined) this.options.onRound?.(`round ${number} of ${this.planned!.length}: ${roundText(round)}`)
+    if (round !== undefined)
+      this.options.onRound?.(`experiment ${number} of ${this.planned!.length}: ${roundText(round)}`)
     return round
   }
 
@@ -259,7 +260,7 @@ class RunningPass {
         failed: 1,
         sessions: 0,
       })
-    note?.(`${finding.anomaly} was seen; its round runs again to confirm it`)
+    note?.(`${finding.anomaly} was seen; its experiment runs again to confirm it`)
     const confirmed = await confirm(session, finding, {
       instances: this.instances,
       isDefaultCheck: commandOf(this.workload)!.definition.check === undefined,
@@ -285,7 +286,9 @@ export function whyTooFew(tried: readonly TriedRound[]): readonly string[] {
   const all = [...new Set(singles.map(({ round }) => round))]
   const missed = all.filter(text => !singles.some(({ round, isInjected }) => round === text && isInjected))
   if (2 * missed.length <= all.length) return []
-  return [`${missed.length} of ${count(all.length, 'fault')} never had their moment, such as '${missed[0]}'`]
+  return [
+    `${missed.length} of ${count(all.length, 'fault')} never reached their injection point, such as '${missed[0]}'`,
+  ]
 }
 
 const triedOf = ({ round, isInjected, seconds }: PlayedRound, verdict: TriedRound['verdict']): TriedRound => ({

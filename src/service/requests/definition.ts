@@ -44,6 +44,6 @@ export interface RequestDefinition {
    * @default true
    */
   readonly checked?: boolean
-  /** How many side effects each request has in a place, if not one, as `times` of a feed. */
+  /** How many side effects each request has in a sink, if not one, as `times` of a feed. */
   readonly times?: Readonly<Record<string, number>>
 }

@@ -48,7 +48,7 @@ export function checkRequests(definition: ServiceDefinition, refuse: Refuse): vo
     if (!isCount(port, 1, 65_535)) refuse(`has port: ${shown(port)}${place}`, 'a whole number from 1 to 65535')
     if (typeof checked !== 'boolean') refuse(`has checked: ${shown(checked)}${place}`, 'true or false')
     if (!isObject(times) || !Object.values(times).every(count => Number.isInteger(count) && count > 0))
-      refuse(`has times: ${shown(times)}${place}`, "give counts by place: { 'table entries': 2 }")
+      refuse(`has times: ${shown(times)}${place}`, "give counts by sink: { 'table entries': 2 }")
     for (const part of ['path', 'headers', 'body', 'seed'] as const) checkPart(request, part, place, refuse)
     if (request.seed !== undefined && !takesSeeds(definition))
       refuse(`has a seed${place}, but no database for it`, ADD_DATABASE)

@@ -140,7 +140,7 @@ function notHandled(
     anomaly: 'never-handled',
     title: isPartial
       ? `${start} was handled only in part: it is in ${reached.join(', ')}, but not in ${missed.join(' or ')}.`
-      : `${start} was never handled: ${reached.length === 0 ? 'nothing that the service left carries its id' : `it only got as far as ${reached.join(', ')}`}.`,
+      : `${start} was never handled: ${reached.length === 0 ? 'no row, output record or HTTP call contains its id' : `it only got as far as ${reached.join(', ')}`}.`,
     because:
       `Its caller will not send it again. ${working.length} of ${others.length} accepted requests had a side effect` +
       `${usual === '' ? '' : ` (${usual})`}. ${advice}${unread}`,
@@ -172,7 +172,7 @@ function handledTwice(request: LeftRequest, place: string, same: readonly Trace[
 function skippedByNewGroup(request: LeftRequest): UserFinding {
   return {
     anomaly: 'skipped-by-new-group',
-    title: `The record of request ${request.id} was skipped: the group was new, and began to read behind it.`,
+    title: `The record of request ${request.id} was skipped: the group had no committed offset and started after it.`,
     because:
       'Begin at the earliest offset (kafkajs: `fromBeginning: true`). If the group of your service has long had ' +
       "offsets, accept this with `allowed: ['skipped-by-new-group']`.",

@@ -136,7 +136,7 @@ export function* findUnhandled(left: LeftTraces): Iterable<UserFinding> {
     else
       yield {
         anomaly: 'never-handled',
-        title: `Record ${id} of topic ${topic} was never handled: nothing that the service left carries its id.`,
+        title: `Record ${id} of topic ${topic} was never handled: no row, output record or HTTP call contains its id.`,
         because:
           `Kafka acknowledged it, in ${name}. ${handled} of ${records.size} records had a side effect` +
           `${where.length === 0 ? '' : ` (${listed(where)})`}, but this one had none. ` +
@@ -190,7 +190,7 @@ function skippedByNewGroup(id: number, record: FedRecord, beganAt: number): User
   const { topic, partition, name, value } = record
   return {
     anomaly: NEW_GROUP,
-    title: `Record ${id} of topic ${topic} was skipped: the group was new, and began to read behind it.`,
+    title: `Record ${id} of topic ${topic} was skipped: the group had no committed offset and started after it.`,
     because:
       `It is ${name}. The group had no committed offset for ${partition}, so the service began at offset ` +
       `${beganAt}.`,
@@ -221,8 +221,8 @@ function lostResult(
     anomaly: 'never-handled',
     title: `Record ${id} of topic ${topic} was handled only in part: ${lack}.`,
     because:
-      `Kafka acknowledged it, in ${name}. Without faults, every record of ${topic} reaches ` +
-      `${missed.length === 1 ? missed[0] : 'these places, or one of them if they exclude each other'}. ${OWN_CHECK}`,
+      `Kafka acknowledged it, in ${name}. In the baseline run, every record of ${topic} reaches ` +
+      `${missed.length === 1 ? missed[0] : 'these sinks, or one of them if they exclude each other'}. ${OWN_CHECK}`,
     evidence: { id, record: name, ...namedRecord(record), value, reached, missed },
     records: [namedRecord(record)],
   }

@@ -46,23 +46,24 @@ export function judgeRounds(
   const { lastWords } = SERVICE_ACTIVITY.in(outside)
   if (calmPlaces.length > 0 && calmPlaces.every(isForFailures))
     return unknown(
-      `without any fault, records reach only ${calmPlaces.join(' and ')}, so the service seems to reject them: give ` +
-        `their \`value\`. At the end, ${lastWords}`,
+      `in the baseline run, records reach only ${calmPlaces.join(' and ')}, so the service seems to reject them. ` +
+        `Set \`feeds[].value\` to a payload that it accepts. At the end, ${lastWords}`,
     )
   if (definition.check !== undefined)
     return TRACES.in(outside).length === 0 && storesOf(definition).length === 0
-      ? unknown(`the service left no record, row or call for \`check\` to look at. At the end, ${lastWords}`)
+      ? unknown(`the service had no side effect for \`check\` to look at. At the end, ${lastWords}`)
       : result
   // Its records may be rejected, or go where the trial does not see them.
   if (idle.length > 0)
     return unknown(
-      `without any fault, no record of ${idle.join(' or ')} had a side effect: give their \`value\`, or ` +
+      `in the baseline run, no record of ${idle.join(' or ')} had a side effect: set \`feeds[].value\`, or ` +
         `\`checked: false\` if they need none. At the end, ${lastWords}`,
     )
   if (result.verdict === 'invalid') return result
   for (const [feed, place] of compared.rejected)
     return unknown(
-      `without any fault, records of ${feed} reach ${place}, so the service seems to reject them: give their \`value\``,
+      `in the baseline run, records of ${feed} reach ${place}, so the service seems to reject them. ` +
+        'Set `feeds[].value` to a payload that it accepts',
     )
   if (waiting.length === 0) return result
   return unknown(

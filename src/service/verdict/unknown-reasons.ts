@@ -51,7 +51,7 @@ export function whyUnknown({
   const hasLostAll = withoutFaults === 'work' && (late?.size ?? 0) === 0 && traffic.deployment !== undefined
   if (left.traces.length > 0 || hasLostAll) return undefined
   const note = undeclaredNote(left.undeclared)
-  return { reason: `the services left nothing that carries the id of a record. ${note}At the end, ${lastWords}` }
+  return { reason: `no row, output record or HTTP call contains the id of a record. ${note}At the end, ${lastWords}` }
 }
 
 /** Many clients begin at the end of a topic by default. Ends with a blank. */

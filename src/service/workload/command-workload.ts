@@ -58,7 +58,7 @@ export function commandWorkload(
     draw() {
       throw new TrialError(
         'config',
-        `service '${definition.name}' has a \`command\`, so it runs in real time and no plan can be drawn for it`,
+        `service '${definition.name}' has a \`command\`, so it runs in real time and no plan can be generated for it`,
         'run it with `trial run`',
       )
     },

@@ -47,11 +47,11 @@ const LOSS: { readonly [name: string]: RecordedCase } = {
   'acknowledged and never read': {
     history: unread,
     reason:
-      /^The checker cannot judge the loss of 4 acknowledged records, first a at offset 0 of orders-0: no poll returned them.*--drained.*"drain": true/,
+      /^The checker cannot rule out the loss of 4 acknowledged records, first a at offset 0 of orders-0: no poll returned them.*--drained.*"drain": true/,
   },
   'the same without any poll': {
     history: h => h.sends('a'),
-    reason: /^The checker cannot judge the loss of record a at offset 0 of orders-0: no poll returned it/,
+    reason: /^The checker cannot rule out the loss of record a at offset 0 of orders-0: no poll returned it/,
   },
   'the same when the polls are said to have read everything': {
     history: unread,
@@ -62,7 +62,7 @@ const LOSS: { readonly [name: string]: RecordedCase } = {
   'the same when the marks are said to be wrong': {
     history: h => h.sends('a b c d').drain({}),
     drained: false,
-    reason: /^The checker cannot judge the loss of 4/,
+    reason: /^The checker cannot rule out the loss of 4/,
   },
   'the same where it may be lost': { history: unread, config: { acks: 1 } },
   'the same in a compacted topic': { history: unread, config: { cleanup: 'compact' } },

@@ -33,7 +33,7 @@ export function checkOptions(): Promise<string> {
     const timed = fleet.trial('timed', ['run', ...CHEAP, '--time', '1h', ...redis, ...REPORTERS])
     await until('some trials', () => trialsOf(fleet, 'timed').length > 3)
     const rival = fleet.trial('rival', ['run', '--resume', ...redis])
-    await rival.prints('still has its starter')
+    await rival.prints('still has its coordinator')
     await timed.stop('SIGINT')
     assert.equal(timed.code, 130, timed.output)
     const before = trialsOf(fleet, 'timed').length

@@ -8,7 +8,7 @@ export interface Pins {
   refuse(what: string, hint: string): never
 }
 
-const BY_CHANCE = 'draw the number or the sample in the service: Math.random repeats in a trial'
+const BY_CHANCE = 'generate the number or the sample in the service: Math.random repeats in a trial'
 const OF_SERVER = 'it shows the state of the real server; leave it out when the service runs in a trial'
 const REFUSED = new Map([
   ...['$rand', '$sample', '$sampleRate', '$createUUID', '$createObjectId'].map(name => [name, BY_CHANCE] as const),
@@ -48,7 +48,7 @@ function expression(value: unknown, pins: Pins): unknown {
   const mapped = mapFields(value, (inner, name) => {
     if (REFUSED.has(name)) pins.refuse(name, REFUSED.get(name)!)
     if (SCRIPTS.has(name) && UNREPEATABLE_SCRIPT.test(bson().EJSON.stringify(inner)))
-      pins.refuse(`the clock or chance in ${name}`, 'compute the value in the service, and pass it')
+      pins.refuse(`the clock or randomness in ${name}`, 'compute the value in the service, and pass it')
     return expression(inner, pins)
   })
   return SETS.has(nameOf(mapped)) ? sorted(mapped) : mapped

@@ -85,7 +85,7 @@ export class MongodbProcess {
     const name = nameOf(command)
     const hint = /^(?:sasl|authenticate)/.test(name)
       ? 'only the package mongodb 4 or later may have credentials; give another client {mongodb} in `env`'
-      : 'leave it out when the service runs in a trial; the guide on stores lists the commands that run'
+      : 'leave it out when the service runs in a trial; the guide on databases lists the commands that run'
     return this.machine.refuse(`the command ${name}`, hint)
   }
 
